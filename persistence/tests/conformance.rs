@@ -15,6 +15,18 @@ fn files_conform() {
 }
 
 #[test]
+fn files_without_reserved_room_conform() {
+    conformance::run(|_case| {
+        let directory = Directory::new();
+        move || {
+            Files::at(directory.path())
+                .file_length(64 << 10)
+                .unreserved()
+        }
+    });
+}
+
+#[test]
 fn the_simulated_disk_conforms() {
     for seed in 0..4 {
         conformance::run(|case| {

@@ -84,3 +84,32 @@ fn an_append_can_be_waited_for_in_a_task_that_has_used_up_its_turn() {
     let appended = appended.expect("no panic").expect("an append");
     assert_eq!(appended.sequence, 1);
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+fn few_files_are_open_however_many_were_written() {
+    use treewarden_persistence::storage::{Epoch, FileName, Storage};
+
+    let directory = Directory::new();
+    let mut files = Files::at(directory.path()).unreserved();
+    files.claim(Epoch(0)).unwrap();
+    let names = (0..100).map(|number| FileName::new(&format!("f-{number}")).unwrap());
+    let names: Vec<_> = names.collect();
+    for name in &names {
+        files.create(name).unwrap();
+        files.append(name, 0, b"one").unwrap();
+    }
+    files.remove(&names[0]).unwrap();
+    for name in &names[1..] {
+        files.append(name, 3, b"two").unwrap();
+        let mut read = [0; 6];
+        files.reader().read(name, 0, &mut read).unwrap();
+        assert_eq!(&read, b"onetwo");
+    }
+    files.sync().unwrap();
+    let here = directory.path().canonicalize().unwrap();
+    let all = std::fs::read_dir("/proc/self/fd").unwrap().flatten();
+    let paths = all.filter_map(|open| open.path().read_link().ok());
+    let open = paths.filter(|path| path.starts_with(&here)).count();
+    assert!((1..=33).contains(&open), "{open}");
+}

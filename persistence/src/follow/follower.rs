@@ -56,7 +56,7 @@ impl Follower {
         let stage = match cursor.stage {
             // Only now, so that the file that has this position is kept.
             Stage::Start => Stage::Existing {
-                history: shared.histories.last().map_or(0, |last| last.id),
+                history: store.history(),
                 begun: shared.index().position,
                 journal: 0,
                 sequence: 0,

@@ -143,6 +143,10 @@ impl Log {
         self.position
     }
 
+    pub(crate) fn has_failed(&self) -> bool {
+        matches!(self.ended, Some(Ended::Failed(_) | Ended::Fenced(_)))
+    }
+
     /// Somebody else writes it now, on another machine.
     pub(crate) fn fence(&mut self, error: &StorageError) {
         if self.ended.is_none() {

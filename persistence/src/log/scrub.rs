@@ -15,6 +15,8 @@ use crate::storage::StorageErrorKind;
 
 /// A pass begins at most so often.
 const EVERY: Duration = Duration::from_hours(24);
+/// The first one waits for the time of so many bytes: a store that was just opened has recoveries to serve.
+const HEAD_START: usize = 1 << 20;
 
 /// What was found so far.
 #[derive(Debug, Default)]
@@ -39,11 +41,11 @@ pub(crate) fn start(
             // After the end the rest of a file is read without a rest.
             let _ = is_over(&ended, Duration::from_nanos(nanos));
         };
-        loop {
-            pass(&shared, &scrubbed, &mut pace);
-            if is_over(&ended, EVERY) {
-                return;
-            }
+        pace(HEAD_START);
+        let mut pause = Duration::ZERO;
+        while !is_over(&ended, pause) {
+            pass(&shared, &scrubbed, &mut pace, &ended);
+            pause = EVERY;
         }
     })?;
     Ok(end)
@@ -54,7 +56,7 @@ fn is_over(ended: &Receiver<()>, wait: Duration) -> bool {
 }
 
 /// Reads all finished segments once.
-fn pass(shared: &Shared, scrubbed: &Scrubbed, pace: &mut dyn FnMut(usize)) {
+fn pass(shared: &Shared, scrubbed: &Scrubbed, pace: &mut dyn FnMut(usize), ended: &Receiver<()>) {
     let mut damaged = 0;
     let mut report = |damage: &Damage| {
         damaged += 1;
@@ -74,6 +76,9 @@ fn pass(shared: &Shared, scrubbed: &Scrubbed, pace: &mut dyn FnMut(usize)) {
     survey.damages.iter().for_each(&mut report);
     // The last one is being written, and proven by what is written next.
     for pair in members.headers.windows(2) {
+        if is_over(ended, Duration::ZERO) {
+            return;
+        }
         let mut read = 0;
         let verified = verify(
             &shared.reader,

@@ -180,6 +180,19 @@ impl Store {
         self.inner.shared.store
     }
 
+    /// Which line of events this is: random bits that stay the same as long as nothing that was answered can have been lost. A store that was restored, copied, cut
+    /// at its damage or taken over by a standby has other ones.
+    #[must_use]
+    pub fn history(&self) -> u64 {
+        self.inner.shared.histories.last().map_or(0, |last| last.id)
+    }
+
+    /// Whether it refuses appends for good, because its storage has failed or somebody else has opened it. Close it then, and open it again.
+    #[must_use]
+    pub fn has_failed(&self) -> bool {
+        self.inner.counters.has_failed.load(Ordering::Relaxed)
+    }
+
     /// The position behind the last durable entry, and a way to wait for the next ones.
     #[must_use]
     pub fn durable(&self) -> watch::Receiver<u64> {

@@ -2,7 +2,7 @@
 //!
 //! There is no timer for groups: while one sync runs, the next group gathers by itself.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::SyncSender;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
@@ -26,6 +26,8 @@ pub(crate) struct Counters {
     pub(crate) commits: AtomicU64,
     pub(crate) bytes: AtomicU64,
     pub(crate) commit_ns: AtomicU64,
+    /// Set before the first writer hears of it.
+    pub(crate) has_failed: AtomicBool,
 }
 
 /// The log, with what everybody may see of it.
@@ -124,6 +126,9 @@ impl Writer {
         add(&self.counters.appends, written);
         add(&self.counters.refused, outcomes.len() as u64 - written);
         add(&self.counters.commits, 1);
+        self.counters
+            .has_failed
+            .store(self.log.has_failed(), Ordering::Relaxed);
         add(&self.counters.bytes, bytes as u64);
         add(&self.counters.commit_ns, took.as_nanos() as u64);
     }

@@ -282,10 +282,12 @@ fn not_made(path: &Path, length: u64, error: io::Error) -> StorageError {
 }
 
 fn write_zeros(file: &File, from: u64, to: u64) -> io::Result<()> {
-    static ZEROS: [u8; PIECE as usize] = [0; PIECE as usize];
+    // Linux caches a file in units as large as the write that made them, and each later append and sync goes through all blocks of its unit.
+    const UNIT: u64 = 32 << 10;
+    static ZEROS: [u8; UNIT as usize] = [0; UNIT as usize];
     let mut offset = from;
     while offset < to {
-        let piece = (to - offset).min(PIECE);
+        let piece = (to - offset).min(UNIT);
         write_all_at(file, &ZEROS[..piece as usize], offset)?;
         offset += piece;
     }

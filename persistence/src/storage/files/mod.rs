@@ -6,6 +6,7 @@
 //! | `claim` | who may write: the lock of this machine, and the epoch, which is a file name |
 //! | `home` | whether the directory is a copy of another one |
 //! | `ahead` | files that are made ahead of need, by a thread of their own |
+//! | `writing` | the few files that are open |
 //! | `reading` | the same files for readers |
 //!
 //! Rules: each result is checked, `fdatasync` makes bytes durable, `fsync` of the directory makes names durable, and after a failed
@@ -15,16 +16,17 @@ mod ahead;
 mod claim;
 mod home;
 mod reading;
+mod writing;
 
-use std::collections::BTreeMap;
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use self::ahead::{Ahead, Filled};
+use self::ahead::Ahead;
 use self::claim::Claim;
 use self::home::Home;
 use self::reading::FileReader;
+use self::writing::{OpenFile, OpenFiles};
 use super::{Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind};
 
 /// How long files get. Each is twice as long as the one before, so that a store with little in it takes little room.
@@ -47,18 +49,11 @@ pub struct Files {
     ahead: Option<Ahead>,
     claim: Option<Claim>,
     home: Option<Home>,
-    open: BTreeMap<FileName, OpenFile>,
+    open: OpenFiles,
+    reserves: bool,
     is_directory_dirty: bool,
     has_failed: bool,
     reader: Arc<FileReader>,
-}
-
-#[derive(Debug)]
-struct OpenFile {
-    file: File,
-    is_dirty: bool,
-    /// Known of those that were created by this owner.
-    filled: Filled,
 }
 
 impl Files {
@@ -72,7 +67,8 @@ impl Files {
             ahead: None,
             claim: None,
             home: None,
-            open: BTreeMap::new(),
+            open: OpenFiles::default(),
+            reserves: true,
             is_directory_dirty: false,
             has_failed: false,
         }
@@ -82,6 +78,13 @@ impl Files {
     #[must_use]
     pub fn file_length(mut self, bytes: u64) -> Self {
         self.length = bytes.max(64 << 10);
+        self
+    }
+
+    /// Reserves no room: files are created empty, and nothing but a sync waits for the disk. For many files that are seldom synced; each sync takes longer.
+    #[must_use]
+    pub fn unreserved(mut self) -> Self {
+        self.reserves = false;
         self
     }
 
@@ -97,20 +100,7 @@ impl Files {
 
     fn opened(&mut self, name: &FileName) -> Result<&mut OpenFile, StorageError> {
         self.check_right(name)?;
-        if !self.open.contains_key(name) {
-            let path = self.path(name);
-            let file = OpenOptions::new()
-                .write(true)
-                .open(&path)
-                .map_err(|error| StorageError::io(format!("open {}", path.display()), error))?;
-            let opened = OpenFile {
-                file,
-                is_dirty: false,
-                filled: Filled::default(),
-            };
-            self.open.insert(name.clone(), opened);
-        }
-        Ok(self.open.get_mut(name).expect("it was opened"))
+        self.open.change(&self.directory, name)
     }
 
     fn check_right(&self, name: &FileName) -> Result<(), StorageError> {
@@ -124,15 +114,7 @@ impl Files {
     }
 
     fn sync_all(&mut self) -> Result<(), StorageError> {
-        for (name, opened) in &mut self.open {
-            if opened.is_dirty {
-                opened.file.sync_data().map_err(|error| {
-                    let path = self.directory.join(name.as_str());
-                    StorageError::io(format!("fdatasync of {}", path.display()), error)
-                })?;
-                opened.is_dirty = false;
-            }
-        }
+        self.open.sync(&self.directory)?;
         if self.is_directory_dirty {
             sync_directory(&self.directory)?;
             self.is_directory_dirty = false;
@@ -155,7 +137,7 @@ impl Storage for Files {
             self.home = Some(Home::find(&self.directory)?);
         }
         self.claim = Some(claim);
-        if self.ahead.is_none() {
+        if self.reserves && self.ahead.is_none() {
             self.ahead = Some(Ahead::start(&self.directory, epoch)?);
         }
         Ok(epoch)
@@ -194,7 +176,15 @@ impl Storage for Files {
             let attempt = format!("create {}, which exists already", path.display());
             return Err(StorageError::new(StorageErrorKind::Failed, attempt));
         }
-        let ahead = self.ahead.as_mut().expect("claimed");
+        let Some(ahead) = &mut self.ahead else {
+            let created = File::create_new(&path)
+                .map_err(|error| StorageError::io(format!("create {}", path.display()), error))?;
+            self.is_directory_dirty = true;
+            self.open.add(file, created, 0);
+            // Also one that stays empty has to be synced.
+            self.opened(file)?;
+            return Ok(self.length);
+        };
         let made = match ahead.take() {
             // It found no room some time ago. Whether there is some now shows when a file is made now.
             Err(error) if error.kind == StorageErrorKind::Full => None,
@@ -213,21 +203,12 @@ impl Storage for Files {
             self.has_failed = true;
             return Err(error);
         }
-        let opened = OpenFile {
-            file: made.file,
-            is_dirty: false,
-            filled: Filled {
-                length,
-                ..Filled::default()
-            },
-        };
-        self.open.insert(file.clone(), opened);
+        self.open.add(file, made.file, length);
         Ok(length)
     }
 
     fn append(&mut self, file: &FileName, offset: u64, bytes: &[u8]) -> Result<(), StorageError> {
         let opened = self.opened(file)?;
-        opened.is_dirty = true;
         let written = reading::write_all_at(&opened.file, bytes, offset);
         let filled = &mut opened.filled;
         filled.bytes = offset + bytes.len() as u64;
@@ -242,7 +223,9 @@ impl Storage for Files {
             );
             StorageError::io(attempt, error)
         })?;
-        self.ahead.as_mut().expect("claimed").filled(filled);
+        if let Some(ahead) = &mut self.ahead {
+            ahead.filled(filled);
+        }
         Ok(())
     }
 
@@ -274,7 +257,6 @@ impl Storage for Files {
 
     fn truncate(&mut self, file: &FileName, length: u64) -> Result<(), StorageError> {
         let opened = self.opened(file)?;
-        opened.is_dirty = true;
         opened.file.set_len(length).map_err(|error| {
             let path = self.path(file);
             StorageError::io(format!("cut {} to {length} bytes", path.display()), error)
@@ -284,7 +266,7 @@ impl Storage for Files {
     fn remove(&mut self, file: &FileName) -> Result<(), StorageError> {
         self.check_right(file)?;
         let path = self.path(file);
-        self.open.remove(file);
+        self.open.forget(file);
         self.reader.forget(file);
         fs::remove_file(&path)
             .map_err(|error| StorageError::io(format!("remove {}", path.display()), error))?;

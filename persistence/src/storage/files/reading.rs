@@ -10,7 +10,7 @@ use crate::storage::{FileName, Reader, StorageError};
 use treewarden_base::sync::MutexExt;
 
 /// How many files are kept open for readers.
-const OPEN_MAX: usize = 64;
+const OPEN_MAX: usize = 16;
 
 #[derive(Debug)]
 pub(super) struct FileReader {

@@ -1,0 +1,95 @@
+//! The files that are open for writing: a few, however many were written.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::fs::{File, OpenOptions};
+use std::path::Path;
+
+use super::ahead::Filled;
+use crate::storage::{FileName, StorageError};
+
+/// A process may have 1024 files open, as a rule, and hundreds of directories like this one.
+const OPEN_MAX: usize = 16;
+
+#[derive(Debug, Default)]
+pub(super) struct OpenFiles {
+    /// The one that was used last is the last.
+    open: VecDeque<OpenFile>,
+    /// Closed with changes. A sync opens them again: it is for the file, whichever handle has written.
+    unsynced: BTreeSet<FileName>,
+}
+
+#[derive(Debug)]
+pub(super) struct OpenFile {
+    name: FileName,
+    pub(super) file: File,
+    is_dirty: bool,
+    /// Known of those that were created by this owner.
+    pub(super) filled: Filled,
+}
+
+impl OpenFiles {
+    pub(super) fn add(&mut self, name: &FileName, file: File, reserved: u64) {
+        if self.open.len() == OPEN_MAX {
+            let dirty = self.open.pop_front().filter(|oldest| oldest.is_dirty);
+            self.unsynced.extend(dirty.map(|dirty| dirty.name));
+        }
+        self.open.push_back(OpenFile {
+            name: name.clone(),
+            file,
+            is_dirty: self.unsynced.remove(name),
+            filled: Filled {
+                length: reserved,
+                ..Filled::default()
+            },
+        });
+    }
+
+    /// A file that is about to be changed.
+    pub(super) fn change(
+        &mut self,
+        directory: &Path,
+        name: &FileName,
+    ) -> Result<&mut OpenFile, StorageError> {
+        match self.take(name) {
+            Some(opened) => self.open.push_back(opened),
+            None => self.add(name, open(directory, name)?, 0),
+        }
+        let opened = self.open.back_mut().expect("it was put there");
+        opened.is_dirty = true;
+        Ok(opened)
+    }
+
+    fn take(&mut self, name: &FileName) -> Option<OpenFile> {
+        let place = self.open.iter().rposition(|opened| opened.name == *name)?;
+        self.open.remove(place)
+    }
+
+    /// The file will be removed.
+    pub(super) fn forget(&mut self, name: &FileName) {
+        self.take(name);
+        self.unsynced.remove(name);
+    }
+
+    pub(super) fn sync(&mut self, directory: &Path) -> Result<(), StorageError> {
+        let sync = |file: &File, name: &FileName| {
+            file.sync_data().map_err(|error| {
+                let path = directory.join(name.as_str());
+                StorageError::io(format!("fdatasync of {}", path.display()), error)
+            })
+        };
+        while let Some(name) = self.unsynced.pop_first() {
+            sync(&open(directory, &name)?, &name)?;
+        }
+        for opened in self.open.iter_mut().filter(|opened| opened.is_dirty) {
+            sync(&opened.file, &opened.name)?;
+            opened.is_dirty = false;
+        }
+        Ok(())
+    }
+}
+
+fn open(directory: &Path, name: &FileName) -> Result<File, StorageError> {
+    let path = directory.join(name.as_str());
+    let opened = OpenOptions::new().write(true).open(&path);
+    opened.map_err(|error| StorageError::io(format!("open {}", path.display()), error))
+}
