@@ -16,7 +16,7 @@ const GREET_MAX: Duration = Duration::from_millis(200);
 /// How long calls wait for a majority. Then they fail, and whoever writes has to open its store again.
 const PATIENCE: Duration = Duration::from_secs(60);
 /// Between two rounds, at first and at most.
-const PAUSE: (Duration, Duration) = (Duration::from_millis(10), Duration::from_millis(200));
+const PAUSE: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(100));
 
 impl Shared {
     /// Has a copy of the volume do it, and says what for in errors.
@@ -30,7 +30,7 @@ impl Shared {
         let mut pause = PAUSE.0;
         let mut last = String::from("nobody has it yet");
         loop {
-            let mut next = self.leader(volume);
+            let mut next = self.first(volume, &call);
             let mut untried = self.nodes(volume);
             while let Some(node) = next.take().or_else(|| untried.pop()) {
                 untried.retain(|other| *other != node);
@@ -65,6 +65,19 @@ impl Shared {
             sleep(pause).await;
             pause = (2 * pause).min(PAUSE.1);
         }
+    }
+
+    /// The copy of this node, for what it can read at once; else the one that leads.
+    fn first(&self, volume: u16, call: &Call) -> Option<String> {
+        if let Call::List { seen, .. } | Call::Read { seen, .. } = call
+            && *seen > 0
+            && self
+                .copy(volume)
+                .is_some_and(|copy| copy.replica.applied() >= *seen)
+        {
+            return Some(self.node.id().name.to_string());
+        }
+        self.leader(volume)
     }
 
     /// Who has copies; this node is asked first.

@@ -14,11 +14,14 @@ pub(crate) fn show(system: &System, shared: &Arc<Shared>) {
     system.metrics().add(move || {
         let shared = shared.upgrade()?;
         let labels = || [("volumes", shared.config.name.clone().into())];
-        let (mut copies, mut led) = (0, 0);
+        let (mut copies, mut led, mut degraded) = (0, 0, 0);
         if let Some(place) = shared.place() {
             let open = place.copies.locked();
             copies = open.len();
             led = open.values().filter(|copy| copy.replica.leads()).count();
+// One that can't be opened is missed by the others.
+let silent_max = 2 * shared.config.timing.election.1;
+degraded = open.values().filter(|copy| copy.replica.misses_a_copy(silent_max)).count();
         }
         let changing = {
             let table = shared.table.borrow();
@@ -40,7 +43,8 @@ pub(crate) fn show(system: &System, shared: &Arc<Shared>) {
                 "Volumes whose changes go through this node.",
                 led,
             ),
-            gauge(
+            gauge("volumes_degraded", "Volumes that this node leads and of which a copy does not answer, or whose copy here has no leader or has failed.", degraded),
+gauge(
                 "volumes_changing",
                 "Volumes of which a copy is being made or moved, as this node knows it.",
                 changing,

@@ -33,8 +33,6 @@ const ANSWER_MAX: Duration = Duration::from_secs(1);
 const OFFICE: Duration = Duration::from_secs(5);
 /// How long other copies have to take over from one that ends.
 const HAND_OVER_MAX: Duration = Duration::from_secs(1);
-/// So long are the files of a copy, about. Longer ones work all the same.
-const FILE_BYTES: u64 = 64 << 10;
 
 pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Failure> {
     let dir = shared.config.dir.clone();
@@ -57,7 +55,8 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
         () = plan(shared.clone()) => Ok(()),
         () = cx.cancelled() => Ok(()),
     };
-    let copies = std::mem::take(&mut *place.copies.locked());
+    // They still vote meanwhile, and hear who has taken over.
+    let copies = place.copies.locked().clone();
     let mut handing_over = Vec::new();
     for copy in copies.values() {
         let replica = copy.replica.clone();
@@ -196,7 +195,7 @@ async fn adjust(shared: &Arc<Shared>, place: &Place) -> Result<(), Failure> {
             bounds: LogBounds::default(),
             is_inline: false,
         };
-        let files = Files::at(folder(&shared.config.dir, volume, group)).file_length(FILE_BYTES);
+        let files = Files::at(folder(&shared.config.dir, volume, group)).unreserved();
         let log = place.store.journal(journal(volume, group));
         match Replica::open(surroundings, log, Box::new(files)).await {
             Ok(replica) => drop(

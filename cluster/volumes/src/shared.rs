@@ -3,10 +3,12 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use openraft_rt_tokio::TokioRuntime;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
+use tokio::time::timeout;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::membership::{NodeId, State};
@@ -18,6 +20,9 @@ use crate::group::{NotDone, Replica, Status};
 use crate::message::{Call, Greeting, Message, NotServed, Served};
 use crate::planner::Standing;
 use crate::table::{Assignment, Stage};
+
+/// How long a reader waits for a copy that does not have everything yet, before it asks another one.
+const BEHIND_MAX: Duration = Duration::from_millis(30);
 
 pub(crate) struct Shared {
     pub(crate) node: Arc<Node>,
@@ -152,6 +157,13 @@ impl Shared {
         };
         if known.stage == Stage::New {
             return Err(elsewhere);
+        }
+        if let Call::List { seen, .. } | Call::Read { seen, .. } = &call
+            && timeout(BEHIND_MAX, replica.reached(*seen)).await.is_err()
+        {
+            return Err(NotServed::Unknown {
+                why: "its copy is behind".into(),
+            });
         }
         match call {
             Call::Write(command) => match replica.write(command).await {

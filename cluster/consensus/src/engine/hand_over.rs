@@ -29,7 +29,12 @@ where
     let _ = raft.trigger().transfer_leader(*next).await;
     let mut server = raft.server_metrics();
     let other_leads = async {
-        while server.borrow_watched().current_leader == Some(me) {
+        // Until one was elected: that may need the vote of this one.
+        while server
+            .borrow_watched()
+            .current_leader
+            .is_none_or(|leader| leader == me)
+        {
             if server.changed().await.is_err() {
                 return;
             }

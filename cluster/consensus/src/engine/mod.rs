@@ -63,6 +63,7 @@ pub(crate) mod plumbing {
     pub use super::raft::convert::{
         log_id, membership, position, stored_membership, to_membership, to_vote, vote,
     };
+    pub use super::raft::piggyback::{Appended, stream_append};
     pub use super::raft::{
         Leader, LogId, Membership as RaftMembership, StoredMembership, Vote as RaftVote,
     };

@@ -81,10 +81,14 @@ impl Consensus {
             node,
             voter: Mutex::default(),
         };
-        Ok(Self {
+        let consensus = Self {
             inner: Arc::new(inner),
             timeout: config.call_timeout,
-        })
+        };
+        if consensus.is_voter() {
+            super::figures::show(&consensus);
+        }
+        Ok(consensus)
     }
 
     /// The same part, whose calls take at most so long.

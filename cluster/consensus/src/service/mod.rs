@@ -3,7 +3,7 @@
 //! | file | subject |
 //! |---|---|
 //! | `handle`, `leases`, `watch` | what users hold: the map, leases, changes |
-//! | `config`, `error`, `report` | settings, what can go wrong, how the store is |
+//! | `config`, `error`, `report`, `figures` | settings, what can go wrong, how the store is |
 //! | `search`, `client` | which voter a call goes to (pure), and the way there |
 //! | `founding`, `identity` | whether a voter has its place in a store, and who begins one (pure); which data folder it has |
 //! | `voter`, `serve`, `peers` | a node that votes: its child, its answers, and how its engine reaches the others |
@@ -18,6 +18,7 @@ mod config;
 #[cfg(unix)]
 pub mod control;
 mod error;
+mod figures;
 mod founding;
 mod handle;
 mod identity;

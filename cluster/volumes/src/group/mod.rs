@@ -28,7 +28,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ClientWriteError, RaftError};
-use openraft::{AsyncRuntime, Raft};
+use openraft::{AsyncRuntime, Instant, Raft};
 use treewarden_consensus::engine::{Peers, Timing};
 use treewarden_consensus::plumbing::{Member, Upkeep, Work, config, hand_over, log_ends};
 use treewarden_persistence::Journal;
@@ -210,6 +210,11 @@ impl<R: AsyncRuntime> Replica<R> {
         }
     }
 
+    /// Waits until everything before `seen` is here.
+    pub(crate) async fn reached(&self, seen: u64) {
+        self.0.machine.reached(seen).await;
+    }
+
     /// The files of a folder, once everything before `seen` is here.
     pub(crate) async fn list(&self, folder: &str, seen: u64) -> Vec<(String, u64)> {
         self.0.machine.reached(seen).await;
@@ -246,6 +251,19 @@ impl<R: AsyncRuntime> Replica<R> {
         let server = self.0.raft.server_metrics();
         let server = server.borrow_watched();
         server.current_leader == Some(self.0.me)
+    }
+
+    /// Whether this copy has failed or follows nobody, or leads and has not heard of another one for so long.
+    pub(crate) fn misses_a_copy(&self, silent_max: Duration) -> bool {
+        let metrics = self.0.raft.metrics().borrow_watched().clone();
+        let mut others = metrics
+            .heartbeat
+            .iter()
+            .flatten()
+            .filter(|(id, _)| **id != self.0.me);
+        metrics.running_state.is_err()
+            || metrics.current_leader.is_none()
+            || others.any(|(_, heard)| heard.as_ref().is_none_or(|at| at.elapsed() > silent_max))
     }
 
     /// If this copy leads: makes these the copies, new ones with everything that there is. Returns whether that was so already.

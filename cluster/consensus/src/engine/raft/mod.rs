@@ -7,11 +7,13 @@
 //! | `store` | the log as it reads and writes it: all entries are in memory too |
 //! | `machine` | applies commands, makes and installs snapshots |
 //! | `network` | sends its requests, in the format of `wire` |
+//! | `piggyback` | news of a commit waits for the next entries |
 //! | `wire` | what voters send each other |
 
 pub(crate) mod convert;
 pub(super) mod machine;
 pub(super) mod network;
+pub(super) mod piggyback;
 pub(super) mod store;
 pub(super) mod wire;
 

@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use futures_util::Stream;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::RPCOption;
 use openraft::raft::{
@@ -16,6 +17,7 @@ use openraft::raft::{
 use openraft::{AsyncRuntime, OptionalSend, RaftNetworkFactory, RaftNetworkV2};
 use treewarden_base::sync::MutexExt;
 
+use super::piggyback::{Appended, stream_append};
 use super::wire::{self, Ballot, Call, Envelope, Reply};
 use super::{Snapshot, SnapshotBytes, Types, Vote, convert};
 use crate::engine::applied::Clock;
@@ -160,6 +162,13 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Peer<R> {
             Reply::HigherVote(vote) => Ok(AppendEntriesResponse::HigherVote(convert::vote(vote))),
             other => Err(unexpected(&other)),
         }
+    }
+
+    fn stream_append<'s, S>(&'s mut self, requests: S, option: RPCOption) -> Appended<'s, Types<R>>
+    where
+        S: Stream<Item = AppendEntriesRequest<Types<R>>> + OptionalSend + Unpin + 'static,
+    {
+        stream_append(self, requests, option)
     }
 
     async fn vote(

@@ -17,6 +17,7 @@ use crate::state::{Expected, State};
 
 const OWNERS: usize = 4;
 const WRITERS: usize = 5;
+const LEASES: [&str; 3] = ["a", "b", "c"];
 /// Each key is used for a while only, so that its history stays short.
 const KEY_LASTS: u64 = 4;
 
@@ -52,7 +53,13 @@ pub(super) fn start(world: &World) -> Clients {
         let client = Client::new(world, number);
         SimRuntime::spawn(client.write(history.clone()))
     });
-    let tasks = owners.chain(writers).collect();
+    let rivals = LEASES
+        .into_iter()
+        .zip(OWNERS + WRITERS..)
+        .map(|(name, number)| {
+            SimRuntime::spawn(Client::new(world, number).contend(name, history.clone()))
+        });
+    let tasks = owners.chain(writers).chain(rivals).collect();
     Clients { history, tasks }
 }
 
@@ -116,7 +123,7 @@ impl Client {
             let owner = format!("{}/{life}", self.number);
             let (name, ttl) = {
                 let random = &mut self.world.lock().random;
-                let name = ["a", "b"][random.below(2)].to_owned();
+                let name = LEASES[random.below(LEASES.len())].to_owned();
                 (
                     name,
                     Duration::from_millis([400, 3_000, 8_000][random.below(3)]),
@@ -132,6 +139,10 @@ impl Client {
                     ttl,
                 };
                 let answer = self.propose(request).await;
+                if answer.is_ok() && self.world.lock().random.one_in(5) {
+                    // Its process stands still before it reads the answer.
+                    self.pause(ttl).await;
+                }
                 let now = self.world.now();
                 if let Ok(Answer::Granted { token }) = answer {
                     // On its own clock.
@@ -182,6 +193,39 @@ impl Client {
                 life += 1;
             }
             self.pause(Duration::from_millis(500)).await;
+        }
+    }
+
+    /// Takes a lease as soon as it is free, and gives it back at once: one that ends too early shows only if somebody wants it just then.
+    async fn contend(mut self, name: &str, history: Arc<Mutex<History>>) {
+        let ttl = Duration::from_millis(400);
+        for life in 0.. {
+            self.pause(2 * ttl).await;
+            if self.world.is_over() {
+                return;
+            }
+            let (name, owner) = (name.to_owned(), format!("{}/{life}", self.number));
+            let request = Request::Acquire {
+                name: name.clone(),
+                owner: owner.clone(),
+                ttl,
+            };
+            let until = self.world.now() + Timing::default().owner_has(ttl).div_f64(self.rate);
+            let Ok(Answer::Granted { token }) = self.propose(request).await else {
+                continue;
+            };
+            let now = self.world.now();
+            if now < until {
+                history.locked().leases.push(Tenancy {
+                    name: name.clone(),
+                    owner: owner.clone(),
+                    token,
+                    from: now,
+                    until: now,
+                });
+            }
+            // If that is lost, the lease ends by itself.
+            let _ = self.propose(Request::Release { name, owner, token }).await;
         }
     }
 

@@ -50,6 +50,7 @@ fn run(seed: u64, prints: bool) -> Result<History, String> {
         let answers = world.answers_again(RECOVERS).await;
         world.stop();
         let history = history.end().await;
+        world.lock().broken.take().map_or(Ok(()), Err)?;
         answers?;
         exclusive::check(&history.leases)?;
         for (key, operations) in &history.keys {

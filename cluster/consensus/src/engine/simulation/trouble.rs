@@ -12,6 +12,7 @@ use crate::engine::{VoterChange, VoterId};
 
 /// One trouble after the other, often before the one before is over.
 pub(super) async fn cause(world: &World, lasts: Duration) {
+    world.lock().hits_votes = true;
     while world.now() < lasts {
         let (kind, pause) = {
             let random = &mut world.lock().random;

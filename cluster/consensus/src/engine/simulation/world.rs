@@ -16,6 +16,7 @@ use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
 
 use super::process::{Process, Processes};
 use crate::engine::core::{Core, LogBounds, Surroundings};
+use crate::engine::raft::wire;
 use crate::engine::{
     Answer, Call, OpenError, PeerError, Peers, Refusal, Request, Role, Timing, VoterChange, VoterId,
 };
@@ -47,6 +48,10 @@ pub(super) struct Inner {
     pub(super) lost_in: u64,
     /// The longest time that a message takes.
     pub(super) delay: Duration,
+    /// Whether voters may lose power in the moment after they have voted.
+    pub(super) hits_votes: bool,
+    /// What a voter has promised, and not kept.
+    pub(super) broken: Option<String>,
     next_voter: u64,
 }
 
@@ -56,6 +61,8 @@ pub(super) struct Voter {
     /// How long each sync takes at most.
     pub(super) sync_time: Arc<Mutex<Duration>>,
     running: Option<Running>,
+    /// The last vote that it has given: its term and its candidate.
+    promised: Option<(u64, u64)>,
 }
 
 #[derive(Clone)]
@@ -84,6 +91,8 @@ impl World {
             cuts: BTreeSet::new(),
             lost_in: 0,
             delay: Duration::from_millis(5),
+            hits_votes: false,
+            broken: None,
             next_voter: 1,
         };
         Self(Arc::new(Parts {
@@ -151,6 +160,7 @@ impl World {
             clock_rate,
             sync_time: Arc::new(Mutex::new(Duration::from_millis(3))),
             running: None,
+            promised: None,
         };
         inner.voters.insert(id, voter);
         id
@@ -197,6 +207,7 @@ impl World {
             Err(OpenError::Storage(_)) => return,
             Err(error) => panic!("voter {id} does not open: {error}"),
         };
+        self.check_vote(id, &journal);
         let random = Mutex::new(Random::new(self.lock().random.next_u64()));
         let opened = Core::open(surroundings, journal, move |journal| {
             let latency = move || random.locked().duration_below(*sync_time.locked());
@@ -216,6 +227,44 @@ impl World {
                 process,
                 is_alive,
             });
+        }
+    }
+
+    /// Two leaders in a term need a forgotten vote and much bad luck. So the first is looked for by itself.
+    fn check_vote(&self, id: u64, journal: &Journal) {
+        let mut inner = self.lock();
+        let kept = journal.kept().vote.map(|vote| (vote.term, vote.candidate));
+        if let Some((term, candidate)) = inner.voters[&id].promised
+            && kept < Some((term, candidate))
+        {
+            let why = format!("voter {id} has forgotten its vote for {candidate} in term {term}");
+            inner.broken.get_or_insert(why);
+        }
+    }
+
+    /// An answer has left a voter.
+    fn has_answered(&self, id: u64, request: &[u8], answer: &[u8]) {
+        let Ok(wire::Reply::Voted {
+            is_granted: true, ..
+        }) = postcard::from_bytes(answer)
+        else {
+            return;
+        };
+        let (_, call) = wire::read_call(request).expect("a voter wrote it");
+        let Ok(wire::Call::Vote(ballot)) = postcard::from_bytes(call) else {
+            return;
+        };
+        let mut inner = self.lock();
+        if let Some(voter) = inner.voters.get_mut(&id) {
+            voter.promised = voter
+                .promised
+                .max(Some((ballot.vote.term, ballot.vote.candidate)));
+        }
+        if inner.hits_votes && inner.random.one_in(4) {
+            drop(inner);
+            self.kill(id, true);
+            let world = self.clone();
+            SimRuntime::spawn(async move { world.start(id).await });
         }
     }
 
@@ -306,6 +355,7 @@ impl World {
             let mut inner = self.lock();
             inner.cuts.clear();
             inner.lost_in = 0;
+            inner.hits_votes = false;
             inner.delay = Duration::from_millis(5);
             for voter in inner.voters.values() {
                 *voter.sync_time.locked() = Duration::from_millis(3);
@@ -440,6 +490,9 @@ impl Peers for Network {
                 answer = receive().await;
             }
             let is_alive = running.is_alive.load(Ordering::Relaxed);
+            if is_alive {
+                network.world.has_answered(to.0, &request, &answer);
+            }
             if is_alive && network.carry(to.0, me).await {
                 let _ = send.send(answer);
             }

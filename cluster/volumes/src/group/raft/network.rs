@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use futures_util::Stream;
 use openraft::async_runtime::Select2;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::RPCOption;
@@ -15,7 +16,9 @@ use openraft::raft::{
 };
 use openraft::{AsyncRuntime, OptionalSend, RaftNetworkFactory, RaftNetworkV2};
 use treewarden_consensus::engine::{PeerError, Peers, VoterId};
-use treewarden_consensus::plumbing::{Member, RaftVote, log_id, position, to_vote, vote};
+use treewarden_consensus::plumbing::{
+    Appended, Member, RaftVote, log_id, position, stream_append, to_vote, vote,
+};
 
 use super::machine::Image;
 use super::wire::{self, Ballot, Call, Envelope, Reply};
@@ -212,6 +215,13 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Peer<R> {
             Reply::HigherVote(theirs) => Ok(AppendEntriesResponse::HigherVote(vote(theirs))),
             other => Err(unexpected(&other)),
         }
+    }
+
+    fn stream_append<'s, S>(&'s mut self, requests: S, option: RPCOption) -> Appended<'s, Types<R>>
+    where
+        S: Stream<Item = AppendEntriesRequest<Types<R>>> + OptionalSend + Unpin + 'static,
+    {
+        stream_append(self, requests, option)
     }
 
     async fn vote(
