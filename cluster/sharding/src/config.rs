@@ -88,6 +88,7 @@ impl ShardingConfig {
     }
 
     /// How many of the 256 ranges move at a time when a node is drained, or the load is balanced. 32 if nothing else is said, and at least 1.
+    /// It begins with two, which callers hardly notice, and doubles with each second that it takes.
     #[must_use]
     pub fn moves_max(mut self, moves: usize) -> Self {
         self.moves_max = moves.max(1);

@@ -8,10 +8,12 @@ use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::remote::RemoteMessage;
 use treewarden_entities::{Entities, Entity, Key, Kind, ShardId};
+use treewarden_persistence::actor::Stored;
 use treewarden_supervisor::{Child, Shutdown, Supervisor};
 
 use crate::config::{NameError, ShardingConfig, check_name};
 use crate::kind::{Part, RemoteKey, Way};
+use crate::reminders::ShardedReminders;
 use crate::report::{self, Report, Whereabouts};
 use crate::shared::Shared;
 use crate::space::Space;
@@ -75,6 +77,22 @@ impl Sharding {
         E::Msg: RemoteMessage,
     {
         self.add(kind, Some(stores.clone()))
+    }
+
+    /// Reminders for a kind that was made [with these stores](Self::kind_with_stores). Ask for them once, before the [child](Self::child).
+    pub fn reminders<K, M, R>(
+        &self,
+        entities: &Entities<K, M>,
+        stores: &Stores,
+    ) -> ShardedReminders<K, R>
+    where
+        K: RemoteKey,
+        M: From<R> + Send + 'static,
+        R: Stored + Send + 'static,
+    {
+        let (reminders, child) = ShardedReminders::new(self.shared.space.clone(), entities, stores);
+        self.children.locked().push(child);
+        reminders
     }
 
     fn add<E>(

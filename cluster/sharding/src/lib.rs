@@ -74,7 +74,7 @@
 //! | `session`, `board` | by which right a node owns something; the table in the replicated store |
 //! | `planning`, `service` | the node that plans, and every node's share |
 //! | `kind` | the entities of one kind: doors for other nodes, the way there, hand-overs |
-//! | `stores` | durable state that moves with its entities |
+//! | `stores`, `reminders` | durable state and reminders that move with their entities |
 //! | `handle`, `config`, `report`, `figures`, `offers` | what users hold, set, see and do |
 //! | `shared`, `space`, `control` | what these have in common, and what nodes say to each other |
 
@@ -90,6 +90,7 @@ mod kind;
 mod offers;
 mod planner;
 mod planning;
+mod reminders;
 mod report;
 mod route;
 mod service;
@@ -104,6 +105,7 @@ mod table;
 pub use config::{NameError, ShardingConfig};
 pub use handle::Sharding;
 pub use kind::RemoteKey;
+pub use reminders::ShardedReminders;
 pub use report::{KindReport, NodeReport, Report, Whereabouts};
 pub use stores::Stores;
 pub use table::Why;

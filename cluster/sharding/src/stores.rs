@@ -4,13 +4,19 @@
 //! through the loss; and what moves is the right to open the store, not its contents.
 
 use std::fmt;
+use std::panic::AssertUnwindSafe;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::Mutex;
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
+use tokio::sync::{Mutex, watch};
+use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
+use treewarden_base::backoff::grown;
 use treewarden_base::lease::Token;
+use treewarden_base::sync::MutexExt;
 use treewarden_entities::{Key, ShardId};
 use treewarden_persistence::storage::{Storage, StorageErrorKind};
 use treewarden_persistence::{Journal, OpenError, Store, StoreOptions};
@@ -24,16 +30,32 @@ const PAUSE: Duration = Duration::from_millis(20);
 /// With so many stores in one place, each with a little to write, an empty frame behind each event would be half of all work.
 const SEAL_AFTER: Duration = Duration::from_secs(1);
 
+/// Bytes a second for each store: all of them together read what one store would.
+const SCRUB_RATE: u64 = 16 << 10;
+/// Before work that has failed is begun again, at first and at most.
+const AGAIN: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(10));
+
+type Work = Arc<dyn Fn(u16, Store) -> BoxFuture<'static, Result<(), Failure>> + Send + Sync>;
 type Opening = Pin<Box<dyn Future<Output = Result<Store, OpenError>> + Send>>;
 
 /// A store for each of the 256 ranges, for the entities of one kind. Clones are the same.
 ///
-/// A store is opened when the first entity of its range asks for its journal, and closed before the range goes to another node.
+/// A store is opened when the first entity of its range asks for its journal, and closed before the range goes to another node. One that has failed is opened again.
 pub struct Stores(Arc<Inner>);
 
 struct Inner {
     open: Box<dyn Fn(u16, StoreOptions) -> Opening + Send + Sync>,
-    rooms: Vec<Mutex<Option<(Token, Store)>>>,
+    rooms: Vec<Room>,
+    works: std::sync::Mutex<Vec<(String, Work)>>,
+}
+
+/// What this node has of one range.
+#[derive(Default)]
+struct Room {
+    store: Mutex<Option<(Token, Store)>>,
+    /// The store was closed for another one.
+    replaced: watch::Sender<()>,
+    working: std::sync::Mutex<JoinSet<()>>,
 }
 
 impl Stores {
@@ -50,10 +72,11 @@ impl Stores {
             let storage = storage(range);
             Box::pin(async move { options.open(storage).await })
         };
-        let rooms = Range::all().map(|_| Mutex::default()).collect();
+        let rooms = Range::all().map(|_| Room::default()).collect();
         Self(Arc::new(Inner {
             open: Box::new(open),
             rooms,
+            works: Default::default(),
         }))
     }
 
@@ -63,17 +86,78 @@ impl Stores {
     ///
     /// As [`journal`](Self::journal).
     pub async fn store(&self, shard: ShardId, token: Token) -> Result<Store, OpenError> {
-        let range = Range::of(shard);
-        let mut room = self.0.rooms[range.index()].lock().await;
-        match &*room {
-            Some((by, store)) if *by == token => return Ok(store.clone()),
-            Some((_, old)) => close(range, old).await,
+        self.of_range(Range::of(shard), token).await
+    }
+
+    async fn of_range(&self, range: Range, token: Token) -> Result<Store, OpenError> {
+        let room = &self.0.rooms[range.index()];
+        let mut open = room.store.lock().await;
+        match &*open {
+            Some((seen, _)) if *seen > token => {
+                return Err(OpenError::Fenced { token, seen: *seen });
+            }
+            Some((by, store)) if *by == token && !store.has_failed() => return Ok(store.clone()),
+            Some((_, old)) => {
+                room.replaced.send_replace(());
+                close(range, old).await;
+            }
             None => {}
         }
-        *room = None;
+        *open = None;
         let store = self.open(range, token).await?;
-        *room = Some((token, store.clone()));
+        *open = Some((token, store.clone()));
         Ok(store)
+    }
+
+    /// Has `work` done with the store of each range, on the node that has the range: a read model, for example. Say so before the sharding starts.
+    ///
+    /// It gets the number of the range and its store, which is opened as soon as the range is here. It is dropped before the range goes, and begins anew with the next
+    /// owner. After an error or a panic it is begun again, a little later each time; the log calls it `what`.
+    pub fn for_each_range<F>(
+        &self,
+        what: impl Into<String>,
+        work: impl Fn(u16, Store) -> F + Send + Sync + 'static,
+    ) where
+        F: Future<Output = Result<(), Failure>> + Send + 'static,
+    {
+        let work: Work = Arc::new(move |range, store| Box::pin(work(range, store)));
+        self.0.works.locked().push((what.into(), work));
+    }
+
+    /// The range is here, and its entities take messages.
+    pub(crate) fn opened(&self, range: Range, token: Token) {
+        let mut working = JoinSet::new();
+        for (what, work) in self.0.works.locked().clone() {
+            working.spawn(self.clone().keep_working(range, token, what, work));
+        }
+        *self.0.rooms[range.index()].working.locked() = working;
+    }
+
+    async fn keep_working(self, range: Range, token: Token, what: String, work: Work) {
+        let mut failures = 0;
+        loop {
+            let begun = Instant::now();
+            let attempt = async {
+                let store = self.of_range(range, token).await?;
+                let mut replaced = self.0.rooms[range.index()].replaced.subscribe();
+                tokio::select! {
+                    done = work(range.0, store) => done,
+                    _ = replaced.changed() => Err(Failure::msg("its store has failed")),
+                }
+            };
+            let error = match AssertUnwindSafe(attempt).catch_unwind().await {
+                Ok(Ok(())) => return,
+                Ok(Err(error)) => error,
+                Err(_) => Failure::msg("it has panicked"),
+            };
+            failures = if begun.elapsed() > AGAIN.1 {
+                1
+            } else {
+                failures + 1
+            };
+            tracing::warn!(%range, what, %error, "work with the store of a range is begun again");
+            sleep(grown(AGAIN.0, AGAIN.1, 2.0, failures)).await;
+        }
     }
 
     /// The same as a function, for [persistent](treewarden_entities::Kind) kinds that open a store for each shard: `Kind::persistent_in`.
@@ -103,7 +187,10 @@ impl Stores {
     async fn open(&self, range: Range, token: Token) -> Result<Store, OpenError> {
         let until = Instant::now() + LOCKED_MAX;
         loop {
-            let options = StoreOptions::new().token(token).seal_after(SEAL_AFTER);
+            let options = StoreOptions::new()
+                .token(token)
+                .seal_after(SEAL_AFTER)
+                .scrub_rate(SCRUB_RATE);
             match (self.0.open)(range.0, options).await {
                 Err(OpenError::Storage(error))
                     if error.kind == StorageErrorKind::InUse && Instant::now() < until =>
@@ -117,7 +204,10 @@ impl Stores {
 
     /// The range goes elsewhere, and nothing of it runs here any more.
     pub(crate) async fn close(&self, range: Range) {
-        if let Some((_, store)) = self.0.rooms[range.index()].lock().await.take() {
+        let room = &self.0.rooms[range.index()];
+        let mut working = std::mem::take(&mut *room.working.locked());
+        working.shutdown().await;
+        if let Some((_, store)) = room.store.lock().await.take() {
             close(range, &store).await;
         }
     }
@@ -138,5 +228,62 @@ impl Clone for Stores {
 impl fmt::Debug for Stores {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Stores").finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::sync::mpsc;
+    use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
+    use treewarden_persistence::{Expected, NewEvent};
+
+    use super::*;
+
+    fn on(disk: &SimulatedDisk) -> Stores {
+        let disk = disk.clone();
+        Stores::new(move |_| disk.storage())
+    }
+
+    async fn writes(stores: &Stores, token: u64) -> bool {
+        let journal = stores.journal(&7_u64, Token(token)).await.unwrap();
+        let events = [NewEvent::new("paid", 1, b"")];
+        journal.append(Expected::Any, &events).await.is_ok()
+    }
+
+    #[tokio::test]
+    async fn a_store_that_has_failed_is_opened_again() {
+        let disk = SimulatedDisk::seeded(1);
+        let stores = on(&disk);
+        assert!(writes(&stores, 5).await);
+        disk.inject(Operation::Sync, 0, Fault::Fails);
+        assert!(!writes(&stores, 5).await);
+        assert!(writes(&stores, 5).await);
+    }
+
+    #[tokio::test]
+    async fn whoever_comes_with_an_old_token_closes_nothing() {
+        let stores = on(&SimulatedDisk::seeded(1));
+        let journal = stores.journal(&7_u64, Token(5)).await.unwrap();
+        let late = stores.journal(&7_u64, Token(4)).await;
+        assert!(matches!(late, Err(OpenError::Fenced { .. })), "{late:?}");
+        let events = [NewEvent::new("paid", 1, b"")];
+        journal.append(Expected::Any, &events).await.unwrap();
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn work_is_begun_again_after_a_failure_and_ends_before_its_range_goes() {
+        let stores = on(&SimulatedDisk::seeded(1));
+        let (begins, mut begun) = mpsc::unbounded_channel();
+        stores.for_each_range("waiting", move |_, _| {
+            let (end, ended) = tokio::sync::oneshot::channel::<()>();
+            begins.send(end).unwrap();
+            async move { Ok(ended.await?) }
+        });
+        stores.opened(Range(3), Token(5));
+        drop(begun.recv().await);
+        let second = begun.recv().await.unwrap();
+        assert!(!second.is_closed());
+        stores.close(Range(3)).await;
+        assert!(second.is_closed());
     }
 }

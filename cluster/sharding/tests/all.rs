@@ -5,4 +5,5 @@ mod moves;
 mod names;
 #[cfg(unix)]
 mod processes;
+mod reminders;
 mod replicated;

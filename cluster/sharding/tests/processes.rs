@@ -46,6 +46,8 @@ fn no_money_is_lost_or_made_when_a_node_is_killed_and_another_one_leaves() {
         nodes.start(name).unwrap();
     }
     nodes.wait_for_all().unwrap();
+    assert_eq!(nodes.total().unwrap(), (ACCOUNTS * account::BEGIN, 0));
+    nodes.start_transfers(50).unwrap();
     // It votes, and may lead.
     nodes.kill("a").unwrap();
     nodes.drain("d").unwrap();

@@ -165,6 +165,8 @@ where
             && let Some(closing) = shard.closing.take()
         {
             shard.token = None;
+            // Gives its memory back.
+            shard.table = Default::default();
             self.desk.tell_of_shard(ShardChange::Closed { shard: id });
             closing.reply.send(closing.so_far);
         }

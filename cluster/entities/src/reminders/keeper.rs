@@ -1,11 +1,12 @@
 //! The actor that keeps the reminders of a kind, and tells entities what is due.
 
+use std::marker::PhantomData;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use tokio::runtime::Handle;
 use tokio::time::Instant;
 use treewarden_persistence::actor::{Effects, EventSourced, Stored};
-use treewarden_runtime::{ActorRef, Failure, MessageContext, Receipt, Reply};
+use treewarden_runtime::{Failure, MessageContext, Receipt, Reply};
 
 use super::Reminder;
 use super::record::{Event, Record, State};
@@ -42,7 +43,7 @@ pub(super) enum Order<K, R> {
 
 /// `M` is what the entities take.
 pub(super) struct Keeper<K, M, R> {
-    myself: ActorRef<Order<K, R>>,
+    messages: PhantomData<fn(R)>,
     entities: Entities<K, M>,
     wall_clock: fn() -> SystemTime,
     schedule: Schedule,
@@ -56,13 +57,9 @@ where
     M: From<R> + Send + 'static,
     R: Stored + Send + 'static,
 {
-    pub(super) fn new(
-        myself: ActorRef<Order<K, R>>,
-        entities: Entities<K, M>,
-        wall_clock: fn() -> SystemTime,
-    ) -> Self {
+    pub(super) fn new(entities: Entities<K, M>, wall_clock: fn() -> SystemTime) -> Self {
         Self {
-            myself,
+            messages: PhantomData,
             entities,
             wall_clock,
             schedule: Schedule::default(),
@@ -104,7 +101,7 @@ where
                 );
                 continue;
             };
-            let myself = self.myself.clone();
+            let myself = cx.context().myself();
             let receipt = Receipt::new(move |is_handled| {
                 if is_handled {
                     // Without room it is offered once more.

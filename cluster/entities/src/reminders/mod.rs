@@ -20,9 +20,9 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime};
 
 use treewarden_base::clock;
-use treewarden_persistence::Store;
 use treewarden_persistence::actor::{PersistentOptions, Snapshots, Stored};
-use treewarden_runtime::{ActorRef, AskError, Reply};
+use treewarden_persistence::{Journal, Store};
+use treewarden_runtime::{ActorRef, AskError, Reply, System};
 use treewarden_supervisor::Child;
 
 use self::keeper::{Keeper, Order};
@@ -128,15 +128,52 @@ impl<K: Key, R: Stored + Send + 'static> Reminders<K, R> {
             keeper: Arc::default(),
         };
         let (known, entities) = (reminders.keeper.clone(), entities.clone());
-        let snapshots = Snapshots::every(SNAPSHOT_AFTER).delete_events();
-        let options = PersistentOptions::<Keeper<K, M, R>>::new().snapshots(snapshots);
-        let journal = store.journal(format!("$reminders/{name}"));
+        let (options, journal) = Self::kept(name, store);
         let child = options.child(format!("{name}-reminders"), &journal, move |init| {
             known.get_or_init(|| init.myself());
-            let keeper = Keeper::new(init.myself(), entities.clone(), wall_clock);
+            let keeper = Keeper::new(entities.clone(), wall_clock);
             async move { Ok(keeper) }
         });
         (reminders, child)
+    }
+
+    /// The same outside a tree, for stores that come and go. The keeper runs until the future is dropped, which resolves if it ends before.
+    #[doc(hidden)]
+    pub fn spawn<M>(
+        name: &str,
+        store: &Store,
+        entities: &Entities<K, M>,
+        system: &System,
+    ) -> (Self, impl Future<Output = ()> + Send + use<K, M, R>)
+    where
+        M: From<R> + Send + 'static,
+    {
+        struct KillOnDrop<M: Send + 'static>(ActorRef<M>);
+
+        impl<M: Send + 'static> Drop for KillOnDrop<M> {
+            fn drop(&mut self) {
+                self.0.kill();
+            }
+        }
+
+        let (options, journal) = Self::kept(name, store);
+        let keeper = options.actor(Keeper::new(entities.clone(), clock::now), &journal);
+        let running = KillOnDrop(system.spawn(keeper));
+        let keeper = Arc::new(OnceLock::from(running.0.clone()));
+        (Self { keeper }, async move {
+            running.0.closed().await;
+        })
+    }
+
+    fn kept<M>(name: &str, store: &Store) -> (PersistentOptions<Keeper<K, M, R>>, Journal)
+    where
+        M: From<R> + Send + 'static,
+    {
+        let snapshots = Snapshots::every(SNAPSHOT_AFTER).delete_events();
+        (
+            PersistentOptions::new().snapshots(snapshots),
+            store.journal(format!("$reminders/{name}")),
+        )
     }
 
     /// Has the entity with this key told `message` after `delay`. One with the same name for the same key is replaced.

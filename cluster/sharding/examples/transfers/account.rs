@@ -182,8 +182,14 @@ impl Account {
                 }
                 tokio::time::sleep(PAUSE).await;
             }
-            // If that is lost, it's offered again when the account starts anew.
-            let _ = accounts.tell(&from, AccountMsg::Arrived(number)).await;
+            // If it is lost with the account's node, it's offered again when the account starts anew.
+            while accounts
+                .tell(&from, AccountMsg::Arrived(number))
+                .await
+                .is_err()
+            {
+                tokio::time::sleep(PAUSE).await;
+            }
         });
     }
 }

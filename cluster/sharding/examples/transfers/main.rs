@@ -1,6 +1,6 @@
 //! Money moves between accounts while their nodes are killed, drained and added. In the end the total is exact.
 //!
-//! `cargo run --release -p treewarden-sharding --example transfers -- [--accounts N] [--rounds N] [--dir DIR] [--seed N]`
+//! `cargo run --release -p treewarden-sharding --example transfers -- [--accounts N] [--rounds N] [--rate N] [--dir DIR] [--seed N]`
 //!
 //! Five nodes, each a process with the library's default settings, on loopback. Three of them vote on the replicated store. The accounts have their
 //! journals in volumes, each on the disks of three nodes, a store for each range. In each round one node ends, and comes back:
@@ -9,6 +9,10 @@
 //! |---|---|---|
 //! | killed | gets SIGKILL in the middle of its work | the longest time that a caller on another node waited for an answer |
 //! | drained | hands its accounts over, and leaves | the same |
+//! | added | is back, and gets its share | the same |
+//!
+//! All accounts are woken before the first round, and asked in the end. One that has never paid and was never paid has no events. `--accounts 10000000` takes
+//! 5 GB and some minutes.
 //!
 //! | file | subject |
 //! |---|---|
@@ -35,7 +39,8 @@ pub(crate) type Outcome<T = ()> = Result<T, Box<dyn std::error::Error + Send + S
 const HELP: &str = "\
 transfers: money moves between accounts while their nodes are killed, drained and added
 
-  --accounts N   how many accounts there are, 2 to 100000 (default 200)
+  --accounts N   how many accounts there are, 2 to 100000000 (default 10000)
+  --rate N       transfers a second that are begun, on all nodes together, 5 to 100000 (default 500)
   --rounds N     how many nodes are killed or drained, one after the other, 1 to 1000 (default 6)
   --seed N       which ones, and in which order (default: another order each time)
   --dir DIR      where the accounts are kept (default: beside this program; removed in the end)";
@@ -45,6 +50,7 @@ const CALM: Duration = Duration::from_secs(2);
 
 struct Plan {
     accounts: u64,
+    rate: u32,
     rounds: usize,
     seed: u64,
     parent: PathBuf,
@@ -78,7 +84,8 @@ fn main() -> ExitCode {
 fn parse() -> Outcome<Option<Plan>> {
     let program = std::env::current_exe()?;
     let mut plan = Plan {
-        accounts: 200,
+        accounts: 10_000,
+        rate: 500,
         rounds: 6,
         seed: fresh_seed() % 1_000_000,
         parent: program.parent().map(PathBuf::from).unwrap_or_default(),
@@ -88,21 +95,21 @@ fn parse() -> Outcome<Option<Plan>> {
         match arg {
             Short('h') | Long("help") => return Ok(None),
             Long("accounts") => plan.accounts = args.value()?.parse()?,
+            Long("rate") => plan.rate = args.value()?.parse()?,
             Long("rounds") => plan.rounds = args.value()?.parse()?,
             Long("seed") => plan.seed = args.value()?.parse()?,
             Long("dir") => plan.parent = args.value()?.into(),
             other => return Err(other.unexpected().into()),
         }
     }
-    if !(2..=100_000).contains(&plan.accounts) {
-        return Err(format!(
-            "--accounts is {}; it lies between 2 and 100000",
-            plan.accounts
-        )
-        .into());
-    }
-    if !(1..=1000).contains(&plan.rounds) {
-        return Err(format!("--rounds is {}; it lies between 1 and 1000", plan.rounds).into());
+    for (flag, value, least, most) in [
+        ("accounts", plan.accounts, 2, 100_000_000),
+        ("rate", plan.rate.into(), 5, 100_000),
+        ("rounds", plan.rounds as u64, 1, 1000),
+    ] {
+        if !(least..=most).contains(&value) {
+            return Err(format!("--{flag} is {value}; it lies between {least} and {most}").into());
+        }
     }
     if !plan.parent.is_dir() {
         return Err(format!("--dir: {} is no folder", plan.parent.display()).into());
@@ -129,8 +136,12 @@ fn run(plan: &Plan) -> Outcome {
         nodes.start(name)?;
     }
     nodes.wait_for_all()?;
+    println!("all are awake; the total is {}", nodes.total()?.0);
+    nodes.start_transfers(plan.rate)?;
     std::thread::sleep(CALM);
     nodes.slowest()?;
+    std::thread::sleep(3 * CALM);
+    println!("all well   callers waited {} ms at most", nodes.slowest()?);
     for round in 0..plan.rounds {
         let name = nodes::NAMES[random.below(nodes::NAMES.len())];
         let what = if round % 2 == 0 { "killed" } else { "drained" };
@@ -146,6 +157,12 @@ fn run(plan: &Plan) -> Outcome {
         );
         nodes.start(name)?;
         nodes.wait_for_all()?;
+        nodes.start_transfers(plan.rate)?;
+        std::thread::sleep(CALM);
+        println!(
+            "{name} added    callers waited {} ms at most",
+            nodes.slowest()?
+        );
     }
     nodes.stop_transfers()?;
     let (total, transfers) = nodes.total()?;

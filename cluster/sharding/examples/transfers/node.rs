@@ -6,23 +6,25 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
+use futures_util::{StreamExt, stream};
 use tokio::sync::mpsc;
+use tokio::task::JoinSet;
 use tokio::time::Instant;
 use treewarden_base::random::{Random, fresh_seed};
 use treewarden_cluster::node::Key;
 use treewarden_cluster::{Node, NodeConfig};
 use treewarden_consensus::{Consensus, ConsensusConfig};
-use treewarden_entities::{Entities, Kind};
+use treewarden_entities::{Entities, Kind, SHARDS, ShardId};
 use treewarden_runtime::System;
 use treewarden_sharding::{Sharding, ShardingConfig, Stores};
 use treewarden_supervisor::Supervisor;
 use treewarden_volumes::{Volumes, VolumesConfig};
 
 use super::Outcome;
-use super::account::{Account, AccountMsg};
+use super::account::{Account, AccountMsg, Balance};
 
-/// Customers of each node, who do one thing after the other.
-const CUSTOMERS: usize = 4;
+/// How many customers of a node may wait at a time, and how many accounts it asks at once.
+const WAITING_MAX: usize = 256;
 /// How long a node may take to leave.
 const PATIENCE: Duration = Duration::from_secs(10);
 
@@ -65,12 +67,28 @@ async fn serve(name: &str, directory: &Path, accounts: u64, seeds: &[String]) ->
 
     let slowest = Arc::new(AtomicU64::new(0));
     let ends = Arc::new(AtomicBool::new(false));
-    for _ in 0..CUSTOMERS {
-        tokio::spawn(pay(handle.clone(), accounts, slowest.clone(), ends.clone()));
-    }
+    let mut customers = None;
     let mut orders = orders();
     while let Some(order) = orders.recv().await {
-        match order.as_str() {
+        let (order, rest) = order.split_once(' ').unwrap_or((&order, ""));
+        match order {
+            "pay" => {
+                let serving = serve_customers(
+                    handle.clone(),
+                    accounts,
+                    rest.parse()?,
+                    slowest.clone(),
+                    ends.clone(),
+                );
+                customers.get_or_insert_with(|| tokio::spawn(serving));
+            }
+            "owners" => {
+                let ranges = sharding.report().ranges.into_iter();
+                let owners: Vec<_> = ranges
+                    .map(|range| range.owner.unwrap_or(name.into()))
+                    .collect();
+                println!("owners {}", owners.join(" "));
+            }
             "report" => {
                 let report = sharding.report();
                 let is_still = report.nodes.values().all(|node| node.arriving == 0);
@@ -79,9 +97,19 @@ async fn serve(name: &str, directory: &Path, accounts: u64, seeds: &[String]) ->
             "slowest" => println!("slowest {}", slowest.swap(0, Ordering::Relaxed)),
             "stop" => {
                 ends.store(true, Ordering::Relaxed);
+                if let Some(customers) = customers.take() {
+                    customers.await?;
+                }
                 println!("stopped");
             }
-            "total" => println!("total {}", total(&handle, accounts).await),
+            "total" => {
+                let is_mine: Vec<_> = rest.split(' ').map(|owner| owner == name).collect();
+                let range = |account: &u64| {
+                    usize::from(ShardId::of(account).get()) * is_mine.len() / SHARDS
+                };
+                let mine = (0..accounts).filter(|account| is_mine[range(account)]);
+                println!("total {}", total(&handle, mine).await);
+            }
             "drain" => {
                 ends.store(true, Ordering::Relaxed);
                 tree.shutdown().await;
@@ -94,49 +122,58 @@ async fn serve(name: &str, directory: &Path, accounts: u64, seeds: &[String]) ->
     Ok(())
 }
 
-/// One customer, who writes down how long he had to wait.
-async fn pay(
+/// Customers come at this rate, whether those before them still wait or not.
+async fn serve_customers(
     handle: Entities<u64, AccountMsg>,
     accounts: u64,
+    rate: u32,
     slowest: Arc<AtomicU64>,
     ends: Arc<AtomicBool>,
 ) {
     let mut random = Random::new(fresh_seed());
+    let mut arrivals = tokio::time::interval(Duration::from_secs(1) / rate);
+    let mut waiting = JoinSet::new();
     while !ends.load(Ordering::Relaxed) {
+        arrivals.tick().await;
+        while waiting.try_join_next().is_some() {}
+        if waiting.len() == WAITING_MAX {
+            continue; // it goes to another bank
+        }
         let from = random.up_to(accounts - 1);
         let to = (from + 1 + random.up_to(accounts - 2)) % accounts;
         let amount = 1 + random.up_to(99);
-        let began = Instant::now();
-        // Whoever gets no answer doesn't know whether he has paid. He only wants to know that the account answers again.
-        let pay = |reply| AccountMsg::Pay { to, amount, reply };
-        if handle.ask(&from, pay).timeout(PATIENCE).await.is_err() {
-            while handle
-                .ask(&from, AccountMsg::Look)
-                .timeout(PATIENCE)
-                .await
-                .is_err()
-            {
-                tokio::time::sleep(Duration::from_millis(5)).await;
+        let (handle, slowest, began) = (handle.clone(), slowest.clone(), Instant::now());
+        waiting.spawn(async move {
+            // Whoever gets no answer doesn't know whether he has paid. He only wants to know that the account answers again.
+            let pay = |reply| AccountMsg::Pay { to, amount, reply };
+            if handle.ask(&from, pay).timeout(PATIENCE).await.is_err() {
+                look(&handle, from).await;
             }
+            slowest.fetch_max(began.elapsed().as_millis() as u64, Ordering::Relaxed);
+        });
+    }
+    waiting.join_all().await;
+}
+
+async fn look(handle: &Entities<u64, AccountMsg>, account: u64) -> Balance {
+    loop {
+        match handle
+            .ask(&account, AccountMsg::Look)
+            .timeout(PATIENCE)
+            .await
+        {
+            Ok(balance) => return balance,
+            Err(_) => tokio::time::sleep(Duration::from_millis(20)).await,
         }
-        slowest.fetch_max(began.elapsed().as_millis() as u64, Ordering::Relaxed);
     }
 }
 
-/// What all have together, what is under way, and how many transfers there were.
-async fn total(handle: &Entities<u64, AccountMsg>, accounts: u64) -> String {
+/// What they have together, what is under way, and how many transfers there were.
+async fn total(handle: &Entities<u64, AccountMsg>, accounts: impl Iterator<Item = u64>) -> String {
     let (mut has, mut under_way, mut paid) = (0, 0, 0);
-    for account in 0..accounts {
-        let balance = loop {
-            match handle
-                .ask(&account, AccountMsg::Look)
-                .timeout(PATIENCE)
-                .await
-            {
-                Ok(balance) => break balance,
-                Err(_) => tokio::time::sleep(Duration::from_millis(20)).await,
-            }
-        };
+    let looks = stream::iter(accounts).map(|account| look(handle, account));
+    let mut balances = looks.buffer_unordered(WAITING_MAX);
+    while let Some(balance) = balances.next().await {
         has += balance.has;
         under_way += balance.under_way;
         paid += balance.paid;

@@ -12,7 +12,7 @@ use super::Outcome;
 /// The first three vote.
 pub(crate) const NAMES: [&str; 5] = ["a", "b", "c", "d", "e"];
 /// How long anything is waited for.
-const PATIENCE: Duration = Duration::from_secs(60);
+const PATIENCE: Duration = Duration::from_secs(300);
 const PAUSE: Duration = Duration::from_millis(100);
 
 struct Running {
@@ -111,6 +111,14 @@ impl Nodes {
         Ok(slowest)
     }
 
+    /// So many a second, when all nodes run. Those that are at it already go on.
+    pub(crate) fn start_transfers(&mut self, rate: u32) -> Outcome {
+        for running in self.running.values_mut() {
+            running.order(&format!("pay {}", rate / NAMES.len() as u32))?;
+        }
+        Ok(())
+    }
+
     pub(crate) fn stop_transfers(&mut self) -> Outcome {
         for running in self.running.values_mut() {
             running.ask("stop", "stopped")?;
@@ -120,24 +128,37 @@ impl Nodes {
 
     /// What all accounts have when nothing is under way any more, and how often somebody has paid.
     pub(crate) fn total(&mut self) -> Outcome<(u64, u64)> {
-        let running = self.running.values_mut().next().ok_or("no node runs")?;
-        let (begun, mut before) = (Instant::now(), String::new());
+        let (begun, mut before) = (Instant::now(), None);
         loop {
-            let said = running.ask("total", "total")?;
-            let numbers: Result<Vec<u64>, _> = said.split(' ').map(str::parse).collect();
-            let [has, under_way, paid] = numbers?[..] else {
-                return Err(format!("a node says that the total is {said:?}").into());
-            };
-            // Twice the same: nobody paid between the questions to the first and the last account.
-            if under_way == 0 && said == before {
+            let sums = self.count()?;
+            let [has, under_way, paid] = sums;
+            // Twice the same: nothing has arrived between the questions to the first and the last account.
+            if under_way == 0 && (paid == 0 || before == Some(sums)) {
                 return Ok((has, paid));
             }
             if begun.elapsed() > PATIENCE {
                 return Err(format!("{under_way} is still under way after {PATIENCE:?}").into());
             }
-            before = said;
+            before = Some(sums);
             std::thread::sleep(PAUSE);
         }
+    }
+
+    /// Each node asks the accounts that it has now, wherever they move meanwhile.
+    fn count(&mut self) -> Outcome<[u64; 3]> {
+        self.wait_for_all()?;
+        let first = self.running.values_mut().next().ok_or("no node runs")?;
+        let owners = first.ask("owners", "owners")?;
+        for running in self.running.values_mut() {
+            running.order(&format!("total {owners}"))?;
+        }
+        let mut sums = [0; 3];
+        for running in self.running.values_mut() {
+            for (sum, part) in sums.iter_mut().zip(running.hear("total")?.split(' ')) {
+                *sum += part.parse::<u64>()?;
+            }
+        }
+        Ok(sums)
     }
 }
 

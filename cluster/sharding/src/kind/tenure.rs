@@ -117,6 +117,9 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
             .locked()
             .extend(parcels.into_iter().flatten());
         self.open_shards(range, token).await;
+        if let Some(stores) = &self.stores {
+            stores.opened(range, Token(token));
+        }
         if let Ok(mut turn) = self.line(range).turn.try_lock() {
             turn.route.settled();
         }

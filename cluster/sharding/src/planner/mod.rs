@@ -25,12 +25,14 @@ mod view;
 use std::collections::HashMap;
 use std::time::Duration;
 
-use self::scales::Scales;
+use self::scales::{Scales, Weights};
 pub(crate) use self::view::{Member, Standing, View};
 use crate::table::{Change, Owner, Range, Table, To, Why};
 
 /// How many owners may not have taken a range, one after the other, before the last one is given all the time that it needs.
 const FROM_MAX: usize = 3;
+/// With so many planned moves at a time it begins, because each takes longer beside others. They double each second, so that a drain ends in time.
+const MOVES_FIRST: usize = 2;
 
 /// Where the limits of a planner are.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -52,6 +54,9 @@ pub(crate) struct Planner {
     /// Who is there, and since when.
     members: (Vec<Owner>, Duration),
     is_balancing: bool,
+    weights: Weights,
+    /// Since when planned moves have followed each other.
+    moving_since: Option<Duration>,
 }
 
 impl Planner {
@@ -61,13 +66,16 @@ impl Planner {
             since: HashMap::new(),
             members: (Vec::new(), Duration::ZERO),
             is_balancing: false,
+            weights: Weights::default(),
+            moving_since: None,
         }
     }
 
     /// What is to change. Each range is in it once at most.
     pub(crate) fn decide(&mut self, now: Duration, table: &Table, view: &View) -> Vec<Change> {
         self.note_members(now, view);
-        let mut scales = Scales::new(table, view);
+        self.weights.update(now, table, view);
+        let mut scales = Scales::new(table, view, &self.weights);
         let mut changes = Vec::new();
         let mut moving = 0;
         let mut free = Vec::new();
@@ -113,8 +121,11 @@ impl Planner {
                 changes.push(give(range, next, from, why));
             }
         }
-        let room = self.pace.moves_max.saturating_sub(moving);
+        let since = self.moving_since.unwrap_or(now);
+        let at_once = MOVES_FIRST << now.saturating_sub(since).as_secs().min(8);
+        let room = at_once.min(self.pace.moves_max).saturating_sub(moving);
         let moves = self.moves(now, table, view, &mut scales, room);
+        self.moving_since = (moving > 0 || !moves.is_empty()).then_some(since);
         changes.extend(moves);
         changes
     }

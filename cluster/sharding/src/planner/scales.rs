@@ -4,15 +4,17 @@
 //! happens, and by what they cost when something does. Nodes are compared by weight for their health: one at 50 % gets half.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use super::{Member, View};
-use crate::table::{Owner, Range, Table};
+use crate::table::{Owner, RANGES, Range, Table};
 
 /// Fewer messages a second and range than this count for nothing: moving costs more.
 const BUSY_MIN: f32 = 10.0;
 /// Balancing begins when the fullest and the emptiest node differ by this share of the average, and ends when they differ by less than the other.
 const TILTED: f32 = 0.25;
 const LEVEL: f32 = 0.1;
+const SMOOTHED_OVER: Duration = Duration::from_secs(30);
 
 pub(super) struct Scales<'v> {
     /// Who can be given something, with the weight that it has.
@@ -34,8 +36,24 @@ impl Pan<'_> {
     }
 }
 
-impl<'v> Scales<'v> {
-    pub(super) fn new(table: &Table, view: &'v View) -> Self {
+/// What each range weighs, smoothed: a short burst moves nothing, and a range keeps its weight while its next owner has not measured it yet.
+#[derive(Debug)]
+pub(super) struct Weights {
+    weights: Vec<f32>,
+    at: Duration,
+}
+
+impl Default for Weights {
+    fn default() -> Self {
+        Self {
+            weights: vec![1.0; RANGES],
+            at: Duration::ZERO,
+        }
+    }
+}
+
+impl Weights {
+    pub(super) fn update(&mut self, now: Duration, table: &Table, view: &View) {
         let busy = |range: Range| {
             let owner = table.place(range).owner.as_ref();
             let member =
@@ -45,7 +63,17 @@ impl<'v> Scales<'v> {
         };
         let busy: Vec<f32> = Range::all().map(busy).collect();
         let average = (busy.iter().sum::<f32>() / busy.len() as f32).max(BUSY_MIN);
-        let weights: Vec<f32> = busy.iter().map(|busy| 1.0 + busy / average).collect();
+        let passed = now.saturating_sub(std::mem::replace(&mut self.at, now));
+        let share = 1.0 - (-passed.div_duration_f32(SMOOTHED_OVER)).exp();
+        for (weight, busy) in self.weights.iter_mut().zip(busy) {
+            *weight += share * (1.0 + busy / average - *weight);
+        }
+    }
+}
+
+impl<'v> Scales<'v> {
+    pub(super) fn new(table: &Table, view: &'v View, weights: &Weights) -> Self {
+        let weights = weights.weights.clone();
         let candidates = view.candidates().into_iter();
         let mut pans: BTreeMap<&Owner, Pan<'_>> = candidates
             .map(|member| {

@@ -252,7 +252,7 @@ fn a_step_that_takes_too_long_goes_to_another_node() {
     let (range, slow, _) = next(&cluster).unwrap();
     assert_eq!(cluster.step(), []);
     cluster.now += PACE.step_max - Duration::from_millis(1);
-    assert_eq!(cluster.step(), []);
+    assert!(!cluster.step().contains(&Why::Overdue));
     cluster.now += Duration::from_millis(1);
     assert!(cluster.step().contains(&Why::Overdue));
     let place = cluster.table.place(range);
@@ -280,6 +280,10 @@ fn busy_ranges_are_spread_and_small_differences_move_nothing() {
     // All the work is at one node.
     cluster.member("a").busy = of_a.iter().map(|range| (*range, 1000.0)).collect();
     cluster.member("b").busy.clear();
+    cluster.now += Duration::from_secs(1);
+    cluster.step();
+    assert_eq!(cluster.moves, 0, "it may be a short burst");
+    cluster.now += Duration::from_secs(10);
     cluster.step();
     assert!(cluster.moves > 0);
     assert!(cluster.moves <= PACE.moves_max);
@@ -299,4 +303,39 @@ fn zones_and_health_decide_among_those_who_have_room() {
         counts["c"] >= 45 && counts["c"] <= 60,
         "half of the others': {counts:?}"
     );
+}
+
+#[test]
+fn ranges_that_their_new_owner_has_not_measured_yet_keep_their_weight() {
+    let mut cluster = Cluster::new();
+    cluster.join("a", "1");
+    cluster.rest();
+    cluster.member("a").busy = Range::all().map(|range| (range, 1000.0)).collect();
+    cluster.now += Duration::from_secs(300);
+    cluster.join("b", "1");
+    cluster.step();
+    cluster.now += PACE.calm;
+    while !cluster.step().is_empty() {
+        cluster.obey();
+    }
+    assert!(
+        (115..=128).contains(&cluster.counts()["b"]),
+        "{:?}",
+        cluster.counts()
+    );
+}
+
+#[test]
+fn a_drain_begins_with_two_moves_and_gets_faster_the_longer_it_takes() {
+    let mut cluster = Cluster::new();
+    cluster.join("a", "1");
+    cluster.join("b", "1");
+    cluster.rest();
+    cluster.member("a").standing = Standing::Draining;
+    for expected in [2, 4, 8, 16, 32, 64] {
+        let moves = cluster.step().into_iter().filter(|why| *why == Why::Drain);
+        assert_eq!(moves.count(), PACE.moves_max.min(expected));
+        cluster.obey();
+        cluster.now += Duration::from_secs(1);
+    }
 }

@@ -39,7 +39,7 @@ fn a_range_is_never_open_twice_while_nodes_crash_drain_and_lose_messages() {
 #[test]
 fn effects_are_one_line_also_when_nodes_stand_still_past_their_session() {
     let mut refused = 0;
-    for seed in seeds(3) {
+    for seed in seeds(8) {
         let trouble = Trouble {
             pauses: true,
             lost: 0.1,
