@@ -226,6 +226,7 @@
 //! | `consensus` (feature `consensus`) | `treewarden-consensus` | leases and a small map that a majority of some nodes agrees on |
 //! | `sharding` (feature `sharding`) | `treewarden-sharding` | entities spread over the nodes of a cluster |
 //! | `volumes` (feature `volumes`) | `treewarden-volumes` | files that several nodes keep, for stores |
+//! | `regions` (feature `regions`) | `treewarden-regions` | entities that several regions change at once |
 //! | `operate` (feature `operate`) | `treewarden-operate` | a page, metrics, health, logs, traces and alerts |
 //! | `chaos` (feature `chaos`) | `treewarden-chaos` | faults on purpose, which end by themselves, and experiments with them |
 //! | `actor` (feature `macros`) | `treewarden-macros` | the macro above |
@@ -248,6 +249,7 @@
 //! | `consensus` | leases and a map from your own nodes; includes `cluster` and `leases` |
 //! | `sharding` | entities on all nodes of a cluster; includes `consensus`, `entities` and `persistence` |
 //! | `volumes` | stores on the disks of several nodes; includes `consensus` and `persistence` |
+//! | `regions` | active-active entities, with convergent types; includes `sharding` and `persistence` |
 //! | `operate` | a page for people, and what Prometheus, Kubernetes and load balancers ask for |
 //! | `operate-tls` | that page over TLS, for people on other machines; includes `operate` |
 //! | `otlp`, `webhook` | traces to a collector; alerts to an address; include `operate` |
@@ -294,6 +296,9 @@ pub use treewarden_persistence as persistence;
 #[cfg(feature = "cluster")]
 #[doc(inline)]
 pub use treewarden_placement::{self as placement, singleton};
+#[cfg(feature = "regions")]
+#[doc(inline)]
+pub use treewarden_regions as regions;
 #[doc(inline)]
 pub use treewarden_resilience as resilience;
 #[doc(inline)]

@@ -24,6 +24,9 @@ pub(super) fn offer(node: &Arc<Inner>) {
         }
         let members = node.agent.members();
         let members = members.iter().filter_map(|member| down(&weak, member));
+        if node.is_secondary {
+            return Some(members.collect());
+        }
         let mut offered = vec![service(&weak, &node), retire(&weak)];
         #[cfg(feature = "file")]
         offered.extend(node.file.as_ref().map(|file| reload(&weak, file)));

@@ -43,6 +43,7 @@ pub struct NodeConfig {
     pub(super) links: LinkConfig,
     pub(super) security: Option<LinkSecurity>,
     pub(super) gate: Option<Gate>,
+    pub(super) is_secondary: bool,
     pub(super) consensus: Option<ConsensusSettings>,
     /// The file that it comes from.
     #[cfg(feature = "file")]
@@ -78,6 +79,7 @@ impl NodeConfig {
             links: LinkConfig::default(),
             security: None,
             gate: None,
+            is_secondary: false,
             consensus: None,
             #[cfg(feature = "file")]
             file: super::file::Origin::default(),
@@ -161,6 +163,19 @@ impl NodeConfig {
     /// What others shall know of this node. Its TCP address is filled in.
     pub fn metadata(mut self, metadata: Metadata) -> Self {
         self.metadata = metadata;
+        self
+    }
+
+    /// For a node that joins another cluster than the one that its process belongs to. Metrics, alerts, the audit and actions like `retire` stay those of the
+    /// process's own cluster. Of this node they have the end of its certificate, with the label `cluster`, and members to declare down.
+    pub fn secondary(mut self) -> Self {
+        self.is_secondary = true;
+        self
+    }
+
+    /// One more pair among the [values](Metadata::values) that others shall know.
+    pub fn value(mut self, key: impl Into<String>, value: impl Into<String>) -> Self {
+        self.metadata.values.insert(key.into(), value.into());
         self
     }
 

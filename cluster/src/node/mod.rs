@@ -118,6 +118,8 @@ struct Inner {
     local_addr: SocketAddr,
     /// It has no seeds: others find it.
     founds: bool,
+    /// See [`NodeConfig::secondary`].
+    is_secondary: bool,
     seeds: setup::Seeds,
     /// How many are about to make this node leave: while there are any, it does no work of singletons.
     leaving: watch::Sender<usize>,
@@ -152,6 +154,7 @@ impl Node {
             .map_err(|error| NodeError::from_bind(config.listen, Protocol::Tcp, error))?;
 
         let metadata = config.metadata_at(local_addr);
+        let is_secondary = config.is_secondary;
         let founds = config.seeds.is_empty();
         let seeds = setup::Seeds::of(&config.seeds);
         let cluster = config.cluster.clone();
@@ -219,6 +222,7 @@ impl Node {
             local_addr,
             founds,
             seeds,
+            is_secondary,
             leaving: watch::Sender::new(0),
             active_work: Arc::default(),
             elections_made: AtomicU64::new(0),
@@ -473,7 +477,10 @@ impl Inner {
 
 impl Root for Inner {
     fn setups(self: Arc<Self>) -> Vec<Setup> {
-        setup::of(&self)
+        match self.is_secondary {
+            true => Vec::new(),
+            false => setup::of(&self),
+        }
     }
 
     fn shutdown(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {

@@ -45,6 +45,13 @@ pub(super) fn show_figures(node: Weak<Inner>) {
     let stats = Arc::new(Mutex::new(AgentStats::default()));
     system.metrics().add(move || {
         let node = node.upgrade()?;
+        if node.is_secondary {
+            let mut family = certificate(node.certificate_ends()?);
+            family.samples[0]
+                .labels
+                .push(("cluster", node.cluster.clone().into()));
+            return Some(vec![family]);
+        }
         let mut families = links(node.links.counters());
         families.push(members(&node));
         families.extend(node.certificate_ends().map(certificate));

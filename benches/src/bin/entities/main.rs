@@ -7,16 +7,19 @@
 //! - `account`: what the actors do, and when all have done it
 //! - `measure`: the workloads, once for every system
 //! - `systems`: the systems
+//! - `cluster`, `regions`: the workloads with several nodes, which share one process and its two workers
 //! - `report`: the processes, the table and the gates
 
 use std::process::ExitCode;
 
 mod account;
 mod cli;
+mod cluster;
 mod measure;
 #[expect(dead_code, reason = "the peak is for other benchmarks")]
 #[path = "../../memory.rs"]
 mod memory;
+mod regions;
 mod report;
 mod systems;
 

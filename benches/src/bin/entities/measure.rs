@@ -17,10 +17,21 @@ pub(crate) enum Workload {
     First,
     Tell,
     Alive,
+    Remote,
+    Durable,
+    Regions,
 }
 
 impl Workload {
-    pub(crate) const ALL: [Self; 4] = [Self::Bytes, Self::First, Self::Tell, Self::Alive];
+    pub(crate) const ALL: [Self; 7] = [
+        Self::Bytes,
+        Self::First,
+        Self::Tell,
+        Self::Alive,
+        Self::Remote,
+        Self::Durable,
+        Self::Regions,
+    ];
 
     pub(crate) fn name(self) -> &'static str {
         match self {
@@ -28,13 +39,17 @@ impl Workload {
             Self::First => "first",
             Self::Tell => "tell",
             Self::Alive => "alive",
+            Self::Remote => "remote",
+            Self::Durable => "durable",
+            Self::Regions => "regions",
         }
     }
 
     pub(crate) fn unit(self) -> &'static str {
         match self {
             Self::Bytes | Self::Alive => "bytes",
-            Self::First | Self::Tell => "ns",
+            Self::First | Self::Tell | Self::Remote => "ns",
+            Self::Durable | Self::Regions => "a second",
         }
     }
 
@@ -66,7 +81,8 @@ pub(crate) async fn measure(mut accounts: impl Accounts, workload: Workload, key
             start(&mut accounts, 0..keys).await;
             begun.elapsed().as_nanos() as f64 / keys as f64
         }
-        Workload::Tell => {
+        Workload::Durable | Workload::Regions => unreachable!("these accounts write nothing"),
+        Workload::Tell | Workload::Remote => {
             start(&mut accounts, 0..RUNNING).await;
             let messages = 10 * keys;
             expect(RUNNING);

@@ -15,8 +15,7 @@ pub(crate) fn compare(plan: &Plan) -> io::Result<bool> {
     let mut rows = Vec::new();
     for &workload in &plan.workloads {
         let systems = plan.systems.iter().copied();
-        let measured =
-            systems.filter(|system| workload != Workload::Alive || *system == System::Entities);
+        let measured = systems.filter(|system| system.has(workload));
         let mut figures: Vec<_> = measured.map(|system| (system, Vec::new())).collect();
         let (rounds, keys) = match workload {
             Workload::Alive => (1, plan.alive),

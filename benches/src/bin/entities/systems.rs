@@ -9,6 +9,7 @@ use treewarden_supervisor::{Supervisor, Tree};
 
 use crate::account::{Account, Msg};
 use crate::measure::{Accounts, Workload, measure};
+use crate::{cluster, regions};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum System {
@@ -18,15 +19,18 @@ pub(crate) enum System {
     Ractor,
     Kameo,
     Actix,
+    /// The limit of what is durable.
+    File,
 }
 
 impl System {
-    pub(crate) const ALL: [Self; 5] = [
+    pub(crate) const ALL: [Self; 6] = [
         Self::Entities,
         Self::Actors,
         Self::Ractor,
         Self::Kameo,
         Self::Actix,
+        Self::File,
     ];
 
     pub(crate) fn name(self) -> &'static str {
@@ -36,6 +40,7 @@ impl System {
             Self::Ractor => "ractor",
             Self::Kameo => "kameo",
             Self::Actix => "actix",
+            Self::File => "file",
         }
     }
 
@@ -43,9 +48,30 @@ impl System {
         Self::ALL.into_iter().find(|system| system.name() == name)
     }
 
+    pub(crate) fn has(self, workload: Workload) -> bool {
+        match workload {
+            Workload::Bytes | Workload::First | Workload::Tell => self != Self::File,
+            Workload::Alive | Workload::Regions => self == Self::Entities,
+            Workload::Remote => matches!(self, Self::Entities | Self::Actors),
+            Workload::Durable => matches!(self, Self::Entities | Self::File),
+        }
+    }
+
     /// In this process.
     pub(crate) fn measure(self, workload: Workload, keys: u64) -> f64 {
         match self {
+            Self::File => cluster::file(keys).expect("the file is written"),
+            _ if workload == Workload::Remote => {
+                on_workers(
+                    async move { cluster::remote(self, keys).await.expect("the nodes work") },
+                )
+            }
+            _ if workload == Workload::Durable => {
+                on_workers(async move { cluster::durable(keys).await.expect("the nodes work") })
+            }
+            _ if workload == Workload::Regions => {
+                on_workers(async move { regions::changes(keys).await.expect("the regions work") })
+            }
             Self::Entities => {
                 on_workers(
                     async move { measure(EntityAccounts::new().await, workload, keys).await },

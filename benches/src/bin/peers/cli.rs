@@ -13,7 +13,7 @@ use crate::workload::{Measurement, RuntimeKind, Scale, Workload};
 pub(crate) const HELP: &str = "\
 peers: Treewarden beside other actor systems
 
-Usage: peers [--quick] [--rounds N] [--only WORKLOAD]... [--system SYSTEM]... [--runtime multi|current] [--json FILE]
+Usage: peers [--quick] [--rounds N] [--only WORKLOAD]... [--system SYSTEM]... [--runtime KIND]... [--json FILE]
 
   --quick            smaller sizes, 3 rounds; begins no round that would end after 10 minutes
   --rounds N         how often everything is measured, 1 to 100 (default 5)
@@ -21,7 +21,7 @@ Usage: peers [--quick] [--rounds N] [--only WORKLOAD]... [--system SYSTEM]... [-
                      bytes, crash-p50, crash-p99 or peak-memory; can be repeated
   --system SYSTEM    treewarden, ractor, kameo, actix, actix-one, xtra, tokio, least (what tasks of tokio cost without
                      anything else), erlang or erlang-gen; can be repeated
-  --runtime KIND     multi (tokio multi_thread, 2 workers) or current (current_thread); default both
+  --runtime KIND     multi (tokio multi_thread, 2 workers) or current (current_thread); default both. Also multi-4 and multi-16
   --json FILE        writes the figures as JSON, too
 ";
 
@@ -144,7 +144,7 @@ pub(crate) fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Command,
         rounds: rounds.unwrap_or(if quick { 3 } else { 5 }),
         workloads: or_all(workloads, &Workload::ALL),
         systems: or_all(systems, &System::ALL),
-        kinds: or_all(kinds, &RuntimeKind::ALL),
+        kinds: or_all(kinds, &RuntimeKind::USUAL),
         json,
     }))
 }

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use tokio::task::JoinHandle;
 
 use crate::goal::Goal;
-use crate::workload::{RuntimeKind, WORKERS};
+use crate::workload::RuntimeKind;
 
 /// A message's content.
 pub(crate) trait Payload: Copy + Send + Sync + 'static {
@@ -239,14 +239,16 @@ impl Drop for Alive {
 /// The runtime of every system that does not bring its own.
 pub(crate) fn tokio_runtime(kind: RuntimeKind) -> tokio::runtime::Runtime {
     let mut builder = match kind {
-        RuntimeKind::Multi => tokio::runtime::Builder::new_multi_thread(),
+        RuntimeKind::Multi | RuntimeKind::Multi4 | RuntimeKind::Multi16 => {
+            tokio::runtime::Builder::new_multi_thread()
+        }
         RuntimeKind::Current => tokio::runtime::Builder::new_current_thread(),
     };
     // With everything that `#[tokio::main]` switches on: without input and output a sleeping worker waits on a lock, which takes
     // another 80 ns of each hop between two actors.
     builder
-        .worker_threads(WORKERS)
+        .worker_threads(kind.workers())
         .enable_all()
         .build()
-        .expect("the runtime needs two threads of the system")
+        .expect("the runtime needs threads of the system")
 }

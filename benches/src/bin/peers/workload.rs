@@ -244,18 +244,34 @@ impl Measurement {
 /// The tokio runtime that a measurement runs on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum RuntimeKind {
-    /// `multi_thread` with [`WORKERS`] workers.
+    /// `multi_thread` with two workers.
     Multi,
+    /// The same with 4 and with 16, however many cores there are.
+    Multi4,
+    Multi16,
     /// `current_thread`.
     Current,
 }
 
 impl RuntimeKind {
-    pub(crate) const ALL: [RuntimeKind; 2] = [RuntimeKind::Multi, RuntimeKind::Current];
+    pub(crate) const ALL: [RuntimeKind; 4] =
+        [Self::Multi, Self::Multi4, Self::Multi16, Self::Current];
+    pub(crate) const USUAL: [RuntimeKind; 2] = [Self::Multi, Self::Current];
+
+    pub(crate) fn workers(self) -> usize {
+        match self {
+            Self::Current => 1,
+            Self::Multi => 2,
+            Self::Multi4 => 4,
+            Self::Multi16 => 16,
+        }
+    }
 
     pub(crate) fn name(self) -> &'static str {
         match self {
             RuntimeKind::Multi => "multi",
+            RuntimeKind::Multi4 => "multi-4",
+            RuntimeKind::Multi16 => "multi-16",
             RuntimeKind::Current => "current",
         }
     }
@@ -267,8 +283,6 @@ impl RuntimeKind {
     }
 }
 
-/// Workers of the `multi` runtime.
-pub(crate) const WORKERS: usize = 2;
 /// Messages that a bounded mailbox holds, for every system that has bounded mailboxes.
 pub(crate) const CAPACITY: usize = 1024;
 /// Clients of `ask-64`.

@@ -147,7 +147,7 @@ impl<const ARBITERS: usize> Peer for Actix<ARBITERS> {
         F::Output: Send + 'static,
     {
         System::new().block_on(async move {
-            if kind == RuntimeKind::Multi && ARBITERS == 2 {
+            if kind != RuntimeKind::Current && ARBITERS == 2 {
                 // The arbiter's thread ends with the process.
                 SECOND.get_or_init(|| Arbiter::new().handle());
             }

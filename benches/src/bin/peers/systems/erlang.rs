@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::{env, fs, io, process};
 
-use crate::workload::{Measurement, RuntimeKind, Scale, WORKERS};
+use crate::workload::{Measurement, RuntimeKind, Scale};
 
 /// What stands for an actor.
 #[derive(Clone, Copy, Debug)]
@@ -70,10 +70,7 @@ impl Compiled {
         kind: RuntimeKind,
         scale: Scale,
     ) -> Command {
-        let schedulers = match kind {
-            RuntimeKind::Multi => WORKERS,
-            RuntimeKind::Current => 1,
-        };
+        let schedulers = kind.workers();
         let mut command = Command::new("erl");
         command.args([
             "-noinput",

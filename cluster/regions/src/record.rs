@@ -1,0 +1,86 @@
+//! A state as it is written and sent: its key, then its fields, with postcard. It is the last event of the entity's journal, `KIND/KEY`.
+
+use std::cmp::Ordering;
+
+use serde::{Deserialize, Serialize};
+use treewarden_cluster::remote::SharedBytes;
+use treewarden_persistence::{Event, Journal, NewEvent, ReadError};
+use treewarden_runtime::Failure;
+
+use crate::replicated::Replicated;
+
+/// Of the events. Another format gets another name; their version is the user's.
+const NAME: &str = "replicated-1";
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Record {
+    version: u32,
+    bytes: SharedBytes,
+}
+
+impl Record {
+    pub(crate) fn new<S: Replicated>(key: &S::Key, state: &S) -> Result<Self, Failure> {
+        let bytes = postcard::to_allocvec(&(key, state))?.into();
+        Ok(Self {
+            version: S::VERSION,
+            bytes,
+        })
+    }
+
+    pub(crate) fn of(event: &Event<'_>) -> Result<Self, Failure> {
+        if event.name != NAME {
+            return Err(Failure::msg(format!(
+                "the journal has an event {:?}, which is no replicated state: give this kind a name that no other one has had",
+                event.name
+            )));
+        }
+        Ok(Self {
+            version: event.version,
+            bytes: event.payload.to_vec().into(),
+        })
+    }
+
+    /// The newest one of a journal.
+    pub(crate) async fn last(journal: &Journal) -> Result<Option<Self>, Failure> {
+        loop {
+            let sequence = journal.last_sequence();
+            let mut replay = journal.replay(sequence..);
+            let events = match replay.next().await {
+                // Its entity has written newer ones meanwhile.
+                Err(ReadError::Gone { .. }) if journal.last_sequence() > sequence => continue,
+                events => events?,
+            };
+            let last = events.and_then(|events| events.iter().last());
+            return last.as_ref().map(Self::of).transpose();
+        }
+    }
+
+    pub(crate) fn event(&self) -> NewEvent<'_> {
+        NewEvent::new(NAME, self.version, &self.bytes)
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.bytes.len()
+    }
+
+    pub(crate) fn key<S: Replicated>(&self) -> Result<S::Key, Failure> {
+        Ok(postcard::take_from_bytes(&self.bytes)?.0)
+    }
+
+    pub(crate) fn state<S: Replicated>(&self) -> Result<S, Failure> {
+        let (_, fields) = postcard::take_from_bytes::<S::Key>(&self.bytes)?;
+        let (version, known) = (self.version, S::VERSION);
+        match version.cmp(&known) {
+            Ordering::Less => S::upgrade(version, fields),
+            Ordering::Equal => match postcard::take_from_bytes(fields) {
+                Ok((state, [])) => Ok(state),
+                _ => Err(Failure::msg(format!(
+                    "a state of version {version} has other fields than this program's: raise Replicated::VERSION when they change"
+                ))),
+            },
+            Ordering::Greater => Err(Failure::msg(format!(
+                "a state has version {version}, and this program reads up to {known}: update it"
+            ))),
+        }
+    }
+}

@@ -1,0 +1,217 @@
+//! How far other regions are behind: for people, and as metrics.
+
+use std::collections::{BTreeMap, HashMap};
+use std::fmt;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, SystemTime};
+
+use tokio::time::Instant;
+use treewarden_base::clock;
+use treewarden_base::sync::MutexExt;
+use treewarden_runtime::{Action, Failure, MetricFamily, System};
+
+use crate::regions::Shared;
+
+/// The other regions, as this process sees them.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Report {
+    /// By name.
+    pub regions: BTreeMap<String, RegionReport>,
+}
+
+/// One other region.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RegionReport {
+    /// How many of its nodes can be reached.
+    pub nodes: usize,
+    /// How old the oldest state is that is on its way there: what happened here since may be nowhere else.
+    pub lag: Duration,
+    /// Why the last attempt to send that state failed.
+    pub trouble: Option<String>,
+    /// States that it has taken since this process began.
+    pub sent: u64,
+    /// How often all states of a store had to be sent again.
+    pub resyncs: u64,
+}
+
+/// What the senders to each region have to say.
+pub(crate) struct Statuses(BTreeMap<String, Arc<Mutex<Senders>>>);
+
+#[derive(Default)]
+struct Senders {
+    last_id: u64,
+    waiting: HashMap<u64, Waiting>,
+    sent: u64,
+    resyncs: u64,
+}
+
+struct Waiting {
+    since: Instant,
+    /// How old its states were by then.
+    age: Duration,
+    trouble: Option<String>,
+}
+
+/// Where one sender says it.
+pub(crate) struct Status {
+    region: String,
+    senders: Arc<Mutex<Senders>>,
+    id: u64,
+}
+
+impl Statuses {
+    pub(crate) fn new<'r>(regions: impl Iterator<Item = &'r String>) -> Self {
+        Self(
+            regions
+                .map(|region| (region.clone(), Arc::default()))
+                .collect(),
+        )
+    }
+
+    pub(crate) fn add(&self, region: &str) -> Status {
+        let mut senders = self.0[region].locked();
+        senders.last_id += 1;
+        Status {
+            region: region.to_owned(),
+            senders: self.0[region].clone(),
+            id: senders.last_id,
+        }
+    }
+}
+
+impl Senders {
+    fn have_trouble(&self) -> bool {
+        self.waiting.values().any(|one| one.trouble.is_some())
+    }
+}
+
+impl Status {
+    /// States are on their way, of which the first was written at this time.
+    pub(crate) fn is_behind(&self, written: Option<SystemTime>) {
+        let age = written.and_then(|written| clock::now().duration_since(written).ok());
+        let waiting = Waiting {
+            since: Instant::now(),
+            age: age.unwrap_or_default(),
+            trouble: None,
+        };
+        self.senders.locked().waiting.insert(self.id, waiting);
+    }
+
+    /// The log hears of it once for a region, however many stores there are.
+    pub(crate) fn failed(&self, why: String) {
+        let mut senders = self.senders.locked();
+        let is_news = !senders.have_trouble();
+        if let Some(waiting) = senders.waiting.get_mut(&self.id) {
+            waiting.trouble = Some(why.clone());
+        }
+        drop(senders);
+        if is_news {
+            tracing::warn!(region = self.region, why, "changes wait for another region");
+        }
+    }
+
+    pub(crate) fn sent(&self, states: usize) {
+        let mut senders = self.senders.locked();
+        senders.sent += states as u64;
+        let trouble = senders.waiting.remove(&self.id).and_then(|one| one.trouble);
+        let is_news = trouble.is_some() && !senders.have_trouble();
+        drop(senders);
+        if is_news {
+            tracing::info!(region = self.region, "another region takes changes again");
+        }
+    }
+
+    pub(crate) fn began_anew(&self) {
+        self.senders.locked().resyncs += 1;
+    }
+}
+
+impl Drop for Status {
+    fn drop(&mut self) {
+        self.senders.locked().waiting.remove(&self.id);
+    }
+}
+
+pub(crate) fn report(shared: &Shared) -> Report {
+    let regions = shared.statuses.0.iter().map(|(region, senders)| {
+        let nodes = shared.nodes(region).len();
+        let senders = senders.locked();
+        let waiting = senders.waiting.values();
+        let oldest = waiting
+            .map(|one| (one.age + one.since.elapsed(), &one.trouble))
+            .max();
+        let (lag, trouble) = oldest.unwrap_or((Duration::ZERO, &None));
+        let report = RegionReport {
+            nodes,
+            lag,
+            trouble: trouble.clone(),
+            sent: senders.sent,
+            resyncs: senders.resyncs,
+        };
+        (region.clone(), report)
+    });
+    Report {
+        regions: regions.collect(),
+    }
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for (name, region) in &self.regions {
+            let (lag, nodes, sent) = (region.lag.as_secs_f64(), region.nodes, region.sent);
+            write!(
+                f,
+                "{name}: {lag:.1} s behind, {nodes} of its nodes reached, {sent} states sent"
+            )?;
+            match &region.trouble {
+                Some(why) => writeln!(f, "; {why}")?,
+                None => writeln!(f)?,
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Shows metrics and offers the report, for as long as the part exists.
+pub(crate) fn show(system: &System, shared: &Arc<Shared>) {
+    let weak = Arc::downgrade(shared);
+    system.metrics().add(move || {
+        let mut families = [
+            MetricFamily::gauge(
+                "regions_lag_seconds",
+                "Age of the oldest state that is on its way to another region.",
+            ),
+            MetricFamily::counter(
+                "regions_sent_total",
+                "States that another region has taken.",
+            ),
+            MetricFamily::counter(
+                "regions_resyncs_total",
+                "Stores whose states were all sent to another region again.",
+            ),
+        ];
+        for (name, region) in report(&*weak.upgrade()?).regions {
+            let values = [
+                region.lag.as_secs_f64(),
+                region.sent as f64,
+                region.resyncs as f64,
+            ];
+            for (family, value) in families.iter_mut().zip(values) {
+                family.push([("to", name.clone().into())], value);
+            }
+        }
+        Some(families.into())
+    });
+    let weak = Arc::downgrade(shared);
+    system.actions().add(move || {
+        let path = format!("regions/{}", weak.upgrade()?.config.region);
+        let effect = "Says how far other regions are behind, and why. Nothing changes.";
+        let weak = weak.clone();
+        Some(vec![Action::new(path, "report", effect, move |_| {
+            let said = weak.upgrade().map(|shared| report(&shared).to_string());
+            async move { said.ok_or_else(|| Failure::msg("this process has no part in it any more")) }
+        })])
+    });
+}

@@ -1,0 +1,207 @@
+//! Sends what changes in one store to one other region.
+//!
+//! The store's log is the queue: a region that is away costs no memory, and holds up no other. What was merged is sent on like any change, so regions that
+//! can't reach each other meet through a third. That ends where a state changes nothing.
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep, sleep_until};
+use treewarden_base::backoff::grown;
+use treewarden_persistence::follow::{Batch, Cursor, Follow, FollowError};
+use treewarden_persistence::{AppendError, Expected, Journal, NewEvent, Store};
+use treewarden_runtime::Failure;
+
+use crate::crdt::Replica;
+use crate::progress::Progress;
+use crate::receiver::{Merge, target};
+use crate::record::Record;
+use crate::regions::Shared;
+use crate::report::Status;
+
+/// So many states are in one request at most, and about so many bytes.
+const STATES_MAX: usize = 1024;
+const BYTES_MAX: usize = 512 << 10;
+const ANSWER_MAX: Duration = Duration::from_secs(30);
+/// Between two attempts, at first and at most.
+const PAUSE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
+const PROGRESS: (&str, u32) = ("progress", 1);
+
+pub(crate) struct Sender {
+    shared: Arc<Shared>,
+    kind: Arc<str>,
+    region: String,
+    status: Status,
+}
+
+/// Why sending ends.
+enum Ended {
+    /// Everything has to be sent again.
+    Outdated(&'static str),
+    Failed(Failure),
+}
+
+impl From<Failure> for Ended {
+    fn from(failure: Failure) -> Self {
+        Self::Failed(failure)
+    }
+}
+
+impl From<FollowError> for Ended {
+    fn from(error: FollowError) -> Self {
+        match error {
+            FollowError::Gone { .. } => Self::Outdated("the log does not reach back that far"),
+            FollowError::OtherHistory { .. } => Self::Outdated("the store here was restored"),
+            error => Self::Failed(error.into()),
+        }
+    }
+}
+
+impl Sender {
+    pub(crate) fn new(shared: &Arc<Shared>, kind: &Arc<str>, region: &str) -> Self {
+        Self {
+            status: shared.statuses.add(region),
+            shared: shared.clone(),
+            kind: kind.clone(),
+            region: region.to_owned(),
+        }
+    }
+
+    /// Until the store fails, or is closed.
+    pub(crate) async fn run(self, store: Store) -> Result<(), Failure> {
+        let journal = store.journal(format!("$regions/{}/{}", self.kind, self.region));
+        let saved = journal.snapshot(u64::MAX).await?;
+        let saved = saved.filter(|saved| (&*saved.name, saved.version) == PROGRESS);
+        let mut progress = saved.and_then(|saved| postcard::from_bytes(&saved.payload).ok());
+        loop {
+            let Err(ended) = self
+                .follow(&journal, progress.take().unwrap_or_default())
+                .await;
+            match ended {
+                Ended::Failed(failure) => return Err(failure),
+                Ended::Outdated(why) => {
+                    tracing::warn!(kind = %self.kind, region = self.region, "all states of a store are sent again: {why}");
+                    self.status.began_anew();
+                }
+            }
+        }
+    }
+
+    async fn follow(&self, journal: &Journal, mut progress: Progress) -> Result<Infallible, Ended> {
+        let (store, config) = (journal.store(), &self.shared.config);
+        let cursor = progress.cursor.as_ref().and_then(|text| text.parse().ok());
+        let follow = Follow::journals(format!("{}/", self.kind))
+            .without_deleted()
+            .keep(config.keep);
+        let mut follower = follow.open(store, cursor.unwrap_or_else(Cursor::start))?;
+        let mut saved = progress.clone();
+        let mut check_at = Instant::now();
+        loop {
+            tokio::select! {
+                biased;
+                () = sleep_until(check_at) => {
+                    self.check(store, &progress).await?;
+                    if progress != saved && save(journal, &progress).await? {
+                        saved = progress.clone();
+                    }
+                    check_at = Instant::now() + config.check_every;
+                }
+                batch = follower.next() => {
+                    let batch = batch?.ok_or_else(|| Failure::msg("the store was closed"))?;
+                    self.send_batch(&batch, &mut progress).await?;
+                }
+            }
+        }
+    }
+
+    async fn send_batch(&self, batch: &Batch, progress: &mut Progress) -> Result<(), Failure> {
+        // A state has all that the ones before it had.
+        let newest: BTreeMap<_, _> = batch.iter().collect();
+        let records: Vec<_> = newest.values().map(Record::of).collect::<Result<_, _>>()?;
+        self.status.is_behind(batch.written());
+        let replicas = self.send(&records).await;
+        for (journal, replica) in newest.keys().zip(replicas) {
+            progress.taken(journal, replica);
+        }
+        progress.cursor = Some(batch.cursor().to_string());
+        self.status.sent(records.len());
+        Ok(())
+    }
+
+    /// Whether the other region still has what it was sent.
+    async fn check(&self, store: &Store, progress: &Progress) -> Result<(), Ended> {
+        let mut records = Vec::new();
+        for witness in progress.witnesses() {
+            let journal = store.journal(witness);
+            records.extend(Record::last(&journal).await?);
+        }
+        // Nothing else is sent meanwhile.
+        self.status.is_behind(None);
+        let replicas = self.send(&records).await;
+        self.status.sent(0);
+        match progress.is_confirmed(&replicas) {
+            true => Ok(()),
+            false => Err(Ended::Outdated(
+                "a store of that region was lost or restored",
+            )),
+        }
+    }
+
+    /// Returns who has each of them, however long that takes.
+    async fn send(&self, records: &[Record]) -> Vec<Replica> {
+        let (mut replicas, mut failures) = (Vec::new(), 0);
+        while replicas.len() < records.len() {
+            let mut bytes = 0;
+            let has_room = |record: &&Record| {
+                let has_room = bytes < BYTES_MAX;
+                bytes += record.len();
+                has_room
+            };
+            let rest = records[replicas.len()..].iter().take(STATES_MAX);
+            let some = rest.take_while(has_room).cloned().collect();
+            match self.attempt(some).await {
+                Ok(more) => {
+                    replicas.extend(more);
+                    failures = 0;
+                }
+                Err(why) => {
+                    self.status.failed(format!("{}: {why}", self.kind));
+                    failures += 1;
+                    sleep(grown(PAUSE.0, PAUSE.1, 2.0, failures)).await;
+                }
+            }
+        }
+        replicas
+    }
+
+    async fn attempt(&self, records: Vec<Record>) -> Result<Vec<Replica>, String> {
+        let to = self
+            .shared
+            .pick(&self.region)
+            .ok_or("no node of it can be reached")?;
+        let remote = self.shared.node.remote::<Merge>(&to, &target(&self.kind));
+        let count = records.len();
+        let answer = remote
+            .ask(|reply| Merge { records, reply })
+            .timeout(ANSWER_MAX)
+            .await;
+        match answer.unwrap_or_else(|error| Err(error.to_string())) {
+            Ok(replicas) if replicas.len() == count => Ok(replicas),
+            Ok(_) => Err(format!("{} answers for other states than it got", to.name)),
+            Err(why) => Err(format!("{}: {why}", to.name)),
+        }
+    }
+}
+
+/// False: the disk is full, which is no reason to stop sending.
+async fn save(journal: &Journal, progress: &Progress) -> Result<bool, Failure> {
+    let bytes = postcard::to_allocvec(progress)?;
+    let state = NewEvent::new(PROGRESS.0, PROGRESS.1, &bytes);
+    match journal.put(Expected::Any, state).await {
+        Ok(_) => Ok(true),
+        Err(AppendError::Full(_)) => Ok(false),
+        Err(error) => Err(error.into()),
+    }
+}

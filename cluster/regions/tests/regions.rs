@@ -1,0 +1,356 @@
+//! Regions as nodes on loopback, each in a runtime of its own, with simulated disks and cables that can be cut.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use serde::{Deserialize, Serialize};
+use tokio::runtime::Runtime;
+use treewarden_base::random::Random;
+use treewarden_cluster::node::{Key, Preset};
+use treewarden_cluster::remote::RemoteMessage;
+use treewarden_cluster::transport::Gate;
+use treewarden_cluster::{Node, NodeConfig};
+use treewarden_leases::memory::Memory;
+use treewarden_persistence::Store;
+use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
+use treewarden_regions::crdt::{Convergent, Counter, Set};
+use treewarden_regions::{
+    Change, RegionReport, Regions, RegionsConfig, Replicated, ReplicatedEntities, ReplicatedKind,
+    STATE_BYTES_MAX,
+};
+use treewarden_runtime::{AskError, Failure, Reply, System};
+use treewarden_sharding::{Sharding, ShardingConfig, Stores};
+use treewarden_supervisor::{Supervisor, Tree};
+
+/// Nothing here takes long; whoever waits longer waits for ever.
+const SAFETY_NET: Duration = Duration::from_secs(90);
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Cart<const VERSION: u32> {
+    items: Set<String>,
+    changes: Counter,
+}
+
+#[derive(Serialize, Deserialize)]
+enum Do {
+    Add(String),
+    Remove(String),
+    Replace,
+    Look,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Msg(Do, Reply<String>);
+
+impl RemoteMessage for Msg {
+    const NAME: &'static str = "test/cart";
+    const VERSION: u32 = 1;
+}
+
+impl<const VERSION: u32> Convergent for Cart<VERSION> {
+    fn merge(&mut self, other: &Self) {
+        self.items.merge(&other.items);
+        self.changes.merge(&other.changes);
+    }
+}
+
+impl<const VERSION: u32> Replicated for Cart<VERSION> {
+    type Key = u64;
+    type Msg = Msg;
+    const VERSION: u32 = VERSION;
+
+    fn handle(&mut self, Msg(what, reply): Msg, cx: &mut Change<'_, Self>) -> Result<(), Failure> {
+        self.changes
+            .add(cx.replica(), i64::from(!matches!(what, Do::Look)));
+        match what {
+            Do::Add(item) => self.items.insert(cx.replica(), item),
+            Do::Remove(item) => drop(self.items.remove(&item)),
+            Do::Replace => self.items = Set::default(),
+            Do::Look => {}
+        }
+        let items: String = self.items.iter().cloned().collect();
+        cx.reply(reply, format!("{items}/{}", self.changes.value()));
+        Ok(())
+    }
+
+    fn upgrade(_: u32, bytes: &[u8]) -> Result<Self, Failure> {
+        Ok(postcard::from_bytes(bytes)?)
+    }
+}
+
+struct Process<const VERSION: u32 = 1> {
+    regions: Regions,
+    carts: ReplicatedEntities<Cart<VERSION>>,
+    gate: Gate,
+    tree: Tree,
+    runtime: Runtime,
+}
+
+fn node(cluster: &str, name: &str) -> NodeConfig {
+    NodeConfig::new(cluster, name)
+        .preset(Preset::Local)
+        .key(Key::from_bytes([7; 32]))
+        .plaintext_links_on_loopback()
+}
+
+impl<const VERSION: u32> Process<VERSION> {
+    /// Its name begins with that of its region.
+    fn with(
+        name: &str,
+        seeds: &[&Regions],
+        children: impl AsyncFnOnce(
+            &Regions,
+            Supervisor,
+        ) -> (ReplicatedEntities<Cart<VERSION>>, Supervisor),
+    ) -> Self {
+        let mut runtime = tokio::runtime::Builder::new_multi_thread();
+        let runtime = runtime.worker_threads(1).enable_all().build().unwrap();
+        let gate = Gate::new();
+        let (regions, carts, tree) = runtime.block_on(async {
+            let system = System::new(name);
+            let seeds = seeds.iter().map(|seed| seed.node().local_addr());
+            let world = node("world", name).seeds(seeds).gate(gate.clone());
+            let config = RegionsConfig::new(&name[..2], ["ap", "eu", "us"])
+                .check_every(Duration::from_millis(500))
+                .keep(32 << 10);
+            let regions = Regions::join(&system, world, config).await.unwrap();
+            let (carts, app) = children(&regions, Supervisor::one_for_one("app")).await;
+            (regions, carts, app.start(&system).await.unwrap())
+        });
+        Self {
+            regions,
+            carts,
+            gate,
+            tree,
+            runtime,
+        }
+    }
+
+    fn start(name: &str, disk: &SimulatedDisk, seeds: &[&Regions]) -> Self {
+        Self::with(name, seeds, async |regions, app| {
+            let store = Store::open(disk.storage()).await.unwrap();
+            let (carts, child) = regions.kind(ReplicatedKind::new("carts"), &store);
+            (carts, app.child(child))
+        })
+    }
+
+    fn ask(&self, key: u64, what: Do) -> Result<String, AskError> {
+        self.runtime.block_on(async {
+            self.carts
+                .ask(&key, |reply| Msg(what, reply))
+                .timeout(SAFETY_NET)
+                .await
+        })
+    }
+
+    fn add(&self, key: u64, item: &str) -> String {
+        self.ask(key, Do::Add(item.into())).unwrap()
+    }
+
+    #[track_caller]
+    fn gets(&self, key: u64, expected: &str) {
+        self.until(
+            || self.ask(key, Do::Look),
+            |seen| seen.as_deref() == Ok(expected),
+        );
+    }
+
+    #[track_caller]
+    fn sees(&self, region: &str, holds: impl Fn(&RegionReport) -> bool) {
+        self.until(|| self.regions.report().regions[region].clone(), holds);
+    }
+
+    #[track_caller]
+    fn until<T: std::fmt::Debug>(&self, look: impl Fn() -> T, holds: impl Fn(&T) -> bool) {
+        let begun = Instant::now();
+        while !holds(&look()) {
+            assert!(
+                begun.elapsed() < SAFETY_NET,
+                "{:?}\n{}",
+                look(),
+                self.regions.report()
+            );
+            std::thread::sleep(Duration::from_millis(10));
+        }
+    }
+
+    fn cut(&self, other: &Self) {
+        self.gate.cut(other.regions.node().local_addr());
+        other.gate.cut(self.regions.node().local_addr());
+    }
+}
+
+fn disk() -> SimulatedDisk {
+    SimulatedDisk::seeded(1).file_length(16 << 10)
+}
+
+fn start(name: &str, seeds: &[&Regions]) -> Process {
+    Process::start(name, &disk(), seeds)
+}
+
+#[test]
+fn regions_that_are_cut_off_go_on_say_so_and_merge_when_they_meet() {
+    let eu = start("eu", &[]);
+    let us = start("us", &[&eu.regions]);
+    eu.add(1, "a");
+    eu.add(1, "b");
+    us.gets(1, "ab/2");
+
+    eu.cut(&us);
+    eu.sees("us", |us| us.nodes == 0);
+    us.sees("eu", |eu| eu.nodes == 0);
+    eu.ask(1, Do::Remove("a".into())).unwrap();
+    assert_eq!(eu.ask(1, Do::Remove("b".into())).unwrap(), "/4");
+    assert_eq!(us.add(1, "b"), "ab/3");
+    eu.sees("us", |us| us.lag > Duration::from_secs(1));
+
+    eu.gate.heal_all();
+    us.gate.heal_all();
+    eu.gets(1, "b/5");
+    us.gets(1, "b/5");
+    eu.sees("us", |us| us.lag.is_zero() && us.resyncs == 0);
+}
+
+#[test]
+fn regions_that_cannot_reach_each_other_meet_through_a_third() {
+    let eu = start("eu", &[]);
+    let (us, ap) = (start("us", &[&eu.regions]), start("ap", &[&eu.regions]));
+    us.cut(&ap);
+    us.add(1, "a");
+    ap.gets(1, "a/1");
+}
+
+#[test]
+fn every_answered_change_counts_once_whichever_region_loses_power() {
+    const NAMES: [&str; 3] = ["ap", "eu", "us"];
+    let disks = NAMES.map(|_| disk());
+    let mut all: Vec<Process> = Vec::new();
+    let start = |all: &mut Vec<Process>, at: usize| {
+        let seeds: Vec<_> = all.iter().map(|other| &other.regions).collect();
+        all.insert(at, Process::start(NAMES[at], &disks[at], &seeds));
+    };
+    (0..3).for_each(|at| start(&mut all, at));
+    let mut random = Random::new(7);
+    for round in 0..6 {
+        for change in 0..50 {
+            all[random.below(3)].add(change % 5, "a");
+        }
+        disks[round % 3].cut_power();
+        all.remove(round % 3).runtime.shutdown_timeout(SAFETY_NET);
+        start(&mut all, round % 3);
+    }
+    for process in &all {
+        (0..5).for_each(|key| process.gets(key, "a/60"));
+    }
+}
+
+#[test]
+fn a_region_that_has_lost_its_store_gets_everything_again_with_what_it_had_written() {
+    let eu = start("eu", &[]);
+    let us = start("us", &[&eu.regions]);
+    (0..20).for_each(|key| drop(us.add(key, "a")));
+    eu.sees("us", |us| us.sent >= 20);
+    drop(us);
+    let us = start("us", &[&eu.regions]);
+    us.add(7, "b");
+    for key in 0..20 {
+        us.gets(key, if key == 7 { "ab/2" } else { "a/1" });
+    }
+    eu.gets(7, "ab/2");
+    assert_eq!(eu.regions.report().regions["us"].resyncs, 1);
+}
+
+#[test]
+fn a_region_that_was_away_for_longer_than_the_log_reaches_gets_everything() {
+    let eu = start("eu", &[]);
+    eu.add(0, "a");
+    eu.sees("us", |us| us.trouble.is_some());
+    eu.add(1, "b");
+    let long = "c".repeat(2000);
+    (0..500).for_each(|_| drop(eu.add(2, &long)));
+    let us = start("us", &[&eu.regions]);
+    us.gets(0, "a/1");
+    us.gets(1, "b/1");
+    us.gets(2, &format!("{long}/500"));
+}
+
+#[test]
+fn newer_states_wait_for_a_region_that_was_not_updated_yet_and_the_report_says_why() {
+    let (of_eu, of_us) = (disk(), disk());
+    let eu = Process::<2>::start("eu", &of_eu, &[]);
+    let us = Process::<1>::start("us", &of_us, &[&eu.regions]);
+    eu.add(1, "a");
+    eu.sees("us", |us| {
+        us.trouble
+            .as_ref()
+            .is_some_and(|why| why.contains("has version 2, and this program reads up to 1"))
+    });
+    assert_eq!(us.add(1, "b"), "b/1");
+    eu.gets(1, "ab/2");
+    of_us.kill();
+    drop(us);
+    Process::<2>::start("us", &of_us, &[&eu.regions]).gets(1, "ab/2");
+}
+
+#[test]
+fn a_change_that_forgets_is_too_large_or_is_not_durable_is_not_answered() {
+    let disk = disk();
+    let eu = Process::<1>::start("eu", &disk, &[]);
+    eu.add(1, "a");
+    eu.ask(1, Do::Replace).unwrap_err();
+    eu.ask(1, Do::Add("b".repeat(STATE_BYTES_MAX))).unwrap_err();
+    assert_eq!(eu.ask(1, Do::Look).unwrap(), "a/1");
+    disk.inject(Operation::Sync, 0, Fault::Fails);
+    eu.ask(1, Do::Add("c".into())).unwrap_err();
+}
+
+#[test]
+fn in_a_region_that_is_a_cluster_the_next_owner_sends_what_the_one_before_could_not() {
+    let disks: Arc<Vec<_>> = Arc::new((0..256).map(|_| disk()).collect());
+    let leases = Memory::new();
+    let mut seed = None;
+    let mut start_node = |name: &str, seeds: &[&Regions]| {
+        Process::<1>::with(name, seeds, async |regions, app| {
+            let node = Node::start(regions.node().system(), node("eu", name).seeds(seed))
+                .await
+                .unwrap();
+            seed = Some(node.local_addr());
+            let config = ShardingConfig::by_leases("shop", Arc::new(leases.clone()))
+                .session(SAFETY_NET)
+                .patience(SAFETY_NET)
+                .hand_over_within(SAFETY_NET);
+            let sharding = Sharding::new(Arc::new(node), config).unwrap();
+            let disks = disks.clone();
+            let stores = Stores::new(move |range| disks[usize::from(range)].storage());
+            let (carts, child) = regions
+                .sharded_kind(ReplicatedKind::new("carts"), &sharding, &stores)
+                .unwrap();
+            (carts, app.child(sharding.child()).child(child))
+        })
+    };
+    let first = start_node("eu-1", &[]);
+    first.gets(0, "/0");
+    let second = start_node("eu-2", &[&first.regions]);
+    (0..20).for_each(|key| drop(second.add(key, "a")));
+    first.runtime.block_on(first.tree.shutdown());
+    first
+        .runtime
+        .block_on(first.regions.node().leave())
+        .unwrap();
+
+    let us = start("us", &[&second.regions]);
+    (0..20).for_each(|key| us.gets(key, "a/1"));
+    us.add(3, "b");
+    second.gets(3, "ab/2");
+}
+
+#[tokio::test]
+async fn a_region_that_is_not_among_all_or_has_a_bad_name_does_not_start() {
+    for (region, all, says) in [("eu", "EU", "none of"), ("e/u", "e/u", "1 to 64 letters")] {
+        let config = RegionsConfig::new(region, [all]);
+        let error = Regions::join(&System::new("test"), node("world", "a"), config)
+            .await
+            .unwrap_err();
+        assert!(error.to_string().contains(says), "{error}");
+    }
+}
