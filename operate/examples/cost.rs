@@ -13,6 +13,7 @@ use treewarden_supervisor::{Child, Supervisor, Tree};
 /// So many messages are told in one round, and so many rounds are there.
 const TELLS: u32 = 1_000_000;
 const ROUNDS: usize = 11;
+const READINGS: usize = 30;
 
 /// Figures are shared for a second.
 const APART: Duration = Duration::from_millis(1100);
@@ -96,36 +97,7 @@ async fn main() -> Result<(), Failure> {
         took[5], took[9], written[5]
     );
 
-    // A supervisor is asked again and again while its children are read.
-    let sessions = tree.supervisor("sessions")?;
-    let reads = tokio::spawn(async move {
-        for _ in 0..5 {
-            tokio::time::sleep(APART).await;
-            operate.reading().await;
-        }
-    });
-    println!(
-        "starting a child meanwhile: longest {:?}",
-        longest_start(&sessions, &reads).await?
-    );
-    // What of that is the wait for a processor, which another thread has.
-    let computes = tokio::spawn(async move {
-        for _ in 0..5 {
-            tokio::time::sleep(APART).await;
-            let compute = || {
-                let begin = Instant::now();
-                while begin.elapsed() < Duration::from_millis(45) {
-                    std::hint::spin_loop();
-                }
-            };
-            let computed = tokio::task::spawn_blocking(compute).await;
-            computed.expect("it only computes");
-        }
-    });
-    println!(
-        "the same beside a thread that computes for as long: longest {:?}",
-        longest_start(&sessions, &computes).await?
-    );
+    compare_waits(&operate, &tree.supervisor("sessions")?, took[5]).await?;
 
     // One page is open, and nothing happens.
     let page = server.page_addr().expect("there is one");
@@ -152,18 +124,52 @@ async fn main() -> Result<(), Failure> {
     Ok(())
 }
 
-/// Starts and stops a child until something else is done.
-async fn longest_start(
+/// The longest wait during each of some readings, and by turns during as long a time in which nothing is read: the machine has pauses of its own.
+async fn compare_waits(
+    operate: &Operate,
     sessions: &Tree,
-    until: &tokio::task::JoinHandle<()>,
+    reading_takes: Duration,
+) -> Result<(), Failure> {
+    let mut longest = [Vec::new(), Vec::new()];
+    for round in 0..2 * READINGS {
+        tokio::time::sleep(APART / 2).await;
+        let operate = operate.clone();
+        let meanwhile = tokio::spawn(async move {
+            match round % 2 {
+                0 => tokio::time::sleep(reading_takes).await,
+                _ => drop(operate.reading().await),
+            }
+        });
+        longest[round % 2].push(tokio::spawn(longest_start(sessions.clone(), meanwhile)).await??);
+    }
+    for (when, mut waits) in ["nothing is read", "it is read"].into_iter().zip(longest) {
+        waits.sort();
+        let long = waits.iter().filter(|wait| wait.as_millis() >= 1).count();
+        println!(
+            "the slowest start of a child of a supervisor while {when}: median {:.0?}, longest {:.1?}, over 1 ms in {long} of {READINGS}",
+            waits[READINGS / 2],
+            waits[READINGS - 1]
+        );
+    }
+    Ok(())
+}
+
+/// Starts and stops a child until something else is done. That needs the lock of its supervisor, as reading does; messages to actors need none.
+async fn longest_start(
+    sessions: Tree,
+    until: tokio::task::JoinHandle<()>,
 ) -> Result<Duration, Failure> {
     let mut longest = Duration::ZERO;
     while !until.is_finished() {
-        let begin = Instant::now();
+        // From a thread outside the runtime, so that the wait of a sleeping worker for a processor counts.
+        let begin = tokio::task::spawn_blocking(|| {
+            std::thread::sleep(Duration::from_micros(500));
+            Instant::now()
+        })
+        .await?;
         let child = sessions.start_child(idle("more")).await?;
         longest = longest.max(begin.elapsed());
         sessions.terminate_child(&child).await?;
-        tokio::time::sleep(Duration::from_micros(200)).await;
     }
     Ok(longest)
 }

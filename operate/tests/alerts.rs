@@ -257,6 +257,15 @@ fn random_history(seed: u64) -> History {
     let faults = (0..steps).map(|step| f64::from(u8::from((40..150).contains(&step))));
     let faults_active = "treewarden_faults_active{fault=\"slow\"}".to_owned();
     history.insert(faults_active, faults.collect());
+    for (name, well, bad) in [
+        ("consensus_voting", 1.0, 0.0),
+        ("volumes_degraded{volumes=\"shop\"}", 0.0, 3.0),
+        ("regions_lag_seconds{to=\"us\"}", 0.1, 90.0),
+    ] {
+        let is_bad = |step| (10..15).contains(&step) || (60..130).contains(&step);
+        let values = (0..steps).map(|step| if is_bad(step) { bad } else { well });
+        history.insert(format!("treewarden_{name}"), values.collect());
+    }
     history
 }
 

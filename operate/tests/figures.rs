@@ -16,13 +16,16 @@ use treewarden_cluster::{
     singleton::SingletonConfig,
     transport::Credentials,
 };
+use treewarden_consensus::{Consensus, ConsensusConfig};
 use treewarden_operate::{Operate, alerts::rules, metrics};
 use treewarden_placement::singleton;
+use treewarden_regions::{Regions, RegionsConfig};
 use treewarden_runtime::{
     System,
     protection::{Passage, ProtectionSnapshot},
 };
 use treewarden_supervisor::{Pool, Supervisor};
+use treewarden_volumes::{Volumes, VolumesConfig};
 
 /// As an authority of the cluster issues them.
 fn credentials() -> Credentials {
@@ -52,6 +55,19 @@ async fn figures() -> BTreeSet<String> {
         .credentials(credentials());
     let node = Node::start(&system, config).await.expect("it starts");
     let node = Arc::new(node);
+    // Their children do not run, so nothing is written.
+    let consensus =
+        Consensus::new(node.clone(), ConsensusConfig::new(["a"], "unused")).expect("one may vote");
+    let _volumes = Volumes::new(
+        node.clone(),
+        VolumesConfig::new("shop", &consensus, "unused"),
+    );
+    let world = NodeConfig::new("world", "eu")
+        .key(Key::from_bytes([7; 32]))
+        .plaintext_links_on_loopback();
+    let _regions = Regions::join(&system, world, RegionsConfig::new("eu", ["eu", "us"]))
+        .await
+        .expect("it starts");
     let pool = Pool::new("pool", 1, |number| worker(&number.to_string()));
     let reports = singleton::child("reports", node.clone(), SingletonConfig::default(), |_| {
         Supervisor::one_for_one("reports")
@@ -75,6 +91,13 @@ async fn figures() -> BTreeSet<String> {
     tree.shutdown().await;
     node.shutdown().await;
     let lines = text.lines().filter(|line| !line.starts_with('#'));
+    let mut series = BTreeSet::new();
+    for (one, _) in lines.clone().filter_map(|line| line.rsplit_once(' ')) {
+        assert!(
+            series.insert(one),
+            "Prometheus takes each series once: {one}"
+        );
+    }
     let names = lines.filter_map(|line| line.split(['{', ' ']).next());
     names.map(str::to_owned).collect()
 }

@@ -256,6 +256,29 @@ pub fn rules() -> Vec<Rule> {
         )
         .needs(Needs::Cluster),
         rule(
+            "NotVoting",
+            Page,
+            2 * MINUTE,
+            series("consensus_voting")
+                .last()
+                .pair(Operator::Equals, 0.0),
+            "A voter of the replicated store has no majority, or can't take part.",
+        ),
+        rule(
+            "CopyMissing",
+            Page,
+            10 * MINUTE,
+            series("volumes_degraded").last().above(0.0),
+            "A volume has fewer copies than it should, and that has not mended itself.",
+        ),
+        rule(
+            "RegionBehind",
+            Page,
+            5 * MINUTE,
+            series("regions_lag_seconds").last().above(60.0),
+            "Changes have not reached another region for minutes.",
+        ),
+        rule(
             "Slow",
             Ticket,
             10 * MINUTE,

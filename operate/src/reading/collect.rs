@@ -35,6 +35,8 @@ impl Collector {
         let mut found = Found::default();
         let mut nodes: Vec<ClusterNode> = Vec::new();
         for mut slice in system.read() {
+            // A worker that was woken on this processor would wait for the rest of this thread's time slice, which is some milliseconds.
+            std::thread::yield_now();
             // Nodes of a cluster are roots, with their members below them.
             match slice.path.strip_prefix(NODE) {
                 Some(name) => {

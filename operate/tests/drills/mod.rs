@@ -3,12 +3,14 @@
 mod alerts;
 mod events;
 mod findings;
+mod replication;
 mod watch;
 
 use crate::files::read;
 
 /// Where drills are. Those that need certificates, stores or faults are beside what makes them.
-const FILES: [&str; 4] = [
+const FILES: [&str; 5] = [
+    "operate/tests/drills/replication.rs",
     "operate/tests/drills/alerts.rs",
     "operate/tests/drills/findings.rs",
     "cli/tests/operate.rs",

@@ -1,0 +1,132 @@
+//! Alerts for what several nodes or regions keep.
+
+use std::{net::SocketAddr, sync::Arc, time::Duration};
+
+use serde::{Deserialize, Serialize};
+use treewarden_cluster::{
+    Node, NodeConfig,
+    node::{Key, Preset},
+};
+use treewarden_consensus::{Consensus, ConsensusConfig};
+use treewarden_persistence::{Store, storage::SimulatedDisk};
+use treewarden_regions::{
+    Change, Regions, RegionsConfig, Replicated, ReplicatedKind,
+    crdt::{Convergent, Counter},
+};
+use treewarden_runtime::Failure;
+use treewarden_supervisor::Supervisor;
+use treewarden_volumes::{Volumes, VolumesConfig};
+
+use super::watch::{Watch, figures, figures_when, system};
+use crate::{common::until, files::Scratch};
+
+fn node(name: &str, seed: Option<SocketAddr>) -> NodeConfig {
+    NodeConfig::new("test", name)
+        .preset(Preset::Local)
+        .key(Key::from_bytes([7; 32]))
+        .plaintext_links_on_loopback()
+        .seeds(seed)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_voter_and_a_copy_that_have_stopped_are_missed_until_they_are_started_again() {
+    const NAMES: [&str; 3] = ["a", "b", "c"];
+    let (folder, systems) = (Scratch::new(), NAMES.map(system));
+    let (mut trees, mut seed) = (Vec::new(), None);
+    for (name, system) in NAMES.iter().zip(&systems) {
+        let node = Arc::new(Node::start(system, node(name, seed)).await.unwrap());
+        seed = Some(node.local_addr());
+        let dir = folder.0.join(name);
+        let consensus =
+            Consensus::new(node.clone(), ConsensusConfig::new(NAMES, dir.join("voter"))).unwrap();
+        let volumes = Volumes::new(
+            node,
+            VolumesConfig::new("shop", &consensus, dir.join("copies")).volumes(1),
+        );
+        let app = Supervisor::one_for_one("app")
+            .child(consensus.child())
+            .child(volumes.child());
+        trees.push(app.start(system).await.unwrap());
+    }
+    let firing = async |expected: [bool; 2]| {
+        until("the alerts are as expected", async || {
+            let [a, b, c] = &systems;
+            let (a, b, c) = (figures(a).await, figures(b).await, figures(c).await);
+            let mut watch = Watch::new();
+            for _ in 0..12 {
+                watch.read(Duration::from_secs(60), &[("a", &a), ("b", &b), ("c", &c)]);
+            }
+            ["NotVoting", "CopyMissing"].map(|name| watch.fires(name)) == expected
+        })
+        .await;
+    };
+    let copies = "treewarden_volumes_copies{volumes=\"shop\"}";
+    for system in &systems {
+        figures_when(system, "treewarden_consensus_voting", |is| is == 1.0).await;
+        figures_when(system, copies, |count| count == 1.0).await;
+    }
+    firing([false, false]).await;
+    trees[2].terminate_child("volumes").await.unwrap();
+    firing([false, true]).await;
+    trees[2].terminate_child("consensus").await.unwrap();
+    firing([true, true]).await;
+    for child in ["consensus", "volumes"] {
+        trees[2].restart_child(child).await.unwrap();
+    }
+    firing([false, false]).await;
+    for tree in trees {
+        tree.shutdown().await;
+    }
+}
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Likes(Counter);
+
+impl Convergent for Likes {
+    fn merge(&mut self, other: &Self) {
+        self.0.merge(&other.0);
+    }
+}
+
+impl Replicated for Likes {
+    type Key = u64;
+    type Msg = ();
+
+    fn handle(&mut self, (): (), cx: &mut Change<'_, Self>) -> Result<(), Failure> {
+        self.0.add(cx.replica(), 1);
+        Ok(())
+    }
+}
+
+#[tokio::test]
+async fn a_region_that_gets_no_changes_wakes_somebody_until_it_is_back() {
+    let start = async |name, seed| {
+        let (system, config) = (system(name), RegionsConfig::new(name, ["eu", "us"]));
+        let regions = Regions::join(&system, node(name, seed), config)
+            .await
+            .unwrap();
+        let store = Store::open(SimulatedDisk::seeded(1).storage())
+            .await
+            .unwrap();
+        let (likes, child) = regions.kind(ReplicatedKind::<Likes>::new("likes"), &store);
+        let tree = Supervisor::one_for_one("app")
+            .child(child)
+            .start(&system)
+            .await
+            .unwrap();
+        likes.tell(&7, ()).await.unwrap();
+        (system, regions.node().local_addr(), tree)
+    };
+    let (eu, addr, _tree) = start("eu", None).await;
+    let lag = "treewarden_regions_lag_seconds{to=\"us\"}";
+    figures_when(&eu, lag, |lag| lag > 0.0).await;
+    tokio::time::pause();
+    tokio::time::sleep(Duration::from_secs(61)).await;
+    tokio::time::resume();
+    let mut watch = Watch::new();
+    watch.pass(6, &figures(&eu).await);
+    assert!(watch.fires("RegionBehind"));
+    let _us = start("us", Some(addr)).await;
+    watch.pass(1, &figures_when(&eu, lag, |lag| lag == 0.0).await);
+    assert!(!watch.fires("RegionBehind"));
+}
