@@ -12,7 +12,7 @@ use treewarden_base::random::{Random, fresh_seed};
 
 use crate::{
     Experiment, Window,
-    experiment::{Report, RunError, Verdict},
+    experiment::{Conclusion, Report, RunError},
 };
 
 /// How often it looks at the clock.
@@ -159,7 +159,7 @@ impl Monkey {
                     let verdict = ran.verdict.clone();
                     report(ran);
                     left = left.map(|left| left - 1);
-                    if matches!(verdict, Verdict::Failed(_)) {
+                    if matches!(verdict, Conclusion::Failed(_)) {
                         tell("stops here: somebody has to look first");
                         return Ok(());
                     }

@@ -26,7 +26,7 @@ use std::path::{Path, PathBuf};
 use treewarden_persistence::backup::{Backup, BackupError};
 
 use self::order::{Order, Verb};
-use self::place::{Place, is_address};
+use self::place::{StoreLocation, is_address};
 use self::progress::Shown;
 
 /// What `treewarden store --help` says.
@@ -226,7 +226,7 @@ pub fn run(args: lexopt::Parser, out: &mut dyn Write) -> Result<Ended, StoreErro
     Ok(answer.ended)
 }
 
-fn info(place: &Place) -> Result<report::Answer, StoreError> {
+fn info(place: &StoreLocation) -> Result<report::Answer, StoreError> {
     let mut files = place.files()?;
     match place.backup().map(|mut backup| backup.info()) {
         Some(Ok(info)) => return Ok(report::info_of_backup(&info)),
@@ -237,7 +237,7 @@ fn info(place: &Place) -> Result<report::Answer, StoreError> {
     Ok(report::info(&look.map_err(about(place.shown()))?))
 }
 
-fn check(place: &Place) -> Result<report::Answer, StoreError> {
+fn check(place: &StoreLocation) -> Result<report::Answer, StoreError> {
     let mut files = place.files()?;
     let shown = Shown::new("checked");
     let backup = place.backup();

@@ -23,7 +23,7 @@ use crate::{
     history::{History, Point},
     reading::{Collector, Reading, SHARED_FOR, lag_of},
     requests::Requests,
-    verdict::Verdict,
+    verdict::Diagnosis,
 };
 
 /// How many services may count requests.
@@ -289,10 +289,10 @@ impl Operate {
     }
 
     /// Whether anything is broken, since when, and what to do.
-    pub async fn verdict(&self) -> Verdict {
+    pub async fn verdict(&self) -> Diagnosis {
         let reading = self.reading().await;
         let events = self.events(Cursor::default()).events;
-        Verdict::of(&reading, &events, &self.ready().await, SystemTime::now())
+        Diagnosis::of(&reading, &events, &self.ready().await, SystemTime::now())
     }
 
     /// Counts the requests of a service: call [`Requests::note`] for each. The same name gives the same counts; beyond eight services, all

@@ -65,4 +65,4 @@ pub use history::Point;
 pub use http::{Listen, Server, child, serve};
 pub use reading::{ClusterNode, GroupReading, ProcessReading, Reading, WorkersReading};
 pub use requests::{BOUNDS, Outcome, Requests, RequestsReading};
-pub use verdict::{Finding, Verdict};
+pub use verdict::{Diagnosis, Finding};

@@ -22,7 +22,7 @@ use crate::machine::{
 };
 use crate::occurrence;
 use crate::report::{ShutdownReport, TreeEvent};
-use crate::siblings::Place;
+use crate::siblings::ChildSite;
 use crate::supervisor::Supervisor;
 use crate::tree::Tree;
 use crate::tree_log::TreeLog;
@@ -69,7 +69,7 @@ impl SupervisorCell {
         path: Arc<str>,
         system: System,
         log: TreeLog,
-        parent: Option<(Arc<dyn Observer>, &Place<'_>)>,
+        parent: Option<(Arc<dyn Observer>, &ChildSite<'_>)>,
     ) -> Result<Arc<SupervisorCell>, StartError> {
         let supervisor = tuned(log.tune(), &path, supervisor);
         // Jitter only has to differ between supervisors, and from process to process.
@@ -78,7 +78,7 @@ impl SupervisorCell {
         });
         let seed = seed ^ system.seed();
         let (parent, place) = parent.unzip();
-        let above = place.map(Place::supervisor).unwrap_or_default();
+        let above = place.map(ChildSite::supervisor).unwrap_or_default();
         let cell = Arc::new_cyclic(|myself| SupervisorCell {
             path,
             system,

@@ -10,7 +10,7 @@ use std::{
 use toml::{Spanned, de::DeTable, de::DeValue};
 use treewarden_base::text;
 
-use super::{Experiment, GameDay, On, Place, Planned, Steady, condition::Condition};
+use super::{Endpoint, Experiment, GameDay, On, Planned, Steady, condition::Condition};
 use crate::{
     fields::{Field, FieldError, Fields, Value},
     order::{Fault, LinkHarm, Order, Way},
@@ -120,7 +120,7 @@ fn read(written: &str, name: &str) -> Result<Experiment, FieldError> {
     let mut tables = lines.tables(table.get_ref())?;
     let nodes = match tables.nodes.take() {
         Some(nodes) => places(nodes)?,
-        None => vec![Place {
+        None => vec![Endpoint {
             name: "service".into(),
             addr: ADDR.into(),
         }],
@@ -206,13 +206,13 @@ fn game_day(day: Option<Fields>, hints: Vec<Fields>) -> Result<Option<GameDay>, 
     Ok(Some(day))
 }
 
-fn places(fields: Fields) -> Result<Vec<Place>, FieldError> {
+fn places(fields: Fields) -> Result<Vec<Endpoint>, FieldError> {
     let mut places = Vec::new();
     let mut all: Vec<_> = fields.into_all().collect();
     all.sort_by_key(|(_, line, _)| *line);
     for (name, line, value) in all {
         match value {
-            Value::One(addr) if addr.contains(':') => places.push(Place { name, addr }),
+            Value::One(addr) if addr.contains(':') => places.push(Endpoint { name, addr }),
             _ => {
                 return Err(FieldError {
                     line,
@@ -227,7 +227,7 @@ fn places(fields: Fields) -> Result<Vec<Place>, FieldError> {
 }
 
 /// A fault of a file may be several: a node that is cut off is cut off on both sides.
-fn faults(mut fields: Fields, nodes: &[Place]) -> Result<Vec<Planned>, FieldError> {
+fn faults(mut fields: Fields, nodes: &[Endpoint]) -> Result<Vec<Planned>, FieldError> {
     let at = fields.time("at")?.unwrap_or_default();
     let on = on(&mut fields, nodes)?;
     let is_isolation = fields.peek("kind") == Some("isolate");
@@ -273,7 +273,7 @@ fn faults(mut fields: Fields, nodes: &[Place]) -> Result<Vec<Planned>, FieldErro
     Ok(planned)
 }
 
-fn on(fields: &mut Fields, nodes: &[Place]) -> Result<On, FieldError> {
+fn on(fields: &mut Fields, nodes: &[Endpoint]) -> Result<On, FieldError> {
     let names = fields.list("on");
     match &names[..] {
         [] => return Ok(On::Any),

@@ -8,7 +8,7 @@
 
 use std::time::Duration;
 
-use super::{condition::Measured, report::Verdict};
+use super::{condition::Measured, report::Conclusion};
 
 /// How much longer than asked for it is waited until all is well in the beginning: rates have to be read twice.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -76,7 +76,7 @@ pub(super) struct Machine {
     pub(super) noticed_at: Option<Duration>,
     /// When all was well after the faults.
     pub(super) well_at: Option<Duration>,
-    pub(super) verdict: Option<Verdict>,
+    pub(super) verdict: Option<Conclusion>,
 }
 
 impl Machine {
@@ -111,7 +111,7 @@ impl Machine {
     /// A fault could not begin: without it, nobody learns what was to be learnt.
     pub(super) fn refuse(&mut self, fault: usize, why: &str) -> Vec<Command> {
         let name = &self.terms.faults[fault].0;
-        self.end(Verdict::Inconclusive(format!(
+        self.end(Conclusion::Inconclusive(format!(
             "{name} did not begin: {why}"
         )))
     }
@@ -143,7 +143,7 @@ impl Machine {
     fn before(&mut self, now: Duration, seen: &Seen) -> Vec<Command> {
         if let Some(why) = &seen.abort {
             let why = format!("it did not begin: {why} before any fault");
-            return self.end(Verdict::Inconclusive(why));
+            return self.end(Conclusion::Inconclusive(why));
         }
         if self
             .well_since
@@ -158,7 +158,7 @@ impl Machine {
                 Some(what) => format!("it did not begin: {what}"),
                 None => "it did not begin: it was never well for long enough".into(),
             };
-            return self.end(Verdict::Inconclusive(why));
+            return self.end(Conclusion::Inconclusive(why));
         }
         Vec::new()
     }
@@ -205,14 +205,14 @@ impl Machine {
             return Vec::new();
         }
         let verdict = match (self.events_missing.first(), unfelt) {
-            (Some(event), _) => Verdict::Inconclusive(format!(
+            (Some(event), _) => Conclusion::Inconclusive(format!(
                 "all stayed well, but the event {event} was expected and never seen: the fault was not felt"
             )),
-            (None, Some(fault)) => Verdict::Inconclusive(format!(
+            (None, Some(fault)) => Conclusion::Inconclusive(format!(
                 "all stayed well, but nobody felt {}: is there any load?",
                 self.terms.faults[fault].0
             )),
-            (None, None) => Verdict::Held,
+            (None, None) => Conclusion::Held,
         };
         self.end(verdict)
     }
@@ -221,7 +221,7 @@ impl Machine {
     fn failed(&mut self, now: Duration, seen: &Seen, is_after: bool) -> Option<Vec<Command>> {
         if let Some(why) = &seen.abort {
             let why = format!("stopped at once: {why}");
-            return Some(self.end(Verdict::Failed(why)));
+            return Some(self.end(Conclusion::Failed(why)));
         }
         let over_at = self.over_at.unwrap_or(now);
         let late = now.saturating_sub(over_at) > self.terms.well_again_within;
@@ -244,7 +244,7 @@ impl Machine {
             ),
             false => what,
         };
-        Some(self.end(Verdict::Failed(why)))
+        Some(self.end(Conclusion::Failed(why)))
     }
 
     fn first_broken(&self, seen: &Seen) -> Option<String> {
@@ -266,7 +266,7 @@ impl Machine {
         }
     }
 
-    fn end(&mut self, verdict: Verdict) -> Vec<Command> {
+    fn end(&mut self, verdict: Conclusion) -> Vec<Command> {
         self.phase = Phase::Over;
         self.verdict = Some(verdict);
         vec![Command::EndAll]
@@ -348,7 +348,7 @@ mod tests {
                 (18, Command::EndAll),
             ]
         );
-        assert_eq!(machine.verdict, Some(Verdict::Held));
+        assert_eq!(machine.verdict, Some(Conclusion::Held));
         assert_eq!(machine.noticed_at, Some(13 * SECOND));
         assert_eq!(machine.well_at, Some(15 * SECOND));
     }
@@ -410,7 +410,7 @@ mod tests {
             },
         );
         assert_eq!(commands.last(), Some(&(17, Command::EndAll)));
-        assert_eq!(machine.verdict, Some(Verdict::Held));
+        assert_eq!(machine.verdict, Some(Conclusion::Held));
     }
 
     #[test]

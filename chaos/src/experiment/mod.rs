@@ -26,7 +26,7 @@ use std::time::Duration;
 
 pub use file::FileError;
 pub use kept::show_reports;
-pub use report::{FaultReport, MeasureReport, Moment, Report, Spread, Verdict};
+pub use report::{Conclusion, FaultReport, MeasureReport, Moment, Report, Spread};
 pub use run::RunError;
 
 use crate::{
@@ -41,7 +41,7 @@ pub struct Experiment {
     name: String,
     seed: u64,
     window: Option<Window>,
-    nodes: Vec<Place>,
+    nodes: Vec<Endpoint>,
     /// How long all has to be well before it begins, and after it was well again.
     before: Duration,
     after: Duration,
@@ -69,7 +69,7 @@ struct GameDay {
 
 /// Where the page of a node is.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Place {
+struct Endpoint {
     name: String,
     addr: String,
 }

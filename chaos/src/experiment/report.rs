@@ -7,7 +7,7 @@ use serde::{Serialize, Serializer};
 /// What came of an experiment.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case", tag = "verdict", content = "why")]
-pub enum Verdict {
+pub enum Conclusion {
     /// What was normal stayed so, or was so again in time; and the faults were felt.
     Held,
     /// It did not. The text says what.
@@ -16,7 +16,7 @@ pub enum Verdict {
     Inconclusive(String),
 }
 
-impl fmt::Display for Verdict {
+impl fmt::Display for Conclusion {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Held => f.write_str("held"),
@@ -34,7 +34,7 @@ pub struct Report {
     pub name: String,
     /// What came of it.
     #[serde(flatten)]
-    pub verdict: Verdict,
+    pub verdict: Conclusion,
     /// What people were told in the beginning, if it was a game day.
     pub story: String,
     /// Who did what.
@@ -163,7 +163,7 @@ impl Report {
     /// Whether it held.
     #[must_use]
     pub fn has_held(&self) -> bool {
-        self.verdict == Verdict::Held
+        self.verdict == Conclusion::Held
     }
 }
 

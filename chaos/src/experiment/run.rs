@@ -142,7 +142,7 @@ impl Experiment {
     }
 }
 
-fn away(place: &super::Place, why: String) -> RunError {
+fn away(place: &super::Endpoint, why: String) -> RunError {
     RunError::Away {
         node: format!("{} ({})", place.name, place.addr),
         why,
@@ -463,7 +463,7 @@ impl<'e> Run<'e> {
             solution: day.solution,
             name: self.experiment.name.clone(),
             verdict: verdict.unwrap_or_else(|| {
-                super::Verdict::Inconclusive("it was not run to its end".into())
+                super::Conclusion::Inconclusive("it was not run to its end".into())
             }),
             begun: humantime::format_rfc3339_seconds(self.begun_at).to_string(),
             by: self.by,

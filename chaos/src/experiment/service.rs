@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use treewarden_base::page;
 
-use super::Place;
+use super::Endpoint;
 
 /// A node that stands still is not waited for: the faults of the others have to be renewed.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(2);
@@ -35,7 +35,7 @@ pub(super) struct Looked {
     pub(super) has_more: bool,
 }
 
-impl Place {
+impl Endpoint {
     /// Looks at the node, and says that the run is still there if it has one.
     pub(super) fn look(&self, run: Option<&str>) -> Result<Looked, String> {
         if let Some(run) = run {

@@ -6,7 +6,7 @@ use lexopt::prelude::*;
 use treewarden_persistence::backup::Moment;
 
 use super::StoreError;
-use super::place::{Place, directory, named};
+use super::place::{StoreLocation, directory, named};
 use crate::words;
 
 /// What is to be done, and how it is answered.
@@ -19,27 +19,27 @@ pub(super) struct Order {
 #[derive(Debug)]
 pub(super) enum Verb {
     Info {
-        place: Place,
+        place: StoreLocation,
     },
     Check {
-        place: Place,
+        place: StoreLocation,
     },
     Dump {
-        place: Place,
+        place: StoreLocation,
         wanted: Wanted,
     },
     Backup {
-        place: Place,
+        place: StoreLocation,
         backup: PathBuf,
     },
     Restore {
         backup: PathBuf,
-        place: Place,
+        place: StoreLocation,
         moment: Moment,
     },
     Drill {
         backup: PathBuf,
-        live: Option<Place>,
+        live: Option<StoreLocation>,
         scratch: Option<PathBuf>,
     },
 }
@@ -94,7 +94,7 @@ pub(super) fn parse(args: lexopt::Parser) -> Result<Option<Order>, StoreError> {
         return Err(StoreError::Usage(what.into()));
     }
     let password = std::env::var("PGPASSWORD").ok();
-    let place = |place| Place::new(place, schema.as_deref(), password.as_deref());
+    let place = |place| StoreLocation::new(place, schema.as_deref(), password.as_deref());
     let backup = |place| directory(place, "a backup");
     let mut next = |what: &str| {
         let needed = || StoreError::Usage(format!("store {verb} needs {what}"));

@@ -17,7 +17,7 @@ const SCHEMA: &str = "treewarden";
 const SCHEMA_LENGTH_MAX: usize = 63;
 
 #[derive(Clone, PartialEq, Eq)]
-pub(super) enum Place {
+pub(super) enum StoreLocation {
     Directory(PathBuf),
     Postgres {
         /// With the password, if there is one.
@@ -28,7 +28,7 @@ pub(super) enum Place {
     },
 }
 
-impl Place {
+impl StoreLocation {
     /// Reads an argument. `password` is that of the environment, for addresses without one.
     pub(super) fn new(
         place: OsString,
@@ -115,7 +115,7 @@ impl Place {
     }
 }
 
-impl fmt::Debug for Place {
+impl fmt::Debug for StoreLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.shown().fmt(f)
     }
@@ -166,8 +166,8 @@ fn postgres(url: &str, schema: &str) -> Postgres {
 mod tests {
     use super::*;
 
-    fn place(place: &str, schema: Option<&str>) -> Result<Place, StoreError> {
-        Place::new(place.into(), schema, Some("p@ss?"))
+    fn place(place: &str, schema: Option<&str>) -> Result<StoreLocation, StoreError> {
+        StoreLocation::new(place.into(), schema, Some("p@ss?"))
     }
 
     #[test]
@@ -191,7 +191,7 @@ mod tests {
                 found.shown(),
                 Path::new("postgres://db:5432/shop, schema carts")
             );
-            let Place::Postgres { url: found, .. } = found else {
+            let StoreLocation::Postgres { url: found, .. } = found else {
                 panic!("{given}");
             };
             assert_eq!(found, url);
@@ -224,7 +224,7 @@ mod tests {
         }
         assert_eq!(
             place("data", None).expect("a directory"),
-            Place::Directory("data".into())
+            StoreLocation::Directory("data".into())
         );
     }
 }

@@ -24,7 +24,7 @@ use treewarden_runtime::{
 
 use crate::context::EntityContext;
 use crate::entity::{EndReason, Entity};
-use crate::failures::{FailureLimit, Failures, Verdict};
+use crate::failures::{FailureLimit, Failures, Recovery};
 use crate::key::Key;
 use crate::kind::Kind;
 
@@ -259,11 +259,11 @@ impl Keeper {
             .note(now, LIMIT, was_starting, is_permanent);
         tracing::warn!(%path, %reason, follows = ?verdict, "the actor of an entity failed");
         match verdict {
-            Verdict::StartAnew => {
+            Recovery::StartAnew => {
                 host.mark(AddressState::Restarting);
                 host.start();
             }
-            Verdict::TryAgainAfter(pause) => {
+            Recovery::TryAgainAfter(pause) => {
                 host.mark(AddressState::Restarting);
                 let host = host.clone();
                 self.system.spawn_task(&Handle::current(), async move {
@@ -271,7 +271,7 @@ impl Keeper {
                     host.start();
                 });
             }
-            Verdict::Down(_) => {
+            Recovery::Down(_) => {
                 host.mark(AddressState::Stopped);
                 self.end(reason);
             }

@@ -18,7 +18,7 @@ pub(crate) struct FailureLimit {
 
 /// What follows a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Verdict {
+pub(crate) enum Recovery {
     /// It starts anew with its next message.
     StartAnew,
     /// It could not start, and tries again after this time. Its messages wait.
@@ -42,19 +42,19 @@ impl Failures {
         limit: FailureLimit,
         was_starting: bool,
         is_permanent: bool,
-    ) -> Verdict {
+    ) -> Recovery {
         self.forget(now, limit);
         self.at.push_back(now);
         if is_permanent || self.at.len() > limit.failures as usize {
             *self = Self::default();
-            return Verdict::Down(limit.within);
+            return Recovery::Down(limit.within);
         }
         if !was_starting {
-            return Verdict::StartAnew;
+            return Recovery::StartAnew;
         }
         let doubled = FIRST_PAUSE.saturating_mul(1 << self.failed_starts.min(16));
         self.failed_starts += 1;
-        Verdict::TryAgainAfter(doubled.min(LONGEST_PAUSE))
+        Recovery::TryAgainAfter(doubled.min(LONGEST_PAUSE))
     }
 
     /// It has started.
@@ -87,7 +87,7 @@ mod tests {
     };
 
     /// What follows failures at these seconds.
-    fn verdicts(at: &[u64], was_starting: bool) -> Vec<Verdict> {
+    fn verdicts(at: &[u64], was_starting: bool) -> Vec<Recovery> {
         let begun = Instant::now();
         let mut failures = Failures::default();
         at.iter()
@@ -100,7 +100,7 @@ mod tests {
 
     #[test]
     fn one_failure_too_many_within_the_time_takes_it_down() {
-        use Verdict::{Down, StartAnew};
+        use Recovery::{Down, StartAnew};
         let down = Down(LIMIT.within);
         assert_eq!(verdicts(&[0, 1, 9], false), [StartAnew, StartAnew, down]);
         assert_eq!(verdicts(&[0, 1, 10], false), [StartAnew; 3]);
@@ -110,7 +110,7 @@ mod tests {
 
     #[test]
     fn failed_starts_are_tried_again_less_and_less_often() {
-        let pause = |millis| Verdict::TryAgainAfter(Duration::from_millis(millis));
+        let pause = |millis| Recovery::TryAgainAfter(Duration::from_millis(millis));
         assert_eq!(
             verdicts(&[0, 5, 10], true),
             [pause(100), pause(200), pause(400)]
@@ -120,6 +120,6 @@ mod tests {
     #[test]
     fn what_another_attempt_would_meet_again_takes_it_down_at_once() {
         let verdict = Failures::default().note(Instant::now(), LIMIT, true, true);
-        assert_eq!(verdict, Verdict::Down(LIMIT.within));
+        assert_eq!(verdict, Recovery::Down(LIMIT.within));
     }
 }

@@ -24,7 +24,7 @@ use super::{
     error::{RemoteAskError, RemoteTellError},
     frame::WireDelivery,
     message::{
-        Exported, Note, Outgoing, Rare, RemoteMessage, Sink, encode, hand_over, next_number,
+        Cold, Exported, Note, Outgoing, RemoteMessage, Sink, encode, hand_over, next_number,
     },
     peer::Target,
     ticket::{Ticket, Unsent},
@@ -169,7 +169,7 @@ async fn attempt(
     );
     let outgoing = Outgoing {
         payload: payload.to_vec().into(),
-        rare: Some(Box::new(Rare {
+        cold: Some(Box::new(Cold {
             context: Some(context),
             replies: vec![Exported { number, sink }],
             delivery: Some(WireDelivery {

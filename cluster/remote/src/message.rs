@@ -76,18 +76,18 @@ pub trait RemoteMessage: Serialize + DeserializeOwned + Send + 'static {
 pub(crate) struct Outgoing {
     pub(crate) payload: Encoded,
     /// What few messages have.
-    pub(crate) rare: Option<Box<Rare>>,
+    pub(crate) cold: Option<Box<Cold>>,
 }
 
 #[derive(Default)]
-pub(crate) struct Rare {
+pub(crate) struct Cold {
     pub(crate) context: Option<MessageContext>,
     pub(crate) replies: Vec<Exported>,
     /// It is to be acknowledged.
     pub(crate) delivery: Option<WireDelivery>,
 }
 
-impl Rare {
+impl Cold {
     #[cold]
     fn new(
         context: Option<MessageContext>,
@@ -223,8 +223,8 @@ pub(crate) fn encode<M: RemoteMessage>(
     match encoded {
         Ok(payload) => {
             let is_plain = context.is_none() && replies.is_empty();
-            let rare = (!is_plain).then(|| Rare::new(context, replies, note));
-            Ok(Outgoing { payload, rare })
+            let cold = (!is_plain).then(|| Cold::new(context, replies, note));
+            Ok(Outgoing { payload, cold })
         }
         Err(error) => {
             replies.into_iter().for_each(|reply| reply.sink.disarm());
@@ -241,7 +241,7 @@ pub(crate) fn hand_over<M>(message: M) {
 impl Outgoing {
     /// Forgets it: the message is handed back, with its replies.
     pub(crate) fn disarm(self) {
-        let replies = self.rare.map_or_else(Vec::new, |rare| rare.replies);
+        let replies = self.cold.map_or_else(Vec::new, |cold| cold.replies);
         replies.into_iter().for_each(|reply| reply.sink.disarm());
     }
 
@@ -249,12 +249,12 @@ impl Outgoing {
     #[inline]
     pub(crate) fn as_short(&self) -> Option<&[u8]> {
         let bytes = self.payload.as_slice()?;
-        (self.rare.is_none() && bytes.len() < UNCOPIED_BYTES).then_some(bytes)
+        (self.cold.is_none() && bytes.len() < UNCOPIED_BYTES).then_some(bytes)
     }
 
     /// The replies that are in it.
     pub(crate) fn replies(&self) -> &[Exported] {
-        self.rare.as_ref().map_or(&[], |rare| &rare.replies)
+        self.cold.as_ref().map_or(&[], |cold| &cold.replies)
     }
 }
 

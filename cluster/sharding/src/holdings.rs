@@ -10,7 +10,7 @@
 //! - An open range that goes to somebody else stays open until that one asks for it. So the next owner is there before the old one stops.
 //! - Whoever was asked with a token never takes the range with a lower one, whatever an old table says.
 
-use crate::table::{Owner, Place, RANGES, Range, Table};
+use crate::table::{Owner, Ownership, RANGES, Range, Table};
 
 /// Where a range is in its life on this node, with the token by which it is here.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -77,7 +77,7 @@ impl Holdings {
         orders.collect()
     }
 
-    fn follow_one(&self, range: Range, place: &Place, me: Option<&Owner>) -> Option<Order> {
+    fn follow_one(&self, range: Range, place: &Ownership, me: Option<&Owner>) -> Option<Order> {
         let token = place.token;
         let is_mine =
             me.is_some() && place.owner.as_ref() == me && token > self.asked[range.index()];

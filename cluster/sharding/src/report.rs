@@ -8,7 +8,7 @@ use treewarden_entities::ShardId;
 
 use crate::shared::Shared;
 use crate::space::Space;
-use crate::table::{Place, Range, Why};
+use crate::table::{Ownership, Range, Why};
 
 /// Where an entity lives.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,7 +29,7 @@ pub struct Whereabouts {
 }
 
 impl Whereabouts {
-    fn new(shard: ShardId, place: &Place) -> Self {
+    fn new(shard: ShardId, place: &Ownership) -> Self {
         Self {
             shard: shard.get(),
             range: Range::of(shard).0,

@@ -5,7 +5,7 @@
 //! sender stay in order, whoever handles them.
 
 use crate::holdings::Stage;
-use crate::table::{Owner, Place};
+use crate::table::{Owner, Ownership};
 
 /// What to do with a message now.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub(crate) struct Route {
 }
 
 impl Route {
-    pub(crate) fn next(&mut self, place: &Place, me: Option<&Owner>, stage: Stage) -> Next {
+    pub(crate) fn next(&mut self, place: &Ownership, me: Option<&Owner>, stage: Stage) -> Next {
         match stage {
             Stage::Open(_) => return Next::Here,
             // What waits in its entities has to go first.
@@ -80,8 +80,8 @@ mod tests {
     use crate::table::Why;
     use crate::table::tests::owner;
 
-    fn place(to: &Owner, from: &[&Owner], was_lost: bool) -> Place {
-        Place {
+    fn place(to: &Owner, from: &[&Owner], was_lost: bool) -> Ownership {
+        Ownership {
             owner: Some(to.clone()),
             token: 1,
             from: from.iter().map(|owner| (*owner).clone()).collect(),
@@ -93,7 +93,7 @@ mod tests {
     fn messages_follow_a_move_in_order() {
         let (a, b, me) = (owner("a", 1), owner("b", 2), owner("c", 3));
         let mut route = Route::default();
-        let mut next = |place: &Place| {
+        let mut next = |place: &Ownership| {
             let next = route.next(place, Some(&me), Stage::Away);
             match &next {
                 Next::To(owner) => route.sent(owner),

@@ -226,7 +226,7 @@ async fn has_heir(shared: &Shared) -> bool {
 }
 
 fn count(table: &Table, me: &Owner) -> usize {
-    let mine = |place: &crate::table::Place| place.owner.as_ref() == Some(me);
+    let mine = |place: &crate::table::Ownership| place.owner.as_ref() == Some(me);
     table.places().filter(|(_, place)| mine(place)).count()
 }
 

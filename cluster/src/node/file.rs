@@ -32,7 +32,7 @@ use crate::{
         wire::{VERSION_MAX, VERSION_MIN, Versions},
     },
     partition::{
-        DownAfter, DownAll, KeepMajority, KeepOldest, LeaseMajority, OfTwo, Patience, Restless,
+        DownAfter, DownAll, KeepMajority, KeepOldest, LeaseMajority, OfTwo, OnFlapping, Patience,
         StaticQuorum,
     },
     remote::LinkConfig,
@@ -329,8 +329,8 @@ fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, Nod
     let mut patience = Patience::new(config.preset.stable_after());
     section.time("stable_after", &mut patience.stable_after, MILLISECOND)?;
     let restless = [
-        ("decide", Restless::Decide),
-        ("down_all", Restless::DownAll),
+        ("decide", OnFlapping::Decide),
+        ("down_all", OnFlapping::DownAll),
     ];
     patience.restless = section
         .word("restless", &restless)?

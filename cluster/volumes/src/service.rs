@@ -24,7 +24,7 @@ use crate::group::{LogBounds, Replica, Surroundings};
 use crate::message::{Greeting, Message};
 use crate::peers::NodePeers;
 use crate::planner::{Candidate, Planner};
-use crate::shared::{Copy, Place, Shared};
+use crate::shared::{Copy, LocalCopies, Shared};
 use crate::table::{self, Assignment, Fate, Stage};
 
 const LOOK: Duration = Duration::from_millis(300);
@@ -37,7 +37,7 @@ const HAND_OVER_MAX: Duration = Duration::from_secs(1);
 pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Failure> {
     let dir = shared.config.dir.clone();
     let store = Store::open(Files::at(dir.join("log"))).await?;
-    let place = Arc::new(Place {
+    let place = Arc::new(LocalCopies {
         // A folder that is new, or was restored from a backup, is another one.
         id: store.id().0 as u64,
         store: store.clone(),
@@ -83,7 +83,7 @@ impl Drop for Answering {
 }
 
 /// Reads who has what, and opens and closes copies. Returns when one can't be opened at all.
-async fn follow(shared: Arc<Shared>, place: Arc<Place>) -> Failure {
+async fn follow(shared: Arc<Shared>, place: Arc<LocalCopies>) -> Failure {
     let name = &shared.config.name;
     let mut watch = shared.config.consensus.watch(&table::prefix(name));
     let mut is_current = false;
@@ -135,7 +135,7 @@ fn copy_of(journal: &str) -> Option<(u16, u64)> {
 }
 
 /// The copies that have something on this disk.
-fn found(place: &Place) -> Vec<(u16, u64)> {
+fn found(place: &LocalCopies) -> Vec<(u16, u64)> {
     let mut found = Vec::new();
     for name in place.store.journals("volume/") {
         let journal = place.store.journal(name.clone());
@@ -147,7 +147,7 @@ fn found(place: &Place) -> Vec<(u16, u64)> {
 }
 
 /// Opens what this node is to have, and gives up what others have. An error: the table was lost.
-async fn adjust(shared: &Arc<Shared>, place: &Place) -> Result<(), Failure> {
+async fn adjust(shared: &Arc<Shared>, place: &LocalCopies) -> Result<(), Failure> {
     let table = shared.table.borrow().clone();
     let mut removed = Vec::new();
     for (volume, group) in found(place) {
@@ -215,7 +215,12 @@ async fn adjust(shared: &Arc<Shared>, place: &Place) -> Result<(), Failure> {
 }
 
 /// The steps last: as long as they are there, it is tried again.
-async fn remove(shared: &Shared, place: &Place, volume: u16, group: u64) -> Result<(), Failure> {
+async fn remove(
+    shared: &Shared,
+    place: &LocalCopies,
+    volume: u16,
+    group: u64,
+) -> Result<(), Failure> {
     let folder = folder(&shared.config.dir, volume, group);
     let removed = tokio::task::spawn_blocking(move || std::fs::remove_dir_all(folder)).await?;
     match removed {
@@ -228,7 +233,7 @@ async fn remove(shared: &Shared, place: &Place, volume: u16, group: u64) -> Resu
 }
 
 /// Has what was planned take effect, for the volumes that a copy here leads or founds.
-async fn tend(shared: Arc<Shared>, place: Arc<Place>) {
+async fn tend(shared: Arc<Shared>, place: Arc<LocalCopies>) {
     loop {
         let table = shared.table.borrow().clone();
         let mut tending = Vec::new();
@@ -244,7 +249,7 @@ async fn tend(shared: Arc<Shared>, place: Arc<Place>) {
 
 async fn complete(
     shared: Arc<Shared>,
-    place: Arc<Place>,
+    place: Arc<LocalCopies>,
     volume: u16,
     (known, revision): (Assignment, u64),
 ) {

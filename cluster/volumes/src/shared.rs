@@ -32,7 +32,7 @@ pub(crate) struct Shared {
     /// Entries of the replicated store, with their revisions.
     pub(crate) table: watch::Sender<BTreeMap<u16, (Assignment, u64)>>,
     /// While the child runs.
-    place: Mutex<Option<Arc<Place>>>,
+    place: Mutex<Option<Arc<LocalCopies>>>,
     /// Who answered last, for each volume.
     leaders: Mutex<HashMap<u16, String>>,
     /// Nodes that left a call without an answer.
@@ -40,7 +40,7 @@ pub(crate) struct Shared {
 }
 
 /// The copies of this node.
-pub(crate) struct Place {
+pub(crate) struct LocalCopies {
     pub(crate) id: u64,
     pub(crate) store: Store,
     pub(crate) copies: Mutex<BTreeMap<u16, Copy>>,
@@ -71,11 +71,11 @@ impl Shared {
         format!("treewarden/volumes/{}", self.config.name)
     }
 
-    pub(crate) fn place(&self) -> Option<Arc<Place>> {
+    pub(crate) fn place(&self) -> Option<Arc<LocalCopies>> {
         self.place.locked().clone()
     }
 
-    pub(crate) fn set_place(&self, place: Option<Arc<Place>>) {
+    pub(crate) fn set_place(&self, place: Option<Arc<LocalCopies>>) {
         *self.place.locked() = place;
     }
 

@@ -23,7 +23,7 @@ use tracing_subscriber::{
 
 use super::{
     ChangeError, LevelChange, LogCounts, Scope,
-    levels::{Levels, Verdict},
+    levels::{Enabled, Levels},
     line::{Entry, Service},
     writer::Writer,
 };
@@ -253,7 +253,7 @@ where
         if metadata.is_span() && *metadata.level() <= SPANS {
             return true;
         }
-        read(&self.0.levels).verdict(metadata) != Verdict::Ignored
+        read(&self.0.levels).verdict(metadata) != Enabled::Ignored
     }
 
     fn callsite_enabled(&self, metadata: &'static Metadata<'static>) -> Interest {
@@ -261,15 +261,15 @@ where
             return Interest::always();
         }
         match read(&self.0.levels).verdict(metadata) {
-            Verdict::Written => Interest::always(),
-            Verdict::Ignored => Interest::never(),
-            Verdict::Depends => Interest::sometimes(),
+            Enabled::Written => Interest::always(),
+            Enabled::Ignored => Interest::never(),
+            Enabled::Depends => Interest::sometimes(),
         }
     }
 
     fn event_enabled(&self, event: &Event<'_>, cx: &Context<'_, S>) -> bool {
         let levels = read(&self.0.levels);
-        if levels.verdict(event.metadata()) != Verdict::Depends {
+        if levels.verdict(event.metadata()) != Enabled::Depends {
             return true;
         }
         let mut path = Path(None);

@@ -75,7 +75,7 @@ pub(super) struct Levels {
 
 /// What is known before an event is there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Verdict {
+pub(super) enum Enabled {
     Written,
     Ignored,
     /// It depends on the actor.
@@ -150,14 +150,14 @@ impl Levels {
         all.max().unwrap_or(LevelFilter::OFF)
     }
 
-    pub(super) fn verdict(&self, metadata: &Metadata<'_>) -> Verdict {
+    pub(super) fn verdict(&self, metadata: &Metadata<'_>) -> Enabled {
         let (target, level) = (metadata.target(), *metadata.level());
         let is_written = self.is_target_written(target, level);
         let mut subtrees = self.changes.iter().filter(|change| change.is_subtree());
         match is_written {
-            _ if subtrees.any(|change| (level <= change.level) != is_written) => Verdict::Depends,
-            true => Verdict::Written,
-            false => Verdict::Ignored,
+            _ if subtrees.any(|change| (level <= change.level) != is_written) => Enabled::Depends,
+            true => Enabled::Written,
+            false => Enabled::Ignored,
         }
     }
 

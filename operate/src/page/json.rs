@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use serde_json::{Value, json};
 
 use crate::{
-    Event, Finding, Point, Reading, Verdict,
+    Diagnosis, Event, Finding, Point, Reading,
     audit::{self, Audit},
     rows::{Row, Rows},
 };
@@ -37,7 +37,7 @@ pub(super) fn event(event: &Event) -> Value {
     })
 }
 
-pub(super) fn verdict(verdict: &Verdict) -> Value {
+pub(super) fn verdict(verdict: &Diagnosis) -> Value {
     json!({
         "findings": verdict.findings.iter().map(finding).collect::<Vec<_>>(),
         "last": verdict.last.as_ref().map(event),

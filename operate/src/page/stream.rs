@@ -25,7 +25,7 @@ use serde_json::{Map, Value};
 
 use super::{EVENTS_MAX, View, bad, json};
 use crate::{
-    Cursor, Operate, Point, Reading, Verdict,
+    Cursor, Diagnosis, Operate, Point, Reading,
     rows::{Lookout, Wanted},
 };
 
@@ -45,9 +45,9 @@ const COMMENT_EVERY: Duration = Duration::from_secs(15);
 static VIEWERS: AtomicUsize = AtomicUsize::new(0);
 
 /// A place among those who look.
-struct Place;
+struct ViewerPermit;
 
-impl Place {
+impl ViewerPermit {
     fn take() -> Option<Self> {
         let taken = VIEWERS.fetch_add(1, Ordering::Relaxed);
         let place = Self;
@@ -55,7 +55,7 @@ impl Place {
     }
 }
 
-impl Drop for Place {
+impl Drop for ViewerPermit {
     fn drop(&mut self) {
         VIEWERS.fetch_sub(1, Ordering::Relaxed);
     }
@@ -70,7 +70,7 @@ pub(super) async fn stream(
         Ok(wanted) => wanted,
         Err(wrong) => return bad(wrong),
     };
-    let Some(place) = Place::take() else {
+    let Some(place) = ViewerPermit::take() else {
         let text = "32 pages are open already; close one\n";
         return (StatusCode::SERVICE_UNAVAILABLE, text).into_response();
     };
@@ -198,7 +198,7 @@ impl Viewer {
         let Some(reading) = &self.reading else { return };
         let ready = self.operate.ready().await;
         let all = self.operate.events(Cursor::default()).events;
-        let verdict = Verdict::of(reading, &all, &ready, SystemTime::now());
+        let verdict = Diagnosis::of(reading, &all, &ready, SystemTime::now());
         self.tell(sections, "verdict", json::verdict(&verdict));
     }
 

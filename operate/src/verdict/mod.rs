@@ -22,7 +22,7 @@ const FINDINGS_MAX: usize = 20;
 /// What is wrong at present.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[non_exhaustive]
-pub struct Verdict {
+pub struct Diagnosis {
     /// The most important first. Empty: all is well.
     pub findings: Vec<Finding>,
     /// The latest trouble that is over, if there is none now.
@@ -66,7 +66,7 @@ impl Finding {
     }
 }
 
-impl Verdict {
+impl Diagnosis {
     /// Judges a moment. `events` are all that are kept, by number.
     pub fn of(reading: &Reading, events: &[Event], ready: &HealthReport, now: SystemTime) -> Self {
         let mut findings = trouble::findings(events, now);

@@ -27,9 +27,9 @@ impl Scene {
         self.0.record(occurrence, at(second));
     }
 
-    fn verdict(&self, second: u64) -> Verdict {
+    fn verdict(&self, second: u64) -> Diagnosis {
         let events = self.0.since(Cursor::default()).events;
-        Verdict::of(
+        Diagnosis::of(
             &crate::reading::nothing(),
             &events,
             &Report::ok(),
@@ -107,7 +107,7 @@ fn a_node_that_wants_no_work_is_told_unless_it_is_known_why() {
         None,
         "it was taken out of service",
     )]);
-    let verdict = Verdict::of(&crate::reading::nothing(), &[], &report, at(0));
+    let verdict = Diagnosis::of(&crate::reading::nothing(), &[], &report, at(0));
     assert!(verdict.findings[0].what.contains("taken out of service"));
     assert!(scene.verdict(0).is_well());
 }

@@ -6,7 +6,7 @@ use super::manifest::{Kept, Manifest};
 use super::{BackupError, Moment, Utc};
 use crate::log::format::entry::{Entry, Kind};
 use crate::log::format::header::{self, Header, Unreadable};
-use crate::log::format::{Place, VERSION};
+use crate::log::format::{ChecksumSeed, VERSION};
 use crate::log::scan::{Expected, Found, ScanError, frame_at, scan};
 use crate::log::source::{Buffered, Source as _};
 use crate::log::survey::{PIECE, start_of};
@@ -194,7 +194,7 @@ impl Reading<'_> {
 
 /// Goes on through frames without entries, up to `to` at most.
 fn seals(
-    place: Place,
+    place: ChecksumSeed,
     source: &mut Buffered,
     mut at: Expected,
     to: Expected,

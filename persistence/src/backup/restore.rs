@@ -10,7 +10,7 @@ use super::out::Out;
 use super::place::{self, list};
 use super::reading::{End, Reading};
 use super::{BackupError, Moment, Progress};
-use crate::log::format::Place;
+use crate::log::format::ChecksumSeed;
 use crate::log::format::entry::Entry;
 use crate::log::format::frame::{FrameBuilder, FrameHead};
 use crate::log::format::header::Header;
@@ -67,7 +67,7 @@ pub(crate) fn run(
         shared: Arc::new(Shared::new(store, storage.reader())),
         storage: &mut *storage,
         end,
-        frame: FrameBuilder::new(Place::new(store, 0)),
+        frame: FrameBuilder::new(ChecksumSeed::new(store, 0)),
         buffer: Vec::new(),
         bytes: 0,
     };

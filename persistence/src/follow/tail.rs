@@ -1,7 +1,7 @@
 //! The frames of the log in the order in which they were written, up to the last that is durable.
 
 use super::FollowError;
-use crate::log::format::Place;
+use crate::log::format::ChecksumSeed;
 use crate::log::format::entry::Entry;
 use crate::log::format::frame::{FrameHead, HEADER, Holds};
 use crate::log::format::header;
@@ -136,7 +136,7 @@ impl Tail {
 
     /// The frame that makes up all of `bytes`, if it is the one that should be here.
     fn parse<'a>(&self, shared: &Shared, bytes: &'a [u8]) -> Option<Frame<'a>> {
-        let place = Place::new(shared.store, self.segment.into());
+        let place = ChecksumSeed::new(shared.store, self.segment.into());
         let head = FrameHead::check(place, self.offset, bytes)?;
         if head.position != self.position || head.holds != Holds::Entries {
             return None;

@@ -1,6 +1,6 @@
 //! Reads the events of one journal in order, wherever they lie, and its snapshots.
 
-use super::format::Place;
+use super::format::ChecksumSeed;
 use super::format::entry::{Entry, HEAD_MAX, Kind, PREFIX, Record};
 use super::format::table;
 use super::index::{Entries, Located};
@@ -230,7 +230,7 @@ impl Cursor {
     ) -> Result<(), ReadError> {
         let run = self.run.as_mut().expect("a run was found");
         let segment = run.segment;
-        let place = Place::new(shared.store, segment.into());
+        let place = ChecksumSeed::new(shared.store, segment.into());
         let file = file_of(segment.into());
         let start = run.offsets[run.at];
         let mut end = start;
@@ -315,7 +315,7 @@ fn read_entry<'b>(
     offset: u32,
     buffer: &'b mut Vec<u8>,
 ) -> Result<(Entry<'b>, usize), ReadError> {
-    let place = Place::new(shared.store, segment.into());
+    let place = ChecksumSeed::new(shared.store, segment.into());
     *buffer = read_long(shared, segment, offset)?;
     let length = buffer.len();
     let entry = Entry::check(place, offset.into(), buffer);

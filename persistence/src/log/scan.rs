@@ -8,7 +8,7 @@
 //! - the last valid frame may have reached only the cache of the operating system. It is handed back apart from the others, so that it
 //!   can be written again before anybody relies on it.
 
-use super::format::Place;
+use super::format::ChecksumSeed;
 use super::format::frame::{ALIGNMENT, FrameHead, HEADER, Holds};
 use super::source::Source;
 use crate::storage::StorageError;
@@ -101,7 +101,7 @@ impl From<StorageError> for ScanError {
 ///
 /// `bound` is the first position of the next segment, if there is one. It proves all frames before it, and what follows is void.
 pub(crate) fn scan(
-    place: Place,
+    place: ChecksumSeed,
     source: &mut impl Source,
     start: Expected,
     bound: Option<u64>,
@@ -157,7 +157,7 @@ pub(crate) fn scan(
 
 /// The valid frame that begins at `offset`, if one does.
 pub(crate) fn frame_at(
-    place: Place,
+    place: ChecksumSeed,
     source: &mut impl Source,
     offset: u64,
 ) -> Result<Option<Found>, StorageError> {
@@ -179,7 +179,7 @@ struct Behind {
 
 /// Looks for a valid frame at `offset` or behind it.
 fn next_frame(
-    place: Place,
+    place: ChecksumSeed,
     source: &mut impl Source,
     mut offset: u64,
 ) -> Result<Behind, StorageError> {
@@ -229,8 +229,8 @@ mod tests {
         previous: 0,
     };
 
-    fn place() -> Place {
-        Place::new(StoreId(5), 1)
+    fn place() -> ChecksumSeed {
+        ChecksumSeed::new(StoreId(5), 1)
     }
 
     /// A segment with frames of so many entries each, then zeros; and where the frames end.

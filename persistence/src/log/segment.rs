@@ -1,6 +1,6 @@
 //! Begins and finishes segments.
 
-use super::format::Place;
+use super::format::ChecksumSeed;
 use super::format::frame::{FrameBuilder, FrameHead, Holds};
 use super::format::header::{self, Header};
 use super::format::table::{self, TabledRun};
@@ -14,7 +14,7 @@ use crate::storage::{FileName, Storage, StorageError, StorageErrorKind};
 pub(super) struct Segment {
     pub(super) number: u64,
     pub(super) file: FileName,
-    pub(super) place: Place,
+    pub(super) place: ChecksumSeed,
     /// Where the next frame goes.
     pub(super) end: u64,
     /// Checksum of the last frame.
@@ -63,7 +63,7 @@ pub(super) fn begin(storage: &mut dyn Storage, header: &Header) -> Result<Segmen
 /// A segment that gets its table.
 pub(crate) struct Finished<'s> {
     pub(crate) number: u64,
-    pub(crate) place: Place,
+    pub(crate) place: ChecksumSeed,
     pub(crate) end: Expected,
     /// The journals with entries in it.
     pub(crate) touched: &'s [u32],

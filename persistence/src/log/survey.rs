@@ -8,7 +8,7 @@ use super::error::other_store;
 use super::format::entry::{Entry, Kind};
 use super::format::frame::{HEADER, Holds};
 use super::format::header::{self, Header, Unreadable};
-use super::format::{Place, VERSION, table};
+use super::format::{ChecksumSeed, VERSION, table};
 use super::index::Index;
 use super::scan::{End, Expected, Found, ScanError, frame_at, scan};
 use super::source::{Buffered, Source};
@@ -33,7 +33,7 @@ pub(crate) struct Opened {
 /// A segment that was scanned and has no table yet.
 pub(crate) struct Untabled {
     pub(crate) number: u64,
-    pub(crate) place: Place,
+    pub(crate) place: ChecksumSeed,
     pub(crate) end: Expected,
     pub(crate) touched: Vec<u32>,
 }

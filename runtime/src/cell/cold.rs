@@ -51,11 +51,11 @@ pub(super) struct ColdState {
     /// Who starts its incarnations. It is let go when the address ends, because it knows the address in turn.
     observer: Option<Arc<dyn Observer>>,
     last_exit: Option<LastExit>,
-    rare: Option<Box<RareState>>,
+    colder: Option<Box<ColderState>>,
 }
 
 #[derive(Default)]
-struct RareState {
+struct ColderState {
     watchers: Vec<Arc<dyn Watcher>>,
     /// What ends with the incarnation.
     resources: Slab<Arc<dyn Resource>>,
@@ -70,8 +70,8 @@ struct RareState {
 
 impl ColdState {
     /// What few addresses have, made if it is not there.
-    fn rare(&mut self) -> &mut RareState {
-        self.rare.get_or_insert_default()
+    fn colder(&mut self) -> &mut ColderState {
+        self.colder.get_or_insert_default()
     }
 }
 
@@ -112,14 +112,14 @@ impl Deref for StashGuard<'_> {
     type Target = Option<Box<dyn Any + Send>>;
 
     fn deref(&self) -> &Self::Target {
-        let rare = self.0.rare.as_ref();
-        &rare.expect("it stays once it is made").stash
+        let colder = self.0.colder.as_ref();
+        &colder.expect("it stays once it is made").stash
     }
 }
 
 impl DerefMut for StashGuard<'_> {
     fn deref_mut(&mut self) -> &mut Self::Target {
-        &mut self.0.rare().stash
+        &mut self.0.colder().stash
     }
 }
 
@@ -182,7 +182,7 @@ impl Core {
         // Dropped without the lock: an error is the user's.
         let _before = {
             let mut cold = self.make_cold();
-            let known = &mut cold.rare().failure;
+            let known = &mut cold.colder().failure;
             if known
                 .as_ref()
                 .is_some_and(|(newer, _)| *newer > incarnation)
@@ -197,15 +197,15 @@ impl Core {
     /// By whoever has found the order.
     pub(super) fn is_to_fail(&self) -> bool {
         self.cold().is_some_and(|cold| {
-            let rare = cold.rare.as_ref();
-            let failure = rare.and_then(|rare| rare.failure.as_ref());
+            let colder = cold.colder.as_ref();
+            let failure = colder.and_then(|colder| colder.failure.as_ref());
             failure.is_some_and(|(incarnation, _)| *incarnation == self.incarnation())
         })
     }
 
     /// Why the incarnation ends now, if it was told to fail.
     pub(super) fn take_failure(&self) -> Option<Failure> {
-        let (incarnation, failure) = self.cold()?.rare.as_mut()?.failure.take()?;
+        let (incarnation, failure) = self.cold()?.colder.as_mut()?.failure.take()?;
         (incarnation == self.incarnation()).then_some(failure)
     }
 
@@ -241,9 +241,9 @@ impl Core {
                 reason,
                 told: false,
             });
-            cold.rare.as_mut().map(|rare| {
-                rare.idle = None;
-                std::mem::take(&mut rare.resources)
+            cold.colder.as_mut().map(|colder| {
+                colder.idle = None;
+                std::mem::take(&mut colder.resources)
             })
         };
         self.marks
@@ -255,13 +255,13 @@ impl Core {
 
     /// Takes something on that ends with the incarnation.
     pub(crate) fn own(&self, resource: Arc<dyn Resource>) -> usize {
-        self.make_cold().rare().resources.insert(resource)
+        self.make_cold().colder().resources.insert(resource)
     }
 
     /// `what` has ended by itself. If its incarnation ended meanwhile, its key may belong to another one of the next.
     pub(crate) fn disown(&self, key: usize, what: &dyn Resource) -> Option<Arc<dyn Resource>> {
         let mut cold = self.cold()?;
-        let resources = &mut cold.rare.as_mut()?.resources;
+        let resources = &mut cold.colder.as_mut()?.resources;
         let is_it = ptr::addr_eq(Arc::as_ptr(resources.get(key)?), what);
         is_it.then(|| resources.remove(key))
     }
@@ -269,7 +269,7 @@ impl Core {
     /// Its tasks, to start one.
     pub(crate) fn tasks(&self) -> Arc<Tasks> {
         let mut cold = self.make_cold();
-        let tasks = cold.rare().tasks.get_or_insert_default().clone();
+        let tasks = cold.colder().tasks.get_or_insert_default().clone();
         drop(cold);
         self.marks.fetch_or(mark::HAS_TASKS, Ordering::SeqCst);
         tasks
@@ -286,21 +286,21 @@ impl Core {
 
     #[cold]
     fn look_for_tasks(&self) -> Option<Arc<Tasks>> {
-        let tasks = self.cold()?.rare.as_ref()?.tasks.clone();
+        let tasks = self.cold()?.colder.as_ref()?.tasks.clone();
         tasks.filter(|tasks| tasks.running() > 0)
     }
 
     pub(crate) fn has_stash(&self) -> bool {
         self.cold().is_some_and(|cold| {
-            let rare = cold.rare.as_ref();
-            rare.is_some_and(|rare| rare.stash.is_some())
+            let colder = cold.colder.as_ref();
+            colder.is_some_and(|colder| colder.stash.is_some())
         })
     }
 
     /// The lock of what few addresses have, at the stash.
     pub(crate) fn stash(&self) -> impl DerefMut<Target = Option<Box<dyn Any + Send>>> {
         let mut cold = self.make_cold();
-        cold.rare();
+        cold.colder();
         StashGuard(cold)
     }
 
@@ -322,7 +322,7 @@ impl Core {
     pub(super) fn note_idle(&self) {
         let handled = self.handled();
         let mut cold = self.make_cold();
-        let idle = &mut cold.rare().idle;
+        let idle = &mut cold.colder().idle;
         if idle.is_none_or(|(_, before)| before != handled) {
             *idle = Some((Instant::now(), handled));
         }
@@ -330,14 +330,14 @@ impl Core {
 
     /// Since when it has had nothing to do; `None` if it is busy.
     pub(crate) fn idle_since(&self) -> Option<Instant> {
-        let (since, handled) = self.cold()?.rare.as_ref()?.idle?;
+        let (since, handled) = self.cold()?.colder.as_ref()?.idle?;
         (handled == self.handled()).then_some(since)
     }
 
     pub(super) fn add_watcher(&self, watcher: Arc<dyn Watcher>) {
         let watchers = {
             let mut cold = self.make_cold();
-            let watchers = &mut cold.rare().watchers;
+            let watchers = &mut cold.colder().watchers;
             let is_full = watchers.len() == watchers.capacity();
             watchers.push(watcher);
             match is_full {
@@ -357,7 +357,7 @@ impl Core {
         let over: HashSet<_> = watchers.iter().map(address).collect();
         if !over.is_empty() {
             let mut cold = self.make_cold();
-            let watchers = &mut cold.rare().watchers;
+            let watchers = &mut cold.colder().watchers;
             watchers.retain(|watcher| !over.contains(&address(watcher)));
             watchers.shrink_to(2 * watchers.len() + 2);
         }
@@ -396,15 +396,15 @@ impl Core {
     fn tell_watchers(&self, event: &MonitorEvent) {
         // Told outside the lock: a watcher may add a watcher.
         let watchers = self.cold().and_then(|mut cold| {
-            let rare = cold.rare.as_mut()?;
-            Some(std::mem::take(&mut rare.watchers))
+            let colder = cold.colder.as_mut()?;
+            Some(std::mem::take(&mut colder.watchers))
         });
         let Some(mut told) = watchers else {
             return;
         };
         told.retain(|watcher| watcher.tell(event.clone()));
         if !told.is_empty() {
-            self.make_cold().rare().watchers.append(&mut told);
+            self.make_cold().colder().watchers.append(&mut told);
         }
     }
 }
@@ -441,7 +441,7 @@ mod tests {
         core.set_last_exit(1, ExitReason::Killed);
         assert_eq!(core.own(later), key, "otherwise this shows nothing");
         assert!(core.disown(key, &*earlier).is_none());
-        assert!(core.make_cold().rare().resources.contains(key));
+        assert!(core.make_cold().colder().resources.contains(key));
     }
 
     #[tokio::test(start_paused = true)]
@@ -452,6 +452,6 @@ mod tests {
         }
         tokio::time::sleep(std::time::Duration::from_secs(1)).await;
         let mut cold = actor.cell.core.cold().expect("it had streams");
-        assert!(cold.rare().resources.is_empty());
+        assert!(cold.colder().resources.is_empty());
     }
 }

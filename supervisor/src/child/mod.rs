@@ -40,11 +40,11 @@ pub(crate) use self::task::{TaskFuture, TaskKind};
 use crate::machine::{Backoff, ChildSpec, QueueFate, Restart, Shutdown};
 use crate::need::Need;
 use crate::recycle::Recycle;
-use crate::siblings::Place;
+use crate::siblings::ChildSite;
 use crate::supervisor::Supervisor;
 
 type Blueprint =
-    Arc<dyn Fn(ChildContext, &Place<'_>) -> Result<Box<dyn ChildKind>, Failure> + Send + Sync>;
+    Arc<dyn Fn(ChildContext, &ChildSite<'_>) -> Result<Box<dyn ChildKind>, Failure> + Send + Sync>;
 
 /// The specification of a child: what to run, and how to supervise it.
 ///
@@ -367,7 +367,7 @@ impl Child {
     #[track_caller]
     pub(crate) fn placed<F>(id: impl Into<Arc<str>>, blueprint: F) -> Self
     where
-        F: Fn(ChildContext, &Place<'_>) -> Result<Box<dyn ChildKind>, Failure>
+        F: Fn(ChildContext, &ChildSite<'_>) -> Result<Box<dyn ChildKind>, Failure>
             + Send
             + Sync
             + 'static,
@@ -387,7 +387,7 @@ impl Child {
         Child {
             spec,
             options: ChildOptions::default(),
-            blueprint: Arc::new(move |context: ChildContext, place: &Place<'_>| {
+            blueprint: Arc::new(move |context: ChildContext, place: &ChildSite<'_>| {
                 supervisor::SupervisorKind::build(&supervisor, context, place)
             }),
         }

@@ -7,7 +7,7 @@ use treewarden_runtime::{AddressState, Failure};
 
 use super::{ChildContext, ChildKind, Found};
 use crate::cell::SupervisorCell;
-use crate::siblings::Place;
+use crate::siblings::ChildSite;
 use crate::supervisor::Supervisor;
 
 pub(super) struct SupervisorKind {
@@ -18,7 +18,7 @@ impl SupervisorKind {
     pub(super) fn build(
         supervisor: &Supervisor,
         child: ChildContext,
-        place: &Place<'_>,
+        place: &ChildSite<'_>,
     ) -> Result<Box<dyn ChildKind>, Failure> {
         let ChildContext {
             system,

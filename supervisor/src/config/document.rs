@@ -11,7 +11,7 @@ use toml::{
 };
 use treewarden_base::text::look_alike;
 
-use super::place::{ConfigError, Place};
+use super::place::{ConfigError, Origin};
 
 /// Between the names in a variable.
 const SEPARATOR: &str = "__";
@@ -19,14 +19,14 @@ const SEPARATOR: &str = "__";
 /// The names that lead to a field.
 pub(super) type Names = Vec<String>;
 /// Where fields and sections stand.
-pub(super) type Places = BTreeMap<Names, Place>;
+pub(super) type Places = BTreeMap<Names, Origin>;
 
 #[derive(Debug, Default)]
 pub(super) struct Document {
     pub(super) table: Table,
     pub(super) places: Places,
     /// Settings of the tree in variables: names, value.
-    pub(super) of_tree: Vec<(Names, String, Place)>,
+    pub(super) of_tree: Vec<(Names, String, Origin)>,
     /// The variables among the fields, as they were written.
     texts: BTreeMap<Names, String>,
 }
@@ -34,7 +34,7 @@ pub(super) struct Document {
 impl Document {
     pub(super) fn of_text(text: &str, file: &Path) -> Result<Self, ConfigError> {
         let file: Arc<Path> = file.into();
-        let whole = Place::File {
+        let whole = Origin::File {
             path: file.clone(),
             line: 0,
         };
@@ -57,7 +57,7 @@ impl Document {
         variables: impl IntoIterator<Item = (String, String)>,
     ) -> Result<(), ConfigError> {
         let whole = self.places.entry(Names::new());
-        whole.or_insert_with(|| Place::Variable(prefix.into()));
+        whole.or_insert_with(|| Origin::Variable(prefix.into()));
         for (variable, text) in variables {
             let Some(names) = variable.strip_prefix(prefix) else {
                 continue;
@@ -65,7 +65,7 @@ impl Document {
             let Some(names) = names.strip_prefix(SEPARATOR) else {
                 continue;
             };
-            let place = Place::Variable(variable.as_str().into());
+            let place = Origin::Variable(variable.as_str().into());
             let names: Names = names.split(SEPARATOR).map(str::to_lowercase).collect();
             match &*names {
                 [tree, of_tree @ ..] if tree == "tree" => {
@@ -77,7 +77,7 @@ impl Document {
         Ok(())
     }
 
-    fn add(&mut self, names: Names, text: String, place: Place) -> Result<(), ConfigError> {
+    fn add(&mut self, names: Names, text: String, place: Origin) -> Result<(), ConfigError> {
         let slot = self.slot(&names);
         let slot = slot.ok_or_else(|| {
             let wrong = "it lies in a field that is no section";
@@ -117,11 +117,13 @@ impl Document {
     }
 
     /// Where a field stands, or else the nearest section around it.
-    pub(super) fn place_of(&self, names: &[String]) -> Place {
+    pub(super) fn place_of(&self, names: &[String]) -> Origin {
         let mut around = (0..=names.len()).rev().map(|length| &names[..length]);
         let place = around.find_map(|names| self.places.get(names));
         // Where nothing was read, nobody has said anything.
-        place.cloned().unwrap_or(Place::Variable("settings".into()))
+        place
+            .cloned()
+            .unwrap_or(Origin::Variable("settings".into()))
     }
 }
 
@@ -144,8 +146,8 @@ impl Lines<'_> {
         before.matches('\n').count() + 1
     }
 
-    fn place(&self, at: usize) -> Place {
-        Place::File {
+    fn place(&self, at: usize) -> Origin {
+        Origin::File {
             path: self.file.clone(),
             line: self.line(at),
         }

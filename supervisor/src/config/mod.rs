@@ -97,7 +97,7 @@ use std::{ops::Deref, sync::Arc};
 use serde::Serialize;
 use treewarden_runtime::System;
 
-pub use self::place::{ConfigError, Place};
+pub use self::place::{ConfigError, Origin};
 pub use self::sources::Sources;
 use self::{document::Places, rules::Rule, tuner::Tuner};
 use crate::{error::StartError, supervisor::Supervisor, tree};

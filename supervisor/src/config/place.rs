@@ -5,7 +5,7 @@ use std::{error::Error, fmt, path::Path, sync::Arc};
 /// Where a setting was said.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
-pub enum Place {
+pub enum Origin {
     /// In a file.
     File {
         /// Which; empty for a text.
@@ -17,7 +17,7 @@ pub enum Place {
     Variable(Arc<str>),
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for Origin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::File { path, line } => match (path.as_os_str().is_empty(), line) {
@@ -34,14 +34,14 @@ impl fmt::Display for Place {
 /// A setting that cannot be used. Nothing was started.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfigError {
-    place: Place,
+    place: Origin,
     field: String,
     wrong: String,
 }
 
 impl ConfigError {
     /// `field` is empty for the whole, and for variables, which have its name.
-    pub(super) fn new(place: Place, field: impl Into<String>, wrong: impl Into<String>) -> Self {
+    pub(super) fn new(place: Origin, field: impl Into<String>, wrong: impl Into<String>) -> Self {
         Self {
             place,
             field: field.into(),
@@ -51,7 +51,7 @@ impl ConfigError {
 
     /// Where it was said.
     #[must_use]
-    pub fn place(&self) -> &Place {
+    pub fn place(&self) -> &Origin {
         &self.place
     }
 

@@ -6,7 +6,7 @@ use super::{
     document::Document,
     fields::{self, Setting},
     near::no_such,
-    place::{ConfigError, Place},
+    place::{ConfigError, Origin},
 };
 
 /// One setting for all paths that fit.
@@ -15,7 +15,7 @@ pub(super) struct Rule {
     pub(super) path: Pattern,
     pub(super) field: &'static str,
     pub(super) setting: Setting,
-    pub(super) place: Place,
+    pub(super) place: Origin,
 }
 
 impl Rule {

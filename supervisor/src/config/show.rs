@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::{
     document::{Names, Places},
-    place::Place,
+    place::Origin,
     tuner::{Node, Shown},
     typed,
 };
@@ -13,7 +13,7 @@ use super::{
 const COLUMN: usize = 40;
 
 /// One field.
-fn line(field: &str, value: &str, place: Option<&Place>) -> String {
+fn line(field: &str, value: &str, place: Option<&Origin>) -> String {
     match place {
         Some(place) => format!("{:COLUMN$} # {place}\n", format!("{field} = {value}")),
         None => format!("# {field} = {value}\n"),

@@ -11,7 +11,7 @@ use treewarden_base::text;
 use super::{
     Config,
     document::Document,
-    place::{ConfigError, Place},
+    place::{ConfigError, Origin},
     rules, typed,
 };
 
@@ -84,7 +84,7 @@ impl Sources {
             Some(File::Text(text)) => Document::of_text(&text, Path::new(""))?,
             Some(File::At(path)) => {
                 let text = text::read(&path).map_err(|error| {
-                    let place = Place::File {
+                    let place = Origin::File {
                         path: path.as_path().into(),
                         line: 0,
                     };
@@ -118,7 +118,7 @@ fn readable(
         match value.into_string() {
             Ok(value) => readable.push((name, value)),
             Err(_) if name.starts_with(prefix) => {
-                let place = Place::Variable(name.into());
+                let place = Origin::Variable(name.into());
                 return Err(ConfigError::new(place, "", "it is no text in UTF-8"));
             }
             Err(_) => {}

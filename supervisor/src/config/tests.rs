@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{sleep, timeout};
 use treewarden_runtime::{Actor, Context, Failure, Mailbox, Overflow, Reply, System, TellError};
 
-use super::{Config, ConfigError, Place, Sources, TreeOnly};
+use super::{Config, ConfigError, Origin, Sources, TreeOnly};
 use crate::{Child, Pool, Shutdown, Supervisor, Tree};
 
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
@@ -208,7 +208,7 @@ fn a_file_that_is_not_there_is_named() {
             .starts_with("no/such.toml: cannot be read: "),
         "{error}"
     );
-    assert!(matches!(error.place(), Place::File { line: 0, .. }));
+    assert!(matches!(error.place(), Origin::File { line: 0, .. }));
 }
 
 #[test]

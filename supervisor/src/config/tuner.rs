@@ -15,7 +15,7 @@ use treewarden_runtime::Failure;
 use super::{
     fields::{self, Field, OF_CHILD, OF_SUPERVISOR, Setting, WORKERS},
     near::no_such,
-    place::{ConfigError, Place},
+    place::{ConfigError, Origin},
     rules::Rule,
 };
 use crate::{
@@ -63,7 +63,7 @@ pub(super) struct Shown {
     /// What it means that there is none.
     pub(super) none: &'static str,
     /// `None`: it is that of the program.
-    pub(super) place: Option<Place>,
+    pub(super) place: Option<Origin>,
 }
 
 impl Tuner {

@@ -14,7 +14,7 @@ use crate::cell::SupervisorCell;
 use crate::child::{Child, ChildContext, ChildKind};
 use crate::machine::{ChildKey, ChildRole, NO_CHILD, Report, Strategy};
 use crate::report::TreeEvent;
-use crate::siblings::{Building, Place};
+use crate::siblings::{Building, ChildSite};
 use crate::tree::Tree;
 use crate::tree_log::TreeLog;
 
@@ -236,7 +236,7 @@ impl Core {
             options: child.options.clone(),
             log: cell.log.clone(),
         };
-        let place = Place::new(cell, self, built);
+        let place = ChildSite::new(cell, self, built);
         let made = catch_unwind(AssertUnwindSafe(|| (child.blueprint)(context, &place)));
         let panicked = |payload| Err(Failure::msg(Panic::from_payload(payload).to_string()));
         let kind = made.unwrap_or_else(panicked)?;

@@ -25,7 +25,7 @@ use treewarden_runtime::{ActorRef, LookupError};
 
 pub use self::error::SiblingError;
 pub use self::using::Using;
-pub(crate) use self::view::{Building, Place, View};
+pub(crate) use self::view::{Building, ChildSite, View};
 use crate::child::Child;
 use crate::partition::{PartitionSupervisor, Partitions};
 use crate::pool::{Pool, Workers};

@@ -33,19 +33,19 @@ pub(crate) struct Building<'a> {
 }
 
 /// Where a child is to live.
-pub(crate) struct Place<'a> {
+pub(crate) struct ChildSite<'a> {
     supervisor: &'a Weak<SupervisorCell>,
     /// `None`: its tree is there already.
     pub(crate) view: Option<View<'a>>,
 }
 
-impl<'a> Place<'a> {
+impl<'a> ChildSite<'a> {
     pub(crate) fn new(
         cell: &'a SupervisorCell,
         core: &'a Core,
         built: Option<Building<'a>>,
     ) -> Self {
-        Place {
+        ChildSite {
             supervisor: &cell.myself,
             view: built.map(|building| View(Seen::Built(building, core))),
         }

@@ -79,14 +79,14 @@ pub(crate) fn run<E: Entity>(
     }
 }
 
-type Place<F> = Pin<Box<Option<F>>>;
+type FutureBox<F> = Pin<Box<Option<F>>>;
 
 /// The handlers of one host. `F` is the future that `R` ([`run`]) makes.
 pub(super) struct Handlers<E: Entity, F, R> {
     run: R,
     /// Where the next handler is built.
-    place: Place<F>,
-    spare: Vec<Place<F>>,
+    place: FutureBox<F>,
+    spare: Vec<FutureBox<F>>,
     waiting: FuturesUnordered<Waiting<E::Key, F>>,
     /// How many these are.
     count: usize,
@@ -113,14 +113,14 @@ pub(super) enum Work {
 
 /// A handler that was set aside.
 struct Waiting<K, F> {
-    place: Option<Place<F>>,
+    place: Option<FutureBox<F>>,
     guest: Guest,
     whose: Option<Whose<K>>,
 }
 
 /// One that was set aside, and has ended.
 struct Finished<K, F, D> {
-    place: Place<F>,
+    place: FutureBox<F>,
     whose: Whose<K>,
     done: Result<D, Panic>,
 }

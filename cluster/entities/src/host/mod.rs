@@ -9,7 +9,7 @@
 //! | `order` | what these messages are |
 //! | `shards` | which entities there are |
 //! | `resident` | what is kept of one |
-//! | `desk` | the life of one: its start, its messages, its end, its failures |
+//! | `lifecycle` | the life of one: its start, its messages, its end, its failures |
 //! | `handlers` | handlers at work, and those that wait |
 //! | `pace` | whether entities take turns, because their handlers take long |
 //! | `passivation` | who goes to sleep |
@@ -22,8 +22,8 @@
 //! - A message that was accepted is handled, handed over to the next owner of its shard, or a dead letter with a reason.
 //! - All code of users runs as a [guest](treewarden_runtime::plumbing::guest), where a panic is caught.
 
-mod desk;
 mod handlers;
+mod lifecycle;
 mod moving;
 mod order;
 mod pace;
@@ -43,8 +43,8 @@ use treewarden_runtime::{
     Actor, ActorRef, Context, DeadLetterReason, ExitReason, Failure, MissedTicks, Panic,
 };
 
-use self::desk::{Deed, Desk, take_timer};
 use self::handlers::{Done, Task, Whose, Work};
+use self::lifecycle::{Deferred, Lifecycle, take_timer};
 use self::pace::Pace;
 use self::passivation::Sweep;
 use self::resident::Stage;
@@ -71,7 +71,7 @@ const MESSAGES_PER_TURN: u32 = 16;
 /// See the [module](self). `F` is the future that `R` ([`run`]) makes.
 pub(crate) struct Host<E: Entity, F, R> {
     shards: Shards<E>,
-    desk: Desk<E, F, R>,
+    lifecycle: Lifecycle<E, F, R>,
     eviction: Eviction,
     sweep: Sweep,
     busiest: Busiest<E::Key>,
@@ -103,7 +103,7 @@ where
         let shards = Shards::new(host, config.hosts, seed, token_of);
         Self {
             shards,
-            desk: Desk::new(run, myself, (entities, host), config, behaviour),
+            lifecycle: Lifecycle::new(run, myself, (entities, host), config, behaviour),
             eviction: Eviction::default(),
             sweep: Sweep::default(),
             busiest: Busiest::default(),
@@ -115,7 +115,12 @@ where
     /// A message for an entity has come.
     #[inline]
     fn receive(&mut self, hash: u64, letter: Letter<E::Key, E::Msg>) {
-        if let Some(load) = self.desk.entities().inner.load_of(ShardId::of_hash(hash)) {
+        if let Some(load) = self
+            .lifecycle
+            .entities()
+            .inner
+            .load_of(ShardId::of_hash(hash))
+        {
             load.add(1);
         }
         if !self.shards.of(hash).is_open() {
@@ -126,7 +131,7 @@ where
             return self.receive_with_care(hash, letter, stands_for);
         }
         let (resident, token) = self.shards.resident(hash, &letter.key);
-        self.desk.serve(resident, token, Some(letter));
+        self.lifecycle.serve(resident, token, Some(letter));
         if resident.is_gone() {
             self.shards.remove_gone(hash);
         }
@@ -145,19 +150,19 @@ where
         }
         let (resident, token) = self.shards.resident(hash, &letter.key);
         if self.pace.is_slow() {
-            return self.desk.defer(resident, letter);
+            return self.lifecycle.defer(resident, letter);
         }
         let begun = Instant::now();
-        self.desk.serve(resident, token, Some(letter));
+        self.lifecycle.serve(resident, token, Some(letter));
         self.note_pace(begun);
         self.shards.remove_gone(hash);
     }
 
     fn note_pace(&mut self, begun: Instant) {
         // A schedule that is replayed knows no real time.
-        if !self.desk.system.has_task_scheduler() {
+        if !self.lifecycle.system.has_task_scheduler() {
             self.pace.note(begun.elapsed());
-            self.desk.takes_turns = self.pace.is_slow();
+            self.lifecycle.takes_turns = self.pace.is_slow();
         }
     }
 
@@ -165,7 +170,7 @@ where
     fn receive_own(&mut self, own: Own<E::Key, E::Msg>, cx: &mut Context<Self>) {
         match own {
             Own::Woken => {
-                self.desk.handlers.note_woken();
+                self.lifecycle.handlers.note_woken();
                 self.since_turn = MESSAGES_PER_TURN;
             }
             Own::Tick => self.tick(cx),
@@ -187,14 +192,14 @@ where
             Own::Wake(hash, key, reply) => {
                 if self.shards.of(hash).is_open() {
                     let (resident, token) = self.shards.resident(hash, &key);
-                    self.desk.wake(resident, token);
+                    self.lifecycle.wake(resident, token);
                     self.after(hash);
                 }
                 reply.send(());
             }
             Own::Look(hash, key) => {
                 if let Some((resident, token)) = self.shards.find(hash, &key) {
-                    self.desk.look_at(resident, token);
+                    self.lifecycle.look_at(resident, token);
                     self.after(hash);
                 }
             }
@@ -221,7 +226,7 @@ where
         letter: Letter<E::Key, E::Msg>,
     ) {
         let Some((resident, token)) = self.shards.find(hash, &letter.key) else {
-            return self.desk.discard(letter, DeadLetterReason::Stale);
+            return self.lifecycle.discard(letter, DeadLetterReason::Stale);
         };
         let timers = resident.extra.as_mut().map(|extra| &mut extra.timers);
         let is_set = timers.is_some_and(|timers| match is_last {
@@ -229,9 +234,9 @@ where
             false => timers.iter().any(|(set, _)| *set == timer),
         });
         if !is_set {
-            return self.desk.discard(letter, DeadLetterReason::Stale);
+            return self.lifecycle.discard(letter, DeadLetterReason::Stale);
         }
-        self.desk.serve(resident, token, Some(letter));
+        self.lifecycle.serve(resident, token, Some(letter));
         self.after(hash);
     }
 
@@ -257,18 +262,18 @@ where
     /// Does what a message has left to do.
     #[cold]
     fn catch_up(&mut self, cx: &mut Context<Self>) {
-        if self.desk.handlers.is_woken() {
+        if self.lifecycle.handlers.is_woken() {
             self.go_on();
         }
-        if self.desk.needs_room() {
+        if self.lifecycle.needs_room() {
             self.make_room();
         }
-        if !self.desk.agenda.is_empty() {
+        if !self.lifecycle.agenda.is_empty() {
             self.carry_out(cx);
         }
-        if self.desk.handlers.is_woken() {
+        if self.lifecycle.handlers.is_woken() {
             // There is more, but others have their turn first.
-            self.desk.handlers.look_later();
+            self.lifecycle.handlers.look_later();
         }
     }
 
@@ -281,48 +286,50 @@ where
             return;
         }
         self.since_turn = 0;
-        self.desk.handlers.lower_alarm();
+        self.lifecycle.handlers.lower_alarm();
         let mut left = GO_ON_MAX;
         while left > 0
-            && let Some((whose, done)) = self.desk.handlers.next()
+            && let Some((whose, done)) = self.lifecycle.handlers.next()
         {
             self.resume(whose, done);
             left -= 1;
         }
         self.serve_line();
-        if left == 0 || (!self.desk.line.is_empty() && !self.desk.is_crowded()) {
-            self.desk.handlers.raise_alarm();
+        if left == 0 || (!self.lifecycle.line.is_empty() && !self.lifecycle.is_crowded()) {
+            self.lifecycle.handlers.raise_alarm();
         }
     }
 
     /// A handler that had been set aside has ended.
     fn resume(&mut self, whose: Whose<E::Key>, done: Result<Done<E>, Panic>) {
-        let figures = self.desk.figures();
-        figures.waiting.set(self.desk.handlers.waiting() as u64);
+        let figures = self.lifecycle.figures();
+        figures
+            .waiting
+            .set(self.lifecycle.handlers.waiting() as u64);
         if whose.work == Work::Ending {
-            self.desk.leaving = self.desk.leaving.saturating_sub(1);
+            self.lifecycle.leaving = self.lifecycle.leaving.saturating_sub(1);
         }
         let found = self.shards.find(whose.hash, &whose.key);
         let (resident, token) = found.expect("an entity stays in its table while it waits");
-        self.desk.settle(resident, whose.work, done);
-        self.desk.serve(resident, token, None);
+        self.lifecycle.settle(resident, whose.work, done);
+        self.lifecycle.serve(resident, token, None);
         self.after(whose.hash);
     }
 
     /// Serves those who have had to wait for their turn: each once, or one if handlers take long.
     fn serve_line(&mut self) {
         let most = if self.pace.is_slow() { 1 } else { usize::MAX };
-        for _ in 0..self.desk.line.len().min(most) {
-            if self.desk.is_crowded() {
+        for _ in 0..self.lifecycle.line.len().min(most) {
+            if self.lifecycle.is_crowded() {
                 return;
             }
-            let Some((hash, key)) = self.desk.line.pop_front() else {
+            let Some((hash, key)) = self.lifecycle.line.pop_front() else {
                 return;
             };
             if let Some((resident, token)) = self.shards.find(hash, &key) {
                 let begun = Instant::now();
                 resident.extra().is_lined_up = false;
-                self.desk.serve(resident, token, None);
+                self.lifecycle.serve(resident, token, None);
                 self.note_pace(begun);
                 self.after(hash);
             }
@@ -338,16 +345,16 @@ where
     /// Does what only the host can.
     #[cold]
     fn carry_out(&mut self, cx: &mut Context<Self>) {
-        for deed in mem::take(&mut self.desk.agenda) {
+        for deed in mem::take(&mut self.lifecycle.agenda) {
             match deed {
-                Deed::SetTimer(hash, key, new) => self.set_timer(hash, key, new, cx),
-                Deed::LookAfter(time, hash, key) => {
+                Deferred::SetTimer(hash, key, new) => self.set_timer(hash, key, new, cx),
+                Deferred::LookAfter(time, hash, key) => {
                     if let Some((resident, _)) = self.shards.find(hash, &key) {
                         let look = Order::own(Own::Look(hash, key));
                         resident.extra().set_look(cx.send_after(time, look));
                     }
                 }
-                Deed::Tick => self.start_ticking(cx),
+                Deferred::Tick => self.start_ticking(cx),
             }
         }
     }
@@ -396,11 +403,11 @@ where
                     if let Some(extra) = &mut resident.extra {
                         extra.stop_looking();
                     }
-                    while resident.can_go_on() && !self.desk.is_crowded() {
-                        self.desk.serve(resident, token, None);
+                    while resident.can_go_on() && !self.lifecycle.is_crowded() {
+                        self.lifecycle.serve(resident, token, None);
                     }
                     if matches!(resident.stage, Stage::Idle(_)) && !resident.has_queue() {
-                        self.desk.end(resident, token, EndReason::Shutdown);
+                        self.lifecycle.end(resident, token, EndReason::Shutdown);
                     }
                 }
                 shard.table.retain(|resident| !resident.is_gone());
@@ -408,7 +415,7 @@ where
                 tokio::task::yield_now().await;
             }
             let mut has_waited = false;
-            while let Some((whose, done)) = self.desk.handlers.finish_one().await {
+            while let Some((whose, done)) = self.lifecycle.handlers.finish_one().await {
                 has_waited = true;
                 self.resume(whose, done);
             }
@@ -443,7 +450,7 @@ where
                 self.receive_own(*own, cx);
             }
         }
-        if self.desk.has_more() {
+        if self.lifecycle.has_more() {
             self.catch_up(cx);
         }
         Ok(())
@@ -465,7 +472,7 @@ where
 impl<E: Entity, F, R> Drop for Host<E, F, R> {
     /// It may have been killed. What waits for its entities is lost then, and counted.
     fn drop(&mut self) {
-        let station = self.desk.station();
+        let station = self.lifecycle.station();
         station.gates.open_all();
         station.figures.clear();
         for shard in self.shards.iter_mut() {
@@ -475,7 +482,7 @@ impl<E: Entity, F, R> Drop for Host<E, F, R> {
                 };
                 let (stash, queue) = (mem::take(&mut extra.stash), mem::take(&mut extra.queue));
                 for letter in stash.into_iter().chain(queue) {
-                    self.desk.discard(letter, DeadLetterReason::Stopped);
+                    self.lifecycle.discard(letter, DeadLetterReason::Stopped);
                 }
             }
         }

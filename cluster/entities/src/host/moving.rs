@@ -49,7 +49,7 @@ where
         token: Token,
         first: impl FnOnce() -> Vec<Letter<E::Key, E::Msg>>,
     ) -> Result<(), OpenShardError> {
-        let entities = self.desk.entities().inner.clone();
+        let entities = self.lifecycle.entities().inner.clone();
         let seen = entities.token_seen(id);
         if token < seen {
             return Err(OpenShardError::Stale { token, seen });
@@ -61,7 +61,7 @@ where
         let is_new = shard.token != Some(token);
         shard.token = Some(token);
         if is_new {
-            self.desk
+            self.lifecycle
                 .tell_of_shard(ShardChange::Opened { shard: id, token });
         }
         self.receive_first(first());
@@ -78,7 +78,7 @@ where
         for letter in letters {
             let hash = key::hash(&letter.key);
             let (resident, token) = self.shards.resident(hash, &letter.key);
-            self.desk.serve(resident, token, Some(letter));
+            self.lifecycle.serve(resident, token, Some(letter));
             self.shards.remove_gone(hash);
         }
     }
@@ -103,16 +103,16 @@ where
                 letters.extend(std::mem::take(&mut extra.stash));
                 letters.extend(queue);
                 extra.is_full = false;
-                self.desk.note_dequeued(queued);
-                self.desk.gates().open(resident.hash);
+                self.lifecycle.note_dequeued(queued);
+                self.lifecycle.gates().open(resident.hash);
             }
             if matches!(resident.stage, Stage::Retrying | Stage::Down) {
                 if matches!(resident.stage, Stage::Down) {
-                    self.desk.figures().down.subtract(1);
+                    self.lifecycle.figures().down.subtract(1);
                 }
                 resident.stage = Stage::Asleep;
             }
-            self.desk.end(resident, token, EndReason::Moved);
+            self.lifecycle.end(resident, token, EndReason::Moved);
             if matches!(resident.stage, Stage::Asleep) {
                 resident.extra = None;
             }
@@ -144,14 +144,14 @@ where
         if Instant::now() < closing.deadline {
             return; // it was opened and closed again since
         }
-        let cut_off = self.desk.handlers.cut_off(id);
+        let cut_off = self.lifecycle.handlers.cut_off(id);
         closing.so_far.cut_off = cut_off.len();
         for whose in cut_off {
             let found = self.shards.find(whose.hash, &whose.key);
             if let Some((resident, _)) = found
                 && whose.work != Work::Starting
             {
-                self.desk.forget_state(resident);
+                self.lifecycle.forget_state(resident);
             }
         }
         self.shards.get_mut(id).table.clear();
@@ -167,7 +167,8 @@ where
             shard.token = None;
             // Gives its memory back.
             shard.table = Default::default();
-            self.desk.tell_of_shard(ShardChange::Closed { shard: id });
+            self.lifecycle
+                .tell_of_shard(ShardChange::Closed { shard: id });
             closing.reply.send(closing.so_far);
         }
     }
@@ -182,11 +183,11 @@ where
         if letters.is_empty() {
             return;
         }
-        match &self.desk.entities().inner.elsewhere {
+        match &self.lifecycle.entities().inner.elsewhere {
             Some(elsewhere) => elsewhere.hand_over(id, letters),
             None => letters
                 .into_iter()
-                .for_each(|letter| self.desk.discard(letter, DeadLetterReason::Gone)),
+                .for_each(|letter| self.lifecycle.discard(letter, DeadLetterReason::Gone)),
         }
     }
 }

@@ -44,7 +44,7 @@ where
     }
 
     fn tick_later(&mut self, cx: &mut Context<Self>) {
-        let idle_after = self.desk.config.idle_after.unwrap_or(Duration::MAX);
+        let idle_after = self.lifecycle.config.idle_after.unwrap_or(Duration::MAX);
         let tick = cx.send_after(idle_after / u32::from(TICKS), Order::own(Own::Tick));
         self.sweep.tick = Some(tick);
     }
@@ -57,8 +57,8 @@ where
     }
 
     pub(super) fn tick(&mut self, cx: &mut Context<Self>) {
-        self.desk.now = self.desk.now.wrapping_add(1);
-        if self.desk.figures().awake.get() == 0 {
+        self.lifecycle.now = self.lifecycle.now.wrapping_add(1);
+        if self.lifecycle.figures().awake.get() == 0 {
             self.sweep.tick = None;
             return;
         }
@@ -87,10 +87,10 @@ where
     fn sweep_shard(&mut self, place: usize) -> usize {
         let (id, shard) = self.shards.at(place);
         let (count, token) = (shard.table.len(), shard.token.unwrap_or_default());
-        let now = self.desk.now;
+        let now = self.lifecycle.now;
         for resident in shard.table.iter_mut() {
             if now.wrapping_sub(resident.used_at) > TICKS && resident.is_idle() {
-                self.desk.end(resident, token, EndReason::Idle);
+                self.lifecycle.end(resident, token, EndReason::Idle);
             }
         }
         shard.table.retain(|resident| !resident.is_gone());
@@ -104,15 +104,15 @@ where
     /// Sends idle entities to sleep until no more are awake than may be.
     #[cold]
     pub(super) fn make_room(&mut self) {
-        let awake = self.desk.figures().awake.get() as usize;
-        for hash in mem::take(&mut self.desk.newcomers) {
+        let awake = self.lifecycle.figures().awake.get() as usize;
+        for hash in mem::take(&mut self.lifecycle.newcomers) {
             self.eviction.admit(hash, &self.shards, awake);
         }
-        self.desk.has_grown = false;
-        while self.desk.is_over() {
+        self.lifecycle.has_grown = false;
+        while self.lifecycle.is_over() {
             let Some(hash) = self.eviction.next(&mut self.shards) else {
                 if !mem::replace(&mut self.sweep.is_crowded, true) {
-                    let kind = self.desk.entities().kind();
+                    let kind = self.lifecycle.entities().kind();
                     tracing::warn!(%kind, "more entities are busy than may be awake: the limit is exceeded until some of them are done");
                 }
                 return;
@@ -120,8 +120,8 @@ where
             self.sweep.is_crowded = false;
             let found = self.shards.find_by(hash, |resident| resident.is_idle());
             if let Some((resident, token)) = found {
-                let has_ended = self.desk.end(resident, token, EndReason::Displaced);
-                self.desk.leaving += usize::from(!has_ended);
+                let has_ended = self.lifecycle.end(resident, token, EndReason::Displaced);
+                self.lifecycle.leaving += usize::from(!has_ended);
                 self.after(hash);
             }
         }

@@ -57,9 +57,12 @@ pub use keep_majority::{KeepMajority, OfTwo};
 pub use keep_oldest::KeepOldest;
 pub use lease::{Lease, LeaseAnswer, LeaseFuture, SideLease};
 pub use lease_majority::LeaseMajority;
-pub use patience::{Patience, Restless};
+pub use patience::{OnFlapping, Patience};
 pub use static_quorum::StaticQuorum;
 pub use view::{Peer, Unreachable, View};
+
+/// The earlier name of [`OnFlapping`].
+pub use self::patience::OnFlapping as Restless;
 
 /// What a policy wants done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

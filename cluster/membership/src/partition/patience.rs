@@ -18,7 +18,7 @@ const REFUSED_DIVISOR: u32 = 20;
 
 /// What to do with a view that never settles.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Restless {
+pub enum OnFlapping {
     /// Decide upon it as it is.
     #[default]
     Decide,
@@ -35,7 +35,7 @@ pub struct Patience {
     /// [says](super::Unreachable::refused) that the process is gone.
     pub stable_after: Duration,
     /// What to do when it has not been so within four times that time after the first loss.
-    pub restless: Restless,
+    pub restless: OnFlapping,
 }
 
 impl Patience {
@@ -44,7 +44,7 @@ impl Patience {
     pub const fn new(stable_after: Duration) -> Self {
         Self {
             stable_after,
-            restless: Restless::Decide,
+            restless: OnFlapping::Decide,
         }
     }
 
@@ -73,8 +73,8 @@ impl Patience {
         let overdue_after = stable_after.saturating_mul(RESTLESS_FACTOR);
         let until_overdue = overdue_after.saturating_sub(view.longest_unreachable());
         match (until_overdue.is_zero(), self.restless) {
-            (true, Restless::Decide) => None,
-            (true, Restless::DownAll) => Some(Verdict::DownMyself),
+            (true, OnFlapping::Decide) => None,
+            (true, OnFlapping::DownAll) => Some(Verdict::DownMyself),
             (false, _) => Some(Verdict::WaitFor(until_stable.min(until_overdue))),
         }
     }

@@ -5,8 +5,8 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::{
-    DownAfter, DownAll, KeepMajority, KeepOldest, LeaseAnswer, LeaseMajority, OfTwo,
-    PartitionPolicy, Patience, Peer, Restless, StaticQuorum, Undecided, Unreachable, Verdict, View,
+    DownAfter, DownAll, KeepMajority, KeepOldest, LeaseAnswer, LeaseMajority, OfTwo, OnFlapping,
+    PartitionPolicy, Patience, Peer, StaticQuorum, Undecided, Unreachable, Verdict, View,
 };
 use crate::swim::{BootUid, Metadata, NodeId, NodeName, Record};
 
@@ -346,7 +346,7 @@ fn members_whose_hosts_say_that_they_are_gone_are_waited_for_a_twentieth_of_the_
 #[test]
 fn a_view_that_never_settles_is_decided_upon_in_the_end_or_ends_all_by_choice() {
     let down_all = Patience {
-        restless: Restless::DownAll,
+        restless: OnFlapping::DownAll,
         ..Patience::new(STABLE_AFTER)
     };
     for (patience, in_the_end) in [

@@ -22,9 +22,9 @@ use treewarden_base::random::mix;
 
 /// Place of a row. Valid until the row is forgotten.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) struct Slot(u32);
+pub(super) struct RowIndex(u32);
 
-impl Slot {
+impl RowIndex {
     fn index(self) -> usize {
         self.0 as usize
     }
@@ -144,11 +144,11 @@ pub(super) fn bucket_of(name: &NodeName) -> usize {
 #[derive(Debug)]
 pub(super) struct Table {
     rows: Vec<Option<Member>>,
-    free: Vec<Slot>,
+    free: Vec<RowIndex>,
     /// By the hash of the row's name: the names themselves are in the rows.
-    by_name: HashTable<Slot>,
+    by_name: HashTable<RowIndex>,
     hasher: RandomState,
-    groups: [Vec<Slot>; 3],
+    groups: [Vec<RowIndex>; 3],
     buckets: [u64; BUCKETS],
 }
 
@@ -168,14 +168,14 @@ impl Table {
         self.by_name.len()
     }
 
-    pub(super) fn find(&self, name: &NodeName) -> Option<Slot> {
+    pub(super) fn find(&self, name: &NodeName) -> Option<RowIndex> {
         let hash = self.hasher.hash_one(name);
         self.by_name
             .find(hash, |slot| self.is_named(*slot, name))
             .copied()
     }
 
-    fn is_named(&self, slot: Slot, name: &NodeName) -> bool {
+    fn is_named(&self, slot: RowIndex, name: &NodeName) -> bool {
         self.get(slot).is_some_and(|member| member.id.name == *name)
     }
 
@@ -186,33 +186,33 @@ impl Table {
     }
 
     /// The row of exactly this boot.
-    pub(super) fn find_boot(&self, id: &NodeId) -> Option<Slot> {
+    pub(super) fn find_boot(&self, id: &NodeId) -> Option<RowIndex> {
         self.find(&id.name)
             .filter(|slot| self.boot(*slot) == id.boot)
     }
 
-    pub(super) fn get(&self, slot: Slot) -> Option<&Member> {
+    pub(super) fn get(&self, slot: RowIndex) -> Option<&Member> {
         self.rows.get(slot.index())?.as_ref()
     }
 
-    pub(super) fn get_mut(&mut self, slot: Slot) -> Option<&mut Member> {
+    pub(super) fn get_mut(&mut self, slot: RowIndex) -> Option<&mut Member> {
         self.rows.get_mut(slot.index())?.as_mut()
     }
 
-    fn boot(&self, slot: Slot) -> BootUid {
+    fn boot(&self, slot: RowIndex) -> BootUid {
         self.get(slot).map_or(BootUid(0), |member| member.id.boot)
     }
 
     /// Members of a group, in an order that means nothing.
-    pub(super) fn group(&self, group: Group) -> &[Slot] {
+    pub(super) fn group(&self, group: Group) -> &[RowIndex] {
         &self.groups[group as usize]
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = (Slot, &Member)> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = (RowIndex, &Member)> {
         self.rows
             .iter()
             .enumerate()
-            .filter_map(|(index, row)| Some((Slot(index as u32), row.as_ref()?)))
+            .filter_map(|(index, row)| Some((RowIndex(index as u32), row.as_ref()?)))
     }
 
     pub(super) fn buckets(&self) -> &[u64; BUCKETS] {
@@ -220,10 +220,15 @@ impl Table {
     }
 
     /// A new row, for a name that has none.
-    pub(super) fn insert(&mut self, update: &Update, record: Arc<Record>, now: Duration) -> Slot {
+    pub(super) fn insert(
+        &mut self,
+        update: &Update,
+        record: Arc<Record>,
+        now: Duration,
+    ) -> RowIndex {
         let slot = self.free.pop().unwrap_or_else(|| {
             self.rows.push(None);
-            Slot((self.rows.len() - 1) as u32)
+            RowIndex((self.rows.len() - 1) as u32)
         });
         let group = group_of(&update.claim);
         let member = Member {
@@ -248,7 +253,7 @@ impl Table {
         self.buckets[bucket_of(&update.name)] ^= member.digest();
         self.rows[slot.index()] = Some(member);
         let (rows, hasher) = (&self.rows, &self.hasher);
-        let hash_of = |slot: &Slot| {
+        let hash_of = |slot: &RowIndex| {
             let row = rows.get(slot.index()).and_then(Option::as_ref);
             row.map_or(0, |member| hasher.hash_one(&member.id.name))
         };
@@ -260,7 +265,7 @@ impl Table {
     /// Puts a greater boot in the place of a smaller one.
     pub(super) fn replace(
         &mut self,
-        slot: Slot,
+        slot: RowIndex,
         update: &Update,
         record: Arc<Record>,
         now: Duration,
@@ -281,7 +286,13 @@ impl Table {
     }
 
     /// Changes what is believed of the boot in a row.
-    pub(super) fn set_claim(&mut self, slot: Slot, incarnation: u64, claim: Claim, now: Duration) {
+    pub(super) fn set_claim(
+        &mut self,
+        slot: RowIndex,
+        incarnation: u64,
+        claim: Claim,
+        now: Duration,
+    ) {
         self.change(slot, |member| {
             if member.claim.state() != claim.state() {
                 member.since = now.into();
@@ -298,11 +309,11 @@ impl Table {
         });
     }
 
-    pub(super) fn set_record(&mut self, slot: Slot, record: Arc<Record>) {
+    pub(super) fn set_record(&mut self, slot: RowIndex, record: Arc<Record>) {
         self.change(slot, |member| member.record = record);
     }
 
-    fn change(&mut self, slot: Slot, change: impl FnOnce(&mut Member)) {
+    fn change(&mut self, slot: RowIndex, change: impl FnOnce(&mut Member)) {
         let Some(member) = self.rows.get_mut(slot.index()).and_then(Option::as_mut) else {
             return;
         };
@@ -322,7 +333,7 @@ impl Table {
         }
     }
 
-    fn leave_group(&mut self, slot: Slot, group: Group) {
+    fn leave_group(&mut self, slot: RowIndex, group: Group) {
         let Some(position) = self.get(slot).map(|member| member.position_in_group) else {
             return;
         };
@@ -336,7 +347,7 @@ impl Table {
     }
 
     /// Forgets a row altogether.
-    pub(super) fn forget(&mut self, slot: Slot) {
+    pub(super) fn forget(&mut self, slot: RowIndex) {
         let Some(member) = self.get(slot) else { return };
         let (name, digest, group) = (
             member.id.name.clone(),
@@ -364,7 +375,7 @@ impl Table {
         assert_eq!(rows, self.len(), "each row has a name, and each name a row");
     }
 
-    pub(super) fn check_row(&self, slot: Slot) {
+    pub(super) fn check_row(&self, slot: RowIndex) {
         let Some(member) = self.get(slot) else { return };
         let group = self.group(group_of(&member.claim));
         assert_eq!(
@@ -382,9 +393,9 @@ impl Table {
     }
 
     /// A place that may have a row.
-    pub(super) fn some_slot(&self, random: u64) -> Option<Slot> {
+    pub(super) fn some_slot(&self, random: u64) -> Option<RowIndex> {
         let rows = self.rows.len();
-        (rows > 0).then(|| Slot(treewarden_base::random::below(random, rows) as u32))
+        (rows > 0).then(|| RowIndex(treewarden_base::random::below(random, rows) as u32))
     }
 }
 
@@ -426,7 +437,7 @@ mod tests {
         let now = Duration::ZERO;
         let b = NodeName::new("b").unwrap();
         let mut table = Table::new();
-        let slots: Vec<Slot> = ["a", "b", "c"]
+        let slots: Vec<RowIndex> = ["a", "b", "c"]
             .map(|name| table.insert(&update(name, 1, 0, Claim::Alive), record(0), now))
             .into();
         let all_alive = total(&table);

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::num::NonZeroU64;
 use std::time::Duration;
 
-use super::table::Slot;
+use super::table::RowIndex;
 
 /// A moment of running time in half the space of a `Duration`: a table has several for each member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -50,13 +50,13 @@ const TIMERS: [Timer; 5] = [
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Due {
     Timer(Timer),
-    Suspicion(Slot),
+    Suspicion(RowIndex),
 }
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Timers {
     single: [Option<Duration>; TIMERS.len()],
-    suspicions: BTreeSet<(Duration, Slot)>,
+    suspicions: BTreeSet<(Duration, RowIndex)>,
 }
 
 impl Timers {
@@ -72,16 +72,16 @@ impl Timers {
         self.single[timer as usize]
     }
 
-    pub(super) fn add_suspicion(&mut self, at: Duration, slot: Slot) {
+    pub(super) fn add_suspicion(&mut self, at: Duration, slot: RowIndex) {
         self.suspicions.insert((at, slot));
     }
 
-    pub(super) fn remove_suspicion(&mut self, at: Duration, slot: Slot) {
+    pub(super) fn remove_suspicion(&mut self, at: Duration, slot: RowIndex) {
         self.suspicions.remove(&(at, slot));
     }
 
     /// Who is suspect here.
-    pub(super) fn suspects(&self) -> impl Iterator<Item = Slot> {
+    pub(super) fn suspects(&self) -> impl Iterator<Item = RowIndex> {
         self.suspicions.iter().map(|(_, slot)| *slot)
     }
 

@@ -281,7 +281,7 @@ impl State {
     }
 
     pub(super) fn send(&mut self, slot: ChannelId, outgoing: Outgoing) {
-        let Outgoing { payload, rare } = outgoing;
+        let Outgoing { payload, cold } = outgoing;
         let channel = self.channels.get_mut(&slot).expect(CHANNEL_LIVES);
         let number = *channel.number.get_or_insert_with(|| {
             let number = self.next_channel_number;
@@ -298,10 +298,10 @@ impl State {
             number
         });
         let bytes = payload.len();
-        let context = rare.as_ref().and_then(|rare| {
-            let context = rare.context.as_ref()?;
+        let context = cold.as_ref().and_then(|cold| {
+            let context = cold.context.as_ref()?;
             Some(WireContext {
-                delivery: rare.delivery,
+                delivery: cold.delivery,
                 ..context_to_wire(context, Instant::now())
             })
         });
@@ -326,7 +326,7 @@ impl State {
         channel.credit.spend(bytes);
         let sequence = channel.sent;
         channel.sent += 1;
-        for Exported { number: ask, sink } in rare.map_or_else(Vec::new, |rare| rare.replies) {
+        for Exported { number: ask, sink } in cold.map_or_else(Vec::new, |cold| cold.replies) {
             let in_flight = AskInFlight {
                 sink,
                 channel: number,

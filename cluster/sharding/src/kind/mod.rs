@@ -34,7 +34,7 @@ use treewarden_cluster::remote::RemoteMessage;
 use treewarden_entities::plumbing::{Letter, Shards};
 use treewarden_entities::{Entities, Key, ShardId};
 
-use self::send::Line;
+use self::send::SendQueue;
 use crate::holdings::Holdings;
 use crate::space::Space;
 use crate::stores::Stores;
@@ -62,7 +62,7 @@ pub(crate) struct Part<K, M> {
     handed_over: Mutex<HashMap<Range, (u64, u64)>>,
     /// What old owners have sent of what was waiting, by the token of the move.
     parcels: Mutex<Parcels<K, M>>,
-    lines: Vec<Line<K, M>>,
+    lines: Vec<SendQueue<K, M>>,
     /// Something has changed that messages may wait for, and how often.
     news: watch::Sender<()>,
     changes: AtomicU64,
@@ -115,7 +115,7 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
             taking: Mutex::default(),
             handed_over: Mutex::default(),
             parcels: Mutex::default(),
-            lines: (0..RANGES).map(|_| Line::default()).collect(),
+            lines: (0..RANGES).map(|_| SendQueue::default()).collect(),
             news: watch::Sender::new(()),
             changes: AtomicU64::new(0),
             counts: Counts::default(),

@@ -30,14 +30,14 @@ const SETTLE_MAX: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(50);
 
 /// The way of the messages for one range.
-pub(super) struct Line<K, M> {
+pub(super) struct SendQueue<K, M> {
     /// Whoever sends has it.
     pub(super) turn: tokio::sync::Mutex<Turn<K, M>>,
     /// Messages that had been accepted here. They go first.
     pub(super) left: Mutex<VecDeque<Letter<K, M>>>,
 }
 
-impl<K, M> Default for Line<K, M> {
+impl<K, M> Default for SendQueue<K, M> {
     fn default() -> Self {
         Self {
             turn: tokio::sync::Mutex::new(Turn {
@@ -401,7 +401,7 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
         });
     }
 
-    pub(super) fn line(&self, range: Range) -> &Line<K, M> {
+    pub(super) fn line(&self, range: Range) -> &SendQueue<K, M> {
         &self.lines[range.index()]
     }
 

@@ -70,7 +70,7 @@ impl Cluster {
         if !changes.is_empty() {
             self.table = self.table.changed(&changes, self.table.version() + 1);
         }
-        let moving = |place: &crate::table::Place| !place.from.is_empty();
+        let moving = |place: &crate::table::Ownership| !place.from.is_empty();
         let moving = self
             .table
             .places()
@@ -85,7 +85,7 @@ impl Cluster {
     /// Everybody opens what is theirs.
     fn obey(&mut self) {
         for member in self.members.values_mut() {
-            let theirs = |(range, place): (Range, &crate::table::Place)| {
+            let theirs = |(range, place): (Range, &crate::table::Ownership)| {
                 (place.owner.as_ref() == Some(&member.owner)).then_some((range, place.token))
             };
             member.open = self.table.places().filter_map(theirs).collect();

@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use treewarden_entities::HASH_VERSION;
 
-use super::{Owner, Place, RANGES, Table, Why};
+use super::{Owner, Ownership, RANGES, Table, Why};
 
 /// What a reader must know to read the rest.
 const FORMAT: u8 = 1;
@@ -81,7 +81,7 @@ impl Table {
             at as u16
         };
         let mut runs: Vec<Run> = Vec::new();
-        let mut last: Option<&Place> = None;
+        let mut last: Option<&Ownership> = None;
         for place in &self.places {
             match runs.last_mut() {
                 Some(run) if last == Some(place) => run.length += 1,
@@ -133,7 +133,7 @@ impl Table {
         };
         let mut places = Vec::with_capacity(RANGES);
         for run in &body.runs {
-            let place = Place {
+            let place = Ownership {
                 owner: run.owner.as_ref().map(owner).transpose()?,
                 token: run.token,
                 from: run.from.iter().map(owner).collect::<Result<_, _>>()?,

@@ -72,7 +72,7 @@ impl fmt::Display for Owner {
 
 /// Who has one range.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Place {
+pub(crate) struct Ownership {
     /// Who has it, or is about to. `None`: nobody could be given it yet.
     pub(crate) owner: Option<Owner>,
     /// By which right. It rises with each owner.
@@ -83,7 +83,7 @@ pub(crate) struct Place {
     pub(crate) why: Why,
 }
 
-impl Place {
+impl Ownership {
     /// The owner before was lost, and handed nothing over.
     pub(crate) fn was_lost(&self) -> bool {
         self.why == Why::Lost
@@ -94,7 +94,7 @@ impl Place {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Table {
     version: u64,
-    places: Vec<Place>,
+    places: Vec<Ownership>,
 }
 
 /// What is to be different in a table.
@@ -155,7 +155,7 @@ impl Default for Table {
     fn default() -> Self {
         Self {
             version: 0,
-            places: vec![Place::default(); RANGES],
+            places: vec![Ownership::default(); RANGES],
         }
     }
 }
@@ -169,12 +169,12 @@ impl Table {
 
     /// Who has a range.
     #[must_use]
-    pub(crate) fn place(&self, range: Range) -> &Place {
+    pub(crate) fn place(&self, range: Range) -> &Ownership {
         &self.places[range.index()]
     }
 
     /// All ranges, in order.
-    pub(crate) fn places(&self) -> impl ExactSizeIterator<Item = (Range, &Place)> {
+    pub(crate) fn places(&self) -> impl ExactSizeIterator<Item = (Range, &Ownership)> {
         let ranges = self.places.iter().enumerate();
         ranges.map(|(index, place)| (Range(index as u16), place))
     }

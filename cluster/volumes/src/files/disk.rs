@@ -132,8 +132,8 @@ impl Disk {
     }
 
     /// From where a file can be read, also while others are written.
-    pub(crate) fn place(&self, id: u64) -> Option<Place> {
-        Some(Place {
+    pub(crate) fn place(&self, id: u64) -> Option<FileHandle> {
+        Some(FileHandle {
             reader: self.reader.clone(),
             file: self.files.get(&id)?.name.clone(),
         })
@@ -236,12 +236,12 @@ fn unknown(id: u64) -> StorageError {
 
 /// A file that can be read from any thread.
 #[derive(Clone)]
-pub(crate) struct Place {
+pub(crate) struct FileHandle {
     reader: Arc<dyn Reader>,
     file: FileName,
 }
 
-impl Place {
+impl FileHandle {
     pub(crate) fn read(&self, offset: u64, into: &mut [u8]) -> Result<usize, StorageError> {
         self.reader.read(&self.file, offset, into)
     }

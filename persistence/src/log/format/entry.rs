@@ -7,7 +7,7 @@
 //!
 //! Numbers without a size are varints.
 
-use super::{Place, u32_at, varint};
+use super::{ChecksumSeed, u32_at, varint};
 
 /// Bytes before the body.
 pub(crate) const PREFIX: usize = 8;
@@ -74,7 +74,7 @@ pub(crate) struct Entry<'a> {
 
 impl<'a> Entry<'a> {
     /// Appends it to `into`, whose first byte will lie at `start` of the segment.
-    pub(crate) fn put(&self, place: Place, start: u64, into: &mut Vec<u8>) {
+    pub(crate) fn put(&self, place: ChecksumSeed, start: u64, into: &mut Vec<u8>) {
         let at = into.len();
         into.extend_from_slice(&[0; PREFIX]);
         let flag = |is_set, flag| if is_set { flag } else { 0 };
@@ -95,7 +95,7 @@ impl<'a> Entry<'a> {
     }
 
     /// The entry that makes up all of `bytes`, if they are what was written at `offset`.
-    pub(crate) fn check(place: Place, offset: u64, bytes: &'a [u8]) -> Option<Self> {
+    pub(crate) fn check(place: ChecksumSeed, offset: u64, bytes: &'a [u8]) -> Option<Self> {
         let is_whole = bytes.len() > PREFIX
             && Self::length(bytes) == bytes.len()
             && place.checksum(offset, &bytes[4..]) == u32_at(bytes, 0);
@@ -169,21 +169,24 @@ mod tests {
 
     #[test]
     fn an_entry_is_read_only_where_it_was_written() {
-        let place = Place::new(StoreId(1), 7);
+        let place = ChecksumSeed::new(StoreId(1), 7);
         let mut bytes = vec![9; 3];
         ENTRY.put(place, 4096, &mut bytes);
         let written = &bytes[3..];
         assert!(written.len() <= HEAD_MAX + ENTRY.records.len());
         assert_eq!(Entry::check(place, 4099, written), Some(ENTRY));
         assert_eq!(Entry::check(place, 4100, written), None);
-        for other in [Place::new(StoreId(2), 7), Place::new(StoreId(1), 8)] {
+        for other in [
+            ChecksumSeed::new(StoreId(2), 7),
+            ChecksumSeed::new(StoreId(1), 8),
+        ] {
             assert_eq!(Entry::check(other, 4099, written), None);
         }
     }
 
     #[test]
     fn a_changed_byte_is_noticed() {
-        let place = Place::new(StoreId(1), 7);
+        let place = ChecksumSeed::new(StoreId(1), 7);
         let mut bytes = Vec::new();
         ENTRY.put(place, 0, &mut bytes);
         for at in 0..bytes.len() {

@@ -17,7 +17,7 @@
 //! without entries is a *seal*: it is written when nothing else is, so that the last events are proven as well.
 
 use super::entry::Entry;
-use super::{Place, u32_at, u64_at};
+use super::{ChecksumSeed, u32_at, u64_at};
 
 pub(crate) const HEADER: usize = 48;
 /// Frames begin at a multiple of this.
@@ -67,7 +67,7 @@ impl FrameHead {
     }
 
     /// The head of the frame that makes up all of `bytes`, if they are what was written at `offset`.
-    pub(crate) fn check(place: Place, offset: u64, bytes: &[u8]) -> Option<Self> {
+    pub(crate) fn check(place: ChecksumSeed, offset: u64, bytes: &[u8]) -> Option<Self> {
         let length = Self::length_claimed(bytes)?;
         let checksum = u32_at(bytes, 4);
         if length != bytes.len() || place.checksum(offset, &bytes[8..]) != checksum {
@@ -93,14 +93,14 @@ impl FrameHead {
 /// Builds one frame after the other in the same memory.
 #[derive(Debug)]
 pub(crate) struct FrameBuilder {
-    place: Place,
+    place: ChecksumSeed,
     offset: u64,
     count: u32,
     bytes: Vec<u8>,
 }
 
 impl FrameBuilder {
-    pub(crate) fn new(place: Place) -> Self {
+    pub(crate) fn new(place: ChecksumSeed) -> Self {
         Self {
             place,
             offset: 0,
@@ -110,7 +110,7 @@ impl FrameBuilder {
     }
 
     /// Begins a frame that will lie at `offset` of the segment `place`.
-    pub(crate) fn begin(&mut self, place: Place, offset: u64) {
+    pub(crate) fn begin(&mut self, place: ChecksumSeed, offset: u64) {
         debug_assert!(offset.is_multiple_of(ALIGNMENT));
         self.place = place;
         self.offset = offset;

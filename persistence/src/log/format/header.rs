@@ -3,7 +3,7 @@
 //! It is synced before the first frame is written. So a segment without a readable header and with bytes behind it is damaged; one with
 //! zeros behind it was never used.
 
-use super::{Place, StoreId, VERSION, u32_at, u64_at, u128_at};
+use super::{ChecksumSeed, StoreId, VERSION, u32_at, u64_at, u128_at};
 
 /// Where frames begin.
 pub(crate) const LENGTH: u64 = 4096;
@@ -112,8 +112,8 @@ impl Header {
         })
     }
 
-    pub(crate) fn place(&self) -> Place {
-        Place::new(self.store, self.segment)
+    pub(crate) fn place(&self) -> ChecksumSeed {
+        ChecksumSeed::new(self.store, self.segment)
     }
 }
 

@@ -35,11 +35,11 @@ impl fmt::Display for StoreId {
 
 /// A segment of a store, for checksums.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Place {
+pub(crate) struct ChecksumSeed {
     seed: u32,
 }
 
-impl Place {
+impl ChecksumSeed {
     pub(crate) fn new(store: StoreId, segment: u64) -> Self {
         let seed = crc32c::crc32c(&store.0.to_le_bytes());
         Self {

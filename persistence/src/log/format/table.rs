@@ -4,14 +4,14 @@
 //! The last 16 bytes of the file are the trailer, by which the table is found: offset of its frame u64, magic u32, checksum u32.
 
 use super::varint::{put, put_bytes, take, take_bytes, take_u32};
-use super::{Place, u32_at, u64_at};
+use super::{ChecksumSeed, u32_at, u64_at};
 use crate::log::index::{Entries, Index, Located, Run};
 use crate::log::types::Types;
 
 pub(crate) const TRAILER: usize = 16;
 const MAGIC: u32 = u32::from_le_bytes(*b"tWe1");
 
-pub(crate) fn trailer(place: Place, table: u64, at: u64) -> [u8; TRAILER] {
+pub(crate) fn trailer(place: ChecksumSeed, table: u64, at: u64) -> [u8; TRAILER] {
     let mut bytes = [0; TRAILER];
     bytes[..8].copy_from_slice(&table.to_le_bytes());
     bytes[8..12].copy_from_slice(&MAGIC.to_le_bytes());
@@ -21,7 +21,7 @@ pub(crate) fn trailer(place: Place, table: u64, at: u64) -> [u8; TRAILER] {
 }
 
 /// The offset of the table, if `bytes` are the trailer that was written at `at`.
-pub(crate) fn find(place: Place, bytes: &[u8], at: u64) -> Option<u64> {
+pub(crate) fn find(place: ChecksumSeed, bytes: &[u8], at: u64) -> Option<u64> {
     let is_trailer = bytes.len() == TRAILER
         && u32_at(bytes, 8) == MAGIC
         && place.checksum(at, &bytes[..12]) == u32_at(bytes, 12);

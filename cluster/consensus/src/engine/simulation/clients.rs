@@ -9,7 +9,7 @@ use openraft::AsyncRuntime;
 use openraft_rt_sim::SimRuntime;
 use treewarden_base::sync::MutexExt;
 
-use super::exclusive::Tenancy;
+use super::exclusive::Holding;
 use super::linearizable::{Action, Operation, Seen};
 use super::world::{NoAnswer, World};
 use crate::engine::{Answer, Refusal, Request, Timing, VoterId};
@@ -24,7 +24,7 @@ const KEY_LASTS: u64 = 4;
 /// What clients saw.
 #[derive(Debug, Default)]
 pub(super) struct History {
-    pub(super) leases: Vec<Tenancy>,
+    pub(super) leases: Vec<Holding>,
     pub(super) keys: BTreeMap<String, Vec<Operation>>,
 }
 
@@ -130,7 +130,7 @@ impl Client {
                 )
             };
             let renewals = self.world.lock().random.up_to(8);
-            let mut tenancy: Option<Tenancy> = None;
+            let mut holding: Option<Holding> = None;
             for _ in 0..=renewals {
                 let sent = self.world.now();
                 let request = Request::Acquire {
@@ -147,15 +147,15 @@ impl Client {
                 if let Ok(Answer::Granted { token }) = answer {
                     // On its own clock.
                     let until = sent + timing.owner_has(ttl).div_f64(self.rate);
-                    if tenancy.as_ref().is_some_and(|last| last.token != token) {
-                        history.locked().leases.extend(tenancy.take());
+                    if holding.as_ref().is_some_and(|last| last.token != token) {
+                        history.locked().leases.extend(holding.take());
                     }
-                    match &mut tenancy {
-                        Some(tenancy) => tenancy.until = tenancy.until.max(until),
+                    match &mut holding {
+                        Some(holding) => holding.until = holding.until.max(until),
                         None if until > now => {
                             self.world
                                 .print(format_args!("{owner} has {name} with {token}"));
-                            tenancy = Some(Tenancy {
+                            holding = Some(Holding {
                                 name: name.clone(),
                                 owner: owner.clone(),
                                 token,
@@ -166,7 +166,7 @@ impl Client {
                         None => {}
                     }
                 }
-                if tenancy.is_none() && self.world.lock().random.one_in(2) {
+                if holding.is_none() && self.world.lock().random.one_in(2) {
                     break;
                 }
                 self.pause(ttl / 2).await;
@@ -175,13 +175,13 @@ impl Client {
                 let random = &mut self.world.lock().random;
                 (random.one_in(2), random.one_in(2))
             };
-            if let Some(mut tenancy) = tenancy {
-                let token = tenancy.token;
+            if let Some(mut holding) = holding {
+                let token = holding.token;
                 if releases {
                     // Its work has ended, and then it says so.
-                    tenancy.until = tenancy.until.min(self.world.now());
+                    holding.until = holding.until.min(self.world.now());
                 }
-                history.locked().leases.push(tenancy);
+                history.locked().leases.push(holding);
                 if releases {
                     let request = Request::Release { name, owner, token };
                     // If that is lost, the lease ends by itself.
@@ -216,7 +216,7 @@ impl Client {
             };
             let now = self.world.now();
             if now < until {
-                history.locked().leases.push(Tenancy {
+                history.locked().leases.push(Holding {
                     name: name.clone(),
                     owner: owner.clone(),
                     token,
@@ -332,8 +332,8 @@ impl History {
 
 impl fmt::Display for History {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for tenancy in &self.leases {
-            writeln!(f, "{tenancy}")?;
+        for holding in &self.leases {
+            writeln!(f, "{holding}")?;
         }
         for (key, operations) in &self.keys {
             writeln!(f, "{key}")?;

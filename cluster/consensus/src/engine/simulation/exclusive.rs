@@ -7,7 +7,7 @@ use treewarden_base::lease::Token;
 
 /// That somebody worked, because it had a lease.
 #[derive(Clone, Debug)]
-pub(super) struct Tenancy {
+pub(super) struct Holding {
     pub(super) name: String,
     pub(super) owner: String,
     pub(super) token: Token,
@@ -16,7 +16,7 @@ pub(super) struct Tenancy {
     pub(super) until: Duration,
 }
 
-impl fmt::Display for Tenancy {
+impl fmt::Display for Holding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self {
             name,
@@ -30,8 +30,8 @@ impl fmt::Display for Tenancy {
 }
 
 /// In the order of the tokens, each owner begins after the end of the one before.
-pub(super) fn check(leases: &[Tenancy]) -> Result<(), String> {
-    let mut sorted: Vec<&Tenancy> = leases.iter().collect();
+pub(super) fn check(leases: &[Holding]) -> Result<(), String> {
+    let mut sorted: Vec<&Holding> = leases.iter().collect();
     sorted.sort_by(|a, b| (&a.name, a.token, a.from).cmp(&(&b.name, b.token, b.from)));
     for pair in sorted.windows(2) {
         let [first, second] = pair else { continue };
@@ -50,15 +50,15 @@ pub(super) fn check(leases: &[Tenancy]) -> Result<(), String> {
 
 #[test]
 fn overlapping_owners_and_shared_tokens_are_found() {
-    let tenancy = |owner: &str, token, from, until| Tenancy {
+    let holding = |owner: &str, token, from, until| Holding {
         name: "a".into(),
         owner: owner.into(),
         token: Token(token),
         from: Duration::from_secs(from),
         until: Duration::from_secs(until),
     };
-    check(&[tenancy("x", 1, 0, 5), tenancy("y", 2, 5, 9)]).unwrap();
-    check(&[tenancy("x", 1, 0, 5), tenancy("y", 2, 4, 9)]).unwrap_err();
-    check(&[tenancy("x", 2, 0, 5), tenancy("y", 1, 5, 9)]).unwrap_err();
-    check(&[tenancy("x", 1, 0, 5), tenancy("y", 1, 5, 9)]).unwrap_err();
+    check(&[holding("x", 1, 0, 5), holding("y", 2, 5, 9)]).unwrap();
+    check(&[holding("x", 1, 0, 5), holding("y", 2, 4, 9)]).unwrap_err();
+    check(&[holding("x", 2, 0, 5), holding("y", 1, 5, 9)]).unwrap_err();
+    check(&[holding("x", 1, 0, 5), holding("y", 1, 5, 9)]).unwrap_err();
 }

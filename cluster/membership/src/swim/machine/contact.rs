@@ -12,7 +12,7 @@ use super::gossip::Extras;
 use super::{Life, Machine};
 use crate::swim::claim::{DownReason, State};
 use crate::swim::event::Event;
-use crate::swim::table::{Group, Slot};
+use crate::swim::table::{Group, RowIndex};
 use crate::swim::timers::Timer;
 use crate::swim::wire::Body;
 
@@ -126,7 +126,7 @@ impl Machine {
     }
 
     /// Where members of these groups are or were, and the seeds, each once. Not where somebody has left.
-    fn addresses(&self, groups: &[Group]) -> Vec<(SocketAddr, Option<Slot>)> {
+    fn addresses(&self, groups: &[Group]) -> Vec<(SocketAddr, Option<RowIndex>)> {
         let mut seen: BTreeSet<SocketAddr> = BTreeSet::from([self.record.addr]);
         let mut found = Vec::new();
         for slot in groups.iter().flat_map(|group| self.table.group(*group)) {
@@ -148,7 +148,7 @@ impl Machine {
     }
 
     /// Pings an address, tells it who asks, and asks who it is.
-    pub(super) fn introduce_to(&mut self, addr: SocketAddr, slot: Option<Slot>) {
+    pub(super) fn introduce_to(&mut self, addr: SocketAddr, slot: Option<RowIndex>) {
         let seq = self.next_seq();
         self.send(
             addr,
@@ -166,7 +166,7 @@ impl Machine {
         let now = self.now;
         let over = |since: Duration| since + self.config.tombstone_for <= now;
         let crowded = self.table.group(Group::Down).len() > self.config.members_max / 2;
-        let forgotten: Vec<Slot> = self
+        let forgotten: Vec<RowIndex> = self
             .table
             .group(Group::Down)
             .iter()

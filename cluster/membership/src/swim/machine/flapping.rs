@@ -11,7 +11,7 @@ use std::time::Duration;
 use super::Machine;
 use crate::swim::broadcasts::Subject;
 use crate::swim::claim::{DownReason, State};
-use crate::swim::table::Slot;
+use crate::swim::table::RowIndex;
 
 /// Who has come back so often is flapping.
 const RETURNS: u8 = 2;
@@ -24,7 +24,7 @@ const TRANSMITS_LEAST: u32 = 2;
 
 impl Machine {
     /// The state of a member is about to change. Whoever leaves in order has not been accused.
-    pub(super) fn note_return(&mut self, slot: Slot, after: State) {
+    pub(super) fn note_return(&mut self, slot: RowIndex, after: State) {
         let calm = self.config.probe_interval * CALM_INTERVALS;
         let now = self.now;
         let Some(member) = self.table.get_mut(slot) else {
@@ -40,13 +40,13 @@ impl Machine {
         }
     }
 
-    pub(super) fn is_flapping(&self, slot: Slot) -> bool {
+    pub(super) fn is_flapping(&self, slot: RowIndex) -> bool {
         let member = self.table.get(slot);
         member.is_some_and(|member| member.returns >= RETURNS)
     }
 
     /// Queues the news that a flapping member is accused again, lost, or back.
-    pub(super) fn tell_of_flapping(&mut self, slot: Slot) {
+    pub(super) fn tell_of_flapping(&mut self, slot: RowIndex) {
         let allowed = self.config.retransmits(self.live_count());
         self.broadcasts.add_unhurried(
             Subject::Member(slot),

@@ -6,7 +6,7 @@ use super::{Life, Machine};
 use crate::swim::broadcasts::Subject;
 use crate::swim::claim::State;
 use crate::swim::event::Transmit;
-use crate::swim::table::{Group, Slot};
+use crate::swim::table::{Group, RowIndex};
 use crate::swim::timers::Timer;
 use crate::swim::wire::{Body, Header, PacketWriter, Phase, Versions};
 
@@ -29,7 +29,7 @@ pub(super) struct Extras {
 impl Machine {
     /// In which version to write to whoever is at `to`. A row says so only while its member is believed to work: otherwise another boot may be
     /// there, with an older program. Whoever is down itself learns nothing of that, so it trusts no row.
-    pub(super) fn version_for(&self, to: SocketAddr, receiver: Option<Slot>) -> u8 {
+    pub(super) fn version_for(&self, to: SocketAddr, receiver: Option<RowIndex>) -> u8 {
         let ours = self.config.versions();
         let by_row = receiver
             .and_then(|slot| self.table.get(slot))
@@ -67,7 +67,7 @@ impl Machine {
     pub(super) fn send(
         &mut self,
         to: SocketAddr,
-        receiver: Option<Slot>,
+        receiver: Option<RowIndex>,
         body: &Body,
         extras: Extras,
     ) {
@@ -79,7 +79,7 @@ impl Machine {
     pub(super) fn compose(
         &mut self,
         to: SocketAddr,
-        receiver: Option<Slot>,
+        receiver: Option<RowIndex>,
         body: &Body,
         extras: Extras,
     ) -> PacketWriter {
@@ -200,14 +200,14 @@ impl Machine {
     }
 
     /// A packet of news for one receiver.
-    pub(super) fn send_gossip(&mut self, to: SocketAddr, receiver: Option<Slot>) {
+    pub(super) fn send_gossip(&mut self, to: SocketAddr, receiver: Option<RowIndex>) {
         self.send(to, receiver, &Body::Gossip, Extras::default());
     }
 
     /// Up to `count` different live members other than `except`, at random.
-    pub(super) fn choose_live(&mut self, count: usize, except: Option<Slot>) -> Vec<Slot> {
+    pub(super) fn choose_live(&mut self, count: usize, except: Option<RowIndex>) -> Vec<RowIndex> {
         let live = self.table.group(Group::Live);
-        let mut chosen: Vec<Slot> = Vec::with_capacity(count);
+        let mut chosen: Vec<RowIndex> = Vec::with_capacity(count);
         if live.len() <= count * 2 {
             chosen.extend(live.iter().filter(|slot| Some(**slot) != except));
             self.rng.shuffle(&mut chosen);

@@ -5,7 +5,7 @@
 
 use super::{Life, Machine};
 use crate::swim::claim::State;
-use crate::swim::table::Slot;
+use crate::swim::table::RowIndex;
 
 /// Rows that are looked at after each event.
 const ROWS: usize = 2;
@@ -33,7 +33,7 @@ impl Machine {
         }
     }
 
-    fn check_row(&self, slot: Slot) {
+    fn check_row(&self, slot: RowIndex) {
         self.table.check_row(slot);
         let Some(member) = self.table.get(slot) else {
             return;

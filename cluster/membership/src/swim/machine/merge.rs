@@ -11,7 +11,7 @@ use crate::swim::health::Sign;
 use crate::swim::identity::NodeName;
 use crate::swim::metadata::Record;
 use crate::swim::suspicion::Suspicion;
-use crate::swim::table::Slot;
+use crate::swim::table::RowIndex;
 use crate::swim::timers::Timer;
 use crate::swim::wire::epoch_of;
 
@@ -51,7 +51,7 @@ impl Machine {
     }
 
     /// A greater boot of a known name: the smaller one is dead.
-    fn succeed(&mut self, slot: Slot, update: &Update) {
+    fn succeed(&mut self, slot: RowIndex, update: &Update) {
         let Some(member) = self.table.get(slot) else {
             return;
         };
@@ -79,7 +79,7 @@ impl Machine {
     }
 
     /// What follows from a boot that was not known before.
-    fn greet(&mut self, slot: Slot, update: &Update) {
+    fn greet(&mut self, slot: RowIndex, update: &Update) {
         self.sync.view_changed(self.now);
         if !update.claim.state().is_down() {
             if let Some(member) = self.table.get(slot) {
@@ -101,7 +101,7 @@ impl Machine {
         }
     }
 
-    fn hear_about(&mut self, slot: Slot, update: &Update) {
+    fn hear_about(&mut self, slot: RowIndex, update: &Update) {
         let Some(member) = self.table.get_mut(slot) else {
             return;
         };
@@ -156,7 +156,7 @@ impl Machine {
 
     /// Somebody's suspicion has ended before the accused had time to be heard here. One member's verdict does not bind the others: they
     /// suspect, for the least time.
-    fn doubt(&mut self, slot: Slot, incarnation: u64, accuser: &NodeName) {
+    fn doubt(&mut self, slot: RowIndex, incarnation: u64, accuser: &NodeName) {
         let claim = Claim::Suspect {
             accuser: accuser.clone(),
         };
@@ -183,7 +183,7 @@ impl Machine {
         self.timers.add_suspicion(after, slot);
     }
 
-    fn record_changed(&mut self, slot: Slot) {
+    fn record_changed(&mut self, slot: RowIndex) {
         if let Some(member) = self.table.get(slot) {
             self.events.push_back(Event::MemberUpdated(member.info()));
         }
@@ -192,7 +192,7 @@ impl Machine {
     }
 
     /// Puts a claim that has won into the table, and does what follows from it.
-    pub(super) fn apply_claim(&mut self, slot: Slot, incarnation: u64, claim: Claim) {
+    pub(super) fn apply_claim(&mut self, slot: RowIndex, incarnation: u64, claim: Claim) {
         let Some(before) = self.table.get(slot).map(|member| member.state()) else {
             return;
         };
@@ -215,7 +215,7 @@ impl Machine {
     }
 
     /// Events and timers that follow from the claim now in the table.
-    fn follow_claim(&mut self, slot: Slot, before: State) {
+    fn follow_claim(&mut self, slot: RowIndex, before: State) {
         let Some(member) = self.table.get(slot) else {
             return;
         };
@@ -259,7 +259,7 @@ impl Machine {
         self.timers.set(Timer::Policy, self.now);
     }
 
-    fn begin_suspicion(&mut self, slot: Slot, accuser: &NodeName) {
+    fn begin_suspicion(&mut self, slot: RowIndex, accuser: &NodeName) {
         let members = self.live_count();
         let bounds = self.config.suspicion_bounds(members);
         let confirmations = if self.config.lifeguard.dynamic_suspicion {
@@ -274,7 +274,7 @@ impl Machine {
         }
     }
 
-    pub(super) fn disarm_suspicion(&mut self, slot: Slot) {
+    pub(super) fn disarm_suspicion(&mut self, slot: RowIndex) {
         if let Some(suspicion) = self
             .table
             .get_mut(slot)
@@ -285,7 +285,7 @@ impl Machine {
     }
 
     /// Counts an accuser of a member that is suspect; true if that was news.
-    pub(super) fn confirm_suspicion(&mut self, slot: Slot, accuser: &NodeName) -> bool {
+    pub(super) fn confirm_suspicion(&mut self, slot: RowIndex, accuser: &NodeName) -> bool {
         let Some(member) = self.table.get_mut(slot) else {
             return false;
         };
@@ -357,11 +357,11 @@ impl Machine {
 
     /// Others had lost this member. Whom it alone suspects it did not hear for the same reason, and they need not learn of it.
     fn take_back_suspicions(&mut self) {
-        let is_mine = |slot: &Slot| {
+        let is_mine = |slot: &RowIndex| {
             let suspicion = self.table.get(*slot).and_then(|row| row.suspicion.as_ref());
             suspicion.is_some_and(|suspicion| suspicion.is_only_by(&self.id.name))
         };
-        let mine: Vec<Slot> = self.timers.suspects().filter(is_mine).collect();
+        let mine: Vec<RowIndex> = self.timers.suspects().filter(is_mine).collect();
         for slot in mine {
             let Some(member) = self.table.get(slot) else {
                 continue;

@@ -15,7 +15,7 @@ use super::{Life, Machine};
 use crate::swim::CommandError;
 use crate::swim::notice::{NOTICE_BYTES_MAX, NOTICE_NAME_BYTES_MAX, Notice, NoticeError};
 use crate::swim::notices::{Arrival, GaveWay};
-use crate::swim::table::{Group, Slot};
+use crate::swim::table::{Group, RowIndex};
 use crate::swim::wire::{PacketWriter, VERSION_OF_NOTICES};
 
 /// No notice is shorter.
@@ -123,11 +123,11 @@ impl Machine {
     }
 
     /// Whether a notice waits that this member could hear.
-    pub(super) fn has_notices_for(&self, slot: Slot) -> bool {
+    pub(super) fn has_notices_for(&self, slot: RowIndex) -> bool {
         !self.notices.is_empty() && self.can_hear(slot)
     }
 
-    fn can_hear(&self, slot: Slot) -> bool {
+    fn can_hear(&self, slot: RowIndex) -> bool {
         let ours = self.config.versions();
         self.table
             .get(slot)
@@ -135,14 +135,14 @@ impl Machine {
     }
 
     /// To whom a round of gossip goes. While notices wait and some of those chosen cannot hear them, others go with them that can.
-    pub(super) fn choose_for_gossip(&mut self) -> Vec<Slot> {
+    pub(super) fn choose_for_gossip(&mut self) -> Vec<RowIndex> {
         let mut chosen = self.choose_live(self.config.gossip_fanout, None);
         let hearers = chosen.iter().filter(|slot| self.can_hear(**slot)).count();
         if self.notices.is_empty() || hearers == chosen.len() {
             return chosen;
         }
         let live = self.table.group(Group::Live).iter().copied();
-        let mut others: Vec<Slot> = live
+        let mut others: Vec<RowIndex> = live
             .filter(|slot| self.can_hear(*slot) && !chosen.contains(slot))
             .collect();
         self.rng.shuffle(&mut others);

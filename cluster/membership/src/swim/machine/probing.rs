@@ -16,7 +16,7 @@ use crate::swim::claim::{Claim, State};
 use crate::swim::event::Event;
 use crate::swim::health::Sign;
 use crate::swim::identity::{NodeId, NodeName};
-use crate::swim::table::{Group, Slot};
+use crate::swim::table::{Group, RowIndex};
 use crate::swim::timers::Timer;
 use crate::swim::wire::Body;
 
@@ -39,7 +39,7 @@ enum Step {
 /// The probe in progress.
 #[derive(Debug)]
 pub(super) struct Probe {
-    slot: Slot,
+    slot: RowIndex,
     target: NodeId,
     seq: u64,
     step: Step,
@@ -62,10 +62,10 @@ impl Probe {
 #[derive(Debug)]
 pub(super) struct Probes {
     /// Whom to probe, in order from `next` on.
-    order: Vec<Slot>,
+    order: Vec<RowIndex>,
     next: usize,
     /// Suspects that this member has volunteered to probe first.
-    urgent: Vec<Slot>,
+    urgent: Vec<RowIndex>,
     current: Option<Probe>,
     /// When the current period ends and the next probe begins.
     period_ends_at: Duration,
@@ -85,7 +85,7 @@ impl Probes {
     }
 
     /// A new member is put at a random place among those still to be probed in this round.
-    pub(super) fn add(&mut self, slot: Slot, rng: &mut Rng) {
+    pub(super) fn add(&mut self, slot: RowIndex, rng: &mut Rng) {
         if self.order.contains(&slot) {
             return;
         }
@@ -95,7 +95,7 @@ impl Probes {
     }
 
     /// Many new members, in an order of chance.
-    pub(super) fn add_all(&mut self, slots: Vec<Slot>, rng: &mut Rng) {
+    pub(super) fn add_all(&mut self, slots: Vec<RowIndex>, rng: &mut Rng) {
         self.order.reserve_exact(slots.len());
         self.order.extend(slots);
         rng.shuffle(&mut self.order[self.next..]);
@@ -116,7 +116,7 @@ impl Probes {
         self.next = 0;
     }
 
-    pub(super) fn remove(&mut self, slot: Slot) {
+    pub(super) fn remove(&mut self, slot: RowIndex) {
         self.urgent.retain(|other| *other != slot);
         if let Some(position) = self.order.iter().position(|other| *other == slot) {
             self.order.remove(position);
@@ -188,7 +188,7 @@ impl Machine {
 
     /// Somebody else accuses a member. A few who hear of it probe the accused next, so that a true death is confirmed soon, and a false
     /// accusation reaches its subject by several ways. By chance each, so that no one has to choose them.
-    pub(super) fn volunteer(&mut self, slot: Slot) {
+    pub(super) fn volunteer(&mut self, slot: RowIndex) {
         let volunteers = self.config.suspicion_confirmations * VOLUNTEERS_FOR_EACH_CONFIRMATION;
         let probability = volunteers as f64 / self.live_count() as f64;
         if self.config.lifeguard.dynamic_suspicion
@@ -199,7 +199,7 @@ impl Machine {
         }
     }
 
-    fn next_target(&mut self) -> Option<(Slot, NodeId, SocketAddr)> {
+    fn next_target(&mut self) -> Option<(RowIndex, NodeId, SocketAddr)> {
         if self.table.group(Group::Live).is_empty() {
             return None;
         }
@@ -243,7 +243,7 @@ impl Machine {
         };
         let helpers = self.choose_live(self.config.indirect_probes, Some(slot));
         let window = self.probes.period_ends_at.saturating_sub(self.now);
-        let helpers: Vec<(Slot, NodeName, SocketAddr)> = helpers
+        let helpers: Vec<(RowIndex, NodeName, SocketAddr)> = helpers
             .into_iter()
             .filter_map(|helper| {
                 self.table

@@ -11,7 +11,7 @@ use super::gossip::Extras;
 use super::{Life, Machine};
 use crate::swim::claim::{Claim, State};
 use crate::swim::identity::NodeId;
-use crate::swim::table::{Group, Slot};
+use crate::swim::table::{Group, RowIndex};
 use crate::swim::timers::Timer;
 use crate::swim::wire::Body;
 
@@ -65,22 +65,22 @@ impl Machine {
             return true;
         }
         let needed = (all / 2).min(ENOUGH);
-        let answered_since = |slot: &Slot, since: Duration| {
+        let answered_since = |slot: &RowIndex, since: Duration| {
             let member = self.table.get(*slot);
             member.is_some_and(|member| member.answered_at >= Some(since.into()))
         };
         let ago = self.now.saturating_sub(within);
         let half_ago = self.now.saturating_sub(within / 2);
-        let is_new = |slot: &Slot| {
+        let is_new = |slot: &RowIndex| {
             let member = self.table.get(*slot);
             member.is_some_and(|member| member.known_since >= ago.into())
         };
         let count =
-            |counts: &dyn Fn(&Slot) -> bool| live.iter().filter(|slot| counts(slot)).count();
+            |counts: &dyn Fn(&RowIndex) -> bool| live.iter().filter(|slot| counts(slot)).count();
         let fresh = count(&|slot| answered_since(slot, half_ago));
         let valid = count(&|slot| answered_since(slot, ago) || is_new(slot));
         if fresh < needed {
-            let mut silent: Vec<Slot> = live
+            let mut silent: Vec<RowIndex> = live
                 .iter()
                 .copied()
                 .filter(|slot| !answered_since(slot, half_ago))
@@ -145,7 +145,7 @@ impl Machine {
         self.timers.set(Timer::Policy, self.now);
     }
 
-    pub(super) fn ping(&mut self, slot: Slot) {
+    pub(super) fn ping(&mut self, slot: RowIndex) {
         let Some(addr) = self.table.get(slot).map(|member| member.record.addr) else {
             return;
         };
@@ -155,7 +155,7 @@ impl Machine {
     }
 
     /// A member has answered a ping of this one.
-    pub(super) fn note_answer(&mut self, slot: Slot, seq: u64) {
+    pub(super) fn note_answer(&mut self, slot: RowIndex, seq: u64) {
         if let Some(at) = self.questions.asked_at(seq)
             && let Some(member) = self.table.get_mut(slot)
         {

@@ -7,7 +7,7 @@ use super::gossip::Extras;
 use super::{Life, Machine};
 use crate::swim::claim::{State, Update};
 use crate::swim::identity::NodeId;
-use crate::swim::table::Slot;
+use crate::swim::table::RowIndex;
 use crate::swim::wire::{Body, Header, Packet, PacketError, Phase};
 
 impl Machine {
@@ -141,7 +141,7 @@ impl Machine {
 
     /// The row of exactly the boot that sends, if it takes part. Whoever lacks something important is told at once: a stranger is asked
     /// who it is, one that is over or unreachable here is told so.
-    fn recognise(&mut self, from: SocketAddr, header: &Header, body: &Body) -> Option<Slot> {
+    fn recognise(&mut self, from: SocketAddr, header: &Header, body: &Body) -> Option<RowIndex> {
         let sender = &header.from;
         if sender.name == self.id.name {
             if sender.boot > self.id.boot {
@@ -192,7 +192,7 @@ impl Machine {
     }
 
     /// A process that does not know of its successor hears of it.
-    fn tell_replaced(&mut self, from: SocketAddr, slot: Slot) {
+    fn tell_replaced(&mut self, from: SocketAddr, slot: RowIndex) {
         if let Some(member) = self.table.get(slot) {
             let update = member.update(true);
             let header = self.header(self.version_for(from, None), false);

@@ -17,7 +17,7 @@ use super::gossip::Extras;
 use super::{Life, Machine};
 use crate::swim::event::StreamCall;
 use crate::swim::identity::NodeId;
-use crate::swim::table::Slot;
+use crate::swim::table::RowIndex;
 use crate::swim::wire::{Body, PacketError};
 
 /// A packet from a stream is being handled: what goes to its sender goes there by the stream.
@@ -67,7 +67,7 @@ impl Machine {
     }
 
     /// Repeats the ping of the probe in progress over a stream.
-    pub(super) fn call(&mut self, slot: Slot, seq: u64, within: Duration) {
+    pub(super) fn call(&mut self, slot: RowIndex, seq: u64, within: Duration) {
         let Some(record) = self.table.get(slot).map(|member| member.record.clone()) else {
             return;
         };

@@ -11,7 +11,7 @@ use std::time::Duration;
 use super::gossip::Extras;
 use super::{Life, Machine};
 use crate::swim::claim::Update;
-use crate::swim::table::{Slot, bucket_of, row_digest};
+use crate::swim::table::{RowIndex, bucket_of, row_digest};
 use crate::swim::wire::{BUCKETS, Body, PacketWriter};
 
 /// News settle for so many rounds of gossip before a difference counts.
@@ -66,7 +66,7 @@ impl Machine {
     }
 
     /// A packet from a member shows whether its view differs; if so, and if it is time, an exchange begins.
-    pub(super) fn compare_digests(&mut self, slot: Slot, digest: u32) {
+    pub(super) fn compare_digests(&mut self, slot: RowIndex, digest: u32) {
         if !matches!(self.life, Life::Up) {
             return;
         }

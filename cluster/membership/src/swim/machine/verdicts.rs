@@ -6,7 +6,7 @@ use super::{Life, Machine};
 use crate::partition::{LeaseAnswer, Peer, Unreachable, Verdict, View};
 use crate::swim::claim::{Claim, DownReason, State};
 use crate::swim::event::Event;
-use crate::swim::table::{Group, Member, Slot};
+use crate::swim::table::{Group, Member, RowIndex};
 use crate::swim::timers::Timer;
 
 /// A policy that asks for no wait at all is asked again after this.
@@ -46,7 +46,7 @@ impl Machine {
     }
 
     /// A suspicion was not refuted in time.
-    pub(super) fn end_suspicion(&mut self, slot: Slot) {
+    pub(super) fn end_suspicion(&mut self, slot: RowIndex) {
         let Some(member) = self
             .table
             .get(slot)
@@ -125,7 +125,7 @@ impl Machine {
         if !eldest && live.len() > ASK_EACH_OTHER_BELOW {
             return;
         }
-        let mut silent: Vec<Slot> = live
+        let mut silent: Vec<RowIndex> = live
             .iter()
             .copied()
             .filter(|slot| {

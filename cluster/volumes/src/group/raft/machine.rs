@@ -17,7 +17,7 @@ use treewarden_consensus::plumbing::{
 use treewarden_persistence::storage::{StorageError, StorageErrorKind};
 
 use super::{Entry, Payload, Snapshot, SnapshotMeta, Types};
-use crate::files::disk::{Disk, Place};
+use crate::files::disk::{Disk, FileHandle};
 use crate::files::state::{Effect, Outcome, State};
 use crate::group::log::Log;
 use crate::group::record::Checkpoint;
@@ -161,7 +161,7 @@ impl Machine {
         Sending(self.clone())
     }
 
-    pub(crate) async fn place(&self, id: u64) -> Option<Place> {
+    pub(crate) async fn place(&self, id: u64) -> Option<FileHandle> {
         self.lock().await.disk.place(id)
     }
 
@@ -245,7 +245,7 @@ impl Machine {
         &self,
         folder: &str,
         file: &str,
-    ) -> Result<(Place, u64), StorageError> {
+    ) -> Result<(FileHandle, u64), StorageError> {
         let inner = self.lock().await;
         let missing = || {
             let attempt = format!("find {file} in {folder}");

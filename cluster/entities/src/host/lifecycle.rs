@@ -1,6 +1,6 @@
 //! What a host does for one entity at a time: start it, give it its messages, let it end, and look after it when it has failed.
 //!
-//! [`serve`](Desk::serve) goes on until the entity has nothing more to do or has to wait. What needs the host itself (timers) is put on the agenda, which
+//! [`serve`](Lifecycle::serve) goes on until the entity has nothing more to do or has to wait. What needs the host itself (timers) is put on the agenda, which
 //! is gone through when the message of the host has been handled.
 //!
 //! | stage | when something comes | next |
@@ -31,7 +31,7 @@ use super::resident::{Resident, Stage};
 use crate::config::Config;
 use crate::context::{EntityContext, EntityTimer, NewTimer, Wishes};
 use crate::entity::{EndReason, Entity};
-use crate::failures::Verdict;
+use crate::failures::Recovery;
 use crate::figures::Figures;
 use crate::gate::Gates;
 use crate::handle::{Entities, Station};
@@ -46,7 +46,7 @@ const QUEUED_MAX: usize = 64 << 10;
 type LetterOf<E> = Letter<<E as Entity>::Key, <E as Entity>::Msg>;
 
 /// See the [module](self).
-pub(super) struct Desk<E: Entity, F, R> {
+pub(super) struct Lifecycle<E: Entity, F, R> {
     pub(super) handlers: Handlers<E, F, R>,
     pub(super) config: Arc<Config>,
     behaviour: Behaviour<E>,
@@ -57,7 +57,7 @@ pub(super) struct Desk<E: Entity, F, R> {
     pub(super) system: System,
     /// Whether entities handle one message at a turn.
     pub(super) takes_turns: bool,
-    pub(super) agenda: Vec<Deed<E>>,
+    pub(super) agenda: Vec<Deferred<E>>,
     /// Those who have something to do, but too many handlers wait.
     pub(super) line: VecDeque<(u64, E::Key)>,
     /// Hashes of those who have started since the limits were looked at.
@@ -74,14 +74,14 @@ pub(super) struct Desk<E: Entity, F, R> {
 }
 
 /// What only the host itself can do.
-pub(super) enum Deed<E: Entity> {
+pub(super) enum Deferred<E: Entity> {
     SetTimer(u64, E::Key, NewTimer<E::Msg>),
     LookAfter(Duration, u64, E::Key),
     /// Looks for idle ones from now on.
     Tick,
 }
 
-impl<E: Entity, F, R> Desk<E, F, R> {
+impl<E: Entity, F, R> Lifecycle<E, F, R> {
     /// Tells the user that a shard has come or gone.
     pub(super) fn tell_of_shard(&self, change: ShardChange) {
         if let Some(watch) = &self.behaviour.watch_shards
@@ -123,7 +123,7 @@ impl<E: Entity, F, R> Desk<E, F, R> {
     }
 }
 
-impl<E, F, R> Desk<E, F, R>
+impl<E, F, R> Lifecycle<E, F, R>
 where
     E: Entity,
     F: Future<Output = Done<E>>,
@@ -401,7 +401,7 @@ where
             extra.failures.has_started();
         }
         if is_first && self.config.idle_after.is_some() {
-            self.agenda.push(Deed::Tick);
+            self.agenda.push(Deferred::Tick);
         }
         if self.has_limits {
             self.newcomers.push(of.hash);
@@ -454,16 +454,16 @@ where
         let verdict = extra.failures.note(now, limit, was_starting, is_permanent);
         self.figures().failed.add(1);
         let look_after = match verdict {
-            Verdict::StartAnew => {
+            Recovery::StartAnew => {
                 of.stage = Stage::Asleep;
                 limit.within
             }
-            Verdict::TryAgainAfter(pause) => {
+            Recovery::TryAgainAfter(pause) => {
                 extra.rests_until = Some(now + pause);
                 of.stage = Stage::Retrying;
                 pause
             }
-            Verdict::Down(time) => {
+            Recovery::Down(time) => {
                 extra.rests_until = Some(now + time);
                 of.stage = Stage::Down;
                 self.take_down(of);
@@ -471,7 +471,7 @@ where
             }
         };
         self.tell_of_failure(&of.key, work, &reason, verdict);
-        let look = Deed::LookAfter(look_after, of.hash, of.key.clone());
+        let look = Deferred::LookAfter(look_after, of.hash, of.key.clone());
         self.agenda.push(look);
     }
 
@@ -522,7 +522,7 @@ where
         }
         for new in wishes.timers {
             extra.timers.push((new.timer, None));
-            self.agenda.push(Deed::SetTimer(hash, key.clone(), new));
+            self.agenda.push(Deferred::SetTimer(hash, key.clone(), new));
         }
         let stashed = wishes.stashed.into_iter();
         let mut stashed: VecDeque<_> = stashed
@@ -626,7 +626,7 @@ where
         }
     }
 
-    fn tell_of_failure(&self, key: &E::Key, work: Work, reason: &ExitReason, verdict: Verdict) {
+    fn tell_of_failure(&self, key: &E::Key, work: Work, reason: &ExitReason, verdict: Recovery) {
         let path = self.entities.path_of(key);
         let (while_, label) = match work {
             Work::Starting => ("while it started", None),
@@ -634,9 +634,9 @@ where
             Work::Ending => ("while it ended", None),
         };
         let follows = match verdict {
-            Verdict::StartAnew => "it starts anew with its next message".into(),
-            Verdict::TryAgainAfter(pause) => format!("it tries again in {pause:?}"),
-            Verdict::Down(time) => {
+            Recovery::StartAnew => "it starts anew with its next message".into(),
+            Recovery::TryAgainAfter(pause) => format!("it tries again in {pause:?}"),
+            Recovery::Down(time) => {
                 format!("it failed too often and takes no messages for {time:?}")
             }
         };
