@@ -10,12 +10,14 @@
 //! | `bookmarks` | what is kept for those who follow the log |
 //! | `copies` | answers that wait for a copy on another machine |
 //! | `queue` | what waits to be written |
+//! | `gathering` | whether a group waits a moment for more (pure) |
 //! | `writer` | the thread that writes |
 //! | `tidier` | the thread that frees the space of old segments |
 
 mod appending;
 pub(crate) mod bookmarks;
 mod copies;
+mod gathering;
 mod journal;
 mod options;
 mod queue;
@@ -289,7 +291,9 @@ impl Store {
     pub(crate) fn push(&self, request: Request) {
         match &self.inner.mode {
             Mode::Thread(_) => self.inner.queue.push(request),
-            Mode::Inline(writer) => lock(writer).write(vec![request], &self.inner.queue),
+            Mode::Inline(writer) => {
+                lock(writer).write(vec![request], &self.inner.queue);
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 //! What waits to be written: bounded in bytes, and taken as a whole by the writer.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -20,6 +21,8 @@ pub(crate) struct Request {
 #[derive(Debug)]
 pub(crate) struct Queue {
     waiting: Mutex<Waiting>,
+    /// How many wait, for a writer that looks again and again.
+    length: AtomicUsize,
     wake: Condvar,
     /// Free bytes. Whoever finds none waits here, in order.
     room: Semaphore,
@@ -46,6 +49,7 @@ impl Queue {
     pub(crate) fn new(bytes_max: u32) -> Self {
         Self {
             waiting: Mutex::default(),
+            length: AtomicUsize::new(0),
             wake: Condvar::new(),
             room: Semaphore::new(bytes_max as usize),
             bytes_max,
@@ -93,6 +97,7 @@ impl Queue {
             return;
         }
         waiting.requests.push(request);
+        self.length.store(waiting.requests.len(), Ordering::Relaxed);
         if waiting.is_writer_asleep {
             waiting.is_writer_asleep = false;
             drop(waiting);
@@ -119,7 +124,12 @@ impl Queue {
             waiting.is_writer_asleep = false;
         }
         match (waiting.requests.is_empty(), waiting.is_closed) {
-            (false, _) => Taken::Requests(std::mem::take(&mut waiting.requests)),
+            (false, _) => {
+                self.length.store(0, Ordering::Relaxed);
+                // So that it need not grow under the lock.
+                let next = Vec::with_capacity(waiting.requests.len().min(1024));
+                Taken::Requests(std::mem::replace(&mut waiting.requests, next))
+            }
             (true, true) => Taken::Closed,
             (true, false) => Taken::Nothing,
         }
@@ -130,6 +140,10 @@ impl Queue {
         self.waiting().is_closed = true;
         self.room.close();
         self.wake.notify_one();
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.length.load(Ordering::Relaxed)
     }
 
     pub(crate) fn used(&self) -> usize {

@@ -1,6 +1,6 @@
 //! The thread that writes: takes all that waits, one write, one sync, answers, again.
 //!
-//! There is no timer for groups: while one sync runs, the next group gathers by itself.
+//! While one sync runs, the next group gathers by itself. Those who were just answered may [join it](super::gathering).
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::SyncSender;
@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
 use super::copies::Copies;
+use super::gathering::Gathering;
 use super::queue::{Queue, Request, Taken};
 use super::tidier;
 use crate::log::{Log, Outcome, Transaction};
@@ -48,11 +49,22 @@ pub(crate) struct Writer {
 impl Writer {
     /// Serves the queue until it is closed.
     pub(crate) fn run(mut self, queue: &Queue, seal_after: Duration) -> Result<(), StorageError> {
+        let mut gathering = Gathering::default();
         loop {
             let seal_after = self.log.is_unproven().then_some(seal_after);
             let patience = seal_after.into_iter().chain(self.copies.patience()).min();
             match queue.take(patience) {
-                Taken::Requests(requests) => self.write(requests, queue),
+                Taken::Requests(requests) => {
+                    let begun = Instant::now();
+                    let expected = self.write(requests, queue);
+                    if let Some(patience) = gathering.patience(begun.elapsed()) {
+                        let until = Instant::now() + patience;
+                        while queue.len() < expected && Instant::now() < until {
+                            std::thread::yield_now();
+                        }
+                        gathering.waited(Instant::now() < until);
+                    }
+                }
                 Taken::Nothing => self.log.seal(),
                 Taken::Closed => {
                     let closed = self.log.close();
@@ -64,8 +76,9 @@ impl Writer {
         }
     }
 
-    /// Writes these requests, in one frame if they are not too many, and answers them.
-    pub(crate) fn write(&mut self, requests: Vec<Request>, queue: &Queue) {
+    /// Writes these requests, in one frame if they are not too many, and answers them. Returns how many will wait if all those of the last frame come back.
+    pub(crate) fn write(&mut self, requests: Vec<Request>, queue: &Queue) -> usize {
+        let mut expected = 0;
         let mut requests = requests.into_iter().peekable();
         while requests.peek().is_some() {
             let mut size = 0;
@@ -84,6 +97,7 @@ impl Writer {
             let begun = Instant::now();
             let outcomes = self.log.commit(&transactions);
             self.count(&outcomes, size, begun.elapsed());
+            expected = queue.len() + outcomes.len();
             let position = self.log.position();
             let is_news = |known: &mut u64| std::mem::replace(known, position) != position;
             self.written.send_if_modified(is_news);
@@ -101,6 +115,7 @@ impl Writer {
             }
             self.tidy_up_if_due();
         }
+        expected
     }
 
     fn tidy_up_if_due(&mut self) {

@@ -1,6 +1,11 @@
 //! One thread that writes all that waits in one transaction: the same for each store that has no such thread itself. The programs of
 //! `benches/store-peers` share it.
 
+// The same groups as those of a store.
+#[path = "../../../../persistence/src/store/gathering.rs"]
+mod gathering;
+
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Instant;
@@ -111,6 +116,7 @@ fn append<D: Database>(job: &Job) -> Outcome<Figure> {
 struct Queue {
     waiting: Mutex<Waiting>,
     wake: Condvar,
+    length: AtomicUsize,
 }
 
 #[derive(Default)]
@@ -128,6 +134,7 @@ impl Queue {
         if !waiting.is_over {
             waiting.events.push(event);
             waiting.answers.push(answer);
+            self.length.store(waiting.events.len(), Ordering::Relaxed);
             drop(waiting);
             self.wake.notify_one();
         }
@@ -141,6 +148,7 @@ impl Queue {
         let waiting = self.wake.wait_while(waiting, idle);
         let mut waiting = waiting.unwrap_or_else(PoisonError::into_inner);
         let group = std::mem::take(&mut waiting.events);
+        self.length.store(0, Ordering::Relaxed);
         (!group.is_empty()).then(|| (group, std::mem::take(&mut waiting.answers)))
     }
 
@@ -154,14 +162,25 @@ impl Queue {
 
 fn start<D: Database>(mut database: D, queue: Arc<Queue>) -> JoinHandle<Outcome<D>> {
     std::thread::spawn(move || {
+        let mut gathering = gathering::Gathering::default();
+        let waiting = || queue.length.load(Ordering::Relaxed);
         while let Some((group, answers)) = queue.take() {
+            let begun = Instant::now();
             if let Err(error) = database.commit(&group) {
                 queue.end();
                 return Err(error);
             }
+            let expected = waiting() + answers.len();
             for answer in answers {
                 // A writer that has gone needs no answer.
                 let _ = answer.send(());
+            }
+            if let Some(patience) = gathering.patience(begun.elapsed()) {
+                let until = Instant::now() + patience;
+                while waiting() < expected && Instant::now() < until {
+                    std::thread::yield_now();
+                }
+                gathering.waited(Instant::now() < until);
             }
         }
         Ok(database)
