@@ -19,7 +19,7 @@ use crate::shared::Shared;
 
 /// A store begins another file after so many bytes.
 const FILE_BYTES: u64 = 4 << 20;
-/// How many bytes go to the copies at a time, if it is more than one append.
+/// How many bytes go to the copies at a time.
 const WRITE_BYTES: usize = 512 << 10;
 const READ_BYTES: usize = 512 << 10;
 
@@ -226,18 +226,25 @@ impl Storage for VolumeStorage {
     }
 
     fn append(&mut self, file: &FileName, offset: u64, bytes: &[u8]) -> Result<(), StorageError> {
-        self.change(file, "append to", |files| {
-            let view = files.get_mut(file).ok_or(StorageErrorKind::NotFound)?;
-            if view.length() != offset {
-                return Err(StorageErrorKind::Failed);
-            }
-            view.tail.extend_from_slice(bytes);
-            Ok(Change::Append {
-                file: file.to_string(),
-                offset,
-                bytes: bytes.to_vec().into(),
-            })
-        })
+        // In pieces, because each step has to fit into the log of a copy.
+        for (bytes, offset) in bytes
+            .chunks(WRITE_BYTES)
+            .zip((offset..).step_by(WRITE_BYTES))
+        {
+            self.change(file, "append to", |files| {
+                let view = files.get_mut(file).ok_or(StorageErrorKind::NotFound)?;
+                if view.length() != offset {
+                    return Err(StorageErrorKind::Failed);
+                }
+                view.tail.extend_from_slice(bytes);
+                Ok(Change::Append {
+                    file: file.to_string(),
+                    offset,
+                    bytes: bytes.to_vec().into(),
+                })
+            })?;
+        }
+        Ok(())
     }
 
     fn sync(&mut self) -> Result<(), StorageError> {

@@ -154,6 +154,30 @@ fn a_folder_of_a_volume_does_what_every_storage_must_do() {
     });
 }
 
+#[test]
+fn the_largest_event_that_a_store_takes_fits_into_a_volume() {
+    let scratch = Scratch::new("large");
+    let parts = start(&scratch, &["a", "b", "c"]);
+    parts[0].sees(is_well);
+    let open = |part: &Part| {
+        StoreOptions::new()
+            .open_blocking(part.volumes.storage("shop"))
+            .unwrap()
+    };
+    let payload = vec![7; (16 << 20) - 64];
+    let event = [NewEvent::new("scanned", 1, &payload)];
+    let store = open(&parts[0]);
+    store
+        .journal("a")
+        .append(Expected::Any, &event)
+        .wait()
+        .unwrap();
+    store.close_blocking().unwrap();
+    let mut replay = open(&parts[1]).journal("a").replay(..);
+    let events = replay.next_blocking().unwrap().unwrap();
+    assert!(events.iter().map(|event| event.payload).eq([&payload[..]]));
+}
+
 fn append(store: &Store, from: u64, count: u64) {
     let journal = store.journal("orders");
     for sequence in from..from + count {

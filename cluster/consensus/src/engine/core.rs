@@ -16,6 +16,7 @@ use super::applied::{Applied, Clock, Image};
 use super::contacts::Contacts;
 use super::hand_over::hand_over;
 use super::proof::Proof;
+use super::raft::batches::Batches;
 use super::raft::machine::Machine;
 use super::raft::network::{Links, Network};
 use super::raft::store::{LogStore, write};
@@ -77,6 +78,7 @@ impl<R: AsyncRuntime> Clone for Core<R> {
 pub(super) struct Parts<R: AsyncRuntime> {
     pub(super) me: VoterId,
     pub(super) raft: Consensus<R>,
+    batches: Batches<Types<R>>,
     pub(super) applied: Arc<Applied>,
     pub(super) links: Arc<Links>,
     pub(super) disk: Disk,
@@ -197,6 +199,7 @@ impl<R: AsyncRuntime> Core<R> {
         let core = Self(Arc::new(Parts {
             me,
             raft,
+            batches: Batches::default(),
             applied,
             links,
             disk,
@@ -343,10 +346,13 @@ impl<R: AsyncRuntime> Core<R> {
     /// Puts a command into the log and waits until it is applied.
     pub(super) async fn write(&self, command: Command) -> Result<Outcome, Refusal> {
         self.0.check()?;
-        let write = self.0.raft.client_write(Proposal(Arc::new(command)));
+        let write = self
+            .0
+            .batches
+            .write(&self.0.raft, Proposal(Arc::new(command)));
         let lost = self.0.lost();
         match R::select2(write, lost).await {
-            Select2::First(Ok(written)) => Ok(written.data),
+            Select2::First(Ok(written)) => Ok(written.response),
             Select2::First(Err(error)) => Err(self.0.write_refused(error)),
             Select2::Second(()) => Err(Refusal::Unknown {
                 why: "the majority was lost meanwhile".into(),

@@ -60,12 +60,14 @@ pub(crate) mod plumbing {
     pub use super::core::config;
     pub use super::hand_over::hand_over;
     pub use super::keeper::log_ends;
+    pub use super::raft::batches::Batches;
     pub use super::raft::convert::{
         log_id, membership, position, stored_membership, to_membership, to_vote, vote,
     };
+    pub use super::raft::network::append_limit;
     pub use super::raft::piggyback::{Appended, stream_append};
     pub use super::raft::{
-        Leader, LogId, Membership as RaftMembership, StoredMembership, Vote as RaftVote,
+        Leader, LogId, Membership as RaftMembership, StoredMembership, TypesOf, Vote as RaftVote,
     };
     pub use super::upkeep::{LogEnds, Upkeep, Work};
 }

@@ -10,11 +10,11 @@ use std::time::Duration;
 use super::error::Unserved;
 
 /// Between two rounds, at first and at most.
-const PAUSE_MIN: Duration = Duration::from_millis(20);
-const PAUSE_MAX: Duration = Duration::from_millis(100);
+const PAUSE_MIN: Duration = Duration::from_millis(5);
+const PAUSE_MAX: Duration = Duration::from_millis(40);
 /// A voter that can't be reached is asked in one of so many rounds, as long as others answer. Each attempt waits for its node to be dialled again, which
 /// would take longer than the election of another leader.
-const ROUNDS_WITHOUT: u32 = 16;
+const ROUNDS_WITHOUT: u32 = 42;
 
 /// What a voter said that didn't serve the call.
 #[derive(Clone, Debug, PartialEq, Eq)]

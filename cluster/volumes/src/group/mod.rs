@@ -30,7 +30,7 @@ use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ClientWriteError, RaftError};
 use openraft::{AsyncRuntime, Instant, Raft};
 use treewarden_consensus::engine::{Peers, Timing};
-use treewarden_consensus::plumbing::{Member, Upkeep, Work, config, hand_over, log_ends};
+use treewarden_consensus::plumbing::{Batches, Member, Upkeep, Work, config, hand_over, log_ends};
 use treewarden_persistence::Journal;
 use treewarden_persistence::storage::{Storage, StorageError};
 use treewarden_runtime::Failure;
@@ -94,6 +94,7 @@ struct Parts<R: AsyncRuntime> {
     me: u64,
     group: u64,
     raft: Raft<Types<R>, Machine>,
+    batches: Batches<Types<R>>,
     machine: Machine,
     log: Log,
     incoming: tokio::sync::Mutex<Option<Incoming>>,
@@ -172,6 +173,7 @@ impl<R: AsyncRuntime> Replica<R> {
             me,
             group,
             raft,
+            batches: Batches::default(),
             machine,
             log,
             incoming: tokio::sync::Mutex::default(),
@@ -197,9 +199,13 @@ impl<R: AsyncRuntime> Replica<R> {
 
     /// Has the copies take a step, and says behind which index its outcome can be seen.
     pub(crate) async fn write(&self, command: Command) -> Result<(Outcome, u64), NotDone> {
-        let written = self.0.raft.client_write(Proposal(Arc::new(command))).await;
+        let written = self
+            .0
+            .batches
+            .write(&self.0.raft, Proposal(Arc::new(command)))
+            .await;
         match written {
-            Ok(written) => Ok((written.data, written.log_id.index + 1)),
+            Ok(written) => Ok((written.response, written.log_id.index + 1)),
             Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward))) => {
                 let leader = forward.leader_id.filter(|leader| *leader != self.0.me);
                 Err(NotDone::Follows { leader })

@@ -7,9 +7,11 @@
 //! | `store` | the log as it reads and writes it: all entries are in memory too |
 //! | `machine` | applies commands, makes and installs snapshots |
 //! | `network` | sends its requests, in the format of `wire` |
+//! | `batches` | writes go together |
 //! | `piggyback` | news of a commit waits for the next entries |
 //! | `wire` | what voters send each other |
 
+pub(super) mod batches;
 pub(crate) mod convert;
 pub(super) mod machine;
 pub(super) mod network;
@@ -24,7 +26,7 @@ use std::sync::Arc;
 
 use openraft::impls::leader_id_adv::LeaderId;
 use openraft::impls::{BoxedErrorSource, InlineBatch, OneshotResponder};
-use openraft::{AsyncRuntime, OptionalSend, RaftTypeConfig};
+use openraft::{AppData, AppDataResponse, AsyncRuntime, OptionalSend, RaftTypeConfig};
 
 use crate::log::Member;
 use crate::state::{Command, Outcome};
@@ -64,18 +66,21 @@ impl fmt::Display for Proposal {
 }
 
 /// The types, on a runtime: tokio, or a simulated one.
-pub(super) struct Types<R>(PhantomData<fn() -> R>);
+pub(super) type Types<R> = TypesOf<R, Proposal, Outcome>;
 
-impl<R: AsyncRuntime> RaftTypeConfig for Types<R> {
-    type D = Proposal;
-    type R = Outcome;
+/// Those of any group, whose proposals are `D` and have the outcome `O`.
+pub struct TypesOf<R, D, O>(PhantomData<fn(R, D, O)>);
+
+impl<R: AsyncRuntime, D: AppData, O: AppDataResponse> RaftTypeConfig for TypesOf<R, D, O> {
+    type D = D;
+    type R = O;
     type NodeId = u64;
     type Node = Member;
     type Term = u64;
     type LeaderId = Leader;
     type Vote = Vote;
-    type Payload = Payload;
-    type Entry = Entry;
+    type Payload = openraft::EntryPayload<D, u64, Member>;
+    type Entry = openraft::Entry<Leader, Self::Payload>;
     type AsyncRuntime = R;
     type Responder<T>
         = OneshotResponder<Self, T>
@@ -89,41 +94,41 @@ impl<R: AsyncRuntime> RaftTypeConfig for Types<R> {
 }
 
 // Derived, these would ask the same of `R`.
-impl<R> fmt::Debug for Types<R> {
+impl<R, D, O> fmt::Debug for TypesOf<R, D, O> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Types")
     }
 }
 
-impl<R> Clone for Types<R> {
+impl<R, D, O> Clone for TypesOf<R, D, O> {
     fn clone(&self) -> Self {
         *self
     }
 }
 
-impl<R> Copy for Types<R> {}
+impl<R, D, O> Copy for TypesOf<R, D, O> {}
 
-impl<R> Default for Types<R> {
+impl<R, D, O> Default for TypesOf<R, D, O> {
     fn default() -> Self {
         Self(PhantomData)
     }
 }
 
-impl<R> PartialEq for Types<R> {
+impl<R, D, O> PartialEq for TypesOf<R, D, O> {
     fn eq(&self, _: &Self) -> bool {
         true
     }
 }
 
-impl<R> Eq for Types<R> {}
+impl<R, D, O> Eq for TypesOf<R, D, O> {}
 
-impl<R> PartialOrd for Types<R> {
+impl<R, D, O> PartialOrd for TypesOf<R, D, O> {
     fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
         Some(self.cmp(other))
     }
 }
 
-impl<R> Ord for Types<R> {
+impl<R, D, O> Ord for TypesOf<R, D, O> {
     fn cmp(&self, _: &Self) -> Ordering {
         Ordering::Equal
     }

@@ -14,7 +14,7 @@ use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
-use openraft::{AsyncRuntime, OptionalSend, RaftNetworkFactory, RaftNetworkV2};
+use openraft::{AsyncRuntime, OptionalSend, RaftNetworkFactory, RaftNetworkV2, RaftTypeConfig};
 use treewarden_base::sync::MutexExt;
 
 use super::piggyback::{Appended, stream_append};
@@ -27,6 +27,15 @@ use crate::log::Member;
 
 /// How much of a snapshot is sent at a time.
 const PIECE: usize = 768 << 10;
+
+/// How long a follower has for a request. openraft gives it the time between two heartbeats. Entries have to be carried and synced, which takes longer on a slow
+/// link or a busy disk, and sending them again would make that worse.
+pub fn append_limit<C: RaftTypeConfig>(
+    request: &AppendEntriesRequest<C>,
+    option: &RPCOption,
+) -> Duration {
+    option.hard_ttl() * if request.entries.is_empty() { 1 } else { 6 }
+}
 
 /// The way to the others.
 pub(crate) struct Network<R> {
@@ -153,6 +162,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Peer<R> {
             entries: request.entries.iter().map(convert::to_entry).collect(),
             committed: request.leader_commit.as_ref().map(convert::position),
         };
+        let option = RPCOption::new(append_limit(&request, &option));
         match self.call(call, &option).await? {
             Reply::Appended => Ok(AppendEntriesResponse::Success),
             Reply::AppendedUpTo(last) => Ok(AppendEntriesResponse::PartialSuccess(

@@ -17,7 +17,7 @@ use openraft::raft::{
 use openraft::{AsyncRuntime, OptionalSend, RaftNetworkFactory, RaftNetworkV2};
 use treewarden_consensus::engine::{PeerError, Peers, VoterId};
 use treewarden_consensus::plumbing::{
-    Appended, Member, RaftVote, log_id, position, stream_append, to_vote, vote,
+    Appended, Member, RaftVote, append_limit, log_id, position, stream_append, to_vote, vote,
 };
 
 use super::machine::Image;
@@ -206,7 +206,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Peer<R> {
             entries: request.entries.iter().map(convert::to_entry).collect(),
             committed: request.leader_commit.as_ref().map(position),
         };
-        match self.call(call, option.hard_ttl()).await? {
+        match self.call(call, append_limit(&request, &option)).await? {
             Reply::Appended => Ok(AppendEntriesResponse::Success),
             Reply::AppendedUpTo(last) => {
                 Ok(AppendEntriesResponse::PartialSuccess(last.map(log_id)))

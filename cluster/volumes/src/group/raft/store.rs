@@ -2,6 +2,7 @@
 
 use std::fmt::Debug;
 use std::io;
+use std::mem::take;
 use std::ops::{Bound, RangeBounds};
 
 use openraft::storage::{IOFlushed, RaftLogReader, RaftLogStorage};
@@ -101,7 +102,18 @@ impl<R: AsyncRuntime> RaftLogStorage<Types<R>> for Log {
         I::IntoIter: OptionalSend,
     {
         let (mut kept, mut written) = (Vec::new(), Vec::new());
+        let mut bytes = 0;
         for entry in entries {
+            // An event of the journal has a limit, and the last one is durable after the others.
+            if bytes >= REQUEST_BYTES {
+                self.lock().append(
+                    &Kept::Entries(take(&mut kept)),
+                    take(&mut written),
+                    Box::new(|_| ()),
+                );
+                bytes = 0;
+            }
+            bytes += convert::size(&entry);
             kept.push(convert::to_entry(&entry));
             written.push(entry);
         }
