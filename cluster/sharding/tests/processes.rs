@@ -8,6 +8,7 @@ mod node;
 mod nodes;
 
 use std::process::Command;
+use std::time::Duration;
 
 use self::nodes::Nodes;
 
@@ -38,7 +39,7 @@ fn a_node_of_another_test() {
 }
 
 #[test]
-fn no_money_is_lost_or_made_when_a_node_is_killed_and_another_one_leaves() {
+fn no_confirmed_transfer_is_lost_and_no_money_made_whatever_fails_at_once() {
     let _alone = crate::lab::ALONE.blocking_lock();
     let parent = std::env::temp_dir();
     let mut nodes = Nodes::new(program, &parent, ACCOUNTS).unwrap();
@@ -55,8 +56,16 @@ fn no_money_is_lost_or_made_when_a_node_is_killed_and_another_one_leaves() {
     nodes.start("a").unwrap();
     nodes.wait_for_all().unwrap();
     println!("callers waited {} ms at most", nodes.slowest().unwrap());
+    nodes.start("d").unwrap();
+    nodes.wait_for_all().unwrap();
+    nodes
+        .storm(["d", "b", "c"], Duration::from_secs(4))
+        .unwrap();
+    nodes.wait_for_all().unwrap();
+    nodes.wait_for_copies().unwrap();
+    nodes.black_out().unwrap();
     nodes.stop_transfers().unwrap();
     let (total, transfers) = nodes.total().unwrap();
-    assert!(transfers > 0);
+    assert!((1..=transfers).contains(&(nodes.check_receipts().unwrap() as u64)));
     assert_eq!(total, ACCOUNTS * account::BEGIN);
 }

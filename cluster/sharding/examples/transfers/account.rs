@@ -22,11 +22,11 @@ const ANSWER_MAX: Duration = Duration::from_secs(2);
 
 #[derive(Serialize, Deserialize)]
 pub(crate) enum AccountMsg {
-    /// Pays another account. False: there isn't enough.
+    /// Pays another account, and answers with the number of that transfer. `None`: there isn't enough.
     Pay {
         to: u64,
         amount: u64,
-        reply: Reply<bool>,
+        reply: Reply<Option<u64>>,
     },
     /// Somebody pays: number `number` of his transfers.
     Receive {
@@ -228,7 +228,7 @@ impl Entity for Account {
                     self.write(Event::Paid { to, amount }).await?;
                     self.offer(self.state.transfers, (to, amount), cx);
                 }
-                reply.send(is_covered);
+                reply.send(is_covered.then_some(self.state.transfers));
             }
             AccountMsg::Receive {
                 from,

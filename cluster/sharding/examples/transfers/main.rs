@@ -1,6 +1,6 @@
 //! Money moves between accounts while their nodes are killed, drained and added. In the end the total is exact.
 //!
-//! `cargo run --release -p treewarden-sharding --example transfers -- [--accounts N] [--rounds N] [--rate N] [--dir DIR] [--seed N]`
+//! `cargo run --release -p treewarden-sharding --example transfers -- [--accounts N] [--rounds N] [--rate N] [--storms N] [--dir DIR] [--seed N]`
 //!
 //! Five nodes, each a process with the library's default settings, on loopback. Three of them vote on the replicated store. The accounts have their
 //! journals in volumes, each on the disks of three nodes, a store for each range. In each round one node ends, and comes back:
@@ -12,7 +12,9 @@
 //! | added | is back, and gets its share | the same |
 //!
 //! All accounts are woken before the first round, and asked in the end. One that has never paid and was never paid has no events. `--accounts 10000000` takes
-//! 5 GB and some minutes.
+//! 3 GB and two minutes.
+//!
+//! With `--storms`, one node stands still, one is cut off and one loses its copies, all at once and for longer than sessions last; then all are killed.
 //!
 //! | file | subject |
 //! |---|---|
@@ -40,8 +42,9 @@ const HELP: &str = "\
 transfers: money moves between accounts while their nodes are killed, drained and added
 
   --accounts N   how many accounts there are, 2 to 100000000 (default 10000)
-  --rate N       transfers a second that are begun, on all nodes together, 5 to 100000 (default 500)
-  --rounds N     how many nodes are killed or drained, one after the other, 1 to 1000 (default 6)
+  --rate N       transfers a second that are begun, on all nodes together, 5 to 100000 (default 200)
+  --rounds N     how many nodes are killed or drained, one after the other, 0 to 1000 (default 6)
+  --storms N     how often everything fails at once after that, 0 to 1000 (default 0)
   --seed N       which ones, and in which order (default: another order each time)
   --dir DIR      where the accounts are kept (default: beside this program; removed in the end)";
 
@@ -51,6 +54,7 @@ const CALM: Duration = Duration::from_secs(2);
 struct Plan {
     accounts: u64,
     rate: u32,
+    storms: u64,
     rounds: usize,
     seed: u64,
     parent: PathBuf,
@@ -85,7 +89,8 @@ fn parse() -> Outcome<Option<Plan>> {
     let program = std::env::current_exe()?;
     let mut plan = Plan {
         accounts: 10_000,
-        rate: 500,
+        rate: 200,
+        storms: 0,
         rounds: 6,
         seed: fresh_seed() % 1_000_000,
         parent: program.parent().map(PathBuf::from).unwrap_or_default(),
@@ -96,6 +101,7 @@ fn parse() -> Outcome<Option<Plan>> {
             Short('h') | Long("help") => return Ok(None),
             Long("accounts") => plan.accounts = args.value()?.parse()?,
             Long("rate") => plan.rate = args.value()?.parse()?,
+            Long("storms") => plan.storms = args.value()?.parse()?,
             Long("rounds") => plan.rounds = args.value()?.parse()?,
             Long("seed") => plan.seed = args.value()?.parse()?,
             Long("dir") => plan.parent = args.value()?.into(),
@@ -105,7 +111,8 @@ fn parse() -> Outcome<Option<Plan>> {
     for (flag, value, least, most) in [
         ("accounts", plan.accounts, 2, 100_000_000),
         ("rate", plan.rate.into(), 5, 100_000),
-        ("rounds", plan.rounds as u64, 1, 1000),
+        ("rounds", plan.rounds as u64, 0, 1000),
+        ("storms", plan.storms, 0, 1000),
     ] {
         if !(least..=most).contains(&value) {
             return Err(format!("--{flag} is {value}; it lies between {least} and {most}").into());
@@ -164,8 +171,26 @@ fn run(plan: &Plan) -> Outcome {
             nodes.slowest()?
         );
     }
+    for _ in 0..plan.storms {
+        let mut names = nodes::NAMES;
+        random.shuffle(&mut names);
+        let [paused, cut, lost, ..] = names;
+        println!("{paused} stands still, {cut} is cut off, {lost} loses its copies");
+        nodes.storm([paused, cut, lost], 3 * CALM)?;
+        nodes.wait_for_all()?;
+        nodes.wait_for_copies()?;
+        println!("all are killed");
+        nodes.black_out()?;
+        nodes.wait_for_all()?;
+        nodes.start_transfers(plan.rate)?;
+        std::thread::sleep(2 * CALM);
+    }
     nodes.stop_transfers()?;
     let (total, transfers) = nodes.total()?;
+    println!(
+        "all {} transfers that were confirmed are in the books",
+        nodes.check_receipts()?
+    );
     let expected = plan.accounts * account::BEGIN;
     println!("{transfers} transfers; the total is {total}");
     match total == expected {

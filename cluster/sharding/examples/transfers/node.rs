@@ -12,6 +12,7 @@ use tokio::task::JoinSet;
 use tokio::time::Instant;
 use treewarden_base::random::{Random, fresh_seed};
 use treewarden_cluster::node::Key;
+use treewarden_cluster::transport::Gate;
 use treewarden_cluster::{Node, NodeConfig};
 use treewarden_consensus::{Consensus, ConsensusConfig};
 use treewarden_entities::{Entities, Kind, SHARDS, ShardId};
@@ -42,7 +43,9 @@ async fn serve(name: &str, directory: &Path, accounts: u64, seeds: &[String]) ->
     let system = System::new(name);
     let seeds: Result<Vec<std::net::SocketAddr>, _> =
         seeds.iter().map(|seed| seed.parse()).collect();
+    let cable = Gate::new();
     let config = NodeConfig::new("bank", name)
+        .gate(cable.clone())
         .key(Key::from_bytes([7; 32]))
         .plaintext_links_on_loopback()
         .seeds(seeds?);
@@ -81,6 +84,17 @@ async fn serve(name: &str, directory: &Path, accounts: u64, seeds: &[String]) ->
                     ends.clone(),
                 );
                 customers.get_or_insert_with(|| tokio::spawn(serving));
+            }
+            "cut" => cable.cut(rest.parse()?),
+            "heal" => cable.heal_all(),
+            "paid" => println!("paid {}", look(&handle, rest.parse()?).await.paid),
+            "degraded" => {
+                let report = volumes.report().await;
+                let whole = report
+                    .volumes
+                    .values()
+                    .filter(|one| one.missing() == 0 && !one.is_changing);
+                println!("degraded {}", usize::from(report.expected) - whole.count());
             }
             "owners" => {
                 let ranges = sharding.report().ranges.into_iter();
@@ -146,8 +160,10 @@ async fn serve_customers(
         waiting.spawn(async move {
             // Whoever gets no answer doesn't know whether he has paid. He only wants to know that the account answers again.
             let pay = |reply| AccountMsg::Pay { to, amount, reply };
-            if handle.ask(&from, pay).timeout(PATIENCE).await.is_err() {
-                look(&handle, from).await;
+            match handle.ask(&from, pay).timeout(PATIENCE).await {
+                Ok(Some(number)) => println!("receipt {from} {number}"),
+                Ok(None) => {}
+                Err(_) => drop(look(&handle, from).await),
             }
             slowest.fetch_max(began.elapsed().as_millis() as u64, Ordering::Relaxed);
         });

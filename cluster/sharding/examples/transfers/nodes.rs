@@ -1,11 +1,14 @@
 //! The processes of all nodes, and what they say.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{self, Receiver};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
+
+use treewarden_base::sync::MutexExt;
 
 use super::Outcome;
 
@@ -27,6 +30,8 @@ pub(crate) struct Nodes {
     running: BTreeMap<&'static str, Running>,
     directory: PathBuf,
     accounts: u64,
+    /// What customers were told: an account, and the number of its transfer.
+    receipts: Arc<Mutex<Vec<String>>>,
 }
 
 impl Nodes {
@@ -42,6 +47,7 @@ impl Nodes {
             running: BTreeMap::new(),
             directory,
             accounts,
+            receipts: Arc::default(),
         })
     }
 
@@ -55,9 +61,12 @@ impl Nodes {
             .spawn()?;
         let output = child.stdout.take().ok_or("no output")?;
         let (say, said) = mpsc::channel();
+        let receipts = self.receipts.clone();
         std::thread::spawn(move || {
             for line in BufReader::new(output).lines().map_while(Result::ok) {
-                if say.send(line).is_err() {
+                if let Some(receipt) = line.strip_prefix("receipt ") {
+                    receipts.locked().push(receipt.to_owned());
+                } else if say.send(line).is_err() {
                     return;
                 }
             }
@@ -86,6 +95,21 @@ impl Nodes {
         Ok(())
     }
 
+    /// Until every volume has all its copies.
+    pub(crate) fn wait_for_copies(&mut self) -> Outcome {
+        let (begun, running) = (
+            Instant::now(),
+            self.running.values_mut().next().ok_or("no node runs")?,
+        );
+        while running.ask("degraded", "degraded")? != "0" {
+            if begun.elapsed() > PATIENCE {
+                return Err(format!("copies are missing after {PATIENCE:?}").into());
+            }
+            std::thread::sleep(PAUSE);
+        }
+        Ok(())
+    }
+
     pub(crate) fn kill(&mut self, name: &str) -> Outcome {
         let mut running = self.running.remove(name).ok_or("it doesn't run")?;
         running.child.kill()?;
@@ -100,6 +124,69 @@ impl Nodes {
             true => Ok(()),
             false => Err(format!("{name} did not leave in order").into()),
         }
+    }
+
+    /// For so long, one node stands still, one is cut off, and one is dead, which comes back without its copies.
+    pub(crate) fn storm(
+        &mut self,
+        [paused, cut, lost]: [&'static str; 3],
+        lasts: Duration,
+    ) -> Outcome {
+        let addrs: Vec<_> = self
+            .running
+            .values()
+            .map(|node| node.addr.clone())
+            .collect();
+        let alone = self.running[cut].addr.clone();
+        for running in self.running.values_mut() {
+            for addr in &addrs {
+                if (running.addr == alone) != (*addr == alone) {
+                    running.order(&format!("cut {addr}"))?;
+                }
+            }
+        }
+        self.running[paused].signal("STOP")?;
+        self.kill(lost)?;
+        std::fs::remove_dir_all(self.directory.join(format!("{lost}-volumes")))?;
+        std::thread::sleep(lasts);
+        self.running[paused].signal("CONT")?;
+        for running in self.running.values_mut() {
+            running.order("heal")?;
+        }
+        self.start(lost)
+    }
+
+    /// Kills all, and starts them again.
+    pub(crate) fn black_out(&mut self) -> Outcome {
+        let names: Vec<_> = self.running.keys().copied().collect();
+        names.iter().try_for_each(|name| self.kill(name))?;
+        names.iter().try_for_each(|name| self.start(name))
+    }
+
+    /// How many transfers customers were told of. An error: one is not in the books, or an account has given a number twice, and so had two lines of events.
+    pub(crate) fn check_receipts(&mut self) -> Outcome<usize> {
+        let mut given: BTreeMap<String, BTreeSet<u64>> = BTreeMap::new();
+        let receipts = self.receipts.locked().clone();
+        for (account, number) in receipts
+            .iter()
+            .filter_map(|receipt| receipt.split_once(' '))
+        {
+            if !given
+                .entry(account.into())
+                .or_default()
+                .insert(number.parse()?)
+            {
+                return Err(format!("account {account} has made transfer {number} twice").into());
+            }
+        }
+        let running = self.running.values_mut().next().ok_or("no node runs")?;
+        for (account, numbers) in given {
+            let paid: u64 = running.ask(&format!("paid {account}"), "paid")?.parse()?;
+            if let Some(lost) = numbers.last().filter(|last| **last > paid) {
+                return Err(format!("account {account} has forgotten transfer {lost}").into());
+            }
+        }
+        Ok(receipts.len())
     }
 
     /// The longest time that a customer has waited since the last question, in milliseconds.
@@ -163,6 +250,14 @@ impl Nodes {
 }
 
 impl Running {
+    fn signal(&self, signal: &str) -> Outcome {
+        let kill = format!("kill -{signal} {}", self.child.id());
+        match Command::new("sh").args(["-c", &kill]).status()?.success() {
+            true => Ok(()),
+            false => Err(format!("{kill} has failed").into()),
+        }
+    }
+
     fn order(&mut self, order: &str) -> Outcome {
         let orders = self.child.stdin.as_mut().ok_or("no input")?;
         Ok(writeln!(orders, "{order}")?)
