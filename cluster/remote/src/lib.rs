@@ -14,7 +14,7 @@
 //! | `inbound`, `channel`, `deliveries` | the accepting side: mailboxes, backlogs, answers, what was handled already |
 //! | `frame`, `auth`, `handshake` | what goes over the wire; `frame` and `auth` are pure |
 //! | `credit` | how much may be on its way; pure |
-//! | `queue`, `outbox`, `large`, `pipe` | what waits to be written, its frames, long messages in fragments, and the writer |
+//! | `queue`, `outbox`, `large`, `pipe`, `coalescing` | what waits to be written, its frames, long messages in fragments, and the writer |
 //! | `lane` | connections of their own for what must not wait for each other |
 //!
 //! # Rules
@@ -38,6 +38,7 @@
 mod acknowledged;
 mod auth;
 mod channel;
+mod coalescing;
 mod codec;
 mod config;
 mod counters;

@@ -1,7 +1,7 @@
 //! The outbox of a link: frames that wait to be written, already as bytes.
 //!
 //! Whoever has something to send appends it; the writer takes everything that is there and writes it at once. So frames
-//! are batched exactly as far as they come faster than they are written, and an idle link adds no delay.
+//! are batched as far as they come faster than they are written, and an idle link adds no delay.
 //!
 //! Short frames are bytes one behind the other. What is long keeps its own memory and is written from there, so that it is not copied here.
 

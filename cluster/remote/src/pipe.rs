@@ -4,8 +4,10 @@
 //! the lock of its [peer](super::peer), so that a message is charged and queued in one step.
 
 use std::{
+    future::poll_fn,
     io::{self, IoSlice},
     sync::{Arc, Mutex},
+    task::Poll,
     time::Duration,
 };
 
@@ -15,7 +17,10 @@ use tokio::{
     time::timeout,
 };
 
-use super::{config::LinkConfig, error::LinkError, frame::Frame, outbox::Batch, queue::Queue};
+use super::{
+    coalescing::Coalescing, config::LinkConfig, error::LinkError, frame::Frame, outbox::Batch,
+    queue::Queue,
+};
 use crate::transport::Writer;
 use treewarden_base::sync::MutexExt;
 
@@ -99,13 +104,31 @@ impl Pipe {
 }
 
 /// Waits for something to write. True: it is the last.
-async fn next_batch(of: &impl HasQueue, batch: &mut Batch) -> bool {
+async fn next_batch(of: &impl HasQueue, batch: &mut Batch, coalescing: &mut Coalescing) -> bool {
     loop {
         if let Some(is_last) = of.with_queue(|queue| queue.take(batch)) {
             return is_last;
         }
         of.signals().work.notified().await;
+        if coalescing.should_yield() {
+            let before = of.with_queue(|queue| queue.bytes());
+            go_behind_ready_tasks().await;
+            coalescing.yielded(of.with_queue(|queue| queue.bytes()) > before);
+        }
     }
+}
+
+/// Unlike tokio's `yield_now`, this does not wait for the worker to look at its sockets as well.
+async fn go_behind_ready_tasks() {
+    let mut has_yielded = false;
+    poll_fn(|cx| {
+        if std::mem::replace(&mut has_yielded, true) {
+            return Poll::Ready(());
+        }
+        cx.waker().wake_by_ref();
+        Poll::Pending
+    })
+    .await;
 }
 
 /// Writes until the queue is closed or nothing can be written. `has_room` is called after each batch was taken.
@@ -117,9 +140,11 @@ async fn write(
     has_room: impl Fn() + Send,
 ) -> LinkError {
     let mut batch = Batch::default();
+    let mut coalescing = Coalescing::default();
     loop {
         batch.clear();
-        let is_last = match timeout(ping_interval, next_batch(&*of, &mut batch)).await {
+        let next = next_batch(&*of, &mut batch, &mut coalescing);
+        let is_last = match timeout(ping_interval, next).await {
             Ok(is_last) => is_last,
             Err(_) => {
                 batch.push(&Frame::Ping);
