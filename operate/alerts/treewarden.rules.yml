@@ -106,6 +106,27 @@ groups:
         annotations:
           summary: 'Work that one node has to do is done by none, or by several.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#singletoncount
+      - alert: NotVoting
+        expr: 'treewarden_consensus_voting == 0'
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: 'A voter of the replicated store has no majority, or can''t take part.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#notvoting
+      - alert: CopyMissing
+        expr: 'treewarden_volumes_degraded > 0'
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: 'A volume has fewer copies than it should, and that has not mended itself.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#copymissing
+      - alert: RegionBehind
+        expr: 'treewarden_regions_lag_seconds > 60'
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: 'Changes have not reached another region for minutes.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#regionbehind
       - alert: Slow
         expr: 'histogram_quantile(0.99, sum by (service, le) (rate(treewarden_request_seconds_bucket[5m]))) > 1'
         for: 10m
