@@ -244,7 +244,7 @@ mod tests {
         assert_eq!(search.next(), ask("c"));
         search.heard("c", follows(Some("a")));
         let mut pauses = Duration::ZERO;
-        for _ in 0..15 {
+        for _ in 1..ROUNDS_WITHOUT {
             let Step::Pause(pause) = search.next() else {
                 panic!("it gives up");
             };
