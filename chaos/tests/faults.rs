@@ -34,7 +34,8 @@ async fn a_crashed_child_is_restarted_and_its_siblings_go_on() {
         service.carts().iter().sum::<u64>() == 4
     })
     .await;
-    until("it is over", || service.chaos.active().is_empty()).await;
+    until("it is told", || !service.heard.of("fault.ended").is_empty()).await;
+    assert!(service.chaos.active().is_empty());
     assert_eq!(service.heard.of("child.exited").len(), 1);
 }
 

@@ -62,7 +62,8 @@ async fn a_fault_whose_experiment_is_gone_ends_by_itself() {
     assert_eq!(act(system, "renew", "other").await, Ok("0".into()));
     let beside = act(system, "start", "cpu for=1m").await;
     assert!(beside.is_err_and(|why| why.contains("of eve is under way")));
-    until("it ends", || service.chaos.active().is_empty()).await;
+    until("it is told", || !service.heard.of("fault.ended").is_empty()).await;
+    assert!(service.chaos.active().is_empty());
     let ended = service.heard.of("fault.ended");
     assert!(ended[0].contains("nobody has renewed it"), "{ended:?}");
 }
