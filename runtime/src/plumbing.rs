@@ -14,6 +14,7 @@
 //! | [`TaskScheduler`] | test kits that choose the order in which tasks run |
 
 pub use crate::{
+    cell::poll_budget::YieldNow,
     host, injection,
     system::{Root, RootAttachment},
     task_scheduler::{Task, TaskScheduler},

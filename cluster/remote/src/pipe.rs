@@ -4,10 +4,8 @@
 //! the lock of its [peer](super::peer), so that a message is charged and queued in one step.
 
 use std::{
-    future::poll_fn,
     io::{self, IoSlice},
     sync::{Arc, Mutex},
-    task::Poll,
     time::Duration,
 };
 
@@ -23,6 +21,7 @@ use super::{
 };
 use crate::transport::Writer;
 use treewarden_base::sync::MutexExt;
+use treewarden_runtime::plumbing::YieldNow;
 
 /// How many pieces are given to the operating system at once. It takes up to 1024; the gain ends much earlier.
 const SLICES_AT_ONCE: usize = 64;
@@ -112,23 +111,10 @@ async fn next_batch(of: &impl HasQueue, batch: &mut Batch, coalescing: &mut Coal
         of.signals().work.notified().await;
         if coalescing.should_yield() {
             let before = of.with_queue(|queue| queue.bytes());
-            go_behind_ready_tasks().await;
+            YieldNow::default().await;
             coalescing.yielded(of.with_queue(|queue| queue.bytes()) > before);
         }
     }
-}
-
-/// Unlike tokio's `yield_now`, this does not wait for the worker to look at its sockets as well.
-async fn go_behind_ready_tasks() {
-    let mut has_yielded = false;
-    poll_fn(|cx| {
-        if std::mem::replace(&mut has_yielded, true) {
-            return Poll::Ready(());
-        }
-        cx.waker().wake_by_ref();
-        Poll::Pending
-    })
-    .await;
 }
 
 /// Writes until the queue is closed or nothing can be written. `has_room` is called after each batch was taken.

@@ -53,7 +53,7 @@ mod handling;
 mod injected;
 pub(crate) mod order;
 mod park;
-mod poll_budget;
+pub(crate) mod poll_budget;
 pub(crate) mod run;
 mod serve_guard;
 pub(crate) mod starter;

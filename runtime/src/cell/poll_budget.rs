@@ -146,9 +146,9 @@ pub(super) fn micros_between(earlier: NonZeroU32, later: NonZeroU32) -> u32 {
     later.get().wrapping_sub(earlier.get())
 }
 
-/// Lets the others of this worker have their turn.
-#[derive(Default)]
-pub(super) struct YieldNow {
+/// Lets the others of this worker have their turn. Unlike tokio's `yield_now`, it does not wait for the worker to look at its sockets as well.
+#[derive(Debug, Default)]
+pub struct YieldNow {
     yielded: bool,
 }
 
