@@ -19,9 +19,12 @@ pub(crate) fn show(system: &System, shared: &Arc<Shared>) {
             let open = place.copies.locked();
             copies = open.len();
             led = open.values().filter(|copy| copy.replica.leads()).count();
-// One that can't be opened is missed by the others.
-let silent_max = 2 * shared.config.timing.election.1;
-degraded = open.values().filter(|copy| copy.replica.misses_a_copy(silent_max)).count();
+            // One that can't be opened is missed by the others.
+            let silent_max = 2 * shared.config.timing.election.1;
+            degraded = open
+                .values()
+                .filter(|copy| copy.replica.misses_a_copy(silent_max))
+                .count();
         }
         let changing = {
             let table = shared.table.borrow();
@@ -43,8 +46,12 @@ degraded = open.values().filter(|copy| copy.replica.misses_a_copy(silent_max)).c
                 "Volumes whose changes go through this node.",
                 led,
             ),
-            gauge("volumes_degraded", "Volumes that this node leads and of which a copy does not answer, or whose copy here has no leader or has failed.", degraded),
-gauge(
+            gauge(
+                "volumes_degraded",
+                "Volumes that miss a copy or a leader, as the copies of this node see it.",
+                degraded,
+            ),
+            gauge(
                 "volumes_changing",
                 "Volumes of which a copy is being made or moved, as this node knows it.",
                 changing,
