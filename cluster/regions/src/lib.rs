@@ -2,10 +2,8 @@
 //! their states are merged when they meet.
 //!
 //! ```no_run
-//! use std::sync::Arc;
-//!
 //! use serde::{Deserialize, Serialize};
-//! use treewarden_cluster::{Node, NodeConfig};
+//! use treewarden_cluster::NodeConfig;
 //! use treewarden_persistence::Store;
 //! use treewarden_regions::crdt::{Convergent, Set};
 //! use treewarden_regions::{Change, Regions, RegionsConfig, Replicated, ReplicatedKind};

@@ -11,8 +11,9 @@ use treewarden_cluster::remote::RemoteMessage;
 use treewarden_cluster::transport::Gate;
 use treewarden_cluster::{Node, NodeConfig};
 use treewarden_leases::memory::Memory;
-use treewarden_persistence::Store;
+use treewarden_persistence::backup::{Backup, Moment};
 use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
+use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions};
 use treewarden_regions::crdt::{Convergent, Counter, Set};
 use treewarden_regions::{
     Change, RegionReport, Regions, RegionsConfig, Replicated, ReplicatedEntities, ReplicatedKind,
@@ -272,6 +273,57 @@ fn a_region_that_was_away_for_longer_than_the_log_reaches_gets_everything() {
     us.gets(0, "a/1");
     us.gets(1, "b/1");
     us.gets(2, &format!("{long}/500"));
+    assert!(
+        eu.regions.report().regions["us"].resyncs > 0,
+        "the log did reach"
+    );
+}
+
+#[test]
+fn a_region_that_was_restored_gets_back_what_came_after_its_backup_and_its_new_changes_count() {
+    let (backup, restored) = (disk(), disk());
+    let store = StoreOptions::new().open_blocking(disk().storage()).unwrap();
+    let eu = start("eu", &[]);
+    let us = Process::<1>::with("us", &[&eu.regions], async |regions, app| {
+        let (carts, child) = regions.kind(ReplicatedKind::new("carts"), &store);
+        (carts, app.child(child))
+    });
+    us.add(1, "a");
+    store.backup_blocking(Backup::on(backup.storage())).unwrap();
+    us.add(1, "b");
+    us.add(2, "b");
+    eu.gets(1, "ab/2");
+    eu.gets(2, "b/1");
+    drop(us);
+
+    Backup::on(backup.storage())
+        .restore_to(restored.storage(), Moment::Newest)
+        .unwrap();
+    // Alone, so that this change is made without knowing of the lost one.
+    let us = Process::<1>::start("us", &restored, &[]);
+    assert_eq!(us.add(1, "c"), "ac/2");
+    restored.kill();
+    drop(us);
+    let us = Process::<1>::start("us", &restored, &[&eu.regions]);
+    us.gets(2, "b/1");
+    us.gets(1, "abc/3");
+    eu.gets(1, "abc/3");
+}
+
+#[test]
+fn a_state_that_was_stored_in_format_1_is_read() {
+    let (key, items, changes) = (&[7][..], &[1, 1, b'a', 1, 1, 2, 1, 2, 1], &[1, 2, 5, 0]);
+    let bytes = [key, items, changes].concat();
+    let disk = disk();
+    let store = StoreOptions::new().open_blocking(disk.storage()).unwrap();
+    let event = [NewEvent::new("replicated-1", 1, &bytes)];
+    store
+        .journal("carts/7")
+        .append(Expected::Any, &event)
+        .wait()
+        .unwrap();
+    store.close_blocking().unwrap();
+    assert_eq!(Process::<1>::start("eu", &disk, &[]).add(7, "b"), "ab/6");
 }
 
 #[test]
