@@ -173,7 +173,7 @@ impl NodeConfig {
         self
     }
 
-    /// One more pair among the [values](Metadata::values) that others shall know.
+    /// One more pair among the [values](Metadata::values) that others shall know. It replaces one with the same key.
     pub fn value(mut self, key: impl Into<String>, value: impl Into<String>) -> Self {
         self.metadata.values.insert(key.into(), value.into());
         self

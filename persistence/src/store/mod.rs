@@ -189,7 +189,8 @@ impl Store {
         self.inner.shared.histories.last().map_or(0, |last| last.id)
     }
 
-    /// Whether it refuses appends for good, because its storage has failed or somebody else has opened it. Close it then, and open it again.
+    /// Whether it refuses appends for good, because its storage has failed or somebody else has opened it. That shows with the first append that
+    /// is refused. Close it then, and open it again.
     #[must_use]
     pub fn has_failed(&self) -> bool {
         self.inner.counters.has_failed.load(Ordering::Relaxed)

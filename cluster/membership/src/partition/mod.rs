@@ -61,7 +61,7 @@ pub use patience::{OnFlapping, Patience};
 pub use static_quorum::StaticQuorum;
 pub use view::{Peer, Unreachable, View};
 
-/// The earlier name of [`OnFlapping`].
+/// The earlier name of [`OnFlapping`]. It is no deprecated type alias, because variants can't be imported through one.
 pub use self::patience::OnFlapping as Restless;
 
 /// What a policy wants done.

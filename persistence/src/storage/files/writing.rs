@@ -14,7 +14,8 @@ const OPEN_MAX: usize = 16;
 pub(super) struct OpenFiles {
     /// The one that was used last is the last.
     open: VecDeque<OpenFile>,
-    /// Closed with changes. A sync opens them again: it is for the file, whichever handle has written.
+    /// Closed with changes. A sync opens them again: it is for the file, whichever handle has written. Linux keeps an error of a write in the background only as long as
+    /// the inode is cached, so one can be missed here. The alternative is a sync before each close, which volumes would pay for many of their writes.
     unsynced: BTreeSet<FileName>,
 }
 
