@@ -306,7 +306,7 @@ async fn who_is_unreachable_draining_or_cordoned_gets_nothing_and_without_member
         refused,
         GroupRouteError::NobodyEligible(Work::Note(Note(1)))
     ));
-    let refused = router.ask(SAFETY_NET, Work::Who).await;
+    let refused = router.request(Work::Who).timeout(SAFETY_NET).await;
     assert_eq!(refused, Err(GroupAskError::NobodyEligible));
 }
 
@@ -329,7 +329,7 @@ fn ejected(router: &GroupRouter<Work>) -> Vec<String> {
 async fn failures(router: &GroupRouter<Work>, asks: usize) -> usize {
     let mut failures = 0;
     for _ in 0..asks {
-        let answer = router.ask(SAFETY_NET, Work::Who).await;
+        let answer = router.request(Work::Who).timeout(SAFETY_NET).await;
         failures += usize::from(answer.is_err());
     }
     failures
@@ -367,7 +367,10 @@ async fn a_member_that_fails_too_often_in_a_row_is_left_out_by_the_router_that_s
     let counts = patient.broadcast(Work::Note(Note(1))).await;
     assert_eq!((counts.told, counts.missed), (2, 1));
     for key in 0..20 {
-        let answer = patient.ask_by(&key, SAFETY_NET, Work::Who).await;
+        let answer = patient
+            .request_by(&key, Work::Who)
+            .timeout(SAFETY_NET)
+            .await;
         assert_ne!(answer.unwrap(), "c");
     }
     // Back by a word, or when its time is up.
@@ -481,7 +484,11 @@ async fn a_gather_over_nodes_is_over_with_the_first_a_quorum_or_all_and_says_who
     assert_eq!(too_few.needed, 2);
     on_b.stop();
     let nobody = a.groups().router::<Work>("nobody", Routing::RoundRobin);
-    let too_few = nobody.gather(SAFETY_NET, Work::Who).await.unwrap_err();
+    let too_few = nobody
+        .request_all(Work::Who)
+        .timeout(SAFETY_NET)
+        .await
+        .unwrap_err();
     assert!(too_few.gathered.failures.is_empty());
 }
 
@@ -494,7 +501,12 @@ impl Actor for Asker {
 
     async fn handle(&mut self, msg: Work, _: &mut Context<Self>) -> Result<(), Failure> {
         if let Work::Who(reply) = msg {
-            let others = self.0.gather(SAFETY_NET, Work::Who).quorum(2).await;
+            let others = self
+                .0
+                .request_all(Work::Who)
+                .timeout(SAFETY_NET)
+                .quorum(2)
+                .await;
             reply.send(format!("{:?}", others.expect("two others").answers));
         }
         Ok(())

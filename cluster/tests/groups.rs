@@ -66,7 +66,13 @@ async fn until(node: &Node, what: &str, is_so: impl Fn(&Node) -> bool) {
 async fn names(node: &Node, group: &str) -> Vec<String> {
     let mut names = Vec::new();
     for member in node.groups().members::<Greet>(group) {
-        names.push(member.ask(SAFETY_NET, Greet::Name).await.unwrap());
+        names.push(
+            member
+                .request(Greet::Name)
+                .timeout(SAFETY_NET)
+                .await
+                .unwrap(),
+        );
     }
     names.sort();
     names

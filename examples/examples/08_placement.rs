@@ -98,7 +98,8 @@ async fn greetings(node: &Node, but: &str) -> Result<String, Failure> {
     }
     let mut answers = Vec::new();
     for greeter in groups.members::<Greet>("greeters") {
-        answers.push(greeter.ask(Duration::from_secs(5), Greet).await?);
+        let greeting = greeter.request(Greet).timeout(Duration::from_secs(5));
+        answers.push(greeting.await?);
     }
     Ok(answers.join(", "))
 }

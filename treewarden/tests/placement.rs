@@ -278,7 +278,7 @@ async fn an_item_is_placed_again_when_its_node_dies_and_moves_away_before_one_le
         .node
         .groups()
         .router::<CounterMsg>("users", Routing::RoundRobin);
-    assert!(users.ask(LIMIT, CounterMsg::Add).await.is_ok());
+    assert!(users.request(CounterMsg::Add).timeout(LIMIT).await.is_ok());
 }
 
 #[tokio::test]

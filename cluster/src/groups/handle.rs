@@ -119,7 +119,7 @@ impl Directory {
 /// // On any node:
 /// let everybody: Vec<ClusterRef<Words>> = groups.members("workers");
 /// if let Some(board) = groups.find::<Words>("board") {
-///     let count = board.ask(Duration::from_secs(1), |reply| Words::Count("one two".into(), reply)).await?;
+///     let count = board.request(|reply| Words::Count("one two".into(), reply)).timeout(Duration::from_secs(1)).await?;
 /// }
 /// # Ok(())
 /// # }

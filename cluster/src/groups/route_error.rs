@@ -49,7 +49,7 @@ impl<M> std::error::Error for GroupRouteError<M> {}
 /// Why an ask through a router has no answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum GroupAskError {
-    /// No member can be given anything now, or, in a [`gather`](super::GroupRouter::gather), this one can't. The message was not even made.
+    /// No member can be given anything now, or, in a [gather](super::GroupRouter::request_all), this one can't. The message was not even made.
     NobodyEligible,
     /// A member was asked, and this came of it.
     Failed(RemoteAskError),

@@ -69,7 +69,7 @@ async fn writer(replica: &Replica) -> Option<(ClusterRef<Message>, u64)> {
     let mut found: Option<(ClusterRef<Message>, u64)> = None;
     for other in replica.others() {
         let greet = |reply| Message::Greet { epoch: 0, reply };
-        let Ok(greeting) = other.ask(ANSWER_MAX, greet).await else {
+        let Ok(greeting) = other.request(greet).timeout(ANSWER_MAX).await else {
             continue;
         };
         let newest = found.as_ref().map(|(_, epoch)| *epoch);
@@ -92,7 +92,7 @@ async fn copy_from(
             _ => return Ok(()),
         };
         let next = |reply| Message::Next { epoch, ask, reply };
-        let answer = match writer.ask(PATIENCE + ANSWER_MAX, next).await {
+        let answer = match writer.request(next).timeout(PATIENCE + ANSWER_MAX).await {
             Ok(Ok(answer)) => answer,
             Ok(Err(error)) => {
                 tracing::debug!(error, "the writer has nothing for this copy");

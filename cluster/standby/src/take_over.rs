@@ -108,7 +108,7 @@ impl Replica {
     async fn fetch(&self, mut copy: Copy, epoch: u64) -> Result<Copy, TakeOverError> {
         for other in self.others() {
             let greet = |reply| Message::Greet { epoch, reply };
-            let Ok(greeting) = other.ask(GREET_MAX, greet).await else {
+            let Ok(greeting) = other.request(greet).timeout(GREET_MAX).await else {
                 continue;
             };
             if let Some(other) = greeting.writes_in.filter(|other| *other >= epoch) {
@@ -137,7 +137,7 @@ async fn fetch_piece(
     let before = copy.ask();
     let ask = SharedBytes(before.clone().into());
     let next = |reply| Message::Next { epoch, ask, reply };
-    let answer = match other.ask(PIECE_MAX, next).await {
+    let answer = match other.request(next).timeout(PIECE_MAX).await {
         Ok(Ok(answer)) => answer,
         Ok(Err(error)) => return (copy, Err(Failure::msg(error))),
         Err(error) => return (copy, Err(Failure::from(error))),
