@@ -5,12 +5,13 @@
 //! subscriber here, which makes `tracing` ask them all.
 
 use std::fmt::{self, Write as _};
-use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, LazyLock, Mutex};
 
 use tracing::field::{Field, Visit};
 use tracing::span::{Attributes, Id, Record};
 use tracing::subscriber::{DefaultGuard, NoSubscriber};
 use tracing::{Dispatch, Event, Level, Metadata, Subscriber};
+use treewarden_base::sync::MutexExt;
 
 static SECOND: LazyLock<Dispatch> = LazyLock::new(|| Dispatch::new(NoSubscriber::default()));
 
@@ -49,18 +50,18 @@ impl LogCapture {
 
     /// What was logged since the start or the last `take`, in order.
     pub fn take(&self) -> Vec<Logged> {
-        std::mem::take(&mut *lock(&self.lines))
+        std::mem::take(&mut *self.lines.locked())
     }
 
     /// The same, without taking it away.
     pub fn lines(&self) -> Vec<Logged> {
-        lock(&self.lines).clone()
+        self.lines.locked().clone()
     }
 }
 
 impl fmt::Debug for LogCapture {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_list().entries(&*lock(&self.lines)).finish()
+        f.debug_list().entries(&*self.lines.locked()).finish()
     }
 }
 
@@ -89,10 +90,6 @@ impl fmt::Display for Logged {
 }
 
 type Lines = Arc<Mutex<Vec<Logged>>>;
-
-fn lock(lines: &Lines) -> MutexGuard<'_, Vec<Logged>> {
-    lines.lock().unwrap_or_else(PoisonError::into_inner)
-}
 
 struct Keeper(Level, Lines);
 
@@ -128,7 +125,7 @@ impl Subscriber for Keeper {
             fields: String::new(),
         };
         event.record(&mut line);
-        lock(&self.1).push(line);
+        self.1.locked().push(line);
     }
 
     fn enter(&self, _: &Id) {}

@@ -6,12 +6,13 @@
 use std::borrow::Cow;
 use std::collections::{HashMap, HashSet};
 use std::fmt::Write as _;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use super::CUT;
 use super::script::{ChildLine, Fate, Outcome, Step, parse};
 use tokio::task::JoinHandle;
+use treewarden_base::sync::MutexExt;
 use treewarden_runtime::host::Life;
 use treewarden_runtime::{ExitReason, Failure, System, TreeSnapshot};
 use treewarden_supervisor::machine::{ChildSpec, Flags, Shutdown as ShutdownTime, Strategy};
@@ -82,13 +83,13 @@ impl Stage {
                 self.call(|tree| async move {
                     let started = tree.start_child(child).await;
                     if let Ok(handle) = &started {
-                        locked(&handles).insert(id.clone(), handle.clone());
+                        handles.locked().insert(id.clone(), handle.clone());
                     }
                     answer(started.map(|_| format!("started {id}")))
                 });
             }
             Step::Terminate(id) => {
-                let (id, handle) = (id.clone(), locked(&self.handles).get(id).cloned());
+                let (id, handle) = (id.clone(), self.handles.locked().get(id).cloned());
                 let is_dynamic = self.flags.strategy == Strategy::Dynamic;
                 if is_dynamic && handle.is_none() && self.added.contains(&id) {
                     // Only a child that has started once has a key that its caller knows.
@@ -278,13 +279,9 @@ struct Inner {
     seen: Vec<String>,
 }
 
-fn locked<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl World {
     fn locked(&self) -> std::sync::MutexGuard<'_, Inner> {
-        locked(&self.0)
+        self.0.locked()
     }
 
     fn child(&self, ChildLine { spec, .. }: &ChildLine) -> Child {
