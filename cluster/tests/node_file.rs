@@ -12,7 +12,7 @@ use treewarden_cluster::{
     datagram::Key,
     membership::{Config, Metadata},
     node::{ConsensusSettings, NodeFileError, Preset, Rejoin, Seed, Wrong},
-    partition::{KeepMajority, KeepOldest, OfTwo, Patience, Restless, StaticQuorum},
+    partition::{KeepMajority, KeepOldest, OfTwo, OnFlapping, Patience, StaticQuorum},
     remote::LinkConfig,
     transport::Credentials,
 };
@@ -200,7 +200,7 @@ fn a_file_says_what_the_builder_says() {
                 .policy(
                     KeepMajority::new(Patience {
                         stable_after: Duration::from_secs(9),
-                        restless: Restless::DownAll,
+                        restless: OnFlapping::DownAll,
                     })
                     .of_two(OfTwo::KeepOldest)
                     .role("r"),

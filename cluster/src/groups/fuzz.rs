@@ -22,15 +22,15 @@ const TRANSMITS_MAX: usize = 34;
 /// Tells a copy what `data` says, and panics if a promise does not hold: nothing that is told makes it panic, changes what its own actors entered,
 /// brings back who is no member, or makes it say what another copy would refuse.
 pub fn groups(data: &[u8]) {
-    let mut trial = Trial::new(Choices::new(data));
+    let mut fuzz = FuzzRun::new(Choices::new(data));
     for _ in 0..STEPS_MAX {
-        if trial.choices.is_empty() {
+        if fuzz.choices.is_empty() {
             break;
         }
-        trial.step();
-        trial.check();
+        fuzz.step();
+        fuzz.check();
     }
-    trial.relay();
+    fuzz.relay();
 }
 
 /// Takes bytes from the front of an input; zeros when it is used up.
@@ -168,7 +168,7 @@ fn encoded(gossip: &Gossip) -> Vec<u8> {
     postcard::to_allocvec(gossip).expect("gossip is plain data")
 }
 
-struct Trial<'d> {
+struct FuzzRun<'d> {
     choices: Choices<'d>,
     /// Node 0, to which all is told.
     copy: Replica,
@@ -182,12 +182,12 @@ struct Trial<'d> {
     now: Duration,
 }
 
-impl<'d> Trial<'d> {
+impl<'d> FuzzRun<'d> {
     fn new(choices: Choices<'d>) -> Self {
         let second = Duration::from_secs(1);
         let mut honest = Replica::new(node(1), second, 1);
         honest.observe(standing(true), [(node(0), standing(true))]);
-        let mut trial = Self {
+        let mut fuzz = Self {
             choices,
             copy: Replica::new(node(0), second, 0),
             honest,
@@ -196,8 +196,8 @@ impl<'d> Trial<'d> {
             said: Vec::new(),
             now: Duration::ZERO,
         };
-        trial.observe(0b11, 0b11);
-        trial
+        fuzz.observe(0b11, 0b11);
+        fuzz
     }
 
     /// Of the nodes 1 and 2, who is a member, and who can be reached.

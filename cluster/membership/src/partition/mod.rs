@@ -62,6 +62,7 @@ pub use static_quorum::StaticQuorum;
 pub use view::{Peer, Unreachable, View};
 
 /// The earlier name of [`OnFlapping`]. It is no deprecated type alias, because variants can't be imported through one.
+#[doc(hidden)]
 pub use self::patience::OnFlapping as Restless;
 
 /// What a policy wants done.

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use super::{Verdict, View};
 
-/// How many times as long as a view has to be stable can a restless one put off the verdict.
-const RESTLESS_FACTOR: u32 = 4;
+/// How many times as long as a view has to be stable can a flapping one put off the verdict.
+const FLAPPING_FACTOR: u32 = 4;
 
 /// How many times as long as others a member waits that met one of the unreachable as lost already. Those who witnessed the loss have decided by
 /// then, or have yielded and come back; and a process that was counted on the other side before it started again on this one is missed there.
@@ -39,7 +39,7 @@ pub struct Patience {
 }
 
 impl Patience {
-    /// Waits for a view to be stable for `stable_after`, times `max(1, log10 n)`; decides upon a restless one as it is.
+    /// Waits for a view to be stable for `stable_after`, times `max(1, log10 n)`; decides upon a flapping one as it is.
     #[must_use]
     pub const fn new(stable_after: Duration) -> Self {
         Self {
@@ -70,7 +70,7 @@ impl Patience {
         if until_stable.is_zero() {
             return None;
         }
-        let overdue_after = stable_after.saturating_mul(RESTLESS_FACTOR);
+        let overdue_after = stable_after.saturating_mul(FLAPPING_FACTOR);
         let until_overdue = overdue_after.saturating_sub(view.longest_unreachable());
         match (until_overdue.is_zero(), self.restless) {
             (true, OnFlapping::Decide) => None,

@@ -354,14 +354,14 @@ fn a_view_that_never_settles_is_decided_upon_in_the_end_or_ends_all_by_choice() 
         (down_all, Verdict::DownMyself),
     ] {
         let policy = KeepMajority::new(patience);
-        let mut restless = view(&[1, 2], &[], &[3], Duration::from_secs(1));
-        restless.unreachable[0].for_duration = Duration::from_secs(19);
+        let mut flapping = view(&[1, 2], &[], &[3], Duration::from_secs(1));
+        flapping.unreachable[0].for_duration = Duration::from_secs(19);
         assert_eq!(
-            policy.decide(&restless),
+            policy.decide(&flapping),
             Verdict::WaitFor(Duration::from_secs(1))
         );
-        restless.unreachable[0].for_duration = Duration::from_secs(20);
-        assert_eq!(policy.decide(&restless), in_the_end);
+        flapping.unreachable[0].for_duration = Duration::from_secs(20);
+        assert_eq!(policy.decide(&flapping), in_the_end);
     }
 }
 
