@@ -42,7 +42,7 @@ impl<T: Send + 'static> Reply<T> {
     }
 
     /// Sends the answer. If the asker has gone away, the answer is dropped; that is not an error.
-    #[inline]
+    #[inline(always)]
     pub fn send(mut self, answer: T) {
         if scope::is_given_up() {
             return self.refuse(AskError::CrashedWhileHandling);

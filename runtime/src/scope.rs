@@ -48,6 +48,7 @@ pub(crate) struct Entered {
     outer: usize,
 }
 
+#[inline]
 pub(crate) fn enter(current: usize) -> Entered {
     coop::reset_budget();
     Entered {
@@ -68,6 +69,7 @@ pub(crate) fn enter_guest(guest: usize, context: Option<&Arc<MessageContext>>) -
 }
 
 impl Drop for Entered {
+    #[inline]
     fn drop(&mut self) {
         CURRENT.set(self.outer);
         if INHERITS.get() {

@@ -14,13 +14,28 @@ use std::{
 use pin_project_lite::pin_project;
 
 use super::{Cell, order};
-use crate::{ask::AskError, exit::Panic, panics, scope};
+use crate::{
+    ask::AskError,
+    exit::{ExitReason, Panic},
+    panics, scope,
+};
 
 /// How guarded code ended.
 pub(super) enum Ended<T> {
     Returned(T),
     Killed,
     Panicked(Panic),
+}
+
+impl<T, E> Ended<Result<T, E>> {
+    /// What it returned, or why its incarnation ends.
+    pub(super) fn into_result(self, failed: fn(E) -> ExitReason) -> Result<T, ExitReason> {
+        match self {
+            Self::Returned(returned) => returned.map_err(failed),
+            Self::Killed => Err(ExitReason::Killed),
+            Self::Panicked(panic) => Err(ExitReason::Panicked(panic)),
+        }
+    }
 }
 
 pin_project! {

@@ -97,7 +97,7 @@ mod tests {
 
     use crate::{
         Actor, Context, Failure, System,
-        cell::{Cell, run::host, starter::Once},
+        cell::{Cell, address::host, starter::Once},
         watchdog::{HandlerControl, HandlerOverran, Watch},
     };
 
@@ -153,7 +153,7 @@ mod tests {
             cell: cell.clone(),
             was_free: was_free.clone(),
         };
-        tokio::spawn(host::<Idle, _, _>(cell, Once(Some(Idle)), watch));
+        tokio::spawn(host(cell, Some(Idle), Once, watch));
         tokio::task::yield_now().await;
         actor.tell(()).await.expect("it runs again");
         actor.drain();

@@ -4,7 +4,7 @@ use std::{panic::resume_unwind, sync::Arc};
 
 use super::{
     handling::{Handling, Interrupted},
-    run::{Instance, admit, begin},
+    serve::{Instance, admit, begin},
     serve_guard::ServeGuard,
 };
 use crate::{
@@ -17,7 +17,7 @@ use crate::{
 /// Handles the next message, or does to it what the injector says. The watchdog sees all of it as its handler.
 pub(super) async fn handle<A: Actor, W: Watch>(
     serving: &mut ServeGuard<'_, A::Msg, W>,
-    instance: &mut Instance<A>,
+    instance: &mut Instance<'_, A>,
 ) -> Result<(), Interrupted<A::Error>> {
     let cell = serving.cell;
     let Instance { actor, cx } = instance;

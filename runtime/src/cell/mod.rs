@@ -6,7 +6,9 @@
 //! | `order` | the control lane: orders as bits of one word |
 //! | `guarded` | polling user code: kill, panic, scope |
 //! | `cold` | what most addresses never have: watchers, an observer, resources, a stash |
-//! | `run` | the life of an address: incarnations, one after the other, in one task |
+//! | `address` | its task, and what an idle actor gives back |
+//! | `run` | the life of an address: incarnations, one after the other |
+//! | `serve`, `handling`, `park` | the loop over messages; one handler; sleep |
 //! | `poll_budget` | how long one poll of it goes on |
 //! | `starter` | who makes the instances |
 //! | `thread` | a run loop on a thread of its own |
@@ -45,8 +47,9 @@
 //! No work stealing between actors, and no "caller runs": a message is handled by the task of its actor. No timer for an ask without a deadline. No
 //! registration of senders that wait.
 //!
-//! An idle actor is a task of 384 bytes and a cell; `a_small_actor_fits_into_a_small_task` holds it there.
+//! An idle actor is a task of 128 bytes, a cell and its state; `any_actor_fits_into_the_smallest_task` holds it there.
 
+pub(crate) mod address;
 mod cold;
 pub(crate) mod guarded;
 mod handling;
@@ -54,7 +57,8 @@ mod injected;
 pub(crate) mod order;
 mod park;
 pub(crate) mod poll_budget;
-pub(crate) mod run;
+mod run;
+mod serve;
 mod serve_guard;
 pub(crate) mod starter;
 pub(crate) mod thread;
@@ -153,6 +157,7 @@ impl Core {
         self.registered.load(Ordering::SeqCst)
     }
 
+    #[inline]
     pub(crate) fn is_listed(&self) -> bool {
         self.listed.load(Ordering::Relaxed)
     }

@@ -6,41 +6,65 @@ use std::{
     task::{Context as TaskContext, Poll},
 };
 
-use super::serve_guard::ServeGuard;
+use super::{order, serve_guard::ServeGuard};
 use crate::watchdog::Watch;
 
-/// Sleeps until there may be a message or an order. Wake-ups can be spurious.
-pub(super) struct Park<'h, 'q, M: Send + 'static, W: Watch> {
-    serving: &'h mut ServeGuard<'q, M, W>,
-    parked: bool,
+/// Whether the next message wakes the run loop.
+pub(super) enum Parked {
+    /// There is one already.
+    No,
+    /// It does, and the mailbox has room for it: there was one of late.
+    WithMemory,
+    /// It does, and there was none for long.
+    WithoutMemory,
 }
 
-impl<'h, 'q, M: Send + 'static, W: Watch> Park<'h, 'q, M, W> {
-    pub(super) fn new(serving: &'h mut ServeGuard<'q, M, W>) -> Self {
-        Self {
-            serving,
-            parked: false,
+impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
+    /// Gets ready to sleep, and on the list of those with [memory to give back](crate::idle).
+    #[inline(always)]
+    pub(super) fn park(&mut self) -> Parked {
+        if !self.consumer.park() {
+            return Parked::No;
+        }
+        let core = &self.cell.core;
+        if core.is_idleness_watched() {
+            core.note_idle();
+        }
+        if !core.is_listed() {
+            if !self.cell.queue.holds_memory() {
+                return Parked::WithoutMemory;
+            }
+            core.set_listed(true);
+            core.system.idle_list().add(self.shared);
+        }
+        Parked::WithMemory
+    }
+
+    /// There may be a message or an order.
+    #[inline]
+    pub(super) fn unpark(&mut self) {
+        self.consumer.unpark();
+        if self.cell.core.orders() & order::TRIM != 0 {
+            self.cell.core.take_orders(order::TRIM);
+            self.consumer.trim();
         }
     }
 }
 
-impl<M: Send + 'static, W: Watch> Future for Park<'_, '_, M, W> {
+/// Sleeps until the task is woken, by whoever has its waker already. That can be spurious.
+#[derive(Default)]
+pub(super) struct Suspend {
+    has_slept: bool,
+}
+
+impl Future for Suspend {
     type Output = ();
 
+    #[inline]
     fn poll(mut self: Pin<&mut Self>, _: &mut TaskContext<'_>) -> Poll<()> {
-        if self.parked {
-            self.serving.consumer.unpark();
-            self.serving.trim_if_ordered();
-            return Poll::Ready(());
-        }
-        self.parked = self.serving.consumer.park();
-        if self.parked {
-            self.serving.get_listed();
-        }
-        if self.parked {
-            Poll::Pending
-        } else {
-            Poll::Ready(())
+        match std::mem::replace(&mut self.has_slept, true) {
+            true => Poll::Ready(()),
+            false => Poll::Pending,
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The right to serve an address, from the task's first poll to the end of the address.
+//! The right to serve an address: to take its messages, and to end it.
 
 use std::{future::poll_fn, sync::Arc, task::Poll};
 
@@ -13,47 +13,30 @@ use crate::{
     watchdog::Watch,
 };
 
-/// An address whose task has not been polled yet.
-pub(super) struct UnstartedHost<M: Send + 'static, W: Watch>(pub(super) Option<(Arc<Cell<M>>, W)>);
-
-impl<M: Send + 'static, W: Watch> UnstartedHost<M, W> {
-    pub(super) fn claim(mut self) -> (Arc<Cell<M>>, W) {
-        self.0.take().expect("an unstarted host is claimed once")
-    }
-}
-
-impl<M: Send + 'static, W: Watch> Drop for UnstartedHost<M, W> {
-    fn drop(&mut self) {
-        if let Some((cell, watch)) = self.0.take() {
-            drop(ServeGuard::begin(&cell, watch));
-        }
-    }
-}
-
 pub(super) enum Order {
     Start,
     Retire,
 }
 
-/// The right to serve one address. Its drop ends the address, also when the task is dropped with its runtime.
+/// The right to serve one address.
 pub(super) struct ServeGuard<'a, M: Send + 'static, W: Watch> {
-    pub(super) cell: &'a Arc<Cell<M>>,
+    /// Not by way of `shared`: that would be one more load from far away for each message.
+    pub(super) cell: &'a Cell<M>,
+    pub(super) shared: &'a Arc<Cell<M>>,
     pub(super) consumer: Consumer<'a, Envelope<M>>,
     /// What the asks of the handler inherit: the context of the message that it handles.
     pub(super) inherited: Option<Arc<MessageContext>>,
-    /// Whether an incarnation has begun and not been reported yet.
-    pub(super) runs: bool,
-    pub(super) watch: W,
+    pub(super) watch: &'a mut W,
 }
 
 impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
-    pub(super) fn begin(cell: &'a Arc<Cell<M>>, watch: W) -> Self {
+    pub(super) fn begin(cell: &'a Arc<Cell<M>>, watch: &'a mut W) -> Self {
         let consumer = cell.queue.consume();
         Self {
             cell,
-            consumer: consumer.expect("an address is hosted once, when it is made"),
+            shared: cell,
+            consumer: consumer.expect("an address has one run loop at a time"),
             inherited: None,
-            runs: false,
             watch,
         }
     }
@@ -97,17 +80,13 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
         }
         self.consumer.publish();
     }
-}
 
-impl<M: Send + 'static, W: Watch> Drop for ServeGuard<'_, M, W> {
-    fn drop(&mut self) {
-        if self.consumer.is_vacant() {
-            return self.watch.returned(); // given up: the address belongs to another
-        }
+    /// Ends the address. `runs`: an incarnation has begun and not been reported.
+    pub(super) fn end(mut self, runs: bool) {
         self.watch.retire();
         let cell = self.cell;
         let incarnation = cell.core.incarnation();
-        if self.runs {
+        if runs {
             // The task was dropped in the middle of an incarnation: its runtime is going away.
             cell.core.set_last_exit(incarnation, ExitReason::Killed);
         }
@@ -124,7 +103,7 @@ impl<M: Send + 'static, W: Watch> Drop for ServeGuard<'_, M, W> {
         self.consumer.trim();
         cell.core.system.forget(cell);
         // Whoever starts incarnations here can see by now that there will be none.
-        if self.runs {
+        if runs {
             cell.core.report(Life::Exited {
                 incarnation,
                 reason: ExitReason::Killed,
@@ -140,9 +119,7 @@ impl<M: Send + 'static, W: Watch> Drop for ServeGuard<'_, M, W> {
         cell.core.tell_gone();
         cell.core.forget_observer();
     }
-}
 
-impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
     /// Whoever chooses among tasks is to have a choice after each message.
     pub(super) fn messages_per_poll_max(&self) -> u8 {
         match self.cell.core.system.has_task_scheduler() {
@@ -174,26 +151,5 @@ impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
         core.report_at_rest(Life::Started {
             incarnation: core.incarnation(),
         });
-    }
-
-    /// See [`crate::idle`].
-    #[inline]
-    pub(super) fn get_listed(&self) {
-        let core = &self.cell.core;
-        if core.is_idleness_watched() {
-            core.note_idle();
-        }
-        if !core.is_listed() && self.cell.queue.holds_memory() {
-            core.set_listed(true);
-            core.system.idle_list().add(self.cell);
-        }
-    }
-
-    #[inline]
-    pub(super) fn trim_if_ordered(&mut self) {
-        if self.cell.core.orders() & order::TRIM != 0 {
-            self.cell.core.take_orders(order::TRIM);
-            self.consumer.trim();
-        }
     }
 }

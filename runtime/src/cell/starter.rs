@@ -12,15 +12,15 @@ pub(crate) trait Starter<A: Actor>: Send {
     ) -> impl Future<Output = Result<Option<A>, A::Error>> + Send;
 }
 
-/// An actor that was made beforehand, for its one incarnation.
-pub(crate) struct Once<A>(pub(crate) Option<A>);
+/// For an actor that was made beforehand, for its one incarnation: there is no other.
+pub(crate) struct Once;
 
-impl<A: Actor> Starter<A> for Once<A> {
+impl<A: Actor> Starter<A> for Once {
     fn start(
         &mut self,
         _init: Init<A::Msg>,
     ) -> impl Future<Output = Result<Option<A>, A::Error>> + Send {
-        std::future::ready(Ok(self.0.take()))
+        std::future::ready(Ok(None))
     }
 }
 

@@ -8,7 +8,7 @@ use std::{
 use tokio::runtime::Handle;
 use treewarden_base::sync::MutexExt;
 
-use super::{Cell, run::host, starter::Factory, thread};
+use super::{Cell, address::host, starter::Factory, thread};
 use crate::{
     actor::Actor,
     context::Init,
@@ -49,7 +49,7 @@ where
     pub(crate) fn host(self: &Arc<Self>) -> impl Future<Output = ()> + Send + use<A, F, Fut> {
         let address = self.clone();
         let factory = Factory(move |init| (address.factory.locked())(init));
-        host::<A, _, _>(self.cell.clone(), factory, self.entry.take())
+        host::<A, _, _>(self.cell.clone(), None, factory, self.entry.take())
     }
 }
 

@@ -23,6 +23,7 @@ impl Claim {
     }
 
     /// What the last holder did happens before what the next one does.
+    #[inline]
     pub(super) fn take(&self) -> Option<Claimed<'_>> {
         self.taken
             .compare_exchange(false, true, Ordering::Acquire, Ordering::Relaxed)
@@ -32,6 +33,7 @@ impl Claim {
 }
 
 impl Drop for Claimed<'_> {
+    #[inline]
     fn drop(&mut self) {
         self.claim.taken.store(false, Ordering::Release);
     }

@@ -270,6 +270,7 @@ impl<T> Queue<T> {
         }
     }
 
+    #[inline]
     pub(crate) fn signal(&self) -> &Signal {
         match &self.kind {
             Kind::Fifo { fifo, .. } => fifo.signal(),
@@ -376,6 +377,7 @@ impl<T> Consumer<'_, T> {
 
     /// Publishes and gets ready to sleep. `true`: nothing is queued and the next message wakes the registered waker, so the
     /// caller may return `Pending`. `false`: go on.
+    #[inline(always)]
     pub(crate) fn park(&mut self) -> bool {
         match &mut self.kind {
             ConsumerKind::Fifo(consumer) => consumer.park(),

@@ -99,6 +99,7 @@ impl Signal {
     }
 
     /// Wakes the consumer's task, whatever it is doing.
+    #[inline]
     pub(crate) fn wake(&self) {
         HAS_WOKEN.set(true);
         dekker();
@@ -106,13 +107,15 @@ impl Signal {
             NOBODY => {}
             // SAFETY: ONE was seen.
             ONE => unsafe { self.first(Waker::wake_by_ref) },
-            // Under the lock, which spares a clone and its drop. The task is tokio's or a parked thread's, and neither is
-            // polled by its waker.
-            _ => {
-                if let Some(waker) = &*lock(&self.later) {
-                    waker.wake_by_ref();
-                }
-            }
+            _ => self.wake_later(),
+        }
+    }
+
+    /// Under the lock, which spares a clone and its drop. The task is tokio's or a parked thread's, and neither is polled by its waker.
+    #[cold]
+    fn wake_later(&self) {
+        if let Some(waker) = &*lock(&self.later) {
+            waker.wake_by_ref();
         }
     }
 

@@ -12,8 +12,9 @@ use super::{System, coop_budget::SpendsCoopBudget};
 use crate::{
     actor::Actor,
     cell::{
-        Cell, Core, order,
-        run::host,
+        Cell, Core,
+        address::host,
+        order,
         starter::{Factory, Once},
         thread,
         watched::WatchedAddress,
@@ -134,8 +135,8 @@ impl System {
         let id = self.next_id();
         let cell = self.cell(id, None, queue, order::START);
         let reference = self.attach_cell(&cell);
-        let host = host::<A, _, _>(cell, Once(Some(actor)), Unwatched);
-        self.spawn_task(&Handle::current(), host);
+        let host = host::<A, _, _>(cell, Some(actor), Once, Unwatched);
+        self.spawn_task_here(host);
         reference
     }
 
@@ -184,7 +185,7 @@ impl System {
         self.run_at(
             dispatcher,
             &cell,
-            host::<A, _, _>(cell.clone(), Once(Some(actor)), Unwatched),
+            host::<A, _, _>(cell.clone(), Some(actor), Once, Unwatched),
         )?;
         Ok(reference)
     }
@@ -221,12 +222,12 @@ impl System {
             None => self.run_at(
                 dispatcher,
                 &cell,
-                host::<A, _, _>(cell.clone(), Factory(factory), Unwatched),
+                host::<A, _, _>(cell.clone(), None, Factory(factory), Unwatched),
             )?,
             Some((budget, specified_at)) => {
                 let watchdog = &self.inner.watchdog;
                 let entry = Arc::new(WatchEntry::new(watchdog.clone(), budget, specified_at));
-                let runtime = dispatcher.runtime().clone();
+                let runtime = dispatcher.runtime();
                 let watched =
                     WatchedAddress::<A, F>::new(cell.clone(), factory, entry.clone(), runtime);
                 let target = Arc::downgrade(&watched);
@@ -265,10 +266,10 @@ impl System {
     }
 
     fn resolve(&self, dispatcher: &Dispatcher) -> Result<ResolvedDispatcher, SpawnError> {
-        let runtime = self.runtime(dispatcher)?;
         Ok(match dispatcher {
-            Dispatcher::Caller | Dispatcher::Dispatcher(_) => ResolvedDispatcher::Task(runtime),
-            Dispatcher::OwnThread => ResolvedDispatcher::Thread(runtime),
+            Dispatcher::Caller => ResolvedDispatcher::Here,
+            Dispatcher::Dispatcher(_) => ResolvedDispatcher::Task(self.runtime(dispatcher)?),
+            Dispatcher::OwnThread => ResolvedDispatcher::Thread(Handle::current()),
         })
     }
 
@@ -283,6 +284,14 @@ impl System {
         }
     }
 
+    /// The same on the runtime of the caller, without a handle: all workers count those in one place.
+    fn spawn_task_here(&self, task: impl Future<Output = ()> + Send + 'static) {
+        match &self.inner.task_scheduler {
+            None => drop(tokio::spawn(SpendsCoopBudget { task })),
+            Some(scheduler) => drop(tokio::spawn(scheduler.pass(Box::pin(task)))),
+        }
+    }
+
     fn run_at<M: Send + 'static>(
         &self,
         dispatcher: ResolvedDispatcher,
@@ -290,6 +299,7 @@ impl System {
         host: impl Future<Output = ()> + Send + 'static,
     ) -> Result<(), SpawnError> {
         match dispatcher {
+            ResolvedDispatcher::Here => self.spawn_task_here(host),
             ResolvedDispatcher::Task(runtime) => self.spawn_task(&runtime, host),
             ResolvedDispatcher::Thread(runtime) => {
                 let cell = cell.clone();
@@ -323,14 +333,16 @@ impl System {
 
 /// A dispatcher that was looked up.
 enum ResolvedDispatcher {
+    Here,
     Task(Handle),
     Thread(Handle),
 }
 
 impl ResolvedDispatcher {
-    fn runtime(&self) -> &Handle {
+    fn runtime(&self) -> Handle {
         match self {
-            Self::Task(runtime) | Self::Thread(runtime) => runtime,
+            Self::Here => Handle::current(),
+            Self::Task(runtime) | Self::Thread(runtime) => runtime.clone(),
         }
     }
 }

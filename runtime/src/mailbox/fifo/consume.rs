@@ -33,6 +33,10 @@ impl<T> FifoConsumer<'_, T> {
         {
             return Some((head, block));
         }
+        // An actor that gets one message at a time comes here after each.
+        if position(self.fifo.tail.load(SeqCst)) == head {
+            return None;
+        }
         self.await_ready()
     }
 
@@ -112,6 +116,7 @@ impl<T> FifoConsumer<'_, T> {
     }
 
     /// The head, at a slot: leaves the block whose last slot has been read.
+    #[inline]
     fn leave_if_spent(&self) -> u64 {
         let head = self.fifo.head.load(Relaxed);
         match offset(head) {
@@ -208,6 +213,7 @@ impl<T> FifoConsumer<'_, T> {
     ///
     /// Keeps its block: an actor that handles one message for each poll must not allocate for each. The next message goes into the
     /// first slot again, which is still in the caches. Among thousands of actors that walked through their blocks, it would not be.
+    #[inline(always)]
     pub(in crate::mailbox) fn park(&mut self) -> bool {
         let fifo = self.fifo;
         let head = self.leave_if_spent();
