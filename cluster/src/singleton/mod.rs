@@ -67,6 +67,10 @@ pub use machine::{Machine, Voter};
 #[deprecated(since = "0.2.0", note = "renamed to `SingletonElection`")]
 pub type Duty = SingletonElection;
 
-/// The earlier name of [`SingletonCommand`].
-#[deprecated(since = "0.2.0", note = "renamed to `SingletonCommand`")]
-pub type Verdict = SingletonCommand;
+// The earlier name. Not a deprecated type alias: through one, programs could not import the variants.
+#[doc(hidden)]
+pub use machine::SingletonCommand as Verdict;
+
+#[cfg(test)]
+#[expect(unused_imports, reason = "it only has to compile")]
+use self::Verdict::Begin as _;
