@@ -2,6 +2,8 @@
 
 use std::{fmt, time::Duration};
 
+use treewarden_base::backoff;
+
 use super::credit::Window;
 
 /// Settings of the links of one node. The defaults suit one data centre.
@@ -107,10 +109,7 @@ impl LinkConfig {
     pub(crate) fn backoff(&self, failures: u32) -> Duration {
         match failures {
             0 => Duration::ZERO,
-            n => self
-                .backoff_min
-                .saturating_mul(1 << (n - 1).min(20))
-                .min(self.backoff_max),
+            n => backoff::grown(self.backoff_min, self.backoff_max, 2.0, n),
         }
     }
 }

@@ -7,6 +7,7 @@
 use std::time::Duration;
 
 use tokio::time::Instant;
+use treewarden_base::backoff;
 
 /// When a worker that fails is left out, and for how long.
 ///
@@ -74,8 +75,7 @@ impl Ejection {
 
     /// How long, for the time number `times`, from 1.
     fn length(&self, times: u32) -> Duration {
-        let doublings = times.saturating_sub(1).min(31);
-        self.base.saturating_mul(1 << doublings).min(self.longest)
+        backoff::grown(self.base, self.longest, 2.0, times)
     }
 }
 

@@ -223,7 +223,7 @@ impl<H, R> Child<H, R> {
 }
 
 #[derive(Debug)]
-struct Slot<H, R> {
+struct LinkedChild<H, R> {
     serial: u32,
     earlier: u32,
     /// The next child in start order; in a free slot, the next free one.
@@ -236,7 +236,7 @@ struct Slot<H, R> {
 /// The children of one supervisor.
 #[derive(Debug)]
 pub(crate) struct Children<H, R> {
-    slots: Vec<Slot<H, R>>,
+    slots: Vec<LinkedChild<H, R>>,
     by_id: HashMap<Arc<str>, u32>,
     first: u32,
     last: u32,
@@ -327,7 +327,7 @@ impl<H, R> Children<H, R> {
                 let index = u32::try_from(self.slots.len())
                     .ok()
                     .filter(|index| *index != NONE)?;
-                self.slots.push(Slot {
+                self.slots.push(LinkedChild {
                     serial: 0,
                     earlier: NONE,
                     later: NONE,

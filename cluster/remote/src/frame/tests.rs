@@ -146,19 +146,6 @@ fn decoder_with(bytes: &[u8]) -> Decoder {
     decoder
 }
 
-/// A plain generator: what it finds is found again from its seed.
-struct SplitMix(u64);
-
-impl SplitMix {
-    fn below(&mut self, bound: usize) -> usize {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut z = self.0;
-        z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        ((z ^ (z >> 31)) % bound as u64) as usize
-    }
-}
-
 #[test]
 fn every_kind_arrives_as_it_left_and_has_its_number_for_ever() {
     for (kind, frame) in all().iter().enumerate() {
@@ -437,7 +424,7 @@ fn a_count_that_is_not_that_of_the_messages_is_malformed() {
 fn flipped_bits_and_noise_never_panic_and_never_take_memory() {
     const SEED: u64 = 0x7265_6d6f_7465;
     println!("seed {SEED:#x}");
-    let mut random = SplitMix(SEED);
+    let mut random = treewarden_base::random::Random::new(SEED);
     let frames = all();
     for _ in 0..50_000 {
         let mut bytes = if random.below(4) == 0 {

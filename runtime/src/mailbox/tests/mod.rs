@@ -43,19 +43,16 @@ impl Drop for Counted {
     }
 }
 
-/// The xorshift64* generator of Vigna, "An experimental exploration of Marsaglia's xorshift generators, scrambled" (2016).
-struct Random(u64);
+/// Numbers from a seed, as the messages of these tests have them.
+struct Random(treewarden_base::random::Random);
 
 impl Random {
     fn new(seed: u64) -> Self {
-        Self(seed.wrapping_mul(0x9E37_79B9_7F4A_7C15) | 1)
+        Self(treewarden_base::random::Random::new(seed))
     }
 
     fn below(&mut self, bound: u64) -> u64 {
-        self.0 ^= self.0 >> 12;
-        self.0 ^= self.0 << 25;
-        self.0 ^= self.0 >> 27;
-        (self.0.wrapping_mul(0x2545_F491_4F6C_DD1D) >> 32) % bound
+        self.0.up_to(bound - 1)
     }
 }
 
