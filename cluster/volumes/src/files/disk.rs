@@ -5,6 +5,7 @@
 //!
 //! - bytes have their place, so writing them again changes nothing;
 //! - what lies behind the end that the [state](super::state) knows is never read;
+//! - a file may be shorter than at the last sync, but only by a cut that is durable in the log;
 //! - a file that was removed stays until the removal itself can't be repeated any more.
 
 use std::collections::BTreeMap;
@@ -47,10 +48,13 @@ fn file_of(id: u64, edition: u64) -> FileName {
 
 impl Disk {
     /// The bytes of this state. Whatever else is there was written after it, and is removed.
+    ///
+    /// `shortest`: how far the log behind the state cuts files. What those lack is filled with zeros, until the cut is repeated.
     pub(crate) fn open(
         mut storage: Box<dyn Storage>,
         state: &State,
         editions: &Editions,
+        shortest: &BTreeMap<u64, u64>,
     ) -> Result<Self, StorageError> {
         storage.claim(Epoch(0))?;
         let mut found: BTreeMap<FileName, u64> = storage
@@ -58,20 +62,32 @@ impl Disk {
             .into_iter()
             .map(|file| (file.name, file.length))
             .collect();
-        let mut files = BTreeMap::new();
+        let (mut files, mut has_filled) = (BTreeMap::new(), false);
         for file in state.files() {
             let edition = editions.get(&file.id).copied().unwrap_or_default();
             let name = file_of(file.id, edition);
-            let end = found.remove(&name).filter(|end| *end >= file.length);
-            let Some(end) = end else {
-                let length = file.length;
+            let cut = shortest.get(&file.id);
+            let length = cut.map_or(file.length, |cut| file.length.min(*cut));
+            let Some(end) = found.remove(&name).filter(|end| *end >= length) else {
                 let attempt = format!(
                     "find {length} bytes of {name}: this copy is damaged. Remove its folder, and it is made again from the others"
                 );
                 return Err(StorageError::new(StorageErrorKind::Failed, attempt));
             };
-            let end = Some(end);
-            files.insert(file.id, OnDisk { edition, name, end });
+            let mut on_disk = OnDisk {
+                edition,
+                name,
+                end: Some(end),
+            };
+            if end < file.length {
+                write(&mut *storage, &mut on_disk, file.length, &[])?;
+                has_filled = true;
+            }
+            files.insert(file.id, on_disk);
+        }
+        // The log may give way to the checkpoint of another copy before the cut is repeated.
+        if has_filled {
+            storage.sync()?;
         }
         for stray in found.keys() {
             storage.remove(stray)?;
@@ -100,6 +116,7 @@ impl Disk {
                 let file = self.files.get_mut(id).ok_or_else(|| unknown(*id))?;
                 write(&mut *self.storage, file, *offset, bytes)
             }
+            Effect::Cut { .. } => Ok(()),
             Effect::Remove(id) => {
                 let file = self.files.remove(id);
                 self.removed.extend(file.map(|file| file.name));

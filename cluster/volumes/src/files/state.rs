@@ -71,6 +71,11 @@ pub(crate) enum Effect {
         offset: u64,
         bytes: SharedBytes,
     },
+    /// What lies behind this length is gone with the next write.
+    Cut {
+        id: u64,
+        length: u64,
+    },
     Remove(u64),
 }
 
@@ -151,6 +156,21 @@ impl State {
         }
     }
 
+    /// How short these steps would make the files that they cut, at most, by id.
+    pub(crate) fn shortest<'c>(
+        &self,
+        steps: impl Iterator<Item = &'c Command>,
+    ) -> BTreeMap<u64, u64> {
+        let (mut state, mut shortest) = (self.clone(), BTreeMap::new());
+        for effect in steps.flat_map(|step| state.apply(step).1) {
+            if let Effect::Cut { id, length } = effect {
+                let least = shortest.entry(id).or_insert(length);
+                *least = length.min(*least);
+            }
+        }
+        shortest
+    }
+
     /// The files of a folder with their lengths.
     pub(crate) fn list(&self, folder: &str) -> Vec<(String, u64)> {
         let files = self.folders.get(folder).map(|folder| folder.files.iter());
@@ -219,11 +239,15 @@ impl Folder {
             }
             Change::Cut { file, length } => {
                 let found = self.files.get_mut(file).ok_or_else(|| missing(file))?;
-                if *length < found.length {
-                    found.length = *length;
-                    found.cuts += 1;
+                if *length >= found.length {
+                    return Ok(None);
                 }
-                Ok(None)
+                found.length = *length;
+                found.cuts += 1;
+                Ok(Some(Effect::Cut {
+                    id: found.id,
+                    length: *length,
+                }))
             }
             Change::Remove { file } => {
                 let found = self.files.remove(file).ok_or_else(|| missing(file))?;

@@ -26,6 +26,8 @@ type Done = Box<dyn FnOnce(Result<(), AppendError>) + Send>;
 /// What is to be done with the journal.
 enum Order {
     Write(Vec<u8>, Done),
+    /// Only hears of the events before it.
+    Flush(Done),
     /// Events up to this one are not needed.
     Forget(u64),
 }
@@ -86,6 +88,14 @@ impl Log {
     /// Why nothing more is written.
     pub(crate) fn failed(&self) -> Option<&AppendError> {
         self.failed.get()
+    }
+
+    /// Waits until all that was given to it is durable.
+    pub(crate) async fn flush(&self) -> Result<(), AppendError> {
+        let (done, written) = durable();
+        // If the writer has ended, `done` is dropped.
+        let _ = self.lock().orders.send(Order::Flush(done));
+        written.await.unwrap_or(Err(AppendError::Closed))
     }
 
     /// Makes a checkpoint durable. What it has is not needed in the log then.
@@ -170,6 +180,7 @@ async fn write<R: AsyncRuntime>(
                     payloads.push(payload);
                     waiting.push(done);
                 }
+                Order::Flush(done) => waiting.push(done),
                 Order::Forget(upto) => forget = upto,
             }
             next = match bytes < BATCH_BYTES {

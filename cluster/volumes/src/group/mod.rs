@@ -10,7 +10,7 @@
 //! | `record` | what a copy must not forget (pure) |
 //! | `log` | that, in memory and in a journal |
 //! | `raft/` | openraft, behind types of our own |
-//! | `simulation` | three copies from a seed, with trouble |
+//! | `simulation/` | three copies from a seed, with trouble |
 
 mod log;
 mod raft;
@@ -150,7 +150,8 @@ impl<R: AsyncRuntime> Replica<R> {
         } = surroundings;
         let found = read(&journal).await?;
         let checkpoint = found.checkpoint.as_deref().cloned().unwrap_or_default();
-        let open = move || Disk::open(files, &checkpoint.state, &checkpoint.editions);
+        let shortest = checkpoint.state.shortest(found.steps_after_checkpoint());
+        let open = move || Disk::open(files, &checkpoint.state, &checkpoint.editions, &shortest);
         let disk = match is_inline {
             true => open()?,
             false => R::spawn_blocking(open).await??,

@@ -110,6 +110,21 @@ impl Found {
         Ok(())
     }
 
+    /// The steps that the checkpoint doesn't have.
+    pub(crate) fn steps_after_checkpoint(&self) -> impl Iterator<Item = &Command> {
+        let last = self
+            .checkpoint
+            .as_ref()
+            .and_then(|checkpoint| checkpoint.last);
+        let last = last.map(|last| last.index);
+        self.entries
+            .iter()
+            .filter_map(move |(_, entry)| match &entry.content {
+                Content::Command(command) if Some(entry.at.index) > last => Some(&**command),
+                _ => None,
+            })
+    }
+
     /// Called behind the last event.
     pub(crate) fn finish(&mut self) -> Result<(), String> {
         let purged = self.purged.map_or(0, |purged| purged.index + 1);

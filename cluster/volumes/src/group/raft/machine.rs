@@ -195,6 +195,13 @@ impl Machine {
             }
             Payload::Normal(proposal) => {
                 let (outcome, effects) = inner.state.apply(&proposal.0);
+                if effects
+                    .iter()
+                    .any(|effect| matches!(effect, Effect::Cut { .. }))
+                {
+                    // The majority may be other copies. After a crash only its own log tells this one a short file from a damaged one.
+                    self.0.log.flush().await.map_err(io::Error::other)?;
+                }
                 let mut effects = effects.into_iter().peekable();
                 while effects.peek().is_some() {
                     // It goes to the cache of the operating system, and only checkpoints wait for disks.

@@ -2,6 +2,13 @@
 //! whatever one of them was told to be written has to be there, once and in order.
 //!
 //! `TREEWARDEN_SEED=7` replays one run and prints what happened in it, `TREEWARDEN_SEEDS=1000` runs more of them.
+//!
+//! | file | subject |
+//! |---|---|
+//! | `mod` | machines, the network, trouble from a seed, and writers that know what they wrote |
+//! | `cases` | one kind of trouble each, in a fixed order |
+
+mod cases;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -26,8 +33,14 @@ const LASTS: Duration = Duration::from_secs(40);
 const RECOVERS: Duration = Duration::from_secs(40);
 const FOLDER: &str = "accounts";
 const FILE: &str = "log";
+/// Has a record of the other file several times, and is replaced now and then.
+const SIDE: &str = "side";
 /// Bytes of a record.
 const RECORD: u64 = 8;
+/// Follows the last record at times, as the table of a store does, until it is cut off.
+const FILLER: u64 = u64::MAX;
+/// Bytes a second for a copy that is made anew.
+const RATE: u64 = 1 << 20;
 
 #[derive(Clone)]
 struct World(Arc<Mutex<Inner>>);
@@ -52,6 +65,30 @@ struct Machine {
 }
 
 impl World {
+    /// Three copies, which have founded a volume.
+    async fn begin(seed: u64, prints: bool) -> Self {
+        let world = Self(Arc::new(Mutex::new(Inner {
+            random: Random::new(seed),
+            begun: SimInstant::now(),
+            prints,
+            is_over: false,
+            machines: BTreeMap::new(),
+            wanted: BTreeMap::new(),
+            cuts: BTreeSet::new(),
+            lost_in: 0,
+            next: 0,
+        })));
+        for _ in 0..3 {
+            let id = world.add();
+            world.start(id).await;
+        }
+        let wanted = world.lock().wanted.clone();
+        let (first, _) = world.running(1).unwrap();
+        first.found(&wanted).await.unwrap();
+        SimRuntime::spawn(world.clone().arrange());
+        world
+    }
+
     fn lock(&self) -> MutexGuard<'_, Inner> {
         self.0.locked()
     }
@@ -97,7 +134,7 @@ impl World {
                 is_alive: is_alive.clone(),
             }),
             timing: Timing::default(),
-            rate: 1 << 20,
+            rate: RATE,
             // So that some copies are too late for the log.
             bounds: LogBounds {
                 steps: 40,
@@ -272,16 +309,28 @@ impl World {
         let (replica, _) = self.running(id)?;
         let look = async {
             let files = replica.list(FOLDER, seen).await;
-            let length = files.first().map_or(0, |(_, length)| *length);
-            if length == 0 {
-                return Some(Vec::new());
+            let mut contents = Vec::new();
+            for (file, length) in files {
+                let read = replica.read((FOLDER, &file), (0, length as usize), seen);
+                let bytes = read.await.ok()?;
+                let records = bytes.chunks_exact(RECORD as usize);
+                let records = records.map(|record| u64::from_le_bytes(record.try_into().unwrap()));
+                let records: Vec<u64> = records.collect();
+                if records.len() as u64 * RECORD != length {
+                    return None;
+                }
+                contents.push(records);
             }
-            let read = replica.read((FOLDER, FILE), (0, length as usize), seen);
-            let bytes = read.await.ok()?;
-            let records = bytes.chunks_exact(RECORD as usize);
-            let records = records.map(|record| u64::from_le_bytes(record.try_into().unwrap()));
-            let records: Vec<u64> = records.collect();
-            (records.len() as u64 * RECORD == length).then_some(records)
+            let [records, side] = &mut contents[..] else {
+                assert!(contents.is_empty(), "both files are made in one step");
+                return Some(Vec::new());
+            };
+            while records.pop_if(|record| *record == FILLER).is_some() {}
+            assert!(
+                records.contains(&side[0]) && *side == [side[0]; 4],
+                "{side:x?}"
+            );
+            Some(std::mem::take(records))
         };
         let looked = SimRuntime::timeout(Duration::from_secs(2), look).await;
         looked.ok()?
@@ -292,6 +341,28 @@ impl Inner {
     fn loses(&mut self) -> bool {
         self.lost_in > 0 && self.random.one_in(self.lost_in)
     }
+}
+
+fn create(file: &str) -> Change {
+    Change::Create { file: file.into() }
+}
+
+fn append(file: &str, offset: u64, bytes: Vec<u8>) -> Change {
+    let (file, bytes) = (file.into(), bytes.into());
+    Change::Append {
+        file,
+        offset,
+        bytes,
+    }
+}
+
+fn cut(file: &str, length: u64) -> Change {
+    let file = file.into();
+    Change::Cut { file, length }
+}
+
+fn remove(file: &str) -> Change {
+    Change::Remove { file: file.into() }
 }
 
 /// Writes records until somebody else does, reads what there is, and begins again.
@@ -314,15 +385,27 @@ async fn writer(world: World, number: u64, told: Arc<Mutex<Vec<u64>>>) {
         let rounds = world.lock().random.up_to(60);
         for _ in 0..rounds {
             let mut changes = Vec::new();
-            if length == 0 {
-                changes.push(Change::Create { file: FILE.into() });
-            }
+            let (replaces, fillers) = {
+                let random = &mut world.lock().random;
+                let fillers = random.one_in(4).then(|| random.below(200));
+                (random.one_in(8), fillers.unwrap_or(0))
+            };
             record += 1;
-            changes.push(Change::Append {
-                file: FILE.into(),
-                offset: length,
-                bytes: record.to_le_bytes().to_vec().into(),
+            let bytes = record.to_le_bytes();
+            changes.push(if length == 0 {
+                create(FILE)
+            } else {
+                cut(FILE, length)
             });
+            changes.push(append(FILE, length, bytes.to_vec()));
+            if fillers > 0 {
+                let fillers = FILLER.to_le_bytes().repeat(fillers);
+                changes.push(append(FILE, length + RECORD, fillers));
+            }
+            if length == 0 || replaces {
+                changes.extend((length > 0).then(|| remove(SIDE)));
+                changes.extend([create(SIDE), append(SIDE, 0, bytes.repeat(4))]);
+            }
             write += 1;
             let command = Command::Write {
                 folder: folder(),
@@ -361,29 +444,10 @@ fn check(records: &[u64], told: &[u64]) {
 
 fn run(seed: u64, prints: bool) -> usize {
     SimRuntime::with_seed(seed).block_on(async move {
-        let world = World(Arc::new(Mutex::new(Inner {
-            random: Random::new(seed),
-            begun: SimInstant::now(),
-            prints,
-            is_over: false,
-            machines: BTreeMap::new(),
-            wanted: BTreeMap::new(),
-            cuts: BTreeSet::new(),
-            lost_in: 0,
-            next: 0,
-        })));
-        for _ in 0..3 {
-            let id = world.add();
-            world.start(id).await;
-        }
-        let wanted = world.lock().wanted.clone();
-        let (first, _) = world.running(1).unwrap();
-        first.found(&wanted).await.unwrap();
-        SimRuntime::spawn(world.clone().arrange());
+        let world = World::begin(seed, prints).await;
         let told: Arc<Mutex<Vec<u64>>> = Arc::default();
-        for number in 1..=2 {
-            SimRuntime::spawn(writer(world.clone(), number, told.clone()));
-        }
+        let spawn = |number| SimRuntime::spawn(writer(world.clone(), number, told.clone()));
+        let writers = [spawn(1), spawn(2)];
         world.trouble().await;
         let before = told.locked().len();
         let until = SimInstant::now() + RECOVERS;
@@ -393,6 +457,9 @@ fn run(seed: u64, prints: bool) -> usize {
             SimRuntime::sleep(Duration::from_millis(100)).await;
         }
         world.lock().is_over = true;
+        for writer in writers {
+            writer.await.unwrap();
+        }
         SimRuntime::sleep(Duration::from_secs(3)).await;
         // Each copy has it all, and not only the one that leads.
         let seen = world.ids().into_iter();

@@ -1,0 +1,140 @@
+//! One kind of trouble each, in a fixed order and in virtual time.
+
+use treewarden_persistence::storage::{Fault, Operation};
+
+use super::*;
+
+/// A volume with one writer, and nothing else that happens in it.
+struct Case {
+    world: World,
+    epoch: u64,
+    number: u64,
+    seen: u64,
+    leader: u64,
+}
+
+impl Case {
+    /// Each copy has a checkpoint with `FILE`, so many ones long, and the log no longer reaches back to its bytes.
+    async fn with_checkpoint(length: usize) -> Self {
+        let world = World::begin(7, false).await;
+        let claim = Command::Claim {
+            folder: FOLDER.into(),
+            floor: 0,
+        };
+        let Some((Outcome::Claimed { epoch }, seen, leader)) = world.write(&claim).await else {
+            panic!("the folder can't be claimed");
+        };
+        let mut case = Self {
+            world,
+            epoch,
+            number: 0,
+            seen,
+            leader,
+        };
+        case.write(vec![create(FILE), append(FILE, 0, vec![1; length])])
+            .await;
+        SimRuntime::sleep(Duration::from_secs(2)).await;
+        for id in case.world.ids() {
+            let (replica, _) = case.world.running(id).unwrap();
+            assert_eq!(replica.0.log.bytes(), 0, "{id} has no checkpoint");
+        }
+        case
+    }
+
+    fn command(&mut self, changes: Vec<Change>) -> Command {
+        self.number += 1;
+        Command::Write {
+            folder: FOLDER.into(),
+            epoch: self.epoch,
+            number: self.number,
+            changes,
+        }
+    }
+
+    async fn write(&mut self, changes: Vec<Change>) {
+        let command = self.command(changes);
+        let written = SimRuntime::timeout(RECOVERS, self.world.write(&command)).await;
+        let Ok(Some((Outcome::Written, seen, leader))) = written else {
+            panic!("{written:?}");
+        };
+        (self.seen, self.leader) = (seen, leader);
+    }
+
+    /// The power fails when the system has just written all files back.
+    async fn restart(&self, ids: &[u64]) {
+        for id in ids {
+            let files = self.world.lock().machines[id].files.clone();
+            for (file, bytes) in files.contents() {
+                files.put(file, bytes);
+            }
+            self.world.stop(*id, false);
+        }
+        for id in ids {
+            self.world.start(*id).await;
+        }
+    }
+
+    async fn assert_all_have(&self, file: &str, bytes: &[u8]) {
+        for id in self.world.ids() {
+            let (replica, _) = self.world.running(id).unwrap();
+            let read = replica.read((FOLDER, file), (0, usize::MAX), self.seen);
+            let read = SimRuntime::timeout(RECOVERS, read).await;
+            let read = read.unwrap_or_else(|_| panic!("{id} does not catch up"));
+            assert!(read.unwrap() == bytes, "{id} has other bytes");
+        }
+    }
+}
+
+fn simulate(case: impl Future<Output = ()> + Send) {
+    SimRuntime::with_seed(7).block_on(case);
+}
+
+/// What a store does that takes over: the file ends up as `[1, 1, 2]`.
+fn shorten() -> Vec<Change> {
+    vec![cut(FILE, 2), append(FILE, 2, vec![2])]
+}
+
+#[test]
+fn copies_open_again_when_a_file_has_become_shorter_since_their_checkpoint() {
+    simulate(async {
+        let mut case = Case::with_checkpoint(20_000).await;
+        case.write(shorten()).await;
+        case.assert_all_have(FILE, &[1, 1, 2]).await;
+        for _ in 0..2 {
+            case.restart(&[1, 2, 3]).await;
+            case.assert_all_have(FILE, &[1, 1, 2]).await;
+        }
+    });
+}
+
+#[test]
+fn a_copy_shortens_no_file_before_its_own_log_has_the_cut() {
+    simulate(async {
+        let mut case = Case::with_checkpoint(20_000).await;
+        let leader = case.leader;
+        let log = case.world.lock().machines[&leader].log.clone();
+        log.inject(Operation::Append, 0, Fault::IsFull);
+        // The others are a majority without it.
+        let (replica, _) = case.world.running(leader).unwrap();
+        let write = replica.write(case.command(shorten()));
+        let _ = SimRuntime::timeout(Duration::from_millis(300), write).await;
+        case.restart(&[leader]).await;
+        case.write(Vec::new()).await;
+        case.assert_all_have(FILE, &[1, 1, 2]).await;
+    });
+}
+
+#[test]
+#[should_panic(expected = "this copy is damaged")]
+fn a_file_that_is_shorter_than_any_cut_made_it_is_damaged() {
+    simulate(async {
+        let mut case = Case::with_checkpoint(20_000).await;
+        case.write(shorten()).await;
+        case.assert_all_have(FILE, &[1, 1, 2]).await;
+        let files = case.world.lock().machines[&1].files.clone();
+        for (file, _) in files.contents() {
+            files.put(file, vec![1]);
+        }
+        case.restart(&[1]).await;
+    });
+}
