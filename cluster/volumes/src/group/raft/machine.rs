@@ -18,7 +18,7 @@ use treewarden_persistence::storage::{StorageError, StorageErrorKind};
 
 use super::{Entry, Payload, Snapshot, SnapshotMeta, Types};
 use crate::files::disk::{Disk, FileHandle};
-use crate::files::state::{Effect, Outcome, State};
+use crate::files::state::{Effect, FileState, Outcome, State};
 use crate::group::log::Log;
 use crate::group::record::Checkpoint;
 
@@ -161,8 +161,30 @@ impl Machine {
         Sending(self.clone())
     }
 
-    pub(crate) async fn place(&self, id: u64) -> Option<FileHandle> {
-        self.lock().await.disk.place(id)
+    /// So many bytes of a file of a checkpoint, for another copy.
+    ///
+    /// What later steps have cut off or removed comes as zeros, or as what is there now: the other copy takes these steps too before anybody reads it.
+    pub(crate) async fn piece<R: AsyncRuntime>(
+        &self,
+        file: FileState,
+        offset: u64,
+        length: usize,
+    ) -> io::Result<Vec<u8>> {
+        let place = self.lock().await.disk.place(file.id);
+        let read = move || {
+            let mut bytes = vec![0; length];
+            let read = place.map_or(Ok(0), |place| place.read(offset, &mut bytes));
+            read.map(|read| (bytes, read))
+        };
+        let (bytes, read) = self
+            .blocking::<R, _, _>(read)
+            .await?
+            .map_err(io::Error::other)?;
+        let is_same = |now: FileState| (now.id, now.cuts) == (file.id, file.cuts);
+        if read < length && self.lock().await.state.files().any(is_same) {
+            return Err(io::Error::other("a file is shorter than it should be"));
+        }
+        Ok(bytes)
     }
 
     /// Does what may take long where it holds up nobody.

@@ -136,25 +136,15 @@ impl<R: AsyncRuntime> Peer<R> {
             other => return Err(unexpected(&other)),
         };
         for (id, mut offset) in needs {
-            let length = checkpoint.state.files().find(|file| file.id == id);
-            let end = length.map_or(0, |file| file.length);
-            let Some(place) = machine.place(id).await else {
-                return Err(failed("a file was removed meanwhile"));
+            let Some(file) = checkpoint.state.files().find(|file| file.id == id) else {
+                return Err(failed("a file is asked for that was not offered"));
             };
-            while offset < end {
-                let length = PIECE.min((end - offset) as usize);
-                let place = place.clone();
-                let read = move || {
-                    let mut bytes = vec![0; length];
-                    let read = place.read(offset, &mut bytes)?;
-                    bytes.truncate(read);
-                    Ok::<_, treewarden_persistence::storage::StorageError>(bytes)
-                };
-                let read = machine.blocking::<R, _, _>(read).await;
-                let bytes = read.map_err(failed)?.map_err(failed)?;
-                if bytes.is_empty() {
-                    return Err(failed("a file is shorter than it should be"));
-                }
+            while offset < file.length {
+                let length = PIECE.min((file.length - offset) as usize);
+                let bytes = machine
+                    .piece::<R>(file, offset, length)
+                    .await
+                    .map_err(failed)?;
                 let sent = bytes.len() as u64;
                 let piece = Call::Piece {
                     transfer,

@@ -74,6 +74,21 @@ impl Case {
         }
     }
 
+    /// A copy that follows is lost with its disk. Returns the one that is to take its place, which doesn't run yet.
+    fn lose_one(&self) -> u64 {
+        let lost = self.world.ids().into_iter().rfind(|id| *id != self.leader);
+        self.world.stop(lost.unwrap(), true);
+        self.world.add()
+    }
+
+    async fn becomes_whole(&self) {
+        let until = SimInstant::now() + RECOVERS;
+        while !self.world.is_whole().await {
+            assert!(SimInstant::now() < until, "the copy is not made again");
+            SimRuntime::sleep(Duration::from_millis(100)).await;
+        }
+    }
+
     async fn assert_all_have(&self, file: &str, bytes: &[u8]) {
         for id in self.world.ids() {
             let (replica, _) = self.world.running(id).unwrap();
@@ -136,5 +151,32 @@ fn a_file_that_is_shorter_than_any_cut_made_it_is_damaged() {
             files.put(file, vec![1]);
         }
         case.restart(&[1]).await;
+    });
+}
+
+#[test]
+fn a_copy_is_made_again_when_a_file_has_become_shorter_since_the_checkpoint() {
+    simulate(async {
+        let mut case = Case::with_checkpoint(20_000).await;
+        case.write(shorten()).await;
+        let new = case.lose_one();
+        case.world.start(new).await;
+        case.becomes_whole().await;
+        case.assert_all_have(FILE, &[1, 1, 2]).await;
+        case.restart(&[new]).await;
+        case.assert_all_have(FILE, &[1, 1, 2]).await;
+    });
+}
+
+#[test]
+fn a_copy_is_made_again_when_a_file_was_removed_since_the_checkpoint() {
+    simulate(async {
+        let mut case = Case::with_checkpoint(20_000).await;
+        case.write(vec![remove(FILE), create(SIDE), append(SIDE, 0, vec![3])])
+            .await;
+        let new = case.lose_one();
+        case.world.start(new).await;
+        case.becomes_whole().await;
+        case.assert_all_have(SIDE, &[3]).await;
     });
 }
