@@ -1,6 +1,6 @@
 //! The child of a node: has the copies that the table gives it, makes changes take effect where it leads, and plans if it is its turn.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -8,6 +8,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
@@ -234,16 +235,45 @@ async fn remove(
 
 /// Has what was planned take effect, for the volumes that a copy here leads or founds.
 async fn tend(shared: Arc<Shared>, place: Arc<LocalCopies>) {
+    let mut tending = Vec::new();
+    for volume in 0..shared.config.volumes {
+        let table = shared.table.subscribe();
+        let (shared, place) = (shared.clone(), place.clone());
+        let attempt = move |known| complete(shared.clone(), place.clone(), volume, known);
+        tending.push(tend_one(table, volume, attempt));
+    }
+    join_all(tending).await;
+}
+
+/// Makes attempts for as long as a volume is not settled. One for a plan that was given up is cancelled.
+async fn tend_one<F: Future<Output = ()>>(
+    mut table: watch::Receiver<BTreeMap<u16, (Assignment, u64)>>,
+    volume: u16,
+    attempt: impl Fn((Assignment, u64)) -> F,
+) {
     loop {
-        let table = shared.table.borrow().clone();
-        let mut tending = Vec::new();
-        for (volume, known) in table {
-            if known.0.stage != Stage::Settled {
-                tending.push(complete(shared.clone(), place.clone(), volume, known));
+        let known = table.borrow().get(&volume).cloned();
+        let attempts = async {
+            match &known {
+                Some(known) if known.0.stage != Stage::Settled => loop {
+                    attempt(known.clone()).await;
+                    sleep(LOOK).await;
+                },
+                _ => std::future::pending().await,
             }
+        };
+        let changes = async {
+            let changed = table.wait_for(|table| table.get(&volume) != known.as_ref());
+            changed.await.is_ok()
+        };
+        let goes_on = tokio::select! {
+            biased;
+            goes_on = changes => goes_on,
+            goes_on = attempts => goes_on,
+        };
+        if !goes_on {
+            return;
         }
-        join_all(tending).await;
-        sleep(LOOK).await;
     }
 }
 
@@ -254,7 +284,8 @@ async fn complete(
     (known, revision): (Assignment, u64),
 ) {
     let copy = place.copies.locked().get(&volume).cloned();
-    let Some(Copy { replica, .. }) = copy else {
+    // That of an earlier group of this number may still be open.
+    let Some(Copy { replica, .. }) = copy.filter(|copy| copy.group == known.group) else {
         return;
     };
     let done = match known.stage {
@@ -404,5 +435,44 @@ impl Actor for Answerer {
             }
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::RefCell;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn an_attempt_that_hangs_gives_way_to_the_next_plan_for_its_volume_alone() {
+        let table = watch::Sender::new(BTreeMap::new());
+        let plan = |volume: u16, stage, revision: u64| {
+            let known = Assignment {
+                group: 7,
+                copies: BTreeMap::new(),
+                leaving: BTreeMap::new(),
+                stage,
+            };
+            table.send_modify(|table| drop(table.insert(volume, (known, revision))));
+            sleep(10 * LOOK)
+        };
+        let attempts = RefCell::new(Vec::new());
+        let hangs = |(_, revision): (Assignment, u64)| {
+            attempts.borrow_mut().push(revision);
+            std::future::pending()
+        };
+        let tending = join_all([0, 1].map(|volume| tend_one(table.subscribe(), volume, hangs)));
+        let planning = async {
+            plan(0, Stage::Changing, 1).await;
+            plan(1, Stage::Changing, 2).await;
+            plan(0, Stage::Changing, 3).await;
+            plan(0, Stage::Settled, 4).await;
+        };
+        tokio::select! {
+            _ = tending => unreachable!("the table is still there"),
+            () = planning => {}
+        }
+        assert_eq!(*attempts.borrow(), [1, 2, 3]);
     }
 }

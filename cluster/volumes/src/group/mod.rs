@@ -28,7 +28,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ClientWriteError, RaftError};
-use openraft::{AsyncRuntime, Instant, Raft};
+use openraft::{AsyncRuntime, ChangeMembers, Instant, Raft, RaftMetrics};
 use treewarden_consensus::engine::{Peers, Timing};
 use treewarden_consensus::plumbing::{Batches, Member, Upkeep, Work, config, hand_over, log_ends};
 use treewarden_persistence::Journal;
@@ -45,6 +45,8 @@ use crate::files::disk::Disk;
 use crate::files::state::{Command, Outcome};
 
 const LOOK: Duration = Duration::from_millis(250);
+/// How long one attempt to change the copies waits for others. What a new copy is being sent goes on after it.
+const ARRANGE_MAX: Duration = Duration::from_secs(10);
 
 /// How long the log of a copy gets.
 #[derive(Clone, Copy, Debug)]
@@ -274,23 +276,64 @@ impl<R: AsyncRuntime> Replica<R> {
     }
 
     /// If this copy leads: makes these the copies, new ones with everything that there is. Returns whether that was so already.
+    ///
+    /// To be called until it was. It can be cancelled at any point, and called with other copies then.
     pub(crate) async fn arrange(&self, wanted: &BTreeMap<u64, String>) -> Result<bool, Failure> {
         let Ok(_only) = self.0.changing.try_lock() else {
             return Ok(false);
         };
-        let server = self.0.raft.server_metrics().borrow_watched().clone();
+        let changed = R::timeout(ARRANGE_MAX, self.change(wanted)).await;
+        changed.unwrap_or(Ok(false))
+    }
+
+    async fn change(&self, wanted: &BTreeMap<u64, String>) -> Result<bool, Failure> {
+        let raft = &self.0.raft;
+        let server = raft.server_metrics().borrow_watched().clone();
         let membership = server.membership_config.membership();
+        let unwanted = membership
+            .learner_ids()
+            .filter(|id| !wanted.contains_key(id));
+        let unwanted: BTreeSet<u64> = unwanted.collect();
+        if !unwanted.is_empty() {
+            raft.change_membership(ChangeMembers::RemoveNodes(unwanted), true)
+                .await?;
+            return Ok(false);
+        }
         let voters: BTreeSet<u64> = membership.voter_ids().collect();
         let ids: BTreeSet<u64> = wanted.keys().copied().collect();
         let is_joint = membership.get_joint_config().len() > 1;
         if voters == ids && !is_joint {
-            return Ok(true);
+            // Until a majority knows of it, the old copies may be needed for an election.
+            return Ok(
+                server.committed_membership_config.log_id() == server.membership_config.log_id()
+            );
         }
-        let raft = &self.0.raft;
-        for (id, node) in wanted.iter().filter(|(id, _)| !voters.contains(id)) {
-            raft.add_learner(*id, member(node), true).await?;
+        let mut added = server.membership_config.log_id().map_or(0, |at| at.index);
+        for (id, node) in wanted {
+            if membership.get_node(id).is_none() {
+                added = raft
+                    .add_learner(*id, member(node), false)
+                    .await?
+                    .log_id
+                    .index;
+            }
         }
-        raft.change_membership(ids, false).await?;
+        // Steps alone say little: in a short log, a copy that never answered is hardly behind.
+        let have_everything = |metrics: &RaftMetrics<Types<R>>| {
+            let last = metrics.last_log_index.unwrap_or_default();
+            let needed = added.max(last.saturating_sub(self.0.bounds.kept_behind));
+            ids.difference(&voters).all(|id| {
+                let matched = metrics.replication.as_ref().and_then(|all| *all.get(id)?);
+                matched.is_some_and(|matched| matched.index >= needed)
+            })
+        };
+        let is_decided = |metrics: &RaftMetrics<Types<R>>| {
+            metrics.replication.is_none() || have_everything(metrics)
+        };
+        let metrics = raft.wait(None).metrics(is_decided, "new copies").await?;
+        if have_everything(&metrics) {
+            raft.change_membership(ids, false).await?;
+        }
         Ok(false)
     }
 

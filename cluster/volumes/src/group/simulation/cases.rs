@@ -180,3 +180,41 @@ fn a_copy_is_made_again_when_a_file_was_removed_since_the_checkpoint() {
         case.assert_all_have(SIDE, &[3]).await;
     });
 }
+
+#[test]
+fn a_new_copy_that_dies_gives_way_to_another_one() {
+    simulate(async {
+        let mut case = Case::with_checkpoint(20_000).await;
+        // More than a copy may be behind.
+        for _ in 0..20 {
+            case.write(Vec::new()).await;
+        }
+        let dead = case.lose_one();
+        SimRuntime::sleep(Duration::from_secs(5)).await;
+        case.world.stop(dead, true);
+        let new = case.world.add();
+        case.world.start(new).await;
+        case.becomes_whole().await;
+        case.assert_all_have(FILE, &[1; 20_000]).await;
+    });
+}
+
+#[test]
+fn an_old_copy_stays_until_the_new_one_has_everything_however_short_the_log() {
+    simulate(async {
+        let case = Case::with_checkpoint(20_000).await;
+        let old = case
+            .world
+            .ids()
+            .into_iter()
+            .find(|id| *id != case.leader)
+            .unwrap();
+        case.world.lock().wanted.remove(&old);
+        let new = case.world.add();
+        SimRuntime::sleep(Duration::from_secs(5)).await;
+        let (leader, _) = case.world.running(case.leader).unwrap();
+        assert!(leader.status().await.members.contains_key(&old));
+        case.world.start(new).await;
+        case.becomes_whole().await;
+    });
+}

@@ -53,6 +53,8 @@ struct Inner {
     machines: BTreeMap<u64, Machine>,
     /// Whose copies there are to be.
     wanted: BTreeMap<u64, String>,
+    /// Of which ones a leader said last that they are the copies.
+    settled: BTreeMap<u64, String>,
     cuts: BTreeSet<(u64, u64)>,
     lost_in: u64,
     next: u64,
@@ -74,6 +76,7 @@ impl World {
             is_over: false,
             machines: BTreeMap::new(),
             wanted: BTreeMap::new(),
+            settled: BTreeMap::new(),
             cuts: BTreeSet::new(),
             lost_in: 0,
             next: 0,
@@ -201,12 +204,14 @@ impl World {
                 if let Some((replica, _)) = self.running(id)
                     && replica.leads()
                 {
-                    // While it works, others may lead: it ends with an error then.
-                    let arranged = replica.arrange(&wanted);
-                    let arranged = SimRuntime::timeout(Duration::from_secs(10), arranged).await;
-                    if let Ok(Ok(false)) = arranged {
-                        self.print(&format!("{id} has changed the copies"));
-                    }
+                    // While it works, others may lead. Nothing ends it from outside.
+                    let world = self.clone();
+                    SimRuntime::spawn(async move {
+                        if let Ok(true) = replica.arrange(&wanted).await {
+                            let mut inner = world.lock();
+                            inner.settled = wanted;
+                        }
+                    });
                 }
             }
             SimRuntime::sleep(Duration::from_millis(300)).await;
@@ -274,7 +279,7 @@ impl World {
                 let members = replica.status().await.members;
                 let inner = self.lock();
                 let run = inner.machines.values().all(|one| one.running.is_some());
-                return run && members == inner.wanted;
+                return run && members == inner.wanted && members == inner.settled;
             }
         }
         false
