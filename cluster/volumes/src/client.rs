@@ -80,14 +80,13 @@ impl Shared {
         self.leader(volume)
     }
 
-    /// Who has copies; this node is asked first.
+    /// Who has copies, to be asked from the end: this node first, and last those that leave. They are often dead, but one may still lead.
     fn nodes(&self, volume: u16) -> Vec<String> {
         let me = self.node.id().name;
         let known = self.assignment(volume);
         let mut nodes: Vec<String> = known
             .into_iter()
-            .flat_map(|one| one.copies)
-            .map(|(_, node)| node)
+            .flat_map(|one| one.leaving.into_values().chain(one.copies.into_values()))
             .collect();
         nodes.sort_by_key(|node| *node == *me.as_str());
         nodes

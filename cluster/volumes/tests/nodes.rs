@@ -1,5 +1,6 @@
 //! Volumes on nodes that run on loopback, each in a runtime of its own, so that it can end as a process does.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -35,16 +36,31 @@ impl Drop for Scratch {
     }
 }
 
+/// What differs from node to node, or from test to test.
+#[derive(Clone, Copy)]
+struct Setup {
+    replace_after: Duration,
+}
+
+const HASTY: Setup = Setup {
+    replace_after: Duration::from_secs(2),
+};
+/// No copy is replaced while a test runs.
+const PATIENT: Setup = Setup {
+    replace_after: Duration::from_secs(3600),
+};
+
 struct Part {
     name: &'static str,
     node: Arc<Node>,
+    consensus: Consensus,
     volumes: Volumes,
     tree: Tree,
     runtime: Option<Runtime>,
 }
 
 impl Part {
-    fn start(name: &'static str, dir: &Path, seeds: &[Part]) -> Self {
+    fn start(name: &'static str, dir: &Path, seeds: &[Part], setup: Setup) -> Self {
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)
             .enable_all()
@@ -52,7 +68,7 @@ impl Part {
             .unwrap();
         let seeds: Vec<_> = seeds.iter().map(|seed| seed.node.local_addr()).collect();
         let dir = dir.join(name);
-        let (node, volumes, tree) = runtime.block_on(async {
+        let (node, consensus, volumes, tree) = runtime.block_on(async {
             let system = System::new(name);
             let config = NodeConfig::new("test", name)
                 .preset(Preset::Local)
@@ -69,17 +85,18 @@ impl Part {
             let consensus = Consensus::new(node.clone(), config.timing(timing)).unwrap();
             let config = VolumesConfig::new("test", &consensus, dir.join("volumes"))
                 .volumes(VOLUMES)
-                .replace_after(Duration::from_secs(2))
+                .replace_after(setup.replace_after)
                 .timing(timing);
             let volumes = Volumes::new(node.clone(), config);
             let app = Supervisor::one_for_one("app")
                 .child(consensus.child())
                 .child(volumes.child());
-            (node, volumes, app.start(&system).await.unwrap())
+            (node, consensus, volumes, app.start(&system).await.unwrap())
         });
         Self {
             name,
             node,
+            consensus,
             volumes,
             tree,
             runtime: Some(runtime),
@@ -122,9 +139,13 @@ impl Drop for Part {
 }
 
 fn start(scratch: &Scratch, names: &[&'static str]) -> Vec<Part> {
+    start_with(scratch, names, HASTY)
+}
+
+fn start_with(scratch: &Scratch, names: &[&'static str], setup: Setup) -> Vec<Part> {
     let mut parts = Vec::new();
     for name in names {
-        let part = Part::start(name, &scratch.0, &parts);
+        let part = Part::start(name, &scratch.0, &parts, setup);
         parts.push(part);
     }
     parts
@@ -245,4 +266,47 @@ fn what_a_store_was_told_outlives_any_node_and_lost_copies_are_made_again() {
     assert_eq!(expected, 101);
     drop((store, other));
     parts[0].run(parts[0].tree.shutdown());
+}
+
+/// An entry of the table as it is stored: format, group, copies, those that leave, stage.
+type Assignment = (u32, u64, BTreeMap<u64, String>, BTreeMap<u64, String>, u32);
+const CHANGING: u32 = 1;
+
+/// Plans other copies for each volume.
+fn assign(part: &Part, change: impl Fn(u16, &mut Assignment)) {
+    for volume in 0..VOLUMES {
+        let key = format!("volumes/test/{volume:05}");
+        let entry = part.run(part.consensus.get(&key)).unwrap().unwrap();
+        let mut assignment: Assignment = postcard::from_bytes(&entry.value).unwrap();
+        change(volume, &mut assignment);
+        assignment.4 = CHANGING;
+        let value = postcard::to_allocvec(&assignment).unwrap();
+        part.run(part.consensus.put(&key, value)).unwrap();
+    }
+}
+
+#[test]
+fn a_copy_that_leads_while_it_leaves_is_found_by_writers() {
+    let scratch = Scratch::new("leaving");
+    let parts = start_with(&scratch, &["a", "b", "c"], PATIENT);
+    let report = parts[0].sees(is_well);
+    // The copies that lead are to move to a node that has just died.
+    assign(&parts[0], |volume, (_, _, copies, leaving, _)| {
+        let leader = report.volumes[&volume].leader.as_ref();
+        leaving.extend(copies.extract_if(.., |_, node| Some(&*node) == leader));
+        copies.insert(7, "dead".into());
+    });
+    parts[1].sees(|report| report.volumes.values().all(|volume| volume.is_changing));
+    let storage = parts[1].volumes.storage("shop");
+    let store = StoreOptions::new().open_blocking(storage).unwrap();
+    append(&store, 0, 1);
+
+    // The move has not taken effect, and is given up.
+    assign(&parts[0], |_, (_, _, copies, leaving, _)| {
+        assert_eq!(leaving.len(), 1, "a copy has left for one that has nothing");
+        copies.append(leaving);
+        leaving.extend(copies.remove_entry(&7));
+    });
+    parts[1].sees(is_well);
+    append(&store, 1, 1);
 }
