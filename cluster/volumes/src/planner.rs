@@ -1,9 +1,11 @@
 //! Who should have copies of which volume (pure).
 //!
 //! - Copies of a volume lie in different zones, as far as there are zones, and on the nodes that have least.
+//! - Copies that had to share a zone move when there is another one. That comes before making nodes alike, which never undoes it, so moving ends.
 //! - One copy of a volume changes at a time, and few volumes at once.
 //! - A node that doesn't answer keeps its copies for a while: most come back.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -89,7 +91,7 @@ impl Planner {
             }
         }
         if changes.is_empty() && room == CHANGES_MAX {
-            changes.extend(nodes.balance(table));
+            changes.extend(nodes.improve(table));
         }
         changes
     }
@@ -214,36 +216,45 @@ impl<'n> Nodes<'n> {
         chosen
     }
 
-    /// One copy from the fullest node to the emptiest, if that makes them more alike and no zone has more copies of a volume than before.
-    fn balance(&self, table: &BTreeMap<u16, Assignment>) -> Option<(u16, Assignment)> {
-        let is_active = |id: &u64| {
-            let node = self.by_id.get(id);
-            node.is_some_and(|node| node.standing == Standing::Active)
-        };
-        let load = || self.load.iter().filter(|(id, _)| is_active(id));
-        let (full, most) = load().max_by_key(|(_, count)| **count)?;
-        let (empty, least) = load().min_by_key(|(_, count)| **count)?;
-        if most - least < 2 {
-            return None;
+    /// Moves one copy: to a zone that has fewer of its volume, or else to a node that has at least two fewer, if no zone gets more than before.
+    fn improve(&self, table: &BTreeMap<u16, Assignment>) -> Option<(u16, Assignment)> {
+        let active = self
+            .by_id
+            .values()
+            .filter(|node| node.standing == Standing::Active);
+        let mut best = None;
+        for (volume, known) in table {
+            // The zone of a silent copy is not known, and its volume needs the others where they are.
+            if known.stage != Stage::Settled || !known.copies.keys().all(|id| self.is_there(*id)) {
+                continue;
+            }
+            let (with, without): (Vec<&Candidate>, Vec<_>) = active
+                .clone()
+                .copied()
+                .partition(|node| known.copies.contains_key(&node.id));
+            for from in with {
+                let in_zone = |zone: &str| {
+                    let others = known.copies.keys().filter(|id| **id != from.id);
+                    others.filter(|id| self.zone(**id) == zone).count()
+                };
+                let crowd = in_zone(&from.zone);
+                for to in &without {
+                    let Some(spreads) = crowd.checked_sub(in_zone(&to.zone)) else {
+                        continue;
+                    };
+                    let evens = self.load[&from.id] as isize - self.load[&to.id] as isize;
+                    if spreads > 0 || evens >= 2 {
+                        best = best.max(Some((spreads, evens, Reverse(*volume), from.id, to.id)));
+                    }
+                }
+            }
         }
-        let fits = |assignment: &Assignment| {
-            let others = || assignment.copies.keys().filter(|id| *id != full);
-            let in_zone = |id: u64| {
-                others()
-                    .filter(|one| self.zone(**one) == self.zone(id))
-                    .count()
-            };
-            assignment.stage == Stage::Settled
-                && assignment.copies.contains_key(full)
-                && !assignment.copies.contains_key(empty)
-                && in_zone(*empty) <= in_zone(*full)
-        };
-        let (volume, known) = table.iter().find(|(_, assignment)| fits(assignment))?;
-        let mut next = known.clone();
-        next.leaving.extend(next.copies.remove_entry(full));
-        next.copies.insert(*empty, self.by_id[empty].node.clone());
+        let (_, _, Reverse(volume), from, to) = best?;
+        let mut next = table[&volume].clone();
+        next.leaving.extend(next.copies.remove_entry(&from));
+        next.copies.insert(to, self.by_id[&to].node.clone());
         next.stage = Stage::Changing;
-        Some((*volume, next))
+        Some((volume, next))
     }
 }
 
@@ -391,5 +402,65 @@ mod tests {
         nodes.push(node(4, ""));
         world.settle(&nodes);
         assert_eq!(world.load(4), 6);
+    }
+
+    /// Three nodes in one zone, and one in each of two others.
+    fn uneven_zones() -> Vec<Candidate> {
+        let zones = (1..).zip(["x", "x", "x", "y", "z"]);
+        zones.map(|(id, zone)| node(id, zone)).collect()
+    }
+
+    fn assert_spread(world: &World) {
+        let loads: Vec<usize> = (1..=5).map(|id| world.load(id)).collect();
+        assert_eq!(loads[3..], [8, 8], "{:?}", world.table);
+        assert!(
+            loads[..3].iter().all(|load| (2..=3).contains(load)),
+            "{loads:?}"
+        );
+    }
+
+    #[test]
+    fn copies_that_began_in_one_zone_are_spread_when_there_are_others() {
+        let (mut world, nodes) = (World::new(), uneven_zones());
+        world.settle(&nodes[..3]);
+        world.settle(&nodes);
+        assert_spread(&world);
+    }
+
+    #[test]
+    fn a_zone_that_was_lost_gets_its_copies_back() {
+        let (mut world, nodes) = (World::new(), uneven_zones());
+        world.settle(&nodes);
+        world.settle(&nodes[..4]);
+        world.now += 60 * SECOND;
+        world.settle(&nodes[..4]);
+        assert_eq!(world.load(5), 0);
+        world.settle(&nodes);
+        assert_spread(&world);
+    }
+
+    #[test]
+    fn no_copy_moves_while_another_one_of_its_volume_is_silent() {
+        let (mut world, nodes) = (World::new(), uneven_zones());
+        world.settle(&nodes[..3]);
+        assert_eq!(world.plan(&nodes[1..]), 0);
+    }
+
+    #[test]
+    fn moving_ends_with_copies_in_all_zones_in_whatever_order_nodes_come() {
+        for seed in 0..200 {
+            let mut random = treewarden_base::random::Random::new(seed);
+            let (mut world, mut nodes) = (World::new(), Vec::new());
+            for id in 1..=8 {
+                nodes.push(node(id, ["w", "x", "y", "z"][random.below(4)]));
+                world.settle(&nodes);
+                let zones: BTreeSet<_> = nodes.iter().map(|node| &node.zone).collect();
+                for assignment in world.table.values() {
+                    let ids = assignment.copies.keys();
+                    let used: BTreeSet<_> = ids.map(|id| &nodes[*id as usize - 1].zone).collect();
+                    assert_eq!(used.len(), zones.len().min(3), "seed {seed}");
+                }
+            }
+        }
     }
 }

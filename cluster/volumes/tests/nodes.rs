@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use tokio::runtime::Runtime;
+use treewarden_cluster::membership::Metadata;
 use treewarden_cluster::node::{Key, Preset};
 use treewarden_cluster::{Node, NodeConfig};
 use treewarden_consensus::{Consensus, ConsensusConfig, Timing};
@@ -40,14 +41,20 @@ impl Drop for Scratch {
 #[derive(Clone, Copy)]
 struct Setup {
     replace_after: Duration,
+    zone: &'static str,
+    /// Whether its tree has the child of the volumes.
+    has_copies: bool,
 }
 
 const HASTY: Setup = Setup {
     replace_after: Duration::from_secs(2),
+    zone: "",
+    has_copies: true,
 };
 /// No copy is replaced while a test runs.
 const PATIENT: Setup = Setup {
     replace_after: Duration::from_secs(3600),
+    ..HASTY
 };
 
 struct Part {
@@ -70,7 +77,10 @@ impl Part {
         let dir = dir.join(name);
         let (node, consensus, volumes, tree) = runtime.block_on(async {
             let system = System::new(name);
+            let mut metadata = Metadata::default();
+            metadata.zone.push_str(setup.zone);
             let config = NodeConfig::new("test", name)
+                .metadata(metadata)
                 .preset(Preset::Local)
                 .key(Key::from_bytes([7; 32]))
                 .plaintext_links_on_loopback()
@@ -88,9 +98,10 @@ impl Part {
                 .replace_after(setup.replace_after)
                 .timing(timing);
             let volumes = Volumes::new(node.clone(), config);
-            let app = Supervisor::one_for_one("app")
-                .child(consensus.child())
-                .child(volumes.child());
+            let mut app = Supervisor::one_for_one("app").child(consensus.child());
+            if setup.has_copies {
+                app = app.child(volumes.child());
+            }
             (node, consensus, volumes, app.start(&system).await.unwrap())
         });
         Self {
@@ -309,4 +320,76 @@ fn a_copy_that_leads_while_it_leaves_is_found_by_writers() {
     });
     parts[1].sees(is_well);
     append(&store, 1, 1);
+}
+
+/// One in each volume.
+const FOLDERS: [&str; VOLUMES as usize] = ["shop/2", "shop/0", "shop/1", "shop/11"];
+
+fn open(part: &Part, folder: &str) -> Store {
+    let storage = part.volumes.storage(folder);
+    StoreOptions::new().open_blocking(storage).unwrap()
+}
+
+/// Writes ten events to each volume.
+fn fill(part: &Part) {
+    for folder in FOLDERS {
+        let store = open(part, folder);
+        append(&store, 0, 10);
+        store.close_blocking().unwrap();
+    }
+    part.sees(|report| is_well(report) && report.volumes.values().all(|volume| volume.bytes > 0));
+}
+
+#[test]
+fn nothing_is_lost_with_a_zone_though_the_volumes_began_before_all_zones_were_there() {
+    let scratch = Scratch::new("zones");
+    let mut parts = Vec::new();
+    for (name, zone) in [("a", "x"), ("b", "y"), ("c", "z"), ("d", "x"), ("e", "y")] {
+        let has_copies = ["a", "b", "d"].contains(&name);
+        let setup = Setup {
+            zone,
+            has_copies,
+            ..PATIENT
+        };
+        parts.push(Part::start(name, &scratch.0, &parts, setup));
+    }
+    parts[0].sees(is_well);
+    fill(&parts[0]);
+
+    let _late = [&parts[2], &parts[4]].map(|part| {
+        let late = Supervisor::one_for_one("late").child(part.volumes.child());
+        part.run(late.start(part.node.system())).unwrap()
+    });
+    // One copy moves at a time, so each gets its own time.
+    for count in 1..=usize::from(VOLUMES) {
+        parts[2].sees(|report| {
+            let volumes = report.volumes.values();
+            volumes
+                .filter(|volume| volume.copies.contains_key("c"))
+                .count()
+                >= count
+        });
+    }
+    parts[2].sees(|report| {
+        let is_spread = report.volumes.values().all(|volume| {
+            let has = |node: &str| volume.copies.contains_key(node);
+            has("a") != has("d") && has("b") != has("e") && has("c")
+        });
+        let on = |node: &str| {
+            let volumes = report.volumes.values();
+            volumes
+                .filter(|volume| volume.copies.contains_key(node))
+                .count()
+        };
+        // Nothing is left to move.
+        is_well(report) && is_spread && on("a") == on("d") && on("b") == on("e")
+    });
+
+    parts.remove(3).kill();
+    parts.remove(0).kill();
+    for folder in FOLDERS {
+        let store = open(&parts[1], folder);
+        assert_eq!(store.journal("orders").last_sequence(), 10);
+        append(&store, 10, 1);
+    }
 }
