@@ -55,6 +55,8 @@ impl VolumesConfig {
     }
 
     /// How many bytes a second a node sends to a copy that is made anew, so that others don't suffer. 32 MiB if nothing else is said.
+    ///
+    /// It holds for each such copy by itself, and for the files as of the last checkpoint. The log since then is sent as fast as it goes.
     #[must_use]
     pub fn rate(mut self, bytes_per_second: u64) -> Self {
         self.rate = bytes_per_second.max(1);

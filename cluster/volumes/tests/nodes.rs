@@ -10,6 +10,7 @@ use treewarden_cluster::membership::Metadata;
 use treewarden_cluster::node::{Key, Preset};
 use treewarden_cluster::{Node, NodeConfig};
 use treewarden_consensus::{Consensus, ConsensusConfig, Timing};
+use treewarden_persistence::storage::Files;
 use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions, conformance};
 use treewarden_runtime::System;
 use treewarden_supervisor::{Supervisor, Tree};
@@ -391,5 +392,34 @@ fn nothing_is_lost_with_a_zone_though_the_volumes_began_before_all_zones_were_th
         let store = open(&parts[1], folder);
         assert_eq!(store.journal("orders").last_sequence(), 10);
         append(&store, 10, 1);
+    }
+}
+
+#[test]
+fn all_copies_of_a_node_write_to_one_log() {
+    let scratch = Scratch::new("log");
+    let parts = start_with(&scratch, &["a", "b", "c"], PATIENT);
+    parts[0].sees(is_well);
+    fill(&parts[0]);
+    parts[0].sees(|report| {
+        report
+            .volumes
+            .values()
+            .all(|volume| volume.copies["a"] == Some(0))
+    });
+    parts[0].run(parts[0].tree.shutdown());
+
+    let dir = scratch.0.join("a/volumes");
+    let entries = std::fs::read_dir(&dir).unwrap();
+    let mut names: Vec<_> = entries.map(|entry| entry.unwrap().file_name()).collect();
+    names.sort();
+    assert_eq!(names, ["files", "log"]);
+    let log = StoreOptions::new()
+        .open_blocking(Files::at(dir.join("log")))
+        .unwrap();
+    let journals = log.journals("volume/");
+    assert_eq!(journals.len(), usize::from(VOLUMES));
+    for name in journals {
+        assert!(log.journal(name).last_sequence() > 0);
     }
 }

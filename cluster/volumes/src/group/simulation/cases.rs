@@ -218,3 +218,28 @@ fn an_old_copy_stays_until_the_new_one_has_everything_however_short_the_log() {
         case.becomes_whole().await;
     });
 }
+
+#[test]
+fn a_lost_copy_is_made_again_no_faster_than_the_rate() {
+    simulate(async {
+        let length = 4 * RATE;
+        let case = Case::with_checkpoint(length as usize).await;
+        let new = case.lose_one();
+        let files = case.world.lock().machines[&new].files.clone();
+        let begun = SimInstant::now();
+        case.world.start(new).await;
+        while !case.world.is_whole().await {
+            let seconds = (SimInstant::now() - begun).as_secs_f64();
+            // The pause comes after each piece, of half a second here.
+            let allowed = (seconds + 0.5) * RATE as f64;
+            assert!(
+                files.used() as f64 <= allowed,
+                "{} bytes in {seconds} s",
+                files.used()
+            );
+            assert!(seconds < 6.0, "it is much slower than it may be");
+            SimRuntime::sleep(Duration::from_millis(50)).await;
+        }
+        assert_eq!(files.used(), length);
+    });
+}
