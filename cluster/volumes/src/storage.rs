@@ -38,9 +38,14 @@ pub struct VolumeStorage {
     ended: Option<StorageError>,
 }
 
+/// Has a copy do it, and blocks until then. The text says what for, in errors.
+pub(crate) type Caller = Box<dyn Fn(Call, &str) -> Result<Served, StorageError> + Send + Sync>;
+
 /// What the writer and its readers share.
 struct Way {
-    shared: Arc<Shared>,
+    caller: Caller,
+    /// Of the volumes.
+    name: String,
     volume: u16,
     folder: String,
     /// Whoever reads has to see all steps before this one.
@@ -64,9 +69,17 @@ impl View {
 
 impl VolumeStorage {
     pub(crate) fn new(shared: Arc<Shared>, volume: u16, folder: String) -> Self {
+        let name = shared.config.name.clone();
+        let caller = move |what, attempt: &str| call(&shared, volume, what, attempt);
+        Self::through(Box::new(caller), name, volume, folder)
+    }
+
+    /// With any way to the copies: that of a node, or of a simulation.
+    pub(crate) fn through(caller: Caller, name: String, volume: u16, folder: String) -> Self {
         Self {
             way: Arc::new(Way {
-                shared,
+                caller,
+                name,
                 volume,
                 folder,
                 seen: AtomicU64::new(0),
@@ -80,10 +93,7 @@ impl VolumeStorage {
     }
 
     fn attempt(&self, what: &dyn fmt::Display) -> String {
-        format!(
-            "{what} in {} of {}",
-            self.way.folder, self.way.shared.config.name
-        )
+        format!("{what} in {} of {}", self.way.folder, self.way.name)
     }
 
     /// Changes a file here; the copies hear of it with the next sync.
@@ -135,19 +145,28 @@ impl VolumeStorage {
     }
 }
 
+/// Calls from a thread that may block.
+fn call(
+    shared: &Arc<Shared>,
+    volume: u16,
+    call: Call,
+    attempt: &str,
+) -> Result<Served, StorageError> {
+    let (send, answer) = sync_channel(1);
+    let (caller, what) = (shared.clone(), attempt.to_owned());
+    shared.handle.spawn(async move {
+        // Whoever asked waits for it.
+        let _ = send.send(caller.call(volume, call, &what).await);
+    });
+    answer.recv().unwrap_or_else(|_| {
+        let attempt = format!("{attempt}: the runtime has ended");
+        Err(StorageError::new(StorageErrorKind::Failed, attempt))
+    })
+}
+
 impl Way {
-    /// Calls from a thread that may block.
     fn call(&self, call: Call, attempt: &str) -> Result<Served, StorageError> {
-        let (send, answer) = sync_channel(1);
-        let (shared, volume, what) = (self.shared.clone(), self.volume, attempt.to_owned());
-        self.shared.handle.spawn(async move {
-            // Whoever asked waits for it.
-            let _ = send.send(shared.call(volume, call, &what).await);
-        });
-        answer.recv().unwrap_or_else(|_| {
-            let attempt = format!("{attempt}: the runtime has ended");
-            Err(StorageError::new(StorageErrorKind::Failed, attempt))
-        })
+        (self.caller)(call, attempt)
     }
 
     fn command(&self, command: Command, attempt: &str) -> Result<Outcome, StorageError> {

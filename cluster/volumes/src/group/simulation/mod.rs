@@ -7,8 +7,10 @@
 //! |---|---|
 //! | `mod` | machines, the network, trouble from a seed, and writers that know what they wrote |
 //! | `cases` | one kind of trouble each, in a fixed order |
+//! | `stores` | the same trouble from a seed, with real stores as writers |
 
 mod cases;
+mod stores;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};

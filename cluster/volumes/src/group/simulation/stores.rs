@@ -1,0 +1,178 @@
+//! Real stores write through the copies and take each other's place, in the trouble that follows from a seed.
+//!
+//! Their calls block, so they have a thread. It and the simulation take turns: time stands still until the thread has made its next call.
+
+use std::sync::mpsc::{Receiver, Sender, channel};
+
+use treewarden_persistence::storage::{StorageError, StorageErrorKind};
+use treewarden_persistence::{Expected, NewEvent, Store};
+
+use super::*;
+use crate::message::{Call, Served};
+use crate::storage::VolumeStorage;
+
+const SEEDS: u64 = 3;
+
+type Question = (Call, Sender<Result<Served, StorageError>>);
+
+fn open(questions: &Sender<Question>) -> Store {
+    let questions = questions.clone();
+    let caller = move |call, attempt: &str| {
+        let (send, answer) = channel();
+        let _ = questions.send((call, send));
+        let ended = || StorageError::new(StorageErrorKind::Failed, attempt);
+        answer.recv().unwrap_or_else(|_| Err(ended()))
+    };
+    let storage = VolumeStorage::through(Box::new(caller), "test".into(), 0, FOLDER.into());
+    StoreOptions::new().inline().open_blocking(storage).unwrap()
+}
+
+fn payload(sequence: u64) -> Vec<u8> {
+    sequence.to_le_bytes().repeat(1 + sequence as usize % 40)
+}
+
+/// Opens the store, finds all that was written, and writes on; again and again, and once more when all is repaired. Returns how many events there are.
+fn take_turns(seed: u64, questions: &Sender<Question>, is_repaired: &AtomicBool) -> u64 {
+    let mut random = Random::new(seed);
+    let (mut told, mut before) = (0, None::<Store>);
+    loop {
+        let is_last = is_repaired.load(Ordering::Relaxed);
+        let store = open(questions);
+        if let Some(before) = before.take() {
+            let event = [NewEvent::new("ordered", 1, b"late")];
+            let journal = before.journal("orders");
+            journal.append(Expected::Any, &event).wait().unwrap_err();
+        }
+        let journal = store.journal("orders");
+        let (mut replay, mut found) = (journal.replay(..), 0);
+        while let Some(events) = replay.next_blocking().unwrap() {
+            for event in events.iter() {
+                assert_eq!(event.payload, payload(found));
+                found += 1;
+            }
+        }
+        assert_eq!(found, told);
+        for _ in 0..=random.up_to(30) {
+            let payload = payload(told);
+            let event = [NewEvent::new("ordered", 1, &payload)];
+            journal.append(Expected::At(told), &event).wait().unwrap();
+            told += 1;
+        }
+        if is_last {
+            return told;
+        }
+        match random.one_in(2) {
+            true => store.close_blocking().unwrap(),
+            false => before = Some(store),
+        }
+    }
+}
+
+/// Answers until the thread has ended. Returns how many files were cut, and the last step.
+async fn serve(world: World, questions: Receiver<Question>) -> (usize, u64) {
+    let (mut cuts, mut last) = (0, 0);
+    while let Ok((call, answer)) = questions.recv() {
+        let served = match call {
+            Call::Write(command) => {
+                if let Command::Write { changes, .. } = &command {
+                    let is_cut = |change: &&Change| matches!(change, Change::Cut { .. });
+                    cuts += changes.iter().filter(is_cut).count();
+                }
+                let pause = world
+                    .lock()
+                    .random
+                    .duration_below(Duration::from_millis(100));
+                SimRuntime::sleep(pause).await;
+                let (outcome, seen, _) = world.write(&command).await.unwrap();
+                last = seen;
+                Ok(Served::Written { outcome, seen })
+            }
+            call => read(&world, &call).await,
+        };
+        answer.send(served).unwrap();
+    }
+    (cuts, last)
+}
+
+/// Any copy that has everything answers.
+async fn read(world: &World, call: &Call) -> Result<Served, StorageError> {
+    let (Call::List { folder, seen } | Call::Read { folder, seen, .. }) = call else {
+        unreachable!("it reads");
+    };
+    loop {
+        let mut ids = world.ids();
+        world.lock().random.shuffle(&mut ids);
+        world.travel().await;
+        let Some((replica, is_alive)) = world.running(ids[0]) else {
+            continue;
+        };
+        let look = async {
+            let Call::Read {
+                file,
+                offset,
+                length,
+                ..
+            } = call
+            else {
+                return Ok(Served::Files(replica.list(folder, *seen).await));
+            };
+            let read = replica.read((folder, file), (*offset, *length as usize), *seen);
+            read.await.map(|bytes| Served::Bytes(bytes.into()))
+        };
+        if let Ok(served) = SimRuntime::timeout(Duration::from_millis(30), look).await
+            && is_alive.load(Ordering::Relaxed)
+        {
+            return served;
+        }
+    }
+}
+
+/// Returns how many events were written, and how many files were cut.
+fn run(seed: u64, prints: bool) -> (u64, usize) {
+    let (questions, asked) = channel();
+    let is_repaired = Arc::new(AtomicBool::new(false));
+    let hears = is_repaired.clone();
+    let stores = std::thread::spawn(move || take_turns(seed, &questions, &hears));
+    let cuts = SimRuntime::with_seed(seed).block_on(async move {
+        let world = World::begin(seed, prints).await;
+        let serving = SimRuntime::spawn(serve(world.clone(), asked));
+        world.trouble().await;
+        is_repaired.store(true, Ordering::Relaxed);
+        let served = SimRuntime::timeout(RECOVERS, serving).await;
+        let served = served.expect("it goes on after everything was repaired");
+        let (cuts, seen) = served.unwrap();
+        let mut all = BTreeSet::new();
+        for id in world.ids() {
+            let (replica, _) = world.running(id).unwrap();
+            let files = SimRuntime::timeout(RECOVERS, replica.list(FOLDER, seen)).await;
+            let mut contents = Vec::new();
+            for (file, length) in files.expect("each copy catches up") {
+                let read = replica.read((FOLDER, &file), (0, length as usize), seen);
+                contents.push(read.await.unwrap());
+            }
+            all.insert(contents);
+        }
+        assert_eq!(all.len(), 1, "the copies differ");
+        cuts
+    });
+    (stores.join().unwrap(), cuts)
+}
+
+#[test]
+fn each_store_that_takes_over_finds_what_the_ones_before_were_told_whatever_fails() {
+    if let Some(seed) = number("TREEWARDEN_SEED") {
+        println!("{} events", run(seed, true).0);
+        return;
+    }
+    let seeds = number("TREEWARDEN_SEEDS").unwrap_or(SEEDS);
+    let (mut events, mut cuts) = (0, 0);
+    for seed in 0..seeds {
+        println!("seed {seed}");
+        let counted = run(seed, false);
+        (events, cuts) = (events + counted.0, cuts + counted.1);
+    }
+    assert!(
+        events > 30 * seeds && cuts > 0,
+        "{events} events and {cuts} cuts in {seeds} runs"
+    );
+}
