@@ -23,6 +23,8 @@ struct Cluster {
     disks: Arc<Mutex<BTreeMap<u64, SimulatedDisk>>>,
     /// How often one has called another.
     calls: Arc<AtomicU64>,
+    /// Who is gone after its next answer; 0 for nobody.
+    dying: Arc<AtomicU64>,
 }
 
 struct Wire {
@@ -39,6 +41,10 @@ impl Peers for Wire {
             self.cluster.get(self.me.0).ok_or_else(gone)?;
             let peer = self.cluster.get(to.0).ok_or_else(gone)?;
             let answer = timeout(limit, peer.receive(self.me, &request)).await;
+            if self.cluster.dying.load(Ordering::Relaxed) == to.0 {
+                self.cluster.engines.lock().unwrap().remove(&to.0);
+                sleep(Duration::from_millis(1)).await;
+            }
             answer.map_err(|_| PeerError::TimedOut)
         })
     }
@@ -276,6 +282,29 @@ async fn a_new_voter_that_does_not_answer_is_not_added() {
     let status = engine.status();
     assert_eq!((status.voters.len(), status.learners.len()), (3, 0));
     engine.propose(put("k", "v")).await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_new_voter_that_dies_while_it_learns_is_given_up() {
+    let cluster = Cluster::founded(1).await;
+    let (_, engine) = cluster.leader().await;
+    // More than a voter may be behind.
+    for _ in 0..2_100 {
+        engine.propose(put("k", "v")).await.unwrap();
+    }
+    cluster.start(2).await.unwrap();
+    cluster.dying.store(2, Ordering::Relaxed);
+    let change = VoterChange {
+        add: BTreeMap::from([(VoterId(2), "v2".into())]),
+        remove: BTreeSet::new(),
+    };
+    let refused = timeout(Duration::from_secs(30), engine.change_voters(change)).await;
+    assert!(
+        matches!(refused, Ok(Err(Refusal::Voters { .. }))),
+        "{refused:?}"
+    );
+    let status = engine.status();
+    assert_eq!((status.voters.len(), status.learners.len()), (1, 0));
 }
 
 #[tokio::test(start_paused = true)]

@@ -213,7 +213,7 @@ impl Engine {
     ///
     /// # Errors
     ///
-    /// [`Refusal::Voters`] says why it can't be. A new voter must answer within 10 s.
+    /// [`Refusal::Voters`] says why it can't be. A new voter must answer within 10 s, and keep answering.
     pub async fn change_voters(&self, change: VoterChange) -> Result<(), Refusal> {
         self.core.change_voters(change).await
     }

@@ -13,8 +13,8 @@ use super::{Refusal, VoterId};
 use crate::log::Member;
 use treewarden_base::sync::MutexExt;
 
-/// How long a new voter has to answer at all, before the change is given up.
-const FIRST_CONTACT: Duration = Duration::from_secs(10);
+/// How long a new voter may be silent, before the change is given up.
+const SILENT_MAX: Duration = Duration::from_secs(10);
 
 /// Who comes and who goes, in one step: replacing a voter never makes their number even.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -77,20 +77,23 @@ impl<R: AsyncRuntime> Parts<R> {
         use openraft::async_runtime::Select2;
 
         let begun = (self.links.clock)();
-        let has_answered = || self.links.contacts.locked().last(id.0) > begun;
+        let has_answered = |since| self.links.contacts.locked().last(id.0) > since;
         let learn = async {
             self.raft.add_learner(id.0, member, true).await?;
             // In a short log, somebody who never answered is hardly behind.
-            while !has_answered() {
+            while !has_answered(begun) {
                 R::sleep(self.timing().heartbeat).await;
             }
             Ok(())
         };
         let is_silent = async {
-            R::sleep(FIRST_CONTACT).await;
-            // Whoever answers may take its time.
-            while has_answered() {
-                R::sleep(FIRST_CONTACT).await;
+            // Whoever keeps answering may take its time.
+            loop {
+                let since = (self.links.clock)();
+                R::sleep(SILENT_MAX).await;
+                if !has_answered(since) {
+                    return;
+                }
             }
         };
         match R::select2(learn, is_silent).await {
