@@ -1,13 +1,16 @@
 //! Volumes on nodes that run on loopback, each in a runtime of its own, so that it can end as a process does.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use tokio::runtime::Runtime;
+use treewarden_cluster::membership::Metadata;
 use treewarden_cluster::node::{Key, Preset};
 use treewarden_cluster::{Node, NodeConfig};
 use treewarden_consensus::{Consensus, ConsensusConfig, Timing};
+use treewarden_persistence::storage::Files;
 use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions, conformance};
 use treewarden_runtime::System;
 use treewarden_supervisor::{Supervisor, Tree};
@@ -35,16 +38,37 @@ impl Drop for Scratch {
     }
 }
 
+/// What differs from node to node, or from test to test.
+#[derive(Clone, Copy)]
+struct Setup {
+    replace_after: Duration,
+    zone: &'static str,
+    /// Whether its tree has the child of the volumes.
+    has_copies: bool,
+}
+
+const HASTY: Setup = Setup {
+    replace_after: Duration::from_secs(2),
+    zone: "",
+    has_copies: true,
+};
+/// No copy is replaced while a test runs.
+const PATIENT: Setup = Setup {
+    replace_after: Duration::from_secs(3600),
+    ..HASTY
+};
+
 struct Part {
     name: &'static str,
     node: Arc<Node>,
+    consensus: Consensus,
     volumes: Volumes,
     tree: Tree,
     runtime: Option<Runtime>,
 }
 
 impl Part {
-    fn start(name: &'static str, dir: &Path, seeds: &[Part]) -> Self {
+    fn start(name: &'static str, dir: &Path, seeds: &[Part], setup: Setup) -> Self {
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)
             .enable_all()
@@ -52,9 +76,12 @@ impl Part {
             .unwrap();
         let seeds: Vec<_> = seeds.iter().map(|seed| seed.node.local_addr()).collect();
         let dir = dir.join(name);
-        let (node, volumes, tree) = runtime.block_on(async {
+        let (node, consensus, volumes, tree) = runtime.block_on(async {
             let system = System::new(name);
+            let mut metadata = Metadata::default();
+            metadata.zone.push_str(setup.zone);
             let config = NodeConfig::new("test", name)
+                .metadata(metadata)
                 .preset(Preset::Local)
                 .key(Key::from_bytes([7; 32]))
                 .plaintext_links_on_loopback()
@@ -69,17 +96,19 @@ impl Part {
             let consensus = Consensus::new(node.clone(), config.timing(timing)).unwrap();
             let config = VolumesConfig::new("test", &consensus, dir.join("volumes"))
                 .volumes(VOLUMES)
-                .replace_after(Duration::from_secs(2))
+                .replace_after(setup.replace_after)
                 .timing(timing);
             let volumes = Volumes::new(node.clone(), config);
-            let app = Supervisor::one_for_one("app")
-                .child(consensus.child())
-                .child(volumes.child());
-            (node, volumes, app.start(&system).await.unwrap())
+            let mut app = Supervisor::one_for_one("app").child(consensus.child());
+            if setup.has_copies {
+                app = app.child(volumes.child());
+            }
+            (node, consensus, volumes, app.start(&system).await.unwrap())
         });
         Self {
             name,
             node,
+            consensus,
             volumes,
             tree,
             runtime: Some(runtime),
@@ -122,9 +151,13 @@ impl Drop for Part {
 }
 
 fn start(scratch: &Scratch, names: &[&'static str]) -> Vec<Part> {
+    start_with(scratch, names, HASTY)
+}
+
+fn start_with(scratch: &Scratch, names: &[&'static str], setup: Setup) -> Vec<Part> {
     let mut parts = Vec::new();
     for name in names {
-        let part = Part::start(name, &scratch.0, &parts);
+        let part = Part::start(name, &scratch.0, &parts, setup);
         parts.push(part);
     }
     parts
@@ -245,4 +278,148 @@ fn what_a_store_was_told_outlives_any_node_and_lost_copies_are_made_again() {
     assert_eq!(expected, 101);
     drop((store, other));
     parts[0].run(parts[0].tree.shutdown());
+}
+
+/// An entry of the table as it is stored: format, group, copies, those that leave, stage.
+type Assignment = (u32, u64, BTreeMap<u64, String>, BTreeMap<u64, String>, u32);
+const CHANGING: u32 = 1;
+
+/// Plans other copies for each volume.
+fn assign(part: &Part, change: impl Fn(u16, &mut Assignment)) {
+    for volume in 0..VOLUMES {
+        let key = format!("volumes/test/{volume:05}");
+        let entry = part.run(part.consensus.get(&key)).unwrap().unwrap();
+        let mut assignment: Assignment = postcard::from_bytes(&entry.value).unwrap();
+        change(volume, &mut assignment);
+        assignment.4 = CHANGING;
+        let value = postcard::to_allocvec(&assignment).unwrap();
+        part.run(part.consensus.put(&key, value)).unwrap();
+    }
+}
+
+#[test]
+fn a_copy_that_leads_while_it_leaves_is_found_by_writers() {
+    let scratch = Scratch::new("leaving");
+    let parts = start_with(&scratch, &["a", "b", "c"], PATIENT);
+    let report = parts[0].sees(is_well);
+    // The copies that lead are to move to a node that has just died.
+    assign(&parts[0], |volume, (_, _, copies, leaving, _)| {
+        let leader = report.volumes[&volume].leader.as_ref();
+        leaving.extend(copies.extract_if(.., |_, node| Some(&*node) == leader));
+        copies.insert(7, "dead".into());
+    });
+    parts[1].sees(|report| report.volumes.values().all(|volume| volume.is_changing));
+    let storage = parts[1].volumes.storage("shop");
+    let store = StoreOptions::new().open_blocking(storage).unwrap();
+    append(&store, 0, 1);
+
+    // The move has not taken effect, and is given up.
+    assign(&parts[0], |_, (_, _, copies, leaving, _)| {
+        assert_eq!(leaving.len(), 1, "a copy has left for one that has nothing");
+        copies.append(leaving);
+        leaving.extend(copies.remove_entry(&7));
+    });
+    parts[1].sees(is_well);
+    append(&store, 1, 1);
+}
+
+/// One in each volume.
+const FOLDERS: [&str; VOLUMES as usize] = ["shop/2", "shop/0", "shop/1", "shop/11"];
+
+fn open(part: &Part, folder: &str) -> Store {
+    let storage = part.volumes.storage(folder);
+    StoreOptions::new().open_blocking(storage).unwrap()
+}
+
+/// Writes ten events to each volume.
+fn fill(part: &Part) {
+    for folder in FOLDERS {
+        let store = open(part, folder);
+        append(&store, 0, 10);
+        store.close_blocking().unwrap();
+    }
+    part.sees(|report| is_well(report) && report.volumes.values().all(|volume| volume.bytes > 0));
+}
+
+#[test]
+fn nothing_is_lost_with_a_zone_though_the_volumes_began_before_all_zones_were_there() {
+    let scratch = Scratch::new("zones");
+    let mut parts = Vec::new();
+    for (name, zone) in [("a", "x"), ("b", "y"), ("c", "z"), ("d", "x"), ("e", "y")] {
+        let has_copies = ["a", "b", "d"].contains(&name);
+        let setup = Setup {
+            zone,
+            has_copies,
+            ..PATIENT
+        };
+        parts.push(Part::start(name, &scratch.0, &parts, setup));
+    }
+    parts[0].sees(is_well);
+    fill(&parts[0]);
+
+    let _late = [&parts[2], &parts[4]].map(|part| {
+        let late = Supervisor::one_for_one("late").child(part.volumes.child());
+        part.run(late.start(part.node.system())).unwrap()
+    });
+    // One copy moves at a time, so each gets its own time.
+    for count in 1..=usize::from(VOLUMES) {
+        parts[2].sees(|report| {
+            let volumes = report.volumes.values();
+            volumes
+                .filter(|volume| volume.copies.contains_key("c"))
+                .count()
+                >= count
+        });
+    }
+    parts[2].sees(|report| {
+        let is_spread = report.volumes.values().all(|volume| {
+            let has = |node: &str| volume.copies.contains_key(node);
+            has("a") != has("d") && has("b") != has("e") && has("c")
+        });
+        let on = |node: &str| {
+            let volumes = report.volumes.values();
+            volumes
+                .filter(|volume| volume.copies.contains_key(node))
+                .count()
+        };
+        // Nothing is left to move.
+        is_well(report) && is_spread && on("a") == on("d") && on("b") == on("e")
+    });
+
+    parts.remove(3).kill();
+    parts.remove(0).kill();
+    for folder in FOLDERS {
+        let store = open(&parts[1], folder);
+        assert_eq!(store.journal("orders").last_sequence(), 10);
+        append(&store, 10, 1);
+    }
+}
+
+#[test]
+fn all_copies_of_a_node_write_to_one_log() {
+    let scratch = Scratch::new("log");
+    let parts = start_with(&scratch, &["a", "b", "c"], PATIENT);
+    parts[0].sees(is_well);
+    fill(&parts[0]);
+    parts[0].sees(|report| {
+        report
+            .volumes
+            .values()
+            .all(|volume| volume.copies["a"] == Some(0))
+    });
+    parts[0].run(parts[0].tree.shutdown());
+
+    let dir = scratch.0.join("a/volumes");
+    let entries = std::fs::read_dir(&dir).unwrap();
+    let mut names: Vec<_> = entries.map(|entry| entry.unwrap().file_name()).collect();
+    names.sort();
+    assert_eq!(names, ["files", "log"]);
+    let log = StoreOptions::new()
+        .open_blocking(Files::at(dir.join("log")))
+        .unwrap();
+    let journals = log.journals("volume/");
+    assert_eq!(journals.len(), usize::from(VOLUMES));
+    for name in journals {
+        assert!(log.journal(name).last_sequence() > 0);
+    }
 }
