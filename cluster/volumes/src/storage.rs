@@ -179,6 +179,19 @@ impl Way {
         }
     }
 
+    /// Has reads see all that was written so far, by anybody. Without that a copy could answer that is behind, or still empty.
+    fn catch_up(&self) -> Result<(), StorageError> {
+        // No writer has this epoch, so the step changes nothing.
+        let nothing = Command::Write {
+            folder: self.folder.clone(),
+            epoch: 0,
+            number: 0,
+            changes: Vec::new(),
+        };
+        let attempt = format!("read {}", self.folder);
+        self.command(nothing, &attempt).map(drop)
+    }
+
     fn list(&self) -> Result<BTreeMap<FileName, View>, StorageError> {
         let attempt = format!("list {}", self.folder);
         let (folder, seen) = (self.folder.clone(), self.seen.load(Ordering::Acquire));
@@ -223,7 +236,8 @@ impl Storage for VolumeStorage {
 
     fn list(&mut self) -> Result<Vec<FileInfo>, StorageError> {
         let claimed = self.way.files.locked().clone();
-        let files = claimed.map_or_else(|| self.way.list(), Ok)?;
+        let unclaimed = || self.way.catch_up().and_then(|()| self.way.list());
+        let files = claimed.map_or_else(unclaimed, Ok)?;
         let files = files.into_iter().map(|(name, view)| FileInfo {
             name,
             length: view.length(),
@@ -336,6 +350,9 @@ impl Reader for Way {
                 None => return Err(StorageError::new(StorageErrorKind::NotFound, attempt())),
             },
         };
+        if self.seen.load(Ordering::Acquire) == 0 {
+            self.catch_up()?;
+        }
         let (synced, tail) = view.unwrap_or((u64::MAX, Vec::new()));
         let mut filled = 0;
         while filled < into.len() && offset + (filled as u64) < synced {
@@ -374,5 +391,52 @@ impl fmt::Debug for VolumeStorage {
             "VolumeStorage({} in volume {})",
             self.way.folder, self.way.volume
         )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::files::state::State;
+
+    /// The way to a leader with these steps behind it, and to a copy that takes no more of them than a reader asks for.
+    fn storage(steps: &Arc<Mutex<Vec<Command>>>) -> VolumeStorage {
+        let steps = steps.clone();
+        let caller = move |call, _: &str| {
+            let mut steps = steps.locked();
+            let after = |steps: &[Command]| {
+                let mut state = State::default();
+                let outcome = steps.iter().map(|step| state.apply(step).0).last();
+                (state, outcome.unwrap_or(Outcome::Nothing))
+            };
+            Ok(match call {
+                Call::Write(command) => {
+                    steps.push(command);
+                    let (outcome, seen) = (after(&steps).1, steps.len() as u64);
+                    Served::Written { outcome, seen }
+                }
+                Call::List { folder, seen } => {
+                    Served::Files(after(&steps[..seen as usize]).0.list(&folder))
+                }
+                Call::Read { .. } => unreachable!("nobody reads bytes"),
+            })
+        };
+        VolumeStorage::through(Box::new(caller), "test".into(), 0, "orders".into())
+    }
+
+    #[test]
+    fn who_only_looks_sees_all_that_was_synced_and_does_not_disturb_the_writer() {
+        let steps = Arc::default();
+        let (mut writer, mut looker) = (storage(&steps), storage(&steps));
+        assert!(looker.list().unwrap().is_empty());
+        writer.claim(Epoch(0)).unwrap();
+        let file = FileName::new("1.log").unwrap();
+        writer.create(&file).unwrap();
+        for offset in [0, 3] {
+            writer.append(&file, offset, b"abc").unwrap();
+            writer.sync().unwrap();
+            let lengths = looker.list().unwrap().into_iter().map(|file| file.length);
+            assert_eq!(lengths.collect::<Vec<_>>(), [offset + 3]);
+        }
     }
 }

@@ -31,6 +31,8 @@ pub(crate) struct Machine(Arc<Parts>);
 
 struct Parts {
     inner: Arc<tokio::sync::Mutex<Inner>>,
+    /// Held for a whole checkpoint, and taken before `inner`: one that is built must not overtake one that is installed, nor sweep its files.
+    keeping: tokio::sync::Mutex<()>,
     log: Log,
     /// The next index to be applied.
     applied: watch::Sender<u64>,
@@ -109,6 +111,7 @@ impl Machine {
         let machine = Self(Arc::new(Parts {
             applied: watch::Sender::new(next(inner.last)),
             inner: Arc::new(tokio::sync::Mutex::new(inner)),
+            keeping: tokio::sync::Mutex::default(),
             log,
             sending: AtomicUsize::new(0),
             latest: Mutex::default(),
@@ -294,6 +297,7 @@ impl<R: AsyncRuntime> RaftSnapshotBuilder<Types<R>> for Machine {
     type SnapshotData = Image;
 
     async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
+        let _only = self.0.keeping.lock().await;
         let inner = self.lock().await;
         self.clone().keep::<R>(inner).await
     }
@@ -331,6 +335,7 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for Machine {
 
     /// The bytes have come already.
     async fn install_snapshot(&mut self, _: &SnapshotMeta, image: Image) -> io::Result<()> {
+        let _only = self.0.keeping.lock().await;
         let mut inner = self.lock().await;
         inner.disk.install_incoming();
         let Checkpoint {
