@@ -161,6 +161,7 @@ impl Log {
             position: self.position,
             frame: &mut self.frame,
             marks,
+            snapshots: Vec::new(),
         };
         composer.frame.begin(self.segment.place, self.segment.end);
         // Whoever numbers a type does so before it hands over the first event of it.
@@ -269,6 +270,8 @@ struct Composer<'l> {
     position: u64,
     frame: &'l mut FrameBuilder,
     marks: &'l mut Vec<Mark>,
+    /// The journal and sequence of each new snapshot in the frame. The index does not have them yet.
+    snapshots: Vec<(u32, u64)>,
 }
 
 impl Composer<'_> {
@@ -299,6 +302,18 @@ impl Composer<'_> {
                 });
             }
         }
+        let writes = transaction.writes().iter();
+        for write in writes.filter(|write| write.kind == Kind::Retired) {
+            // Once for each segment, and nothing could bring back what goes with it.
+            let mut journals = index.journals().iter();
+            if let Some(journal) = journals.find(|journal| journal.needs_before(write.sequence)) {
+                return Err(AppendError::Conflict {
+                    journal: journal.name.clone(),
+                    expected: journal.deleted,
+                    found: journal.tail,
+                });
+            }
+        }
         let mut committed = Committed {
             position: 0,
             sequence: 0,
@@ -323,6 +338,9 @@ impl Composer<'_> {
                 _ => (write.sequence, journal.tail),
             };
             journal.tail = tail;
+            if write.kind == Kind::Snapshot {
+                self.snapshots.push((write.journal, sequence));
+            }
             if at == 0 {
                 committed.position = self.position + u64::from(self.frame.count());
             }
@@ -341,6 +359,7 @@ impl Composer<'_> {
             Kind::Events => journal.runs.iter().any(|run| {
                 run.segment == segment && (run.first..run.end).contains(&write.sequence)
             }),
+            Kind::Snapshot if self.snapshots.contains(&(write.journal, write.sequence)) => false,
             Kind::State | Kind::Snapshot => {
                 let mut snapshots = journal.snapshots.iter().flatten();
                 snapshots.any(|snapshot| {

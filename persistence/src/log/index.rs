@@ -321,6 +321,16 @@ impl Journal {
         };
     }
 
+    /// Whether it would lose events, a snapshot or its name with the segments before this one.
+    pub(crate) fn needs_before(&self, segment: u64) -> bool {
+        let goes = |other: u32| u64::from(other) < segment;
+        let is_needed = |run: &Run| goes(run.segment) && run.end > self.deleted + 1;
+        let mut snapshots = self.snapshots.iter().flatten();
+        self.last > 0 && goes(self.home)
+            || self.runs.iter().any(is_needed)
+            || snapshots.any(|snapshot| goes(snapshot.segment))
+    }
+
     /// How many bytes of a run are still needed, roughly.
     pub(crate) fn needed_of(&self, run: &Run) -> u64 {
         let left = run.end - run.first.max(self.deleted + 1).min(run.end);

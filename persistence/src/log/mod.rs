@@ -39,6 +39,8 @@ pub(crate) mod scrub;
 pub(crate) mod segment;
 pub(crate) mod source;
 pub(crate) mod survey;
+#[cfg(test)]
+mod tests;
 pub(crate) mod tidy;
 mod token;
 pub(crate) mod types;

@@ -1,7 +1,9 @@
 //! Frees the space of old segments: writes again what is still needed of them, and retires them.
 //!
 //! It runs beside the writer and hands its writes over like everybody else. The writer checks each of them against the index: what was deleted or replaced
-//! in the meantime is left out.
+//! in the meantime is left out. And it refuses to retire a segment that the index still needs.
+
+use std::sync::Arc;
 
 use super::format::entry::{Kind, Record};
 use super::index::{Journal, Located};
@@ -19,6 +21,8 @@ const PIECE: usize = 256 << 10;
 pub(crate) enum Stopped {
     Append(AppendError),
     Read(ReadError),
+    /// This journal needs something of the segment that was not written again.
+    Needed(Arc<str>),
 }
 
 impl From<AppendError> for Stopped {
@@ -47,6 +51,15 @@ pub(crate) fn tidy(
     shared: &Shared,
     submit: &mut dyn FnMut(Transaction) -> Outcome,
 ) -> Result<(), Stopped> {
+    tidy_in_pieces(shared, PIECE, submit)
+}
+
+/// The same, with so many bytes in a transaction.
+pub(super) fn tidy_in_pieces(
+    shared: &Shared,
+    piece: usize,
+    submit: &mut dyn FnMut(Transaction) -> Outcome,
+) -> Result<(), Stopped> {
     // What is written again may fill segments in turn; those are for the next time.
     let finished = shared.index().finished().count();
     for _ in 0..finished {
@@ -56,9 +69,12 @@ pub(crate) fn tidy(
             break;
         };
         tracing::debug!(segment, "retiring a segment");
-        write_again(shared, segment, submit)?;
+        write_again(shared, segment, piece, submit)?;
         let retire = Write::of_log(Kind::Retired, u64::from(segment) + 1);
-        submit(Transaction::One(retire))?;
+        match submit(Transaction::One(retire)) {
+            Err(AppendError::Conflict { journal, .. }) => return Err(Stopped::Needed(journal)),
+            retired => retired?,
+        };
     }
     Ok(())
 }
@@ -107,6 +123,7 @@ fn for_each_journal(shared: &Shared, mut visit: impl FnMut(u32, &Journal)) {
 fn write_again(
     shared: &Shared,
     segment: u32,
+    piece: usize,
     submit: &mut dyn FnMut(Transaction) -> Outcome,
 ) -> Result<(), Stopped> {
     let mut needs = Vec::new();
@@ -128,6 +145,7 @@ fn write_again(
     shared.types_mut().write_again(segment);
     let mut copies = Copies {
         segment,
+        piece,
         writes: Vec::new(),
         size: 0,
         submit,
@@ -159,6 +177,7 @@ fn write_again(
 /// Writes that are handed over together.
 struct Copies<'s> {
     segment: u32,
+    piece: usize,
     writes: Vec<Write>,
     size: usize,
     submit: &'s mut dyn FnMut(Transaction) -> Outcome,
@@ -177,9 +196,12 @@ impl Copies<'_> {
         while cursor.next() < end {
             batch.clear();
             let left = usize::try_from(end - cursor.next()).unwrap_or(usize::MAX);
-            match cursor.read(shared, &mut batch, PIECE, left) {
-                // Deleted in the meantime.
-                Err(ReadError::Gone { .. }) => return Ok(()),
+            match cursor.read(shared, &mut batch, self.piece, left) {
+                // The first ones were deleted in the meantime. The rest is needed all the same.
+                Err(ReadError::Gone { first }) => {
+                    cursor = Cursor::new(journal, first);
+                    continue;
+                }
                 read => read?,
             }
             batch.truncate_at(end);
@@ -214,7 +236,7 @@ impl Copies<'_> {
             count,
             records,
         });
-        match self.size >= PIECE {
+        match self.size >= self.piece {
             true => self.flush(),
             false => Ok(()),
         }

@@ -32,6 +32,9 @@ pub(super) fn tidy_up(shared: &Shared, submit: &mut dyn FnMut(Transaction) -> Ou
         Err(Stopped::Append(error)) => {
             tracing::warn!(%error, "old segments stay for now");
         }
+        Err(Stopped::Needed(journal)) => {
+            tracing::warn!(%journal, "old segments stay for now, because a journal still needs them");
+        }
         Err(Stopped::Read(error)) => {
             tracing::error!(%error, "old segments stay, because what is needed of them cannot be read");
         }

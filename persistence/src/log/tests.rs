@@ -1,0 +1,207 @@
+//! The writer and the tidier, with the order of their transactions chosen by the test.
+
+#[allow(dead_code, reason = "what other tests need")]
+#[path = "../../tests/common/seeds.rs"]
+mod seeds;
+
+use self::seeds::{Random, for_seeds};
+use super::format::entry::{Kind, Record};
+use super::read::{Batch, Cursor, read_snapshot};
+use super::tidy::tidy_in_pieces;
+use super::{AppendError, Log, OnDamage, Opening, Outcome, Transaction, Write};
+use crate::storage::SimulatedDisk;
+
+/// A log, and what its journals should have.
+struct Written {
+    disk: SimulatedDisk,
+    log: Log,
+    journals: [Known; 4],
+}
+
+#[derive(Clone, Copy, Default)]
+struct Known {
+    deleted: u64,
+    last: u64,
+    /// The sequence of the newest snapshot, and the byte that it consists of.
+    snapshot: Option<(u64, u8)>,
+}
+
+fn open(disk: &SimulatedDisk) -> Log {
+    let opening = Opening {
+        on_damage: OnDamage::Refuse,
+        begins_history: false,
+        is_restoring: false,
+        token: None,
+    };
+    Log::open(Box::new(disk.storage()), opening).unwrap().0
+}
+
+fn write(journal: u32, kind: Kind, sequence: u64, payload: &[u8]) -> Write {
+    let mut write = Write {
+        journal,
+        ..Write::of_log(kind, sequence)
+    };
+    if kind != Kind::Deleted {
+        let record = Record {
+            kind: 0,
+            version: 1,
+            payload,
+        };
+        record.put(&mut write.records);
+        write.count = 1;
+    }
+    write
+}
+
+impl Written {
+    fn new(seed: u64) -> Self {
+        let disk = SimulatedDisk::seeded(seed).file_length(16 << 10);
+        let log = open(&disk);
+        for name in ["a", "b", "c", "d"] {
+            log.shared.index().number(&name.into());
+        }
+        Self {
+            disk,
+            log,
+            journals: Default::default(),
+        }
+    }
+
+    fn event(&mut self, journal: u32, bytes: usize) -> Transaction {
+        let known = &mut self.journals[journal as usize];
+        known.last += 1;
+        let payload = vec![known.last as u8; bytes];
+        Transaction::One(write(journal, Kind::Events, 0, &payload))
+    }
+
+    fn deletion(&mut self, journal: u32, up_to: u64) -> Transaction {
+        let known = &mut self.journals[journal as usize];
+        known.deleted = known.deleted.max(up_to);
+        Transaction::One(write(journal, Kind::Deleted, up_to, &[]))
+    }
+
+    fn snapshot(&mut self, journal: u32, byte: u8) -> Transaction {
+        let known = &mut self.journals[journal as usize];
+        known.snapshot = Some((known.last, byte));
+        Transaction::One(write(journal, Kind::Snapshot, known.last, &[byte]))
+    }
+
+    fn commit(&mut self, transaction: &Transaction) -> Outcome {
+        self.log.commit(&[transaction]).remove(0)
+    }
+
+    fn append(&mut self, journal: u32, events: u64, bytes: usize) {
+        for _ in 0..events {
+            let event = self.event(journal, bytes);
+            self.commit(&event).unwrap();
+        }
+    }
+
+    /// Fills some segments with what nobody needs.
+    fn waste(&mut self) {
+        self.append(3, 5, 10_000);
+        let deletion = self.deletion(3, self.journals[3].last);
+        self.commit(&deletion).unwrap();
+    }
+
+    /// Tidies up. What `others` returns is written before each transaction of the tidier, in the same frame.
+    fn tidy(&mut self, mut others: impl FnMut(&mut Self) -> Vec<Transaction>) {
+        let shared = self.log.shared.clone();
+        let tidied = tidy_in_pieces(&shared, 500, &mut |transaction| {
+            let others = others(self);
+            let all: Vec<_> = others.iter().chain([&transaction]).collect();
+            let mut outcomes = self.log.commit(&all);
+            let outcome = outcomes.pop().unwrap();
+            assert!(outcomes.iter().all(Result::is_ok), "{outcomes:?}");
+            outcome
+        });
+        tidied.unwrap();
+    }
+
+    /// Everything is there, also after a power cut.
+    fn check(mut self) {
+        for _ in 0..2 {
+            let shared = &self.log.shared;
+            for (known, journal) in self.journals.iter().zip(0..) {
+                let mut batch = Batch::default();
+                let mut cursor = Cursor::new(journal, known.deleted + 1);
+                let read = cursor.read(shared, &mut batch, usize::MAX, usize::MAX);
+                read.unwrap();
+                let found = batch.events().map(|(at, event)| (at, event.payload[0]));
+                let expected = (known.deleted + 1..=known.last).map(|at| (at, at as u8));
+                assert!(found.eq(expected), "journal {journal}");
+                let newest = shared.index().journal(journal).and_then(|j| j.snapshots[0]);
+                let newest =
+                    newest.map(|at| (at.sequence, read_snapshot(shared, at).unwrap().2[0]));
+                assert_eq!(newest, known.snapshot, "journal {journal}");
+            }
+            self.disk.cut_power();
+            self.log = open(&self.disk);
+        }
+    }
+}
+
+#[test]
+fn a_deletion_beside_the_tidier_takes_no_other_events_with_it() {
+    let mut written = Written::new(1);
+    written.append(0, 1, 600);
+    written.append(1, 10, 10);
+    written.waste();
+    // With the copy of the first journal, when the events of the second are listed and not read yet.
+    written.tidy(|written| vec![written.deletion(1, 3)]);
+    assert!(written.log.shared.index().oldest > 1);
+    written.check();
+}
+
+#[test]
+fn the_copy_of_a_snapshot_does_not_replace_one_that_was_saved_beside_it() {
+    let mut written = Written::new(1);
+    written.append(0, 1, 10);
+    let old = written.snapshot(0, 1);
+    written.commit(&old).unwrap();
+    written.waste();
+    let mut new = Some(written.snapshot(0, 2));
+    written.tidy(|_| new.take().into_iter().collect());
+    written.check();
+}
+
+#[test]
+fn a_segment_that_is_needed_is_not_retired() {
+    let mut written = Written::new(1);
+    written.append(0, 1, 10);
+    written.waste();
+    let refused = written.commit(&Transaction::One(Write::of_log(Kind::Retired, 2)));
+    assert!(matches!(refused, Err(AppendError::Conflict { .. })));
+    written.check();
+}
+
+#[test]
+fn nothing_is_lost_whatever_is_written_between_the_steps_of_the_tidier() {
+    for_seeds(300, |seed| {
+        let mut random = Random::new(seed);
+        let mut any = |written: &mut Written| {
+            let journal = random.below(3) as u32;
+            let Known { deleted, last, .. } = written.journals[journal as usize];
+            match random.below(6) {
+                0 if last > deleted => written.deletion(journal, last.min(deleted + 2)),
+                1 if last > 0 => written.snapshot(journal, random.below(256) as u8),
+                _ => written.event(journal, 1 + random.below(300) as usize),
+            }
+        };
+        let mut written = Written::new(seed);
+        for _ in 0..2 {
+            for _ in 0..30 {
+                let transaction = any(&mut written);
+                written.commit(&transaction).unwrap();
+            }
+            written.waste();
+            written.tidy(|written| {
+                let earlier = any(written);
+                written.commit(&earlier).unwrap();
+                vec![any(written)]
+            });
+        }
+        assert!(written.log.shared.index().oldest > 1);
+        written.check();
+    });
+}
