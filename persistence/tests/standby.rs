@@ -257,3 +257,129 @@ async fn without_a_copy_a_store_goes_on_alone_after_its_time_and_waits_again_for
     assert!(copy.position() > appended.unwrap().position);
     store.close().await.unwrap();
 }
+
+/// One question and its answer. False: there was nothing new.
+async fn step(copy: &mut Copy, source: &Source) -> bool {
+    let ask = copy.ask();
+    let answer = source.answer(&ask, Duration::ZERO).await.unwrap();
+    copy.take(&answer).unwrap();
+    copy.ask() != ask
+}
+
+/// What would come of it if the copy on this disk took over now.
+async fn promoted(disk: &SimulatedDisk) -> Result<Store, treewarden_persistence::OpenError> {
+    let twin = SimulatedDisk::seeded(0);
+    for (file, bytes) in disk.contents() {
+        twin.put(file, bytes);
+    }
+    StoreOptions::new().inline().open(twin.storage()).await
+}
+
+/// Fills files with what nobody needs, so that the oldest ones go.
+async fn waste(store: &Store, events: u64) {
+    let journal = store.journal("waste");
+    for _ in 0..events {
+        let event = [NewEvent::new("waste", 1, &[7; 5000])];
+        let appended = journal.append(Expected::Any, &event).await.unwrap();
+        journal.delete_to(appended.sequence).await.unwrap();
+    }
+}
+
+/// A copy falls behind, by little or by files that the source has no more, and catches up in part or in full.
+async fn take_over_after_each_step(seed: u64) {
+    let mut random = Random::new(seed);
+    let [here, there] = [seed, !seed].map(|seed| SimulatedDisk::seeded(seed).file_length(16 << 10));
+    let mut store = open(&here, StoreOptions::new()).await;
+    let mut copy = Copy::open(there.storage()).unwrap();
+    // The position of each event, by its number.
+    let mut positions = vec![append(&store.journal("a"), 0).await.unwrap().position];
+    follow(&mut copy, &Source::new(&store)).await.unwrap();
+    let mut had = 1;
+    for round in 0..5 {
+        if random.chance(0.4) {
+            here.cut_power();
+            store = open(&here, StoreOptions::new()).await;
+        }
+        waste(&store, random.below(12) as u64).await;
+        for _ in 0..=random.below(3) {
+            let appended = append(&store.journal("a"), positions.len() as u64).await;
+            positions.push(appended.unwrap().position);
+        }
+        while step(&mut copy, &Source::new(&store)).await {
+            let new = promoted(&there).await.unwrap();
+            assert_eq!(new.id(), store.id());
+            assert!(new.position() >= copy.position());
+            let found = numbers(&new.journal("a")).await;
+            assert!(found.iter().copied().eq(0..found.len() as u64), "{found:?}");
+            let said = ask_position(&copy.ask());
+            had = had.max(positions.partition_point(|position| *position < said));
+            assert!(found.len() >= had, "{found:?} of {had}");
+            had = found.len();
+            if random.chance(0.1) {
+                there.cut_power();
+                copy = Copy::open(there.storage()).unwrap();
+            }
+            if round < 4 && random.chance(0.15) {
+                break;
+            }
+        }
+    }
+    assert_eq!(had, positions.len());
+    let files = there.contents().len();
+    assert!(files <= here.contents().len() + 6, "{files} files");
+}
+
+#[test]
+fn a_copy_that_is_behind_can_take_over_at_any_moment_with_all_that_it_ever_had() {
+    for_seeds(100, |seed| {
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_time()
+            .start_paused(true)
+            .build()
+            .unwrap();
+        runtime.block_on(take_over_after_each_step(seed));
+    });
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_first_copy_does_not_take_over_before_it_is_whole() {
+    let [here, there] = [1, 2].map(|seed| SimulatedDisk::seeded(seed).file_length(16 << 10));
+    let store = open(&here, StoreOptions::new()).await;
+    append(&store.journal("a"), 1).await.unwrap();
+    waste(&store, 20).await;
+    let source = Source::new(&store);
+    let mut copy = Copy::open(there.storage()).unwrap();
+    step(&mut copy, &source).await;
+    assert!(promoted(&there).await.is_err(), "it has a header alone");
+    there.cut_power();
+    copy = Copy::open(there.storage()).unwrap();
+    loop {
+        match promoted(&there).await {
+            Ok(new) => assert_eq!(numbers(&new.journal("a")).await, [1]),
+            Err(error) => {
+                assert!(error.to_string().contains("has not fetched"), "{error}");
+                assert_eq!(copy.position(), 0);
+            }
+        }
+        if !step(&mut copy, &source).await {
+            break;
+        }
+    }
+    promoted(&there).await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_copy_keeps_the_last_append_while_a_restarted_source_writes_it_again() {
+    let [here, there] = [1, 2].map(SimulatedDisk::seeded);
+    let store = open(&here, StoreOptions::new()).await;
+    let mut copy = Copy::open(there.storage()).unwrap();
+    append(&store.journal("a"), 1).await.unwrap();
+    follow(&mut copy, &Source::new(&store)).await.unwrap();
+    here.cut_power();
+    let store = open(&here, StoreOptions::new()).await;
+    while step(&mut copy, &Source::new(&store)).await {
+        let new = promoted(&there).await.unwrap();
+        assert_eq!(numbers(&new.journal("a")).await, [1]);
+        assert_eq!(copy.position(), store.position());
+    }
+}

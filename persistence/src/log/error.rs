@@ -123,6 +123,11 @@ pub enum OpenError {
         /// The file that says so.
         file: FileName,
     },
+    /// This is the beginning of a [copy](crate::standby), which has never had a whole state of its source.
+    Incomplete {
+        /// The file that says so.
+        file: FileName,
+    },
 }
 
 /// What is damaged, where, and how much is certain.
@@ -196,6 +201,11 @@ impl fmt::Display for OpenError {
                 f,
                 "the store was not opened: a backup was being restored here, which was interrupted ({file} says so). Remove this directory, and \
                  restore again"
+            ),
+            Self::Incomplete { file } => write!(
+                f,
+                "the store was not opened: this copy has not fetched enough of its source to take its place ({file} says so). Let it follow \
+                 until it has, open another copy, or restore a backup"
             ),
         }
     }

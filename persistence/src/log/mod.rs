@@ -7,6 +7,7 @@
 //! | `chain` | which segments belong to the log (pure) |
 //! | `survey` | what is in the files: reads, and changes nothing |
 //! | `opening` | what happens when a log is opened for writing |
+//! | `gap` | which files of a copy count while it lacks retired segments |
 //! | `token` | who may open it: nobody with a lower token than the last |
 //! | `commit` | writes a group of appends as one frame |
 //! | `segment` | begins and finishes segments |
@@ -29,6 +30,7 @@ mod chain;
 mod commit;
 mod error;
 pub(crate) mod format;
+pub(crate) mod gap;
 mod hold;
 pub(crate) mod index;
 mod opening;

@@ -1,4 +1,7 @@
 //! The files of a copy: the same bytes as those of its source, checked before they are written.
+//!
+//! After each answer the files are a log that can take over, with everything that they ever had. So nothing is cut or removed before what takes its
+//! place is durable here.
 
 use std::fmt;
 use std::time::Duration;
@@ -8,13 +11,14 @@ use tokio::time::Instant;
 use super::StandbyError;
 use super::message::{Answer, Ask, At, Next};
 use super::source::{damaged, history};
-use crate::log::format::frame::{FrameHead, Holds};
-use crate::log::format::header::{Header, Unreadable};
+use crate::log::format::entry::{Entry, Kind};
+use crate::log::format::frame::{FrameHead, HEADER, Holds};
+use crate::log::format::header::{self, Header, Unreadable};
 use crate::log::format::{VERSION, table};
 use crate::log::scan::{Expected, frame_at, scan};
 use crate::log::source::Buffered;
 use crate::log::survey::{PIECE, Survey, start_of};
-use crate::log::{self, OnDamage, OpenError, STANDBY, file_of, segment_of};
+use crate::log::{self, OnDamage, OpenError, STANDBY, file_of, gap, segment_of};
 use crate::storage::closing::claim;
 use crate::storage::{Epoch, FileName, Storage};
 
@@ -28,6 +32,9 @@ pub struct Copy {
     at: Option<Current>,
     /// Its files of the log.
     segments: Vec<u64>,
+    /// Where its log ends, as long as the current segment does not count: it has no frame, is behind a gap, or ends with a void frame.
+    had: Option<u64>,
+    gap: Option<Gap>,
     source: Option<SourceSeen>,
     /// When it last had everything, or was opened.
     level_at: Instant,
@@ -41,6 +48,15 @@ struct Current {
     /// Where the next frame goes.
     expected: Expected,
     is_finished: bool,
+}
+
+/// Segments that the source had retired before the copy had them. See [`gap`].
+#[derive(Clone, Copy, Debug)]
+struct Gap {
+    /// The segments from this one on are behind it.
+    behind: u64,
+    /// The last one that is missing.
+    missing: u64,
 }
 
 /// What the source said last.
@@ -74,18 +90,27 @@ impl Copy {
             log::check(&files)?;
         }
         claim(&mut *storage, Epoch(0))?;
-        let files = storage.list()?;
+        let (files, is_incomplete) = match gap::settle(&mut *storage) {
+            Err(OpenError::Incomplete { .. }) => (storage.list()?, true),
+            files => (files?, false),
+        };
         let marker = marker();
         if !files.iter().any(|file| file.name == marker) {
             storage.create(&marker)?;
             storage.truncate(&marker, 0)?;
         }
-        let members = Survey::new(storage.reader(), OnDamage::Refuse).members(&files)?;
+        let whole = if is_incomplete { &[] } else { &files[..] };
+        let members = Survey::new(storage.reader(), OnDamage::Refuse).members(whole)?;
         let segments = files.iter().filter_map(|file| segment_of(&file.name));
         let mut copy = Self {
             id: log::random()?,
             at: None,
             segments: segments.collect(),
+            had: is_incomplete.then_some(0),
+            gap: is_incomplete.then_some(Gap {
+                behind: 0,
+                missing: u64::MAX,
+            }),
             source: None,
             level_at: Instant::now(),
             storage,
@@ -127,9 +152,16 @@ impl Copy {
         })
     }
 
-    /// Behind the last entry that it has, durably.
+    /// Behind the last entry that it has, durably, and would have if it took over now.
+    ///
+    /// A copy that needs files which its source has no more stays where it was, until it has all that takes their place.
     #[must_use]
     pub fn position(&self) -> u64 {
+        self.had.unwrap_or_else(|| self.fetched())
+    }
+
+    /// Where it goes on.
+    fn fetched(&self) -> u64 {
         self.at.as_ref().map_or(0, |at| at.expected.position)
     }
 
@@ -156,7 +188,7 @@ impl Copy {
         });
         let ask = Ask {
             copy: self.id,
-            synced: self.position(),
+            synced: self.position().min(self.fetched()),
             at,
         };
         ask.encode()
@@ -168,7 +200,10 @@ impl Copy {
     ///
     /// See [`StandbyError`].
     pub fn answer(&mut self, ask: &[u8]) -> Result<Vec<u8>, StandbyError> {
-        let (files, reader) = (self.storage.list()?, self.storage.reader());
+        let (mut files, reader) = (self.storage.list()?, self.storage.reader());
+        if let Some(gap) = self.gap {
+            files.retain(|file| segment_of(&file.name) < Some(gap.behind));
+        }
         let members = Survey::new(reader.clone(), OnDamage::Refuse).members(&files)?;
         super::source::answer(&reader, &members.headers, self.position(), ask)
     }
@@ -181,21 +216,74 @@ impl Copy {
     pub fn take(&mut self, answer: &[u8]) -> Result<(), StandbyError> {
         let asked_at = Instant::now();
         let answer = Answer::decode(answer)?;
+        let mut oldest = None;
         match answer.next {
             Next::Nothing => {}
             Next::Segment(header) => self.begin(&header)?,
-            Next::Frames { bytes, is_end } => self.add(&bytes, is_end)?,
-            Next::Void { position } => self.cut_to(position)?,
+            Next::Frames { bytes, is_end } => oldest = self.add(&bytes, is_end)?,
+            Next::Void { position } => self.end_at(position)?,
             Next::Diverged { position } => return Err(StandbyError::Diverged { position }),
         }
-        self.remove(|segment| segment < answer.oldest)?;
         self.storage.sync()?;
+        if let Some(oldest) = oldest {
+            self.count(oldest, answer.oldest)?;
+        }
         self.source = Some(SourceSeen {
             position: answer.position,
         });
         if self.position() >= answer.position {
             self.level_at = asked_at;
         }
+        Ok(())
+    }
+
+    /// The current segment has durable frames, and the log needs no segment before `oldest`. It counts now, unless a gap is still open.
+    fn count(&mut self, oldest: u64, oldest_of_source: u64) -> Result<(), StandbyError> {
+        if let Some(Gap { behind, missing }) = self.gap {
+            if missing > 0 && oldest <= missing {
+                return Ok(());
+            }
+            let before = self.segments.extract_if(.., |segment| *segment < behind);
+            gap::close(&mut *self.storage, behind, before)?;
+            self.gap = None;
+        }
+        self.had = None;
+        // Not by an entry: the source may have sent it before its sync, and lose it.
+        let by_header = self.at.as_ref().map_or(0, |at| at.header.oldest);
+        self.remove(|segment| segment < by_header.min(oldest_of_source))
+    }
+
+    /// Notes it if the segment with this header does not go on where the copy ends.
+    fn note_gap(&mut self, header: &Header) -> Result<(), StandbyError> {
+        let missing = header.previous;
+        let first = self.gap.map_or(0, |gap| gap.behind);
+        let has_previous = missing >= first && self.segments.contains(&missing);
+        let is_first = missing == 0 && self.gap.is_none();
+        if is_first || has_previous && self.fetched() >= header.position {
+            return Ok(());
+        }
+        let behind = match self.gap {
+            // What was fetched behind the last gap will never be whole.
+            Some(Gap { behind, .. }) => {
+                self.at = None;
+                self.remove(|segment| segment >= behind)?;
+                self.storage.sync()?;
+                behind
+            }
+            None => {
+                // A first segment without a frame is nothing to go back to.
+                let has_log =
+                    self.segments.len() > 1 || self.at.as_ref().is_some_and(Current::is_used);
+                if !has_log {
+                    self.at = None;
+                    self.remove(|_| true)?;
+                }
+                let behind = if has_log { header.segment } else { 0 };
+                gap::mark(&mut *self.storage, behind)?;
+                behind
+            }
+        };
+        self.gap = Some(Gap { behind, missing });
         Ok(())
     }
 
@@ -208,6 +296,8 @@ impl Copy {
                 understands: VERSION,
             }),
         })?;
+        self.had = Some(self.position());
+        self.note_gap(&header)?;
         let file = file_of(header.segment);
         self.storage.create(&file)?;
         self.segments.push(header.segment);
@@ -224,12 +314,23 @@ impl Copy {
         Ok(())
     }
 
-    fn add(&mut self, bytes: &[u8], is_end: bool) -> Result<(), StandbyError> {
+    /// Returns the oldest segment that the log needs, as far as that was seen, if the current one has a frame.
+    fn add(&mut self, bytes: &[u8], is_end: bool) -> Result<Option<u64>, StandbyError> {
         let Some(at) = &mut self.at else {
             return Err(StandbyError::NotUnderstood);
         };
         let from = at.expected.offset;
-        let end = check(at, bytes).ok_or_else(|| damaged(at.header.segment, from))?;
+        let mut oldest = at.header.oldest;
+        let end = check(at, bytes, |mut body| {
+            while self.gap.is_some()
+                && let Some((entry, _)) = Entry::take(&mut body)
+            {
+                if entry.kind == Kind::Retired {
+                    oldest = oldest.max(entry.sequence);
+                }
+            }
+        });
+        let end = end.ok_or_else(|| damaged(at.header.segment, from))?;
         let (frames, table) = bytes.split_at((end.offset - from) as usize);
         if !frames.is_empty() {
             self.storage.append(&at.file, from, frames)?;
@@ -237,18 +338,22 @@ impl Copy {
         if is_end {
             // What was reserved behind it would hide the table.
             self.storage.truncate(&at.file, end.offset)?;
-            if !table.is_empty() {
+            // One that a later process has added can tell of entries in the next segment, which the copy may never get.
+            let head = FrameHead::length_claimed(table).and_then(|length| {
+                FrameHead::check(at.header.place(), end.offset, table.get(..length)?)
+            });
+            if head.is_some_and(|head| head.epoch == at.header.epoch) {
                 self.storage.append(&at.file, end.offset, table)?;
             }
         }
         at.expected = end;
         at.is_finished = is_end;
-        Ok(())
+        Ok(at.is_used().then_some(oldest))
     }
 
-    /// Gives up what the source does not have behind this position.
-    fn cut_to(&mut self, position: u64) -> Result<(), StandbyError> {
-        let reader = self.storage.reader();
+    /// The segment ends at this position. What is behind it stays: it may have been answered, and counts until the next segment has it again.
+    fn end_at(&mut self, position: u64) -> Result<(), StandbyError> {
+        let (reader, had) = (self.storage.reader(), self.position());
         let Some(at) = &mut self.at else {
             return Err(StandbyError::NotUnderstood);
         };
@@ -256,9 +361,9 @@ impl Copy {
         let (place, start) = (at.header.place(), start_of(&at.header));
         let end = scan(place, &mut source, start, Some(position), |_| {});
         let end = end.map_err(|_| StandbyError::Diverged { position })?;
-        self.storage.truncate(&at.file, end.expected.offset)?;
         at.expected = end.expected;
-        at.is_finished = false;
+        at.is_finished = true;
+        self.had = Some(had);
         Ok(())
     }
 
@@ -272,8 +377,15 @@ impl Copy {
     }
 }
 
-/// Where the frames in `bytes` end. `None`: they are not those that follow.
-fn check(at: &Current, mut bytes: &[u8]) -> Option<Expected> {
+impl Current {
+    /// Whether it has a frame.
+    fn is_used(&self) -> bool {
+        self.expected.offset > header::LENGTH
+    }
+}
+
+/// Where the frames in `bytes` end; `visit` gets the entries of each. `None`: they are not those that follow.
+fn check(at: &Current, mut bytes: &[u8], mut visit: impl FnMut(&[u8])) -> Option<Expected> {
     let (place, mut expected) = (at.header.place(), at.expected);
     while !bytes.is_empty() {
         let length = FrameHead::length_claimed(bytes)?;
@@ -287,6 +399,7 @@ fn check(at: &Current, mut bytes: &[u8]) -> Option<Expected> {
             let is_whole = table::find(place, rest, end) == Some(expected.offset);
             return is_whole.then_some(expected);
         }
+        visit(&bytes[HEADER..length]);
         expected = expected.behind(&head);
         bytes = rest;
     }
