@@ -383,3 +383,23 @@ async fn a_copy_keeps_the_last_append_while_a_restarted_source_writes_it_again()
         assert_eq!(copy.position(), store.position());
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn no_append_is_answered_on_the_word_of_a_copy_that_has_other_events() {
+    let [here, there] = [1, 2].map(SimulatedDisk::seeded);
+    let store = open(&here, StoreOptions::new()).await;
+    let mut copy = Copy::open(there.storage()).unwrap();
+    follow(&mut copy, &Source::new(&store)).await.unwrap();
+    for number in 0..10 {
+        append(&store.journal("a"), number).await.unwrap();
+    }
+    drop((store, copy));
+
+    let new = open(&there, StoreOptions::new().standby(None)).await;
+    let mut old = Copy::open(here.storage()).unwrap();
+    let followed = follow(&mut old, &Source::new(&new)).await;
+    assert!(matches!(followed, Err(StandbyError::Diverged { .. })));
+    let appending = append(&new.journal("a"), 10);
+    let answered = tokio::time::timeout(Duration::from_secs(60), appending).await;
+    assert!(answered.is_err(), "{answered:?}");
+}

@@ -65,18 +65,18 @@ impl Source {
     /// See [`StandbyError`]. The copy may ask again.
     pub async fn answer(&self, ask: &[u8], patience: Duration) -> Result<Vec<u8>, StandbyError> {
         let ask = Arc::new(Ask::decode(ask)?);
+        let synced = ask.synced;
         let deadline = Instant::now() + patience;
-        let store = self.store()?;
-        let mut written = store.written();
-        store.has_copy(ask.synced);
-        drop(store);
+        let mut written = self.store()?.written();
         loop {
             let position = *written.borrow_and_update();
             let (next, oldest) = {
                 let (store, ask) = (self.store()?, ask.clone());
                 let shared = store.inner.shared.clone();
                 let look = move || next(&shared, ask.at.as_ref());
-                crate::store::blocking(&store, look).await?
+                let (next, oldest, common) = crate::store::blocking(&store, look).await?;
+                store.has_copy(common.min(synced));
+                (next, oldest)
             };
             let is_over = next != Next::Nothing
                 || !matches!(timeout_at(deadline, written.changed()).await, Ok(Ok(())));
@@ -98,8 +98,8 @@ impl fmt::Debug for Source {
     }
 }
 
-/// What comes next, and the oldest segment that is needed.
-fn next(shared: &Shared, at: Option<&At>) -> Result<(Next, u64), StandbyError> {
+/// What comes next, the oldest segment that is needed, and how far the copy is known to have the same entries.
+fn next(shared: &Shared, at: Option<&At>) -> Result<(Next, u64, u64), StandbyError> {
     loop {
         let log = Log {
             store: shared.store,
@@ -112,7 +112,9 @@ fn next(shared: &Shared, at: Option<&At>) -> Result<(Next, u64), StandbyError> {
             Err(StandbyError::Storage(error)) if error.kind == StorageErrorKind::NotFound => {}
             next => {
                 let oldest = log.segments.keys().next().copied().unwrap_or_default();
-                return Ok((next?, oldest.into()));
+                let next = next?;
+                let common = at.map_or(0, |at| log.common(at, &next));
+                return Ok((next, oldest.into(), common));
             }
         }
     }
@@ -194,6 +196,19 @@ impl Log<'_> {
                 bytes,
                 is_end: has_table,
             }),
+        }
+    }
+
+    /// Before this position the copy has the entries of this log, if `next` is what it is told. Its own position says nothing of that.
+    fn common(&self, at: &At, next: &Next) -> u64 {
+        if matches!(next, Next::Diverged { .. }) {
+            return 0;
+        }
+        let segment = at.segment as u32;
+        match self.segments.range(segment + 1..).next() {
+            Some((_, &bound)) => at.expected.position.min(bound),
+            None if self.segments.contains_key(&segment) => at.expected.position,
+            None => 0,
         }
     }
 
