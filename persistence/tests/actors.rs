@@ -6,8 +6,9 @@ use treewarden_persistence::actor::{
     CodecError, Effects, EventSourced, PersistentChild, PersistentOptions, Snapshots, StateEffects,
     StateStored, Stored,
 };
+use treewarden_persistence::standby::{Copy, Source};
 use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
-use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions};
+use treewarden_persistence::{Expected, Journal, NewEvent, Store, StoreOptions};
 use treewarden_runtime::{ActorRef, AskError, Failure, Reply, System};
 use treewarden_supervisor::{Child, Supervisor, Tree};
 
@@ -301,4 +302,80 @@ async fn an_actor_can_write_its_whole_state_instead_of_events() {
     assert_eq!(refused, Err(AskError::CrashedWhileHandling));
     assert_eq!(find(&tree).ask(Msg::Total).await, Ok(9));
     tree.shutdown().await;
+}
+
+/// Does what it is told, and answers nothing.
+struct Scribe(Journal);
+
+enum Note {
+    Event(u64),
+    /// Writes its state to another journal, as `deliver` and `timer` do.
+    Beside,
+    /// The same with more than a store takes, and an event.
+    TooMuch,
+}
+
+impl EventSourced for Scribe {
+    type Msg = Note;
+    type Event = Added;
+    type State = Total;
+    type Error = Failure;
+
+    fn apply(state: &mut Total, event: &Added) {
+        state.0 += event.0;
+    }
+
+    async fn handle(
+        &mut self,
+        note: Note,
+        state: &Total,
+        cx: &mut Effects<'_, Self>,
+    ) -> Result<(), Failure> {
+        let total = state.0.to_le_bytes();
+        match note {
+            Note::Event(n) => cx.persist(Added(n)),
+            Note::Beside => {
+                cx.persist_beside(&self.0, Expected::Any, NewEvent::new("total", 1, &total));
+            }
+            Note::TooMuch => {
+                cx.persist(Added(1));
+                let name = "long".repeat(1000);
+                cx.persist_beside(&self.0, Expected::Any, NewEvent::new(&name, 1, &total));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Has an actor that is never restarted handle these at once, after `before`. Returns the last sequences of its journal and the other.
+async fn scribble(before: impl FnOnce(&SimulatedDisk, &Journal), notes: [Note; 2]) -> (u64, u64) {
+    let disk = SimulatedDisk::seeded(1);
+    let store = open(&disk).await;
+    let (own, other) = (store.journal("own"), store.journal("other"));
+    let scribe = PersistentOptions::new().actor(Scribe(other.clone()), &own);
+    let scribe = System::new("test").spawn(scribe);
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    before(&disk, &own);
+    for note in notes {
+        assert!(scribe.tell(note).await.is_ok());
+    }
+    scribe.closed().await;
+    (own.last_sequence(), other.last_sequence())
+}
+
+#[tokio::test(start_paused = true)]
+async fn no_event_is_written_behind_one_that_met_another_writer() {
+    let other_writer = |_: &SimulatedDisk, own: &Journal| {
+        drop(own.append(Expected::At(0), &[NewEvent::new("added", 1, &[7])]));
+    };
+    let notes = [Note::Event(1), Note::Event(2)];
+    assert_eq!(scribble(other_writer, notes).await, (1, 0));
+}
+
+#[tokio::test(start_paused = true)]
+async fn nothing_is_written_to_other_journals_behind_an_event_that_was_refused() {
+    let full = |disk: &SimulatedDisk, _: &Journal| disk.inject(Operation::Append, 0, Fault::IsFull);
+    assert_eq!(scribble(full, [Note::Event(1), Note::Beside]).await, (0, 0));
+    let notes = [Note::TooMuch, Note::Beside];
+    assert_eq!(scribble(|_, _| {}, notes).await, (0, 0));
 }

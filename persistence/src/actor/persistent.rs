@@ -13,6 +13,7 @@ use super::held::{Effect, Held, HeldBack, happen};
 use super::recovery;
 use super::snapshots::Since;
 use super::stored::Stored;
+use crate::log::Series;
 use crate::{Expected, Journal, NewEvent, Transaction};
 
 /// An [`EventSourced`] actor with its state and journal, as an [`Actor`].
@@ -24,6 +25,8 @@ pub struct Persistent<A: EventSourced> {
     journal: Journal,
     /// The sequence of the last event in `state`.
     last: u64,
+    /// What this incarnation writes: `state` has the events of all of it, written or not.
+    series: Series,
     held: Arc<HeldBack>,
     since_snapshot: Since,
     options: PersistentOptions<A>,
@@ -36,6 +39,7 @@ impl<A: EventSourced> Persistent<A> {
             state: A::State::default(),
             journal,
             last: 0,
+            series: Series::default(),
             held: Arc::default(),
             since_snapshot: Since::new(0),
             options,
@@ -87,7 +91,7 @@ impl<A: EventSourced> Persistent<A> {
             }
             return Ok(());
         };
-        let mut appending = transaction.commit();
+        let mut appending = transaction.commit_in(&mut self.series);
         appending.queued().await;
         hold(
             &self.held,

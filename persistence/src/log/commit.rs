@@ -1,5 +1,7 @@
 //! Group commit: many transactions, one frame, one sync.
 
+use std::sync::{Arc, OnceLock};
+
 use super::format::entry::{Entry, HEAD_MAX, Kind};
 use super::format::frame::{FrameBuilder, FrameHead, HEADER, Holds};
 use super::format::varint;
@@ -15,6 +17,24 @@ pub(crate) const TRANSACTION_MAX: usize = 16 << 20;
 pub(crate) enum Transaction {
     One(Write),
     Several(Vec<Write>),
+    /// Written only if all before it in its series were.
+    #[cfg_attr(
+        not(any(test, feature = "actors")),
+        expect(dead_code, reason = "only actors write series")
+    )]
+    InSeries(Vec<Write>, Series),
+}
+
+/// Transactions of which each builds on the one before, and does not wait for it. Once one is refused, all later ones are, with the same error.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Series(Arc<OnceLock<AppendError>>);
+
+impl Series {
+    /// One that has ended with this refusal.
+    #[cfg(feature = "actors")]
+    pub(crate) fn ended(error: AppendError) -> Self {
+        Self(Arc::new(error.into()))
+    }
 }
 
 /// What one transaction writes to one journal.
@@ -75,8 +95,24 @@ impl Transaction {
     pub(crate) fn writes(&self) -> &[Write] {
         match self {
             Self::One(write) => std::slice::from_ref(write),
-            Self::Several(writes) => writes,
+            Self::Several(writes) | Self::InSeries(writes, _) => writes,
         }
+    }
+
+    /// Why one before it in its series was not written.
+    fn refusal(&self) -> Option<&AppendError> {
+        match self {
+            Self::InSeries(_, series) => series.0.get(),
+            _ => None,
+        }
+    }
+
+    /// It is not written, and ends its series.
+    fn refuse(&self, error: &AppendError) -> Outcome {
+        if let Self::InSeries(_, series) = self {
+            series.0.get_or_init(|| error.clone());
+        }
+        Err(error.clone())
     }
 
     /// About as many bytes as it takes on the disk.
@@ -89,7 +125,9 @@ impl Transaction {
 impl Log {
     /// Writes these transactions as one frame, and returns when it is durable, with one outcome for each.
     pub(crate) fn commit(&mut self, transactions: &[&Transaction]) -> Vec<Outcome> {
-        let refuse_all = |error: AppendError| vec![Err(error); transactions.len()];
+        let refuse_all = |error: AppendError| -> Vec<Outcome> {
+            transactions.iter().map(|one| one.refuse(&error)).collect()
+        };
         if let Some(ended) = &self.ended {
             return refuse_all(ended.refusal());
         }
@@ -116,8 +154,10 @@ impl Log {
                     Some(Ended::Fenced(_)) => AppendError::Fenced(error),
                     Some(_) => AppendError::Unknown(error),
                 };
-                for outcome in outcomes.iter_mut().filter(|outcome| outcome.is_ok()) {
-                    *outcome = Err(error.clone());
+                for (outcome, transaction) in outcomes.iter_mut().zip(transactions) {
+                    if outcome.is_ok() {
+                        *outcome = transaction.refuse(&error);
+                    }
                 }
             }
         }
@@ -178,7 +218,8 @@ impl Log {
         }
         let mut outcomes = Vec::with_capacity(transactions.len());
         for transaction in transactions {
-            outcomes.push(composer.add(&mut index, transaction));
+            let added = composer.add(&mut index, transaction);
+            outcomes.push(added.or_else(|error| transaction.refuse(&error)));
         }
         outcomes
     }
@@ -276,6 +317,9 @@ struct Composer<'l> {
 
 impl Composer<'_> {
     fn add(&mut self, index: &mut Index, transaction: &Transaction) -> Outcome {
+        if let Some(error) = transaction.refusal() {
+            return Err(error.clone());
+        }
         let bytes = transaction.size();
         if bytes > TRANSACTION_MAX {
             return Err(AppendError::TooLarge {

@@ -53,6 +53,8 @@ use std::sync::{
     Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard, Weak,
 };
 
+#[cfg(any(test, feature = "actors"))]
+pub(crate) use self::commit::Series;
 pub(crate) use self::commit::{Outcome, TRANSACTION_MAX, Transaction, Write};
 pub use self::error::{AppendError, Damage, OpenError, ReadError};
 pub use self::format::StoreId;

@@ -8,7 +8,7 @@ use self::seeds::{Random, for_seeds};
 use super::format::entry::{Kind, Record};
 use super::read::{Batch, Cursor, read_snapshot};
 use super::tidy::tidy_in_pieces;
-use super::{AppendError, Log, OnDamage, Opening, Outcome, Transaction, Write};
+use super::{AppendError, Log, OnDamage, Opening, Outcome, Series, Transaction, Write};
 use crate::storage::SimulatedDisk;
 
 /// A log, and what its journals should have.
@@ -204,4 +204,29 @@ fn nothing_is_lost_whatever_is_written_between_the_steps_of_the_tidier() {
         assert!(written.log.shared.index().oldest > 1);
         written.check();
     });
+}
+
+#[test]
+fn a_refusal_ends_its_series_within_the_frame_and_no_other() {
+    let mut written = Written::new(1);
+    let (one, other) = (Series::default(), Series::default());
+    let event = |series: &Series, expected| {
+        let write = Write {
+            expected,
+            ..write(0, Kind::Events, 0, b"event")
+        };
+        Transaction::InSeries(vec![write], series.clone())
+    };
+    let outcomes = written.log.commit(&[
+        &event(&one, Some(0)),
+        &event(&other, Some(0)),
+        &event(&other, Some(1)),
+        &event(&other, None),
+        &event(&one, Some(1)),
+    ]);
+    let are_written = outcomes.iter().map(Result::is_ok);
+    assert!(
+        are_written.eq([true, false, false, false, true]),
+        "{outcomes:?}"
+    );
 }

@@ -93,6 +93,18 @@ impl Transaction {
             None => Appending::new(&self.store, log::Transaction::Several(self.writes)),
         }
     }
+
+    /// Queues it behind the others of a series: it is written only if they all were.
+    #[cfg(feature = "actors")]
+    pub(crate) fn commit_in(self, series: &mut log::Series) -> Appending {
+        if let Some(error) = self.refused {
+            // For later ones alone: those that are queued do not build on it.
+            *series = log::Series::ended(error.clone());
+            return Appending::refused(error);
+        }
+        let transaction = log::Transaction::InSeries(self.writes, series.clone());
+        Appending::new(&self.store, transaction)
+    }
 }
 
 pub(super) fn events_of(
