@@ -379,3 +379,19 @@ async fn nothing_is_written_to_other_journals_behind_an_event_that_was_refused()
     let notes = [Note::TooMuch, Note::Beside];
     assert_eq!(scribble(|_, _| {}, notes).await, (0, 0));
 }
+
+#[tokio::test(start_paused = true)]
+async fn an_actor_recovers_and_answers_while_the_disk_is_full() {
+    let disk = SimulatedDisk::seeded(1);
+    let store = open(&disk).await;
+    let tree = start(vec![numbers(&store)]).await;
+    let actor = find(&tree);
+    for _ in 0..1000 {
+        disk.inject(Operation::Append, 0, Fault::IsFull);
+    }
+    let refused = actor.ask(|reply| Msg::Add(3, reply)).await;
+    assert_eq!(refused, Err(AskError::CrashedWhileHandling));
+    assert_eq!(actor.ask(Msg::Total).await, Ok(0));
+    assert_eq!(actor.incarnation(), 2);
+    tree.shutdown().await;
+}

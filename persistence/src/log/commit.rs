@@ -89,6 +89,14 @@ pub(crate) struct Committed {
     pub(crate) sequence: u64,
 }
 
+impl Committed {
+    /// Of a transaction without writes.
+    const NOTHING: Self = Self {
+        position: 0,
+        sequence: 0,
+    };
+}
+
 pub(crate) type Outcome = Result<Committed, AppendError>;
 
 impl Transaction {
@@ -132,11 +140,20 @@ impl Log {
             return refuse_all(ended.refusal());
         }
         let size: usize = transactions.iter().map(|t| t.size()).sum();
+        if size == 0 {
+            // They only wait for those before them, and need no room.
+            return vec![Ok(Committed::NOTHING); transactions.len()];
+        }
         if !self.segment.has_room((size + HEADER) as u64)
             && let Err(error) = self.roll()
         {
             if error.kind == StorageErrorKind::Full {
-                return refuse_all(AppendError::Full(error));
+                let error = AppendError::Full(error);
+                let outcome = |one: &&Transaction| match one.writes() {
+                    [] => Ok(Committed::NOTHING),
+                    _ => one.refuse(&error),
+                };
+                return transactions.iter().map(outcome).collect();
             }
             return refuse_all(self.end(error).refusal());
         }
@@ -154,8 +171,9 @@ impl Log {
                     Some(Ended::Fenced(_)) => AppendError::Fenced(error),
                     Some(_) => AppendError::Unknown(error),
                 };
+                let is_lost = |one: &Transaction| self.ended.is_some() || !one.writes().is_empty();
                 for (outcome, transaction) in outcomes.iter_mut().zip(transactions) {
-                    if outcome.is_ok() {
+                    if outcome.is_ok() && is_lost(transaction) {
                         *outcome = transaction.refuse(&error);
                     }
                 }
@@ -358,10 +376,7 @@ impl Composer<'_> {
                 });
             }
         }
-        let mut committed = Committed {
-            position: 0,
-            sequence: 0,
-        };
+        let mut committed = Committed::NOTHING;
         let last = transaction.writes().len().saturating_sub(1);
         for (at, write) in transaction.writes().iter().enumerate() {
             if !write.kind.is_of_a_journal() {
