@@ -381,6 +381,34 @@ async fn nothing_is_written_to_other_journals_behind_an_event_that_was_refused()
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_actor_tells_of_no_recovered_event_that_no_copy_has_if_answers_wait_for_one() {
+    let options = StoreOptions::new().inline().standby(None);
+    let store = options
+        .open(SimulatedDisk::seeded(1).storage())
+        .await
+        .unwrap();
+    let source = Source::new(&store);
+    let mut copy = Copy::open(SimulatedDisk::seeded(2).storage()).unwrap();
+    let journal = store.journal("numbers");
+    let append = || drop(journal.append(Expected::Any, &[NewEvent::new("added", 1, &[1])]));
+    append();
+    let actor = System::new("test").spawn(PersistentOptions::new().actor(Numbers, &journal));
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    for is_level in [false, true] {
+        while copy.position() < store.position() {
+            let answer = source.answer(&copy.ask(), Duration::ZERO).await;
+            copy.take(&answer.unwrap()).unwrap();
+        }
+        if !is_level {
+            append();
+        }
+        source.answer(&copy.ask(), Duration::ZERO).await.unwrap();
+        let total = actor.ask(Msg::Total).timeout(Duration::from_secs(60)).await;
+        assert_eq!(total.ok(), is_level.then_some(20));
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_actor_recovers_and_answers_while_the_disk_is_full() {
     let disk = SimulatedDisk::seeded(1);
     let store = open(&disk).await;

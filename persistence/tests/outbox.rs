@@ -12,6 +12,7 @@ use treewarden_persistence::actor::{CodecError, Effects, EventSourced, Persisten
 use treewarden_persistence::outbox::{
     Delivery, NotDelivered, Outbox, OutboxError, Outgoing, SenderOptions,
 };
+use treewarden_persistence::standby::{Copy, Source};
 use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
 use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions};
 use treewarden_resilience::IdempotencyKey;
@@ -603,4 +604,42 @@ async fn survive(seed: u64) {
     for (number, key) in queued {
         assert_eq!(seen.get(&number), Some(&key), "{number}");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn nothing_is_sent_that_no_copy_has_if_answers_wait_for_one() {
+    let options = StoreOptions::new().inline().standby(None);
+    let store = options
+        .open(SimulatedDisk::seeded(1).storage())
+        .await
+        .unwrap();
+    let source = Source::new(&store);
+    let mut copy = Copy::open(SimulatedDisk::seeded(2).storage()).unwrap();
+    let (outbox, receiver) = (Outbox::new(&store, "out"), Receiver::new());
+    let tree = start(vec![receiver.sender(&outbox)]).await;
+    let queue = |number| {
+        let added = outbox.add_to(store.transaction(), Number(number));
+        drop(added.unwrap().0.commit());
+    };
+    let fetch = async |copy: &mut Copy| {
+        while copy.position() < store.position() {
+            let answer = source.answer(&copy.ask(), Duration::ZERO).await;
+            copy.take(&answer.unwrap()).unwrap();
+        }
+    };
+    let confirm = async |copy: &Copy| {
+        source.answer(&copy.ask(), Duration::ZERO).await.unwrap();
+        sleep(Duration::from_secs(60)).await;
+    };
+    queue(1);
+    fetch(&mut copy).await;
+    queue(2);
+    confirm(&copy).await;
+    assert!(!receiver.numbers().contains(&2));
+    for _ in 0..3 {
+        fetch(&mut copy).await;
+        confirm(&copy).await;
+    }
+    assert_eq!(receiver.numbers(), [1, 2]);
+    end(&tree).await;
 }

@@ -403,3 +403,39 @@ async fn no_append_is_answered_on_the_word_of_a_copy_that_has_other_events() {
     let answered = tokio::time::timeout(Duration::from_secs(60), appending).await;
     assert!(answered.is_err(), "{answered:?}");
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_reader_gets_nothing_that_no_copy_has_if_answers_wait_for_one() {
+    use treewarden_persistence::follow::{Cursor, Follow};
+
+    let [here, there] = [1, 2].map(SimulatedDisk::seeded);
+    let mut store = open(&here, StoreOptions::new().standby(None)).await;
+    let mut copy = Copy::open(there.storage()).unwrap();
+    let minute = Duration::from_secs(60);
+    let mut cursor = Cursor::start();
+    for restarts in [false, false, true] {
+        drop(append(&store.journal("a"), 1));
+        if restarts {
+            here.cut_power();
+            store = open(&here, StoreOptions::new().standby(None)).await;
+        }
+        let mut follower = Follow::all().open(&store, cursor).unwrap();
+        let early = tokio::time::timeout(minute, follower.next()).await;
+        assert!(early.is_err(), "no copy has it");
+        let source = Source::new(&store);
+        let (batch, followed) = tokio::join!(follower.next(), follow(&mut copy, &source));
+        followed.unwrap();
+        assert_eq!(batch.unwrap().unwrap().len(), 1);
+        cursor = follower.cursor().clone();
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_refused_append_does_not_make_durable_what_waits_for_a_copy() {
+    let store = open(&SimulatedDisk::seeded(1), StoreOptions::new().standby(None)).await;
+    let journal = store.journal("a");
+    let _waiting = append(&journal, 1);
+    let refused = journal.append(Expected::At(7), &[NewEvent::new("number", 1, b"")]);
+    refused.await.unwrap_err();
+    assert_eq!(*store.durable().borrow(), 0);
+}

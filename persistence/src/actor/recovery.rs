@@ -88,12 +88,28 @@ pub(super) async fn recover<A: EventSourced>(
     let store = journal.store();
     let recoveries = &store.inner.recoveries;
     let _permit = unless_stopped(cx, recoveries.acquire()).await?;
+    let before = journal.last_sequence();
     // An earlier incarnation may have appends on their way: their fate comes first.
     unless_stopped(cx, store.transaction().commit()).await??;
 
-    if options.is_whole {
-        return read_state::<A>(journal).await;
+    let recovered = match options.is_whole {
+        true => read_state::<A>(journal).await?,
+        false => read_events(journal, options, cx).await?,
+    };
+    // What was written meanwhile may be on this machine alone.
+    if recovered.last > before
+        && let Some(copying) = store.copying()
+    {
+        unless_stopped(cx, copying).await??;
     }
+    Ok(recovered)
+}
+
+async fn read_events<A: EventSourced>(
+    journal: &Journal,
+    options: &PersistentOptions<A>,
+    cx: &Context<Persistent<A>>,
+) -> Result<Recovered<A::State>, Failure> {
     let (mut state, mut last) = options.snapshots.load(journal).await;
     let snapshot = last;
     let mut replay = journal.replay(last + 1..);

@@ -12,9 +12,10 @@ use super::lag::{Lag, Progress};
 use super::reading::Reading;
 use super::selection::Follow;
 use super::{FollowError, tail};
-use crate::Store;
+use crate::storage::{StorageError, StorageErrorKind};
 use crate::store::blocking;
 use crate::store::bookmarks::Bookmark;
+use crate::{AppendError, ReadError, Store};
 
 /// A busy store commits thousands of times in a second. A reader that looked after each would take the time of the writers, and most often find
 /// nothing.
@@ -24,6 +25,8 @@ const GATHER: Duration = Duration::from_millis(1);
 ///
 /// First come those that were there when the reader began, journal by journal; then all others, in the order in which they were written. Each
 /// journal's events are in their order all along.
+///
+/// If answers [wait for a copy](crate::StoreOptions::standby), so do batches.
 pub struct Follower {
     store: Store,
     follow: Follow,
@@ -95,7 +98,12 @@ impl Follower {
     /// Outside a tokio runtime with timers.
     pub async fn next(&mut self) -> Result<Option<Batch>, FollowError> {
         loop {
-            let batch = self.page().await?;
+            let batch = match self.page().await {
+                Err(FollowError::Read(ReadError::Storage(_))) if self.store.is_closed() => {
+                    return Ok(None);
+                }
+                batch => batch?,
+            };
             if !batch.is_empty() || batch.is_milestone {
                 return Ok(Some(batch));
             }
@@ -156,6 +164,9 @@ impl Follower {
             Ok::<_, FollowError>((reading, batch))
         };
         let (reading, batch) = blocking(&self.store, read).await?;
+        if let Some(copying) = self.store.copying() {
+            copying.await.map_err(not_copied)?;
+        }
         self.reading = Some(reading);
         self.cursor = batch.cursor().clone();
         Ok(batch)
@@ -178,6 +189,19 @@ impl Follower {
     pub fn lag(&self) -> Lag {
         self.progress.lag(&self.store.inner.shared)
     }
+}
+
+/// The store has ended before a copy had what was read.
+fn not_copied(error: AppendError) -> ReadError {
+    ReadError::Storage(match error {
+        AppendError::Fenced(error) | AppendError::Unknown(error) | AppendError::Failed(error) => {
+            error
+        }
+        other => StorageError::new(
+            StorageErrorKind::Failed,
+            format!("wait for a copy: {other}"),
+        ),
+    })
 }
 
 impl Drop for Follower {

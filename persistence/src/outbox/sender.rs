@@ -1,7 +1,7 @@
 //! The task that empties an outbox.
 //!
 //! It follows the journal, makes the attempts that [`Queue`] asks for, and writes what came of them. What the journal says counts: a letter is
-//! done when `done` has been read back.
+//! done when `done` has been read back. If the store's answers wait for a copy, it reads nothing that no copy has.
 
 use std::collections::HashMap;
 use std::future::Future;
@@ -25,7 +25,7 @@ use super::queue::{AfterFailure, Queue};
 use super::record::{DONE, Letter, QUEUED, TRIED, VERSION, numbers, time, unreadable};
 use crate::actor::Stored;
 use crate::log::format::varint;
-use crate::{AppendError, Event, Replay};
+use crate::{AppendError, Appending, Event, Replay};
 
 /// How long a breaker is left alone that doesn't say for how long.
 const HELD_BACK: Duration = Duration::from_secs(1);
@@ -49,6 +49,8 @@ pub(super) struct Sender<T, F> {
     replay: Replay,
     /// The last event that was read.
     last: u64,
+    /// Resolves when a copy has the events up to this one.
+    copying: Option<(Appending, u64)>,
     deleted: u64,
     /// Letters that were given up.
     died: u64,
@@ -85,11 +87,16 @@ where
             unwritten: Unwritten::default(),
             replay: inner.letters.replay(first..),
             last: first - 1,
+            copying: None,
             deleted: first - 1,
             died: 0,
             _only: only,
         };
-        sender.read().await?;
+        let last = inner.letters.last_sequence();
+        if let Some(copying) = inner.letters.store().copying() {
+            copying.await?;
+        }
+        sender.read_to(last).await?;
         sender.report();
         let _shown = backlog::show(context.system(), &inner);
         context.ready();
@@ -114,6 +121,7 @@ where
             ];
             let wake = wake.into_iter().flatten().min();
             let nap = async { sleep_until(wake.unwrap_or_else(Instant::now)).await };
+            let is_reading = self.copying.is_none();
             tokio::select! {
                 () = context.cancelled(), if !is_stopping => is_stopping = true,
                 Some(ended) = self.running.join_next_with_id() => self.ended(ended).await?,
@@ -124,13 +132,16 @@ where
                     }
                     outcome => outcome?,
                 },
-                changed = durable.changed() => {
+                last = copied(&mut self.copying) => {
+                    self.read_to(last?).await?;
+                    self.tidy().await?;
+                }
+                changed = durable.changed(), if is_reading => {
                     if changed.is_err() {
                         // The store is closed: nothing can be written down, so nothing more is sent.
                         return Err(AppendError::Closed.into());
                     }
-                    self.read().await?;
-                    self.tidy().await?;
+                    self.look().await?;
                 }
                 () = nap, if wake.is_some() => {}
             }
@@ -235,13 +246,28 @@ where
         Ok(found.expect("a letter that is not done is not deleted"))
     }
 
-    /// Reads what is new in the journal.
-    async fn read(&mut self) -> Result<(), Failure> {
-        while self.inner().letters.last_sequence() > self.last {
+    /// Reads what is new in the journal, or begins to wait until a copy has it. Attempts go on meanwhile.
+    async fn look(&mut self) -> Result<(), Failure> {
+        let letters = &self.inner().letters;
+        let last = letters.last_sequence();
+        if last > self.last
+            && let Some(copying) = letters.store().copying()
+        {
+            self.copying = Some((copying, last));
+            return Ok(());
+        }
+        self.read_to(last).await?;
+        self.tidy().await
+    }
+
+    /// Reads the journal up to this event.
+    async fn read_to(&mut self, last: u64) -> Result<(), Failure> {
+        while last > self.last {
             if self.last == 0 {
                 // The journal may not have existed before.
                 self.replay = self.inner().letters.replay(1..);
             }
+            self.replay.end_behind(last);
             let Some(events) = self.replay.next().await? else {
                 break;
             };
@@ -301,6 +327,16 @@ where
             oldest: self.queue.oldest_ms().map(time),
         });
     }
+}
+
+/// The last event that a copy has, when it has it; never if none is waited for. Cancel safe.
+async fn copied(copying: &mut Option<(Appending, u64)>) -> Result<u64, AppendError> {
+    let Some((appending, last)) = copying else {
+        return std::future::pending().await;
+    };
+    let copied = appending.await.map(|_| *last);
+    *copying = None;
+    copied
 }
 
 /// Tells the queue what an event says. `None`: it cannot be read.

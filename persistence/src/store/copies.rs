@@ -72,6 +72,11 @@ impl Copies {
         self.waiting != Waiting::No
     }
 
+    /// Whether what is before this position may not be told to anybody yet.
+    pub(super) fn lack(&self, position: u64) -> bool {
+        self.are_awaited() && self.state.locked().copied.unwrap_or_default() < position
+    }
+
     /// Everything before this position is durable here. Answers when a copy has it as well.
     pub(super) fn hold(&self, position: u64, weight: usize, answers: Answers) {
         let mut state = self.state.locked();

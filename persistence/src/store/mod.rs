@@ -213,6 +213,21 @@ impl Store {
         *self.inner.written.borrow()
     }
 
+    /// For those who act on what they read. If answers wait for a copy, and none has all that can be read now: what resolves when an answer could be
+    /// given for it.
+    pub(crate) fn copying(&self) -> Option<Appending> {
+        let copies = &self.inner.copies;
+        let position = copies
+            .are_awaited()
+            .then(|| self.inner.shared.index().position)?;
+        copies.lack(position).then(|| self.transaction().commit())
+    }
+
+    /// Whether it takes no appends any more, because it was closed.
+    pub(crate) fn is_closed(&self) -> bool {
+        self.inner.queue.is_closed()
+    }
+
     /// A copy has everything before this position.
     pub(crate) fn has_copy(&self, position: u64) {
         self.inner.copies.have(position, self.position());

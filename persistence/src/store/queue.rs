@@ -142,6 +142,10 @@ impl Queue {
         self.wake.notify_one();
     }
 
+    pub(crate) fn is_closed(&self) -> bool {
+        self.waiting().is_closed
+    }
+
     pub(crate) fn len(&self) -> usize {
         self.length.load(Ordering::Relaxed)
     }

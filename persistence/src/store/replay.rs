@@ -86,6 +86,12 @@ impl Replay {
         }
     }
 
+    /// Ends behind this sequence from now on.
+    #[cfg(feature = "actors")]
+    pub(crate) fn end_behind(&mut self, last: u64) {
+        self.end = last + 1;
+    }
+
     /// Waits until there are events to read. `false`: there will be none, because all that were asked for are read, or the store was closed.
     pub async fn wait(&self) -> bool {
         let mut durable = self.journal.store().durable();
@@ -155,8 +161,9 @@ impl Replay {
     ) -> Result<Option<&Events>, ReadError> {
         // After an error the cursor may be anywhere.
         if outcome? {
-            self.next = cursor.next();
-            self.cursor = Some(cursor);
+            // Entries are read as a whole, so it may have passed the end.
+            self.next = cursor.next().min(self.end);
+            self.cursor = Some(cursor).filter(|cursor| cursor.next() == self.next);
             return Ok(Some(&self.memory));
         }
         self.cursor = Some(cursor);

@@ -106,7 +106,10 @@ impl Writer {
                 let answers = answers.zip(outcomes).collect();
                 self.copies.hold(position, size, answers);
             } else {
-                self.durable.send_if_modified(is_news);
+                // Otherwise all were refused, and what was written before may still wait for a copy.
+                if !self.copies.are_awaited() {
+                    self.durable.send_if_modified(is_news);
+                }
                 queue.release(size);
                 for (answer, outcome) in answers.zip(outcomes) {
                     // Whoever has gone away has no use for the answer.
