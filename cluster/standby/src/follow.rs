@@ -64,11 +64,12 @@ async fn is_open(replica: &Replica) -> Result<bool, Failure> {
     Ok(true)
 }
 
-/// Who writes, and in which term.
+/// Who writes, and in which term. Writers of terms that are over hear of that here.
 async fn writer(replica: &Replica) -> Option<(ClusterRef<Message>, u64)> {
     let mut found: Option<(ClusterRef<Message>, u64)> = None;
     for other in replica.others() {
-        let greet = |reply| Message::Greet { epoch: 0, reply };
+        let epoch = replica.epoch();
+        let greet = |reply| Message::Greet { epoch, reply };
         let Ok(greeting) = other.ask(ANSWER_MAX, greet).await else {
             continue;
         };
@@ -77,20 +78,23 @@ async fn writer(replica: &Replica) -> Option<(ClusterRef<Message>, u64)> {
             found = Some((other, epoch));
         }
     }
-    found
+    found.filter(|(_, epoch)| *epoch >= replica.epoch())
 }
 
-/// Until it answers no more, or this node begins to write.
+/// Until it answers no more, this node begins to write, or it hears of a later writer.
 async fn copy_from(
     replica: &Replica,
     writer: &ClusterRef<Message>,
     epoch: u64,
 ) -> Result<(), Failure> {
     loop {
-        let ask = match &*replica.state().await {
-            State::Copies(copy) => SharedBytes(copy.ask().into()),
+        let state = replica.state().await;
+        replica.hear_of(&state, epoch);
+        let ask = match &*state {
+            State::Copies(copy) if epoch == replica.epoch() => SharedBytes(copy.ask().into()),
             _ => return Ok(()),
         };
+        drop(state);
         let next = |reply| Message::Next { epoch, ask, reply };
         let answer = match writer.ask(PATIENCE + ANSWER_MAX, next).await {
             Ok(Ok(answer)) => answer,
@@ -103,7 +107,7 @@ async fn copy_from(
                 return Ok(());
             }
         };
-        match take(replica, answer).await? {
+        match take(replica, epoch, answer).await? {
             Ok(()) => {}
             Err(StandbyError::Diverged { position }) => put_aside(replica, position).await?,
             Err(error) => return Err(Failure::from(error)),
@@ -111,15 +115,16 @@ async fn copy_from(
     }
 }
 
-/// Writes an answer, where it may block.
+/// Writes an answer of the writer of this epoch, where it may block.
 pub(crate) async fn take(
     replica: &Replica,
+    epoch: u64,
     answer: SharedBytes,
 ) -> Result<Result<(), StandbyError>, Failure> {
     let mut state = replica.state().await;
     let mut copy = match std::mem::replace(&mut *state, State::Idle) {
-        State::Copies(copy) => copy,
-        // This node writes by now.
+        State::Copies(copy) if epoch == replica.epoch() => copy,
+        // This node writes by now, or another one that does not have this.
         other => {
             *state = other;
             return Ok(Ok(()));

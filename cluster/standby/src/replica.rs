@@ -3,6 +3,7 @@
 use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use tokio::sync::{Mutex, MutexGuard};
@@ -35,6 +36,8 @@ pub(crate) struct Inner {
     pub(crate) directory: PathBuf,
     pub(crate) options: StoreOptions,
     state: Mutex<State>,
+    /// The highest epoch that it has heard of. It rises only while `state` is locked.
+    epoch: AtomicU64,
 }
 
 /// What the directory is used for now.
@@ -91,6 +94,7 @@ impl Replica {
             directory: directory.into(),
             options,
             state: Mutex::new(State::Idle),
+            epoch: AtomicU64::new(0),
         };
         Self {
             inner: Arc::new(inner),
@@ -156,6 +160,22 @@ impl Replica {
         self.inner.state.lock().await
     }
 
+    /// The highest epoch that it has heard of.
+    pub(crate) fn epoch(&self) -> u64 {
+        self.inner.epoch.load(Ordering::Relaxed)
+    }
+
+    /// Somebody writes in this term, or is about to. Whoever writes in an earlier one ends, and no copy follows such a writer any more: so a copy
+    /// never confirms more to it than the position in its greeting.
+    pub(crate) fn hear_of(&self, state: &State, other: u64) {
+        self.inner.epoch.fetch_max(other, Ordering::Relaxed);
+        if let State::Writes { source, epoch } = state
+            && other > *epoch
+        {
+            source.fence(&format!("the writer of epoch {other}"));
+        }
+    }
+
     pub(crate) fn files(&self) -> Files {
         Files::at(&self.inner.directory)
     }
@@ -209,8 +229,8 @@ impl Actor for Answerer {
     async fn handle(&mut self, message: Message, _: &mut Context<Self>) -> Result<(), Failure> {
         match message {
             Message::Greet { epoch, reply } => {
-                let mut state = self.0.state().await;
-                state.hear_of(epoch);
+                let state = self.0.state().await;
+                self.0.hear_of(&state, epoch);
                 reply.send(Greeting {
                     writes_in: match &*state {
                         State::Writes { epoch, .. } => Some(*epoch),
@@ -221,7 +241,7 @@ impl Actor for Answerer {
             }
             Message::Next { epoch, ask, reply } => {
                 let mut state = self.0.state().await;
-                state.hear_of(epoch);
+                self.0.hear_of(&state, epoch);
                 match &mut *state {
                     State::Idle => reply.send(Err("it has nothing open".into())),
                     State::Copies(copy) => {
@@ -243,17 +263,6 @@ fn next(source: Source, ask: SharedBytes, reply: Reply<Result<SharedBytes, Strin
         let answer = answer.map_err(|error| error.to_string());
         reply.send(answer.map(|answer| SharedBytes(answer.into())));
     });
-}
-
-impl State {
-    /// Somebody writes in this term. Whoever writes in an earlier one ends.
-    fn hear_of(&mut self, other: u64) {
-        if let Self::Writes { source, epoch } = self
-            && other > *epoch
-        {
-            source.fence(&format!("the writer of epoch {other}"));
-        }
-    }
 }
 
 impl fmt::Debug for Replica {

@@ -21,7 +21,7 @@ const GREET_MAX: Duration = Duration::from_secs(1);
 /// What another replica has and this one lacks comes in pieces; each may take so long.
 const PIECE_MAX: Duration = Duration::from_secs(10);
 
-/// Why this node did not begin to write. The replica is as it was.
+/// Why this node did not begin to write. The replica has lost nothing; an earlier writer may have ended all the same.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum TakeOverError {
@@ -29,6 +29,13 @@ pub enum TakeOverError {
     Late {
         /// The epoch of its term.
         epoch: u64,
+    },
+    /// Another replica has more than this one, and it could not be fetched. Try again, or take over there. To go on without it, stop that replica.
+    Behind {
+        /// Behind the last entry that this one has.
+        position: u64,
+        /// The same for the other one.
+        ahead: u64,
     },
     /// The files of the copy.
     Copy(StandbyError),
@@ -40,6 +47,11 @@ impl fmt::Display for TakeOverError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Late { epoch } => write!(f, "another node writes the store in epoch {epoch}"),
+            Self::Behind { position, ahead } => write!(
+                f,
+                "another replica is at position {ahead} and this one at {position}, and the rest could not be fetched; try again, take over there, \
+                 or stop that replica to go on without what it has"
+            ),
             Self::Copy(error) => error.fmt(f),
             Self::Open(error) => error.fmt(f),
         }
@@ -49,7 +61,7 @@ impl fmt::Display for TakeOverError {
 impl std::error::Error for TakeOverError {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         match self {
-            Self::Late { .. } => None,
+            Self::Late { .. } | Self::Behind { .. } => None,
             Self::Copy(error) => Some(error),
             Self::Open(error) => Some(error),
         }
@@ -77,15 +89,14 @@ impl Replica {
         {
             return Err(TakeOverError::Late { epoch: other });
         }
+        if self.epoch() > epoch {
+            let epoch = self.epoch();
+            return Err(TakeOverError::Late { epoch });
+        }
+        self.hear_of(&state, epoch);
         let copy = match std::mem::replace(&mut *state, State::Idle) {
             State::Copies(copy) => *copy,
-            _ => {
-                let files = self.files();
-                let opened = tokio::task::spawn_blocking(move || Copy::open(files)).await;
-                opened
-                    .expect("it does not panic")
-                    .map_err(TakeOverError::Copy)?
-            }
+            _ => self.open_copy().await?,
         };
         let copy = self.fetch(copy, epoch).await?;
         drop(copy);
@@ -104,8 +115,16 @@ impl Replica {
         Ok(store)
     }
 
-    /// Ends the writer before, and takes what others have.
+    async fn open_copy(&self) -> Result<Copy, TakeOverError> {
+        let files = self.files();
+        let opened = tokio::task::spawn_blocking(move || Copy::open(files)).await;
+        let opened = opened.expect("it does not panic");
+        opened.map_err(TakeOverError::Copy)
+    }
+
+    /// Ends the writer before, has its copies leave it, and takes what others have.
     async fn fetch(&self, mut copy: Copy, epoch: u64) -> Result<Copy, TakeOverError> {
+        let mut greeted = Vec::new();
         for other in self.others() {
             let greet = |reply| Message::Greet { epoch, reply };
             let Ok(greeting) = other.ask(GREET_MAX, greet).await else {
@@ -114,33 +133,60 @@ impl Replica {
             if let Some(other) = greeting.writes_in.filter(|other| *other >= epoch) {
                 return Err(TakeOverError::Late { epoch: other });
             }
-            while copy.position() < greeting.position {
-                match fetch_piece(copy, &other, epoch).await {
-                    (back, Ok(())) => copy = back,
-                    (back, Err(error)) => {
-                        tracing::warn!(%error, "another replica has more than this one, and it could not be fetched");
-                        copy = back;
+            greeted.push((other, greeting.position));
+        }
+        // The farthest of those that failed. Another one may have as much.
+        let mut ahead = 0;
+        for (other, position) in greeted {
+            let mut was_opened_again = false;
+            while copy.position() < position {
+                let piece;
+                (copy, piece) = fetch_piece(copy, &other, epoch).await;
+                match piece {
+                    Piece::Taken => {}
+                    // It may be in the middle of files that only the lost writer had. Opened again, it goes on behind what is whole.
+                    Piece::Nothing if !was_opened_again => {
+                        drop(copy);
+                        (copy, was_opened_again) = (self.open_copy().await?, true);
+                    }
+                    Piece::Nothing | Piece::Diverged => {
+                        tracing::warn!(
+                            position,
+                            "another replica has entries that do not follow those of this one; they are left there"
+                        );
+                        break;
+                    }
+                    Piece::Failed(error) => {
+                        tracing::warn!(%error, position, "another replica has more than this one, and it could not be fetched");
+                        ahead = ahead.max(position);
                         break;
                     }
                 }
             }
         }
-        Ok(copy)
+        match copy.position() {
+            position if position < ahead => Err(TakeOverError::Behind { position, ahead }),
+            _ => Ok(copy),
+        }
     }
 }
 
-async fn fetch_piece(
-    mut copy: Copy,
-    other: &ClusterRef<Message>,
-    epoch: u64,
-) -> (Copy, Result<(), Failure>) {
+/// What came of asking another replica for what comes next.
+enum Piece {
+    Taken,
+    Nothing,
+    Diverged,
+    Failed(Failure),
+}
+
+async fn fetch_piece(mut copy: Copy, other: &ClusterRef<Message>, epoch: u64) -> (Copy, Piece) {
     let before = copy.ask();
     let ask = SharedBytes(before.clone().into());
     let next = |reply| Message::Next { epoch, ask, reply };
     let answer = match other.ask(PIECE_MAX, next).await {
         Ok(Ok(answer)) => answer,
-        Ok(Err(error)) => return (copy, Err(Failure::msg(error))),
-        Err(error) => return (copy, Err(Failure::from(error))),
+        Ok(Err(error)) => return (copy, Piece::Failed(Failure::msg(error))),
+        Err(error) => return (copy, Piece::Failed(Failure::from(error))),
     };
     let write = move || {
         let taken = copy.take(&answer);
@@ -149,11 +195,13 @@ async fn fetch_piece(
     let (copy, taken) = tokio::task::spawn_blocking(write)
         .await
         .expect("it does not panic");
-    let taken = taken.map_err(Failure::from);
-    if taken.is_ok() && copy.ask() == before {
-        return (copy, Err(Failure::msg("it has no more after all")));
-    }
-    (copy, taken)
+    let piece = match taken {
+        Ok(()) if copy.ask() == before => Piece::Nothing,
+        Ok(()) => Piece::Taken,
+        Err(StandbyError::Diverged { .. }) => Piece::Diverged,
+        Err(error) => Piece::Failed(Failure::from(error)),
+    };
+    (copy, piece)
 }
 
 /// What a node does while it writes: the store, and the tree that works with it.

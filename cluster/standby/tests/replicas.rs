@@ -5,6 +5,7 @@
 #[path = "../../../leases/tests/hold/server.rs"]
 mod server;
 
+use std::io::{Seek, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,9 +14,10 @@ use tokio::time::{sleep, timeout};
 use treewarden_base::lease::Token;
 use treewarden_cluster::node::{Key, Preset};
 use treewarden_cluster::singleton::{SingletonConfig, SingletonOptions};
+use treewarden_cluster::transport::Gate;
 use treewarden_cluster::{Node, NodeConfig};
 use treewarden_persistence::storage::Files;
-use treewarden_persistence::{Expected, NewEvent, OpenError, Store, StoreOptions};
+use treewarden_persistence::{AppendError, Expected, NewEvent, OpenError, Store, StoreOptions};
 use treewarden_runtime::{Actor, Context, Failure, Reply, System};
 use treewarden_standby::{Replica, Role, TakeOverError};
 use treewarden_supervisor::{Child, Supervisor, Tree};
@@ -42,7 +44,12 @@ impl Drop for Directory {
 }
 
 async fn node(name: &str, seeds: &[&Arc<Node>]) -> Arc<Node> {
+    node_behind(&Gate::new(), name, seeds).await
+}
+
+async fn node_behind(gate: &Gate, name: &str, seeds: &[&Arc<Node>]) -> Arc<Node> {
     let config = NodeConfig::new("test", name)
+        .gate(gate.clone())
         .preset(Preset::Local)
         .key(Key::from_bytes([7; 32]))
         .plaintext_links_on_loopback()
@@ -219,4 +226,72 @@ async fn an_exclusive_service_writes_by_the_token_of_its_lease_and_nobody_with_a
         matches!(late, Err(OpenError::Fenced { seen: Token(2), .. })),
         "{late:?}"
     );
+}
+
+/// Waits until a node knows of so many replicas.
+async fn knows(node: &Node, replicas: usize) {
+    until("the replicas are known", async || {
+        let found = node.groups().addresses("treewarden/standby/orders");
+        found.iter().filter(|found| found.is_reachable).count() == replicas
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_copy_that_has_heard_of_a_later_writer_confirms_nothing_to_the_one_before() {
+    let directories = ["cut-1", "cut-2", "cut-3"].map(Directory::new);
+    let (gate_a, gate_b) = (Gate::new(), Gate::new());
+    let a = node_behind(&gate_a, "a", &[]).await;
+    let b = node_behind(&gate_b, "b", &[&a]).await;
+    let c = node("c", &[&a]).await;
+    let [first, second, third] = [(&a, 0), (&b, 1), (&c, 2)].map(|(node, at)| {
+        let options = StoreOptions::new().standby(None);
+        Replica::with(node.clone(), "orders", &directories[at].0, options)
+    });
+    // The second has no files, so all that it will have comes from the third.
+    let _following = (follow(&first).await, follow(&third).await);
+    let store = first.open(1).await.unwrap();
+    append(&store, 0).await;
+    knows(&b, 2).await;
+
+    gate_a.cut(b.local_addr());
+    gate_b.cut(a.local_addr());
+    let taken_over = second.open(2).await.unwrap();
+    assert_eq!(numbers(&taken_over).await, [0]);
+    let event = NewEvent::new("number", 1, b"!");
+    let refused = store.journal("numbers").append(Expected::Any, &[event]);
+    let refused = timeout(SAFETY_NET, refused).await.unwrap();
+    assert!(
+        matches!(refused, Err(AppendError::Fenced(_))),
+        "two write: {refused:?}"
+    );
+    let late = third.open(1).await;
+    assert!(
+        matches!(late, Err(TakeOverError::Late { epoch: 2 })),
+        "{late:?}"
+    );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_does_not_take_over_without_what_another_is_known_to_have() {
+    let (one, two) = (Directory::new("behind-1"), Directory::new("behind-2"));
+    let a = node("a", &[]).await;
+    let b = node("b", &[&a]).await;
+    let first = Replica::new(a.clone(), "orders", &one.0);
+    let second = Replica::new(b.clone(), "orders", &two.0);
+    let _following = follow(&first).await;
+    let store = first.open(1).await.unwrap();
+    append(&store, 0).await;
+    knows(&b, 1).await;
+
+    let file = one.0.join("log-0000000001");
+    let mut file = std::fs::File::options().write(true).open(file).unwrap();
+    let header = std::fs::read(one.0.join("log-0000000001")).unwrap();
+    file.write_all(&[0; 4096]).unwrap();
+    let refused = second.open(2).await.map(drop).unwrap_err();
+    assert!(refused.to_string().contains("not be fetched"), "{refused}");
+
+    file.rewind().unwrap();
+    file.write_all(&header[..4096]).unwrap();
+    assert_eq!(numbers(&second.open(2).await.unwrap()).await, [0]);
 }
