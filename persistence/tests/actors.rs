@@ -423,3 +423,70 @@ async fn an_actor_recovers_and_answers_while_the_disk_is_full() {
     assert_eq!(actor.incarnation(), 2);
     tree.shutdown().await;
 }
+
+/// The sequence of the newest snapshot after each of five events of eight bytes, which are a second apart.
+async fn snapshots_by(snapshots: Snapshots<Total>) -> Vec<u64> {
+    let journal = open(&SimulatedDisk::seeded(1)).await.journal("numbers");
+    let options = PersistentOptions::new().snapshots(snapshots);
+    let actor = System::new("test").spawn(options.actor(Numbers, &journal));
+    let mut newest = Vec::new();
+    for _ in 0..5 {
+        actor.ask(|reply| Msg::Add(1, reply)).await.unwrap();
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        let snapshot = journal.snapshot(u64::MAX).await.unwrap();
+        newest.push(snapshot.map_or(0, |snapshot| snapshot.sequence));
+    }
+    newest
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_snapshot_is_saved_after_so_many_bytes_or_so_much_time() {
+    let by_size = Snapshots::every(1000).or_after_bytes(16);
+    assert_eq!(snapshots_by(by_size).await, [0, 2, 2, 4, 4]);
+    let by_time = Snapshots::every(1000).or_after(Duration::from_millis(1500));
+    assert_eq!(snapshots_by(by_time).await, [0, 0, 3, 3, 5]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn after_a_failed_sync_the_supervisor_sees_why() {
+    let disk = SimulatedDisk::seeded(1);
+    let store = open(&disk).await;
+    let tree = start(vec![numbers(&store)]).await;
+    let mut events = tree.events();
+    disk.inject(Operation::Sync, 0, Fault::Fails);
+    let refused = find(&tree).ask(|reply| Msg::Add(3, reply)).await;
+    assert_eq!(refused, Err(AskError::CrashedWhileHandling));
+    // The end of the incarnation, and the start of the next one.
+    for why in ["failed during this append", "has failed before"] {
+        let said = loop {
+            let event = tokio::time::timeout(Duration::from_secs(60), events.recv()).await;
+            let said = event.expect(why).unwrap().to_string();
+            if said.contains(why) {
+                break said;
+            }
+        };
+        assert!(said.contains("numbers") && said.contains("Sync"), "{said}");
+    }
+    assert!(store.has_failed());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_long_recovery_says_how_far_it_is() {
+    let journal = open(&SimulatedDisk::seeded(1)).await.journal("numbers");
+    let events = [NewEvent::new("added", 1, &[1]); 1000];
+    for _ in 0..30 {
+        journal.append(Expected::Any, &events).await.unwrap();
+    }
+    let log = treewarden_testkit::LogCapture::start(tracing::Level::INFO);
+    let actor = System::new("test").spawn(PersistentOptions::new().actor(Numbers, &journal));
+    // Time passes whenever the recovery lets others have their turn.
+    for _ in 0..20 {
+        tokio::time::advance(Duration::from_secs(5)).await;
+    }
+    assert_eq!(actor.ask(Msg::Total).await, Ok(300_000));
+    let lines = log.take();
+    let progress = lines.iter().find(|line| line.message == "recovering");
+    let fields = &progress.expect("it says something").fields;
+    assert!(fields.starts_with("journal=numbers event="), "{fields}");
+    assert!(fields.ends_with(" of=30000"), "{fields}");
+}

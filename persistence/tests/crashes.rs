@@ -1,15 +1,19 @@
-//! What a crash may do to a store, and what it may not: the real store on 10 000 simulated disks.
+//! What a crash may do to a store, and what it may not: the real store on more than 10 000 simulated disks.
 //!
 //! `TREEWARDEN_SEED=17` runs that seed alone, and `TREEWARDEN_SEEDS=1000000` that many of them.
 
 mod common;
 
 use std::collections::BTreeMap;
+use std::ops::ControlFlow;
 
 use common::seeds::{Random, for_seeds};
-use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk, SimulatedStorage};
+use treewarden_persistence::backup::StoreFiles;
+use treewarden_persistence::storage::{
+    Fault, Operation, SimulatedDisk, SimulatedStorage, StorageErrorKind,
+};
 use treewarden_persistence::{
-    AppendError, Expected, Journal, NewEvent, OpenError, Store, StoreOptions,
+    AppendError, Expected, Journal, NewEvent, OpenError, ReadError, Store, StoreOptions,
 };
 
 /// What follows the number in a payload.
@@ -20,6 +24,8 @@ const FILLING: [u8; 1200] = [0xAB; 1200];
 struct Callers {
     journals: BTreeMap<String, Known>,
     next_payload: u64,
+    /// The payloads of the last append that was answered.
+    last: Vec<u64>,
 }
 
 /// What the callers of one journal know: each group of events with its fate.
@@ -74,7 +80,8 @@ impl Callers {
             let expected = Expected::At(known.events.len() as u64);
             match journal.append(expected, &events).wait() {
                 Ok(appended) => {
-                    known.events.extend(payloads);
+                    known.events.extend(&payloads);
+                    self.last = payloads;
                     assert_eq!(appended.sequence, known.events.len() as u64);
                 }
                 Err(error) if error.is_certain() => {
@@ -282,18 +289,92 @@ fn a_changed_byte_is_dropped_with_the_tail_or_named_and_never_read() {
             Err(OpenError::Damaged(damage)) => return assert_eq!(&damage.file, file),
             Err(error) => panic!("{error}"),
         };
+        // Only the last append of a store that was not closed has nothing behind it that proves it.
+        let may_be_torn = seed % 2 == 1 && *file == files[files.len() - 1].0;
         for (name, known) in &callers.journals {
-            let journal = store.journal(name.clone());
-            let mut replay = journal.replay(..);
-            let mut read = 0;
-            while let Ok(Some(events)) = replay.next_blocking() {
-                for event in events.iter() {
-                    let payload = event.payload[..8].try_into().expect("eight bytes");
-                    assert_eq!(u64::from_le_bytes(payload), known.events[read]);
-                    read += 1;
-                }
+            match known.unread(&store.journal(name.clone())) {
+                Ok([]) => {}
+                Ok(lost) => assert!(may_be_torn && lost == callers.last, "{name}: {lost:?}"),
+                Err(ReadError::Damaged(damage)) => assert_eq!(&damage.file, file),
+                Err(error) => panic!("{error}"),
             }
         }
+    });
+}
+
+impl Known {
+    /// Reads a journal, which has nothing but the first of these events. Returns those behind its end.
+    fn unread(&self, journal: &Journal) -> Result<&[u64], ReadError> {
+        let (mut replay, mut read) = (journal.replay(..), 0);
+        while let Some(events) = replay.next_blocking()? {
+            for event in events.iter() {
+                assert_eq!(event.payload[..8], self.events[read].to_le_bytes());
+                assert_eq!(event.payload[8..], FILLING[..event.payload.len() - 8]);
+                read += 1;
+            }
+        }
+        Ok(&self.events[read..])
+    }
+}
+
+#[test]
+fn a_disk_that_lies_about_syncs_loses_only_what_it_lied_about_or_is_named_as_damaged() {
+    for_seeds(600, |seed| {
+        let mut random = Random::new(seed);
+        let disk = SimulatedDisk::seeded(seed);
+        let store = open(disk.storage()).expect("it opens");
+        let mut callers = Callers::default();
+        callers.work(&store, &mut random, 10);
+        let safe = callers.next_payload;
+        for _ in 0..40 {
+            disk.inject(Operation::Sync, 0, Fault::Lies);
+        }
+        let appends = 1 + random.below(20);
+        callers.work(&store, &mut random, appends);
+        if random.one_in(5) {
+            // The cache has it all.
+            disk.kill();
+            return callers.check(&open(disk.storage()).expect("it opens"));
+        }
+        disk.cut_power();
+        let store = match open(disk.storage()) {
+            Ok(store) => store,
+            Err(OpenError::Damaged(_)) => return,
+            Err(error) => panic!("{error}"),
+        };
+        for (name, known) in &callers.journals {
+            match known.unread(&store.journal(name.clone())) {
+                Ok(lost) => assert!(lost.iter().all(|lost| *lost > safe), "{name}: {lost:?}"),
+                Err(ReadError::Damaged(_)) => {}
+                Err(error) => panic!("{error}"),
+            }
+        }
+    });
+}
+
+#[test]
+fn on_a_full_disk_a_store_does_not_open_and_its_files_can_be_read() {
+    for_seeds(100, |seed| {
+        let (disk, mut callers) = written(seed, seed % 2 == 0);
+        disk.set_capacity(disk.used() + seed % 3 * 1000);
+        let refused = open(disk.storage()).expect_err("it needs a new file");
+        assert!(
+            matches!(&refused, OpenError::Storage(error) if error.kind == StorageErrorKind::Full),
+            "{refused}"
+        );
+        let look = StoreFiles::on(disk.storage()).look().expect("it reads");
+        for (name, known) in &callers.journals {
+            let mut found = Vec::new();
+            let read = look.read(name, 1, |event| {
+                let payload = event.payload[..8].try_into().expect("eight bytes");
+                found.push(u64::from_le_bytes(payload));
+                ControlFlow::Continue(())
+            });
+            read.expect("it reads");
+            assert_eq!(found, known.events, "{name}");
+        }
+        disk.set_capacity(u64::MAX);
+        callers.check(&open(disk.storage()).expect("it opens"));
     });
 }
 
