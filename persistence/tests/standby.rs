@@ -3,12 +3,15 @@
 
 mod common;
 
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use common::seeds::for_seeds;
 use treewarden_base::random::Random;
 use treewarden_persistence::standby::{Copy, Source, StandbyError};
-use treewarden_persistence::storage::SimulatedDisk;
+use treewarden_persistence::storage::{
+    Epoch, FileInfo, FileName, Reader, SimulatedDisk, SimulatedStorage, Storage, StorageError,
+};
 use treewarden_persistence::{
     AppendError, Expected, Journal, NewEvent, ReadError, Store, StoreOptions,
 };
@@ -438,4 +441,59 @@ async fn a_refused_append_does_not_make_durable_what_waits_for_a_copy() {
     let refused = journal.append(Expected::At(7), &[NewEvent::new("number", 1, b"")]);
     refused.await.unwrap_err();
     assert_eq!(*store.durable().borrow(), 0);
+}
+
+/// A disk whose store, once it is known, is taken over during each sync.
+struct TakenOver(SimulatedStorage, Arc<OnceLock<Source>>);
+
+impl Storage for TakenOver {
+    fn sync(&mut self) -> Result<(), StorageError> {
+        if let Some(source) = self.1.get() {
+            source.fence("node b");
+        }
+        self.0.sync()
+    }
+
+    fn claim(&mut self, floor: Epoch) -> Result<Epoch, StorageError> {
+        self.0.claim(floor)
+    }
+
+    fn list(&mut self) -> Result<Vec<FileInfo>, StorageError> {
+        self.0.list()
+    }
+
+    fn create(&mut self, file: &FileName) -> Result<u64, StorageError> {
+        self.0.create(file)
+    }
+
+    fn append(&mut self, file: &FileName, offset: u64, bytes: &[u8]) -> Result<(), StorageError> {
+        self.0.append(file, offset, bytes)
+    }
+
+    fn truncate(&mut self, file: &FileName, length: u64) -> Result<(), StorageError> {
+        self.0.truncate(file, length)
+    }
+
+    fn remove(&mut self, file: &FileName) -> Result<(), StorageError> {
+        self.0.remove(file)
+    }
+
+    fn reader(&self) -> Arc<dyn Reader> {
+        self.0.reader()
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_append_that_is_being_written_at_a_take_over_does_not_wait_for_a_copy() {
+    let source = Arc::new(OnceLock::new());
+    let storage = TakenOver(SimulatedDisk::seeded(1).storage(), source.clone());
+    let options = StoreOptions::new().inline().standby(None);
+    let store = options.open(storage).await.unwrap();
+    source.set(Source::new(&store)).unwrap();
+    let appending = append(&store.journal("a"), 1);
+    let answer = tokio::time::timeout(Duration::from_secs(60), appending).await;
+    assert!(
+        matches!(answer, Ok(Err(AppendError::Fenced(_)))),
+        "{answer:?}"
+    );
 }

@@ -105,6 +105,10 @@ impl Writer {
             if self.copies.are_awaited() && outcomes.iter().any(Result::is_ok) {
                 let answers = answers.zip(outcomes).collect();
                 self.copies.hold(position, size, answers);
+                // Whoever fenced the store during the commit did not find these.
+                if let Some(error) = self.fence.get() {
+                    self.copies.refuse(error);
+                }
             } else {
                 // Otherwise all were refused, and what was written before may still wait for a copy.
                 if !self.copies.are_awaited() {
