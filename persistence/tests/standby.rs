@@ -497,3 +497,45 @@ async fn an_append_that_is_being_written_at_a_take_over_does_not_wait_for_a_copy
         "{answer:?}"
     );
 }
+
+/// The copy loses its power at any operation while it catches up, again and again.
+async fn cut_the_power_of_a_copy(seed: u64) {
+    let mut random = Random::new(seed);
+    let [here, there] = [seed, !seed].map(|seed| SimulatedDisk::seeded(seed).file_length(16 << 10));
+    let store = open(&here, StoreOptions::new()).await;
+    let source = Source::new(&store);
+    let mut copy = Copy::open(there.storage()).unwrap();
+    follow(&mut copy, &source).await.unwrap();
+    let mut next = 0;
+    for _ in 0..3 {
+        waste(&store, random.below(8) as u64).await;
+        for _ in 0..random.below(8) {
+            append(&store.journal("a"), next).await.unwrap();
+            next += 1;
+        }
+        there.cut_power_after(random.below(25) as u64);
+        let _ = follow(&mut copy, &source).await;
+        there.cut_power();
+        let new = promoted(&there).await.unwrap();
+        assert_eq!(new.id(), store.id());
+        assert!(new.position() >= store.stats().copied.unwrap());
+        let found = numbers(&new.journal("a")).await;
+        assert!(found.iter().copied().eq(0..found.len() as u64), "{found:?}");
+        copy = Copy::open(there.storage()).unwrap();
+    }
+    follow(&mut copy, &source).await.unwrap();
+    let found = numbers(&promoted(&there).await.unwrap().journal("a")).await;
+    assert!(found.into_iter().eq(0..next));
+}
+
+#[test]
+fn a_copy_that_loses_its_power_at_any_operation_can_take_over_or_go_on() {
+    for_seeds(300, |seed| {
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_time()
+            .start_paused(true)
+            .build()
+            .unwrap();
+        runtime.block_on(cut_the_power_of_a_copy(seed));
+    });
+}

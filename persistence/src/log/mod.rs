@@ -7,6 +7,7 @@
 //! | `chain` | which segments belong to the log (pure) |
 //! | `survey` | what is in the files: reads, and changes nothing |
 //! | `opening` | what happens when a log is opened for writing |
+//! | `batch` | many frames that a copy writes with one sync |
 //! | `gap` | which files of a copy count while it lacks retired segments |
 //! | `token` | who may open it: nobody with a lower token than the last |
 //! | `commit` | writes a group of appends as one frame |
@@ -26,6 +27,7 @@
 //! - Nothing is in the index before it is durable, so nobody reads what a power cut could take back.
 //! - Opening never changes an old segment before the new one, which says where the old one ends, is durable.
 
+pub(crate) mod batch;
 mod chain;
 mod commit;
 mod error;

@@ -20,7 +20,7 @@ use super::format::header::{Header, History};
 use super::scan::Found;
 use super::segment::Finished;
 use super::survey::{OnDamage, Opened, Survey, Untabled, take_over};
-use super::{Log, OpenError, Shared, gap, now_ms, segment, token};
+use super::{Log, OpenError, Shared, batch, gap, now_ms, segment, token};
 use crate::storage::closing::claim;
 use crate::storage::{Epoch, FileInfo, Storage, StorageError, StorageErrorKind};
 
@@ -83,6 +83,7 @@ impl Log {
         // With a token, the epoch is at least its number.
         let floor = opening.token.map_or(0, |token| token.0.saturating_sub(1));
         let mut epoch = claim(&mut *storage, Epoch(floor))?;
+        batch::settle(&mut *storage)?;
         let files = gap::settle(&mut *storage)?;
         if let Some(token) = opening.token {
             token::check(&files, token)?;

@@ -18,7 +18,7 @@ use crate::log::format::{VERSION, table};
 use crate::log::scan::{Expected, frame_at, scan};
 use crate::log::source::Buffered;
 use crate::log::survey::{PIECE, Survey, start_of};
-use crate::log::{self, OnDamage, OpenError, STANDBY, file_of, gap, segment_of};
+use crate::log::{self, OnDamage, OpenError, STANDBY, batch, file_of, gap, segment_of};
 use crate::storage::closing::claim;
 use crate::storage::{Epoch, FileName, Storage};
 
@@ -90,6 +90,7 @@ impl Copy {
             log::check(&files)?;
         }
         claim(&mut *storage, Epoch(0))?;
+        batch::settle(&mut *storage)?;
         let (files, is_incomplete) = match gap::settle(&mut *storage) {
             Err(OpenError::Incomplete { .. }) => (storage.list()?, true),
             files => (files?, false),
@@ -321,7 +322,9 @@ impl Copy {
         };
         let from = at.expected.offset;
         let mut oldest = at.header.oldest;
-        let end = check(at, bytes, |mut body| {
+        let mut ends = Vec::new();
+        let end = check(at, bytes, |mut body, end| {
+            ends.push(end);
             while self.gap.is_some()
                 && let Some((entry, _)) = Entry::take(&mut body)
             {
@@ -332,10 +335,20 @@ impl Copy {
         });
         let end = end.ok_or_else(|| damaged(at.header.segment, from))?;
         let (frames, table) = bytes.split_at((end.offset - from) as usize);
-        if !frames.is_empty() {
-            self.storage.append(&at.file, from, frames)?;
+        // A frame proves those before it, and a table all of them: none may reach the disk before those.
+        match ends[..] {
+            [] => {}
+            [_] => self.storage.append(&at.file, from, frames)?,
+            [middle, _] => {
+                let (first, second) = frames.split_at((middle - from) as usize);
+                self.storage.append(&at.file, from, first)?;
+                self.storage.sync()?;
+                self.storage.append(&at.file, middle, second)?;
+            }
+            _ => batch::write(&mut *self.storage, at.header.segment, from, frames)?,
         }
         if is_end {
+            self.storage.sync()?;
             // What was reserved behind it would hide the table.
             self.storage.truncate(&at.file, end.offset)?;
             // One that a later process has added can tell of entries in the next segment, which the copy may never get.
@@ -384,8 +397,8 @@ impl Current {
     }
 }
 
-/// Where the frames in `bytes` end; `visit` gets the entries of each. `None`: they are not those that follow.
-fn check(at: &Current, mut bytes: &[u8], mut visit: impl FnMut(&[u8])) -> Option<Expected> {
+/// Where the frames in `bytes` end; `visit` gets the entries and the end of each. `None`: they are not those that follow.
+fn check(at: &Current, mut bytes: &[u8], mut visit: impl FnMut(&[u8], u64)) -> Option<Expected> {
     let (place, mut expected) = (at.header.place(), at.expected);
     while !bytes.is_empty() {
         let length = FrameHead::length_claimed(bytes)?;
@@ -399,7 +412,7 @@ fn check(at: &Current, mut bytes: &[u8], mut visit: impl FnMut(&[u8])) -> Option
             let is_whole = table::find(place, rest, end) == Some(expected.offset);
             return is_whole.then_some(expected);
         }
-        visit(&bytes[HEADER..length]);
+        visit(&bytes[HEADER..length], end);
         expected = expected.behind(&head);
         bytes = rest;
     }

@@ -1,0 +1,67 @@
+//! Many frames that a copy writes with one sync.
+//!
+//! A power cut can leave a later one of them without an earlier one, which would look like damage. So the copy first notes durably where the batch
+//! begins, in the file that says that it is a copy. Whoever finds such a note cuts the segment behind the frames that are whole from there on.
+//!
+//! The note: segment u64, offset u64, checksum u32.
+
+use super::format::frame::Holds;
+use super::format::header::{self, Header};
+use super::format::{u32_at, u64_at};
+use super::scan::frame_at;
+use super::source::{Buffered, Source as _};
+use super::survey::PIECE;
+use super::{STANDBY, file_of};
+use crate::storage::{FileName, Storage, StorageError};
+
+const NOTE: usize = 20;
+
+fn file() -> FileName {
+    FileName::new(STANDBY).expect("a good name")
+}
+
+/// Appends frames to a segment, durably.
+pub(crate) fn write(
+    storage: &mut dyn Storage,
+    segment: u64,
+    offset: u64,
+    frames: &[u8],
+) -> Result<(), StorageError> {
+    let mut note = [segment.to_le_bytes(), offset.to_le_bytes()].concat();
+    note.extend(crc32c::crc32c(&note).to_le_bytes());
+    storage.append(&file(), 0, &note)?;
+    storage.sync()?;
+    storage.append(&file_of(segment), offset, frames)?;
+    storage.sync()?;
+    storage.truncate(&file(), 0)
+}
+
+/// Cuts off what is left of a batch that was not finished, if there is one.
+pub(crate) fn settle(storage: &mut dyn Storage) -> Result<(), StorageError> {
+    let files = storage.list()?;
+    let length = |name: &FileName| Some(files.iter().find(|file| file.name == *name)?.length);
+    if length(&file()).unwrap_or_default() == 0 {
+        return Ok(());
+    }
+    let mut note = [0; NOTE];
+    storage.reader().read(&file(), 0, &mut note)?;
+    let (segment, mut offset) = (file_of(u64_at(&note, 0)), u64_at(&note, 8));
+    // Behind a note that is torn nothing was written.
+    if crc32c::crc32c(&note[..16]) == u32_at(&note, 16) && length(&segment).is_some() {
+        let mut source = Buffered::new(storage.reader(), segment.clone(), PIECE);
+        if let Ok(header) = Header::decode(source.at(0, header::LENGTH as usize)?) {
+            loop {
+                match frame_at(header.place(), &mut source, offset)? {
+                    Some(found) if found.head.holds == Holds::Table => break,
+                    Some(found) => offset = found.head.end(offset),
+                    None if length(&segment) > Some(offset) => {
+                        break storage.truncate(&segment, offset)?;
+                    }
+                    None => break,
+                }
+            }
+        }
+    }
+    storage.sync()?;
+    storage.truncate(&file(), 0)
+}
