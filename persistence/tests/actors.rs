@@ -6,8 +6,9 @@ use treewarden_persistence::actor::{
     CodecError, Effects, EventSourced, PersistentChild, PersistentOptions, Snapshots, StateEffects,
     StateStored, Stored,
 };
+use treewarden_persistence::standby::{Copy, Source};
 use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
-use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions};
+use treewarden_persistence::{Expected, Journal, NewEvent, Store, StoreOptions};
 use treewarden_runtime::{ActorRef, AskError, Failure, Reply, System};
 use treewarden_supervisor::{Child, Supervisor, Tree};
 
@@ -301,4 +302,191 @@ async fn an_actor_can_write_its_whole_state_instead_of_events() {
     assert_eq!(refused, Err(AskError::CrashedWhileHandling));
     assert_eq!(find(&tree).ask(Msg::Total).await, Ok(9));
     tree.shutdown().await;
+}
+
+/// Does what it is told, and answers nothing.
+struct Scribe(Journal);
+
+enum Note {
+    Event(u64),
+    /// Writes its state to another journal, as `deliver` and `timer` do.
+    Beside,
+    /// The same with more than a store takes, and an event.
+    TooMuch,
+}
+
+impl EventSourced for Scribe {
+    type Msg = Note;
+    type Event = Added;
+    type State = Total;
+    type Error = Failure;
+
+    fn apply(state: &mut Total, event: &Added) {
+        state.0 += event.0;
+    }
+
+    async fn handle(
+        &mut self,
+        note: Note,
+        state: &Total,
+        cx: &mut Effects<'_, Self>,
+    ) -> Result<(), Failure> {
+        let total = state.0.to_le_bytes();
+        match note {
+            Note::Event(n) => cx.persist(Added(n)),
+            Note::Beside => {
+                cx.persist_beside(&self.0, Expected::Any, NewEvent::new("total", 1, &total));
+            }
+            Note::TooMuch => {
+                cx.persist(Added(1));
+                let name = "long".repeat(1000);
+                cx.persist_beside(&self.0, Expected::Any, NewEvent::new(&name, 1, &total));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Has an actor that is never restarted handle these at once, after `before`. Returns the last sequences of its journal and the other.
+async fn scribble(before: impl FnOnce(&SimulatedDisk, &Journal), notes: [Note; 2]) -> (u64, u64) {
+    let disk = SimulatedDisk::seeded(1);
+    let store = open(&disk).await;
+    let (own, other) = (store.journal("own"), store.journal("other"));
+    let scribe = PersistentOptions::new().actor(Scribe(other.clone()), &own);
+    let scribe = System::new("test").spawn(scribe);
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    before(&disk, &own);
+    for note in notes {
+        assert!(scribe.tell(note).await.is_ok());
+    }
+    scribe.closed().await;
+    (own.last_sequence(), other.last_sequence())
+}
+
+#[tokio::test(start_paused = true)]
+async fn no_event_is_written_behind_one_that_met_another_writer() {
+    let other_writer = |_: &SimulatedDisk, own: &Journal| {
+        drop(own.append(Expected::At(0), &[NewEvent::new("added", 1, &[7])]));
+    };
+    let notes = [Note::Event(1), Note::Event(2)];
+    assert_eq!(scribble(other_writer, notes).await, (1, 0));
+}
+
+#[tokio::test(start_paused = true)]
+async fn nothing_is_written_to_other_journals_behind_an_event_that_was_refused() {
+    let full = |disk: &SimulatedDisk, _: &Journal| disk.inject(Operation::Append, 0, Fault::IsFull);
+    assert_eq!(scribble(full, [Note::Event(1), Note::Beside]).await, (0, 0));
+    let notes = [Note::TooMuch, Note::Beside];
+    assert_eq!(scribble(|_, _| {}, notes).await, (0, 0));
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_actor_tells_of_no_recovered_event_that_no_copy_has_if_answers_wait_for_one() {
+    let options = StoreOptions::new().inline().standby(None);
+    let store = options
+        .open(SimulatedDisk::seeded(1).storage())
+        .await
+        .unwrap();
+    let source = Source::new(&store);
+    let mut copy = Copy::open(SimulatedDisk::seeded(2).storage()).unwrap();
+    let journal = store.journal("numbers");
+    let append = || drop(journal.append(Expected::Any, &[NewEvent::new("added", 1, &[1])]));
+    append();
+    let actor = System::new("test").spawn(PersistentOptions::new().actor(Numbers, &journal));
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    for is_level in [false, true] {
+        while copy.position() < store.position() {
+            let answer = source.answer(&copy.ask(), Duration::ZERO).await;
+            copy.take(&answer.unwrap()).unwrap();
+        }
+        if !is_level {
+            append();
+        }
+        source.answer(&copy.ask(), Duration::ZERO).await.unwrap();
+        let total = actor.ask(Msg::Total).timeout(Duration::from_secs(60)).await;
+        assert_eq!(total.ok(), is_level.then_some(20));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_actor_recovers_and_answers_while_the_disk_is_full() {
+    let disk = SimulatedDisk::seeded(1);
+    let store = open(&disk).await;
+    let tree = start(vec![numbers(&store)]).await;
+    let actor = find(&tree);
+    for _ in 0..1000 {
+        disk.inject(Operation::Append, 0, Fault::IsFull);
+    }
+    let refused = actor.ask(|reply| Msg::Add(3, reply)).await;
+    assert_eq!(refused, Err(AskError::CrashedWhileHandling));
+    assert_eq!(actor.ask(Msg::Total).await, Ok(0));
+    assert_eq!(actor.incarnation(), 2);
+    tree.shutdown().await;
+}
+
+/// The sequence of the newest snapshot after each of five events of eight bytes, which are a second apart.
+async fn snapshots_by(snapshots: Snapshots<Total>) -> Vec<u64> {
+    let journal = open(&SimulatedDisk::seeded(1)).await.journal("numbers");
+    let options = PersistentOptions::new().snapshots(snapshots);
+    let actor = System::new("test").spawn(options.actor(Numbers, &journal));
+    let mut newest = Vec::new();
+    for _ in 0..5 {
+        actor.ask(|reply| Msg::Add(1, reply)).await.unwrap();
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        let snapshot = journal.snapshot(u64::MAX).await.unwrap();
+        newest.push(snapshot.map_or(0, |snapshot| snapshot.sequence));
+    }
+    newest
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_snapshot_is_saved_after_so_many_bytes_or_so_much_time() {
+    let by_size = Snapshots::every(1000).or_after_bytes(16);
+    assert_eq!(snapshots_by(by_size).await, [0, 2, 2, 4, 4]);
+    let by_time = Snapshots::every(1000).or_after(Duration::from_millis(1500));
+    assert_eq!(snapshots_by(by_time).await, [0, 0, 3, 3, 5]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn after_a_failed_sync_the_supervisor_sees_why() {
+    let disk = SimulatedDisk::seeded(1);
+    let store = open(&disk).await;
+    let tree = start(vec![numbers(&store)]).await;
+    let mut events = tree.events();
+    disk.inject(Operation::Sync, 0, Fault::Fails);
+    let refused = find(&tree).ask(|reply| Msg::Add(3, reply)).await;
+    assert_eq!(refused, Err(AskError::CrashedWhileHandling));
+    // The end of the incarnation, and the start of the next one.
+    for why in ["failed during this append", "has failed before"] {
+        let said = loop {
+            let event = tokio::time::timeout(Duration::from_secs(60), events.recv()).await;
+            let said = event.expect(why).unwrap().to_string();
+            if said.contains(why) {
+                break said;
+            }
+        };
+        assert!(said.contains("numbers") && said.contains("Sync"), "{said}");
+    }
+    assert!(store.has_failed());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_long_recovery_says_how_far_it_is() {
+    let journal = open(&SimulatedDisk::seeded(1)).await.journal("numbers");
+    let events = [NewEvent::new("added", 1, &[1]); 1000];
+    for _ in 0..30 {
+        journal.append(Expected::Any, &events).await.unwrap();
+    }
+    let log = treewarden_testkit::LogCapture::start(tracing::Level::INFO);
+    let actor = System::new("test").spawn(PersistentOptions::new().actor(Numbers, &journal));
+    // Time passes whenever the recovery lets others have their turn.
+    for _ in 0..20 {
+        tokio::time::advance(Duration::from_secs(5)).await;
+    }
+    assert_eq!(actor.ask(Msg::Total).await, Ok(300_000));
+    let lines = log.take();
+    let progress = lines.iter().find(|line| line.message == "recovering");
+    let fields = &progress.expect("it says something").fields;
+    assert!(fields.starts_with("journal=numbers event="), "{fields}");
+    assert!(fields.ends_with(" of=30000"), "{fields}");
 }

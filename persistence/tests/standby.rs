@@ -3,12 +3,15 @@
 
 mod common;
 
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use common::seeds::for_seeds;
 use treewarden_base::random::Random;
 use treewarden_persistence::standby::{Copy, Source, StandbyError};
-use treewarden_persistence::storage::SimulatedDisk;
+use treewarden_persistence::storage::{
+    Epoch, FileInfo, FileName, Reader, SimulatedDisk, SimulatedStorage, Storage, StorageError,
+};
 use treewarden_persistence::{
     AppendError, Expected, Journal, NewEvent, ReadError, Store, StoreOptions,
 };
@@ -256,4 +259,283 @@ async fn without_a_copy_a_store_goes_on_alone_after_its_time_and_waits_again_for
     let (appended, ()) = tokio::join!(appending, copying);
     assert!(copy.position() > appended.unwrap().position);
     store.close().await.unwrap();
+}
+
+/// One question and its answer. False: there was nothing new.
+async fn step(copy: &mut Copy, source: &Source) -> bool {
+    let ask = copy.ask();
+    let answer = source.answer(&ask, Duration::ZERO).await.unwrap();
+    copy.take(&answer).unwrap();
+    copy.ask() != ask
+}
+
+/// What would come of it if the copy on this disk took over now.
+async fn promoted(disk: &SimulatedDisk) -> Result<Store, treewarden_persistence::OpenError> {
+    let twin = SimulatedDisk::seeded(0);
+    for (file, bytes) in disk.contents() {
+        twin.put(file, bytes);
+    }
+    StoreOptions::new().inline().open(twin.storage()).await
+}
+
+/// Fills files with what nobody needs, so that the oldest ones go.
+async fn waste(store: &Store, events: u64) {
+    let journal = store.journal("waste");
+    for _ in 0..events {
+        let event = [NewEvent::new("waste", 1, &[7; 5000])];
+        let appended = journal.append(Expected::Any, &event).await.unwrap();
+        journal.delete_to(appended.sequence).await.unwrap();
+    }
+}
+
+/// A copy falls behind, by little or by files that the source has no more, and catches up in part or in full.
+async fn take_over_after_each_step(seed: u64) {
+    let mut random = Random::new(seed);
+    let [here, there] = [seed, !seed].map(|seed| SimulatedDisk::seeded(seed).file_length(16 << 10));
+    let mut store = open(&here, StoreOptions::new()).await;
+    let mut copy = Copy::open(there.storage()).unwrap();
+    // The position of each event, by its number.
+    let mut positions = vec![append(&store.journal("a"), 0).await.unwrap().position];
+    follow(&mut copy, &Source::new(&store)).await.unwrap();
+    let mut had = 1;
+    for round in 0..5 {
+        if random.chance(0.4) {
+            here.cut_power();
+            store = open(&here, StoreOptions::new()).await;
+        }
+        waste(&store, random.below(12) as u64).await;
+        for _ in 0..=random.below(3) {
+            let appended = append(&store.journal("a"), positions.len() as u64).await;
+            positions.push(appended.unwrap().position);
+        }
+        while step(&mut copy, &Source::new(&store)).await {
+            let new = promoted(&there).await.unwrap();
+            assert_eq!(new.id(), store.id());
+            assert!(new.position() >= copy.position());
+            let found = numbers(&new.journal("a")).await;
+            assert!(found.iter().copied().eq(0..found.len() as u64), "{found:?}");
+            let said = ask_position(&copy.ask());
+            had = had.max(positions.partition_point(|position| *position < said));
+            assert!(found.len() >= had, "{found:?} of {had}");
+            had = found.len();
+            if random.chance(0.1) {
+                there.cut_power();
+                copy = Copy::open(there.storage()).unwrap();
+            }
+            if round < 4 && random.chance(0.15) {
+                break;
+            }
+        }
+    }
+    assert_eq!(had, positions.len());
+    let files = there.contents().len();
+    assert!(files <= here.contents().len() + 6, "{files} files");
+}
+
+#[test]
+fn a_copy_that_is_behind_can_take_over_at_any_moment_with_all_that_it_ever_had() {
+    for_seeds(100, |seed| {
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_time()
+            .start_paused(true)
+            .build()
+            .unwrap();
+        runtime.block_on(take_over_after_each_step(seed));
+    });
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_first_copy_does_not_take_over_before_it_is_whole() {
+    let [here, there] = [1, 2].map(|seed| SimulatedDisk::seeded(seed).file_length(16 << 10));
+    let store = open(&here, StoreOptions::new()).await;
+    append(&store.journal("a"), 1).await.unwrap();
+    waste(&store, 20).await;
+    let source = Source::new(&store);
+    let mut copy = Copy::open(there.storage()).unwrap();
+    step(&mut copy, &source).await;
+    assert!(promoted(&there).await.is_err(), "it has a header alone");
+    there.cut_power();
+    copy = Copy::open(there.storage()).unwrap();
+    loop {
+        match promoted(&there).await {
+            Ok(new) => assert_eq!(numbers(&new.journal("a")).await, [1]),
+            Err(error) => {
+                assert!(error.to_string().contains("has not fetched"), "{error}");
+                assert_eq!(copy.position(), 0);
+            }
+        }
+        if !step(&mut copy, &source).await {
+            break;
+        }
+    }
+    promoted(&there).await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_copy_keeps_the_last_append_while_a_restarted_source_writes_it_again() {
+    let [here, there] = [1, 2].map(SimulatedDisk::seeded);
+    let store = open(&here, StoreOptions::new()).await;
+    let mut copy = Copy::open(there.storage()).unwrap();
+    append(&store.journal("a"), 1).await.unwrap();
+    follow(&mut copy, &Source::new(&store)).await.unwrap();
+    here.cut_power();
+    let store = open(&here, StoreOptions::new()).await;
+    while step(&mut copy, &Source::new(&store)).await {
+        let new = promoted(&there).await.unwrap();
+        assert_eq!(numbers(&new.journal("a")).await, [1]);
+        assert_eq!(copy.position(), store.position());
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn no_append_is_answered_on_the_word_of_a_copy_that_has_other_events() {
+    let [here, there] = [1, 2].map(SimulatedDisk::seeded);
+    let store = open(&here, StoreOptions::new()).await;
+    let mut copy = Copy::open(there.storage()).unwrap();
+    follow(&mut copy, &Source::new(&store)).await.unwrap();
+    for number in 0..10 {
+        append(&store.journal("a"), number).await.unwrap();
+    }
+    drop((store, copy));
+
+    let new = open(&there, StoreOptions::new().standby(None)).await;
+    let mut old = Copy::open(here.storage()).unwrap();
+    let followed = follow(&mut old, &Source::new(&new)).await;
+    assert!(matches!(followed, Err(StandbyError::Diverged { .. })));
+    let appending = append(&new.journal("a"), 10);
+    let answered = tokio::time::timeout(Duration::from_secs(60), appending).await;
+    assert!(answered.is_err(), "{answered:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_reader_gets_nothing_that_no_copy_has_if_answers_wait_for_one() {
+    use treewarden_persistence::follow::{Cursor, Follow};
+
+    let [here, there] = [1, 2].map(SimulatedDisk::seeded);
+    let mut store = open(&here, StoreOptions::new().standby(None)).await;
+    let mut copy = Copy::open(there.storage()).unwrap();
+    let minute = Duration::from_secs(60);
+    let mut cursor = Cursor::start();
+    for restarts in [false, false, true] {
+        drop(append(&store.journal("a"), 1));
+        if restarts {
+            here.cut_power();
+            store = open(&here, StoreOptions::new().standby(None)).await;
+        }
+        let mut follower = Follow::all().open(&store, cursor).unwrap();
+        let early = tokio::time::timeout(minute, follower.next()).await;
+        assert!(early.is_err(), "no copy has it");
+        let source = Source::new(&store);
+        let (batch, followed) = tokio::join!(follower.next(), follow(&mut copy, &source));
+        followed.unwrap();
+        assert_eq!(batch.unwrap().unwrap().len(), 1);
+        cursor = follower.cursor().clone();
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_refused_append_does_not_make_durable_what_waits_for_a_copy() {
+    let store = open(&SimulatedDisk::seeded(1), StoreOptions::new().standby(None)).await;
+    let journal = store.journal("a");
+    let _waiting = append(&journal, 1);
+    let refused = journal.append(Expected::At(7), &[NewEvent::new("number", 1, b"")]);
+    refused.await.unwrap_err();
+    assert_eq!(*store.durable().borrow(), 0);
+}
+
+/// A disk whose store, once it is known, is taken over during each sync.
+struct TakenOver(SimulatedStorage, Arc<OnceLock<Source>>);
+
+impl Storage for TakenOver {
+    fn sync(&mut self) -> Result<(), StorageError> {
+        if let Some(source) = self.1.get() {
+            source.fence("node b");
+        }
+        self.0.sync()
+    }
+
+    fn claim(&mut self, floor: Epoch) -> Result<Epoch, StorageError> {
+        self.0.claim(floor)
+    }
+
+    fn list(&mut self) -> Result<Vec<FileInfo>, StorageError> {
+        self.0.list()
+    }
+
+    fn create(&mut self, file: &FileName) -> Result<u64, StorageError> {
+        self.0.create(file)
+    }
+
+    fn append(&mut self, file: &FileName, offset: u64, bytes: &[u8]) -> Result<(), StorageError> {
+        self.0.append(file, offset, bytes)
+    }
+
+    fn truncate(&mut self, file: &FileName, length: u64) -> Result<(), StorageError> {
+        self.0.truncate(file, length)
+    }
+
+    fn remove(&mut self, file: &FileName) -> Result<(), StorageError> {
+        self.0.remove(file)
+    }
+
+    fn reader(&self) -> Arc<dyn Reader> {
+        self.0.reader()
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_append_that_is_being_written_at_a_take_over_does_not_wait_for_a_copy() {
+    let source = Arc::new(OnceLock::new());
+    let storage = TakenOver(SimulatedDisk::seeded(1).storage(), source.clone());
+    let options = StoreOptions::new().inline().standby(None);
+    let store = options.open(storage).await.unwrap();
+    source.set(Source::new(&store)).unwrap();
+    let appending = append(&store.journal("a"), 1);
+    let answer = tokio::time::timeout(Duration::from_secs(60), appending).await;
+    assert!(
+        matches!(answer, Ok(Err(AppendError::Fenced(_)))),
+        "{answer:?}"
+    );
+}
+
+/// The copy loses its power at any operation while it catches up, again and again.
+async fn cut_the_power_of_a_copy(seed: u64) {
+    let mut random = Random::new(seed);
+    let [here, there] = [seed, !seed].map(|seed| SimulatedDisk::seeded(seed).file_length(16 << 10));
+    let store = open(&here, StoreOptions::new()).await;
+    let source = Source::new(&store);
+    let mut copy = Copy::open(there.storage()).unwrap();
+    follow(&mut copy, &source).await.unwrap();
+    let mut next = 0;
+    for _ in 0..3 {
+        waste(&store, random.below(8) as u64).await;
+        for _ in 0..random.below(8) {
+            append(&store.journal("a"), next).await.unwrap();
+            next += 1;
+        }
+        there.cut_power_after(random.below(25) as u64);
+        let _ = follow(&mut copy, &source).await;
+        there.cut_power();
+        let new = promoted(&there).await.unwrap();
+        assert_eq!(new.id(), store.id());
+        assert!(new.position() >= store.stats().copied.unwrap());
+        let found = numbers(&new.journal("a")).await;
+        assert!(found.iter().copied().eq(0..found.len() as u64), "{found:?}");
+        copy = Copy::open(there.storage()).unwrap();
+    }
+    follow(&mut copy, &source).await.unwrap();
+    let found = numbers(&promoted(&there).await.unwrap().journal("a")).await;
+    assert!(found.into_iter().eq(0..next));
+}
+
+#[test]
+fn a_copy_that_loses_its_power_at_any_operation_can_take_over_or_go_on() {
+    for_seeds(300, |seed| {
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_time()
+            .start_paused(true)
+            .build()
+            .unwrap();
+        runtime.block_on(cut_the_power_of_a_copy(seed));
+    });
 }

@@ -1,5 +1,7 @@
 //! Group commit: many transactions, one frame, one sync.
 
+use std::sync::{Arc, OnceLock};
+
 use super::format::entry::{Entry, HEAD_MAX, Kind};
 use super::format::frame::{FrameBuilder, FrameHead, HEADER, Holds};
 use super::format::varint;
@@ -15,6 +17,24 @@ pub(crate) const TRANSACTION_MAX: usize = 16 << 20;
 pub(crate) enum Transaction {
     One(Write),
     Several(Vec<Write>),
+    /// Written only if all before it in its series were.
+    #[cfg_attr(
+        not(any(test, feature = "actors")),
+        expect(dead_code, reason = "only actors write series")
+    )]
+    InSeries(Vec<Write>, Series),
+}
+
+/// Transactions of which each builds on the one before, and does not wait for it. Once one is refused, all later ones are, with the same error.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Series(Arc<OnceLock<AppendError>>);
+
+impl Series {
+    /// One that has ended with this refusal.
+    #[cfg(feature = "actors")]
+    pub(crate) fn ended(error: AppendError) -> Self {
+        Self(Arc::new(error.into()))
+    }
 }
 
 /// What one transaction writes to one journal.
@@ -69,14 +89,38 @@ pub(crate) struct Committed {
     pub(crate) sequence: u64,
 }
 
+impl Committed {
+    /// Of a transaction without writes.
+    const NOTHING: Self = Self {
+        position: 0,
+        sequence: 0,
+    };
+}
+
 pub(crate) type Outcome = Result<Committed, AppendError>;
 
 impl Transaction {
     pub(crate) fn writes(&self) -> &[Write] {
         match self {
             Self::One(write) => std::slice::from_ref(write),
-            Self::Several(writes) => writes,
+            Self::Several(writes) | Self::InSeries(writes, _) => writes,
         }
+    }
+
+    /// Why one before it in its series was not written.
+    fn refusal(&self) -> Option<&AppendError> {
+        match self {
+            Self::InSeries(_, series) => series.0.get(),
+            _ => None,
+        }
+    }
+
+    /// It is not written, and ends its series.
+    fn refuse(&self, error: &AppendError) -> Outcome {
+        if let Self::InSeries(_, series) = self {
+            series.0.get_or_init(|| error.clone());
+        }
+        Err(error.clone())
     }
 
     /// About as many bytes as it takes on the disk.
@@ -89,16 +133,27 @@ impl Transaction {
 impl Log {
     /// Writes these transactions as one frame, and returns when it is durable, with one outcome for each.
     pub(crate) fn commit(&mut self, transactions: &[&Transaction]) -> Vec<Outcome> {
-        let refuse_all = |error: AppendError| vec![Err(error); transactions.len()];
+        let refuse_all = |error: AppendError| -> Vec<Outcome> {
+            transactions.iter().map(|one| one.refuse(&error)).collect()
+        };
         if let Some(ended) = &self.ended {
             return refuse_all(ended.refusal());
         }
         let size: usize = transactions.iter().map(|t| t.size()).sum();
+        if size == 0 {
+            // They only wait for those before them, and need no room.
+            return vec![Ok(Committed::NOTHING); transactions.len()];
+        }
         if !self.segment.has_room((size + HEADER) as u64)
             && let Err(error) = self.roll()
         {
             if error.kind == StorageErrorKind::Full {
-                return refuse_all(AppendError::Full(error));
+                let error = AppendError::Full(error);
+                let outcome = |one: &&Transaction| match one.writes() {
+                    [] => Ok(Committed::NOTHING),
+                    _ => one.refuse(&error),
+                };
+                return transactions.iter().map(outcome).collect();
             }
             return refuse_all(self.end(error).refusal());
         }
@@ -116,8 +171,11 @@ impl Log {
                     Some(Ended::Fenced(_)) => AppendError::Fenced(error),
                     Some(_) => AppendError::Unknown(error),
                 };
-                for outcome in outcomes.iter_mut().filter(|outcome| outcome.is_ok()) {
-                    *outcome = Err(error.clone());
+                let is_lost = |one: &Transaction| self.ended.is_some() || !one.writes().is_empty();
+                for (outcome, transaction) in outcomes.iter_mut().zip(transactions) {
+                    if outcome.is_ok() && is_lost(transaction) {
+                        *outcome = transaction.refuse(&error);
+                    }
                 }
             }
         }
@@ -161,6 +219,7 @@ impl Log {
             position: self.position,
             frame: &mut self.frame,
             marks,
+            snapshots: Vec::new(),
         };
         composer.frame.begin(self.segment.place, self.segment.end);
         // Whoever numbers a type does so before it hands over the first event of it.
@@ -177,7 +236,8 @@ impl Log {
         }
         let mut outcomes = Vec::with_capacity(transactions.len());
         for transaction in transactions {
-            outcomes.push(composer.add(&mut index, transaction));
+            let added = composer.add(&mut index, transaction);
+            outcomes.push(added.or_else(|error| transaction.refuse(&error)));
         }
         outcomes
     }
@@ -269,10 +329,15 @@ struct Composer<'l> {
     position: u64,
     frame: &'l mut FrameBuilder,
     marks: &'l mut Vec<Mark>,
+    /// The journal and sequence of each new snapshot in the frame. The index does not have them yet.
+    snapshots: Vec<(u32, u64)>,
 }
 
 impl Composer<'_> {
     fn add(&mut self, index: &mut Index, transaction: &Transaction) -> Outcome {
+        if let Some(error) = transaction.refusal() {
+            return Err(error.clone());
+        }
         let bytes = transaction.size();
         if bytes > TRANSACTION_MAX {
             return Err(AppendError::TooLarge {
@@ -299,10 +364,19 @@ impl Composer<'_> {
                 });
             }
         }
-        let mut committed = Committed {
-            position: 0,
-            sequence: 0,
-        };
+        let writes = transaction.writes().iter();
+        for write in writes.filter(|write| write.kind == Kind::Retired) {
+            // Once for each segment, and nothing could bring back what goes with it.
+            let mut journals = index.journals().iter();
+            if let Some(journal) = journals.find(|journal| journal.needs_before(write.sequence)) {
+                return Err(AppendError::Conflict {
+                    journal: journal.name.clone(),
+                    expected: journal.deleted,
+                    found: journal.tail,
+                });
+            }
+        }
+        let mut committed = Committed::NOTHING;
         let last = transaction.writes().len().saturating_sub(1);
         for (at, write) in transaction.writes().iter().enumerate() {
             if !write.kind.is_of_a_journal() {
@@ -323,6 +397,9 @@ impl Composer<'_> {
                 _ => (write.sequence, journal.tail),
             };
             journal.tail = tail;
+            if write.kind == Kind::Snapshot {
+                self.snapshots.push((write.journal, sequence));
+            }
             if at == 0 {
                 committed.position = self.position + u64::from(self.frame.count());
             }
@@ -341,6 +418,7 @@ impl Composer<'_> {
             Kind::Events => journal.runs.iter().any(|run| {
                 run.segment == segment && (run.first..run.end).contains(&write.sequence)
             }),
+            Kind::Snapshot if self.snapshots.contains(&(write.journal, write.sequence)) => false,
             Kind::State | Kind::Snapshot => {
                 let mut snapshots = journal.snapshots.iter().flatten();
                 snapshots.any(|snapshot| {

@@ -7,6 +7,8 @@
 //! | `chain` | which segments belong to the log (pure) |
 //! | `survey` | what is in the files: reads, and changes nothing |
 //! | `opening` | what happens when a log is opened for writing |
+//! | `batch` | many frames that a copy writes with one sync |
+//! | `gap` | which files of a copy count while it lacks retired segments |
 //! | `token` | who may open it: nobody with a lower token than the last |
 //! | `commit` | writes a group of appends as one frame |
 //! | `segment` | begins and finishes segments |
@@ -25,10 +27,12 @@
 //! - Nothing is in the index before it is durable, so nobody reads what a power cut could take back.
 //! - Opening never changes an old segment before the new one, which says where the old one ends, is durable.
 
+pub(crate) mod batch;
 mod chain;
 mod commit;
 mod error;
 pub(crate) mod format;
+pub(crate) mod gap;
 mod hold;
 pub(crate) mod index;
 mod opening;
@@ -39,6 +43,8 @@ pub(crate) mod scrub;
 pub(crate) mod segment;
 pub(crate) mod source;
 pub(crate) mod survey;
+#[cfg(test)]
+mod tests;
 pub(crate) mod tidy;
 mod token;
 pub(crate) mod types;
@@ -49,6 +55,8 @@ use std::sync::{
     Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard, Weak,
 };
 
+#[cfg(any(test, feature = "actors"))]
+pub(crate) use self::commit::Series;
 pub(crate) use self::commit::{Outcome, TRANSACTION_MAX, Transaction, Write};
 pub use self::error::{AppendError, Damage, OpenError, ReadError};
 pub use self::format::StoreId;

@@ -105,8 +105,15 @@ impl Writer {
             if self.copies.are_awaited() && outcomes.iter().any(Result::is_ok) {
                 let answers = answers.zip(outcomes).collect();
                 self.copies.hold(position, size, answers);
+                // Whoever fenced the store during the commit did not find these.
+                if let Some(error) = self.fence.get() {
+                    self.copies.refuse(error);
+                }
             } else {
-                self.durable.send_if_modified(is_news);
+                // Otherwise all were refused, and what was written before may still wait for a copy.
+                if !self.copies.are_awaited() {
+                    self.durable.send_if_modified(is_news);
+                }
                 queue.release(size);
                 for (answer, outcome) in answers.zip(outcomes) {
                     // Whoever has gone away has no use for the answer.
