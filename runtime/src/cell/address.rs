@@ -85,10 +85,15 @@ impl<A: Actor, S, W: Watch> Drop for Address<A, S, W> {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
+    use std::{sync::Mutex, time::Duration};
+
+    use treewarden_base::sync::MutexExt;
 
     use super::*;
-    use crate::{Context, Failure, System, cell::starter::Once};
+    use crate::{
+        ActorRef, AddressState, Context, Failure, Mailbox, Overflow, Reply, SpawnOptions, System,
+        cell::starter::Once,
+    };
 
     struct Small(u64);
 
@@ -121,6 +126,106 @@ mod tests {
         assert!(!holds_memory().await);
         actor.tell(3).await.unwrap();
         assert!(holds_memory().await);
+    }
+
+    /// Adds, says its sum, and tells when it is stopped and dropped.
+    struct Sum(u64, Arc<Mutex<Vec<&'static str>>>);
+
+    impl Actor for Sum {
+        type Msg = (u64, Reply<u64>);
+        type Error = Failure;
+
+        async fn started(&mut self, _: &mut Context<Self>) -> Result<(), Failure> {
+            self.1.locked().push("started");
+            Ok(())
+        }
+
+        async fn handle(
+            &mut self,
+            (n, reply): Self::Msg,
+            _: &mut Context<Self>,
+        ) -> Result<(), Failure> {
+            self.0 += n;
+            reply.send(self.0);
+            Ok(())
+        }
+
+        async fn stopped(&mut self, _: &ExitReason, _: &mut Context<Self>) {
+            self.1.locked().push("stopped");
+        }
+    }
+
+    impl Drop for Sum {
+        fn drop(&mut self) {
+            self.1.locked().push("dropped");
+        }
+    }
+
+    /// Only a run loop that rests leaves the queue to others.
+    async fn rests(actor: &ActorRef<(u64, Reply<u64>)>) -> bool {
+        tokio::time::sleep(Duration::from_millis(1)).await;
+        actor.cell.queue.consume().is_some()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_idle_actor_rests_and_goes_on_with_its_state() {
+        for mailbox in [
+            Mailbox::default(),
+            Mailbox::bounded(8).overflow(Overflow::DropOldest),
+        ] {
+            let (system, told) = (System::new("test"), Arc::default());
+            let options = SpawnOptions::new().mailbox(mailbox);
+            let actor = system
+                .spawn_with(options, Sum(0, Arc::clone(&told)))
+                .unwrap();
+            for sum in 1..=3 {
+                assert!(rests(&actor).await);
+                assert_eq!(actor.ask(|reply| (1, reply)).await, Ok(sum));
+                assert!(!rests(&actor).await, "the next message may come soon");
+                tokio::time::sleep(Duration::from_secs(10)).await;
+            }
+            assert_eq!(
+                (actor.incarnation(), &told.locked()[..]),
+                (1, &["started"][..])
+            );
+        }
+    }
+
+    #[test]
+    fn an_actor_that_rests_ends_like_any_other() {
+        type End = fn(&ActorRef<(u64, Reply<u64>)>);
+        let ends: [(End, bool, &[&str]); 4] = [
+            (
+                |actor| actor.stop(),
+                true,
+                &["started", "stopped", "dropped"],
+            ),
+            (
+                |actor| actor.drain(),
+                true,
+                &["started", "stopped", "dropped"],
+            ),
+            (|actor| actor.kill(), false, &["started", "dropped"]),
+            // With its runtime.
+            (|_| (), false, &["started", "dropped"]),
+        ];
+        for (end, is_orderly, expected) in ends {
+            let mut runtime = tokio::runtime::Builder::new_current_thread();
+            let runtime = runtime.enable_time().start_paused(true).build().unwrap();
+            let told = Arc::default();
+            let actor = runtime.block_on(async {
+                let actor = System::new("test").spawn(Sum(0, Arc::clone(&told)));
+                assert!(rests(&actor).await);
+                end(&actor);
+                tokio::time::sleep(Duration::from_millis(1)).await;
+                actor
+            });
+            drop(runtime);
+            assert_eq!(told.locked()[..], *expected);
+            assert_eq!(actor.cell.core.state(), AddressState::Gone);
+            let exit = actor.cell.core.last_exit().expect("it has ended");
+            assert_eq!(exit.is_orderly(), is_orderly);
+        }
     }
 
     /// Tokio allocates tasks in steps of 128 bytes, of which it needs 104 itself. glibc then has 240 between two of them: one cell.
