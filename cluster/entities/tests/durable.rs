@@ -6,7 +6,9 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use tokio::time::sleep;
 use treewarden_entities::{Entities, Entity, EntityContext, Kind, Reminders};
-use treewarden_persistence::actor::{CodecError, Effects, EventSourced, Stored};
+use treewarden_persistence::actor::{
+    CodecError, Effects, EventSourced, StateEffects, StateStored, Stored,
+};
 use treewarden_persistence::storage::SimulatedDisk;
 use treewarden_persistence::{Store, StoreOptions};
 use treewarden_runtime::{Actor, AskError, Context, Failure, Reply, System, TellError};
@@ -103,6 +105,7 @@ enum Pay {
     Pay(u64, Reply<u64>),
 }
 
+#[derive(Clone, Default)]
 struct Paid(u64);
 
 impl Stored for Paid {
@@ -170,6 +173,45 @@ async fn what_an_entity_has_written_is_there_when_it_wakes_also_in_the_next_proc
                 pay(&accounts, key, key.into()).await,
                 2 * process * u64::from(key)
             );
+        }
+        tree.shutdown().await;
+        store.close().await.unwrap();
+    }
+}
+
+/// Writes all that was paid so far.
+struct Purse;
+
+impl StateStored for Purse {
+    type Msg = Pay;
+    type State = Paid;
+    type Error = Failure;
+
+    async fn handle(
+        &mut self,
+        Pay::Pay(cents, reply): Pay,
+        paid: &Paid,
+        cx: &mut StateEffects<'_, Self>,
+    ) -> Result<(), Failure> {
+        cx.persist(Paid(paid.0 + cents));
+        cx.reply_with(reply, |paid| paid.0);
+        Ok(())
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_state_that_is_stored_whole_is_there_when_its_entity_wakes_also_in_the_next_process() {
+    let disk = SimulatedDisk::seeded(1);
+    for before in [0, 2] {
+        let store = open(&disk).await;
+        let kind = Kind::state_stored("purses", &store, |_: u32, _| async { Ok(Purse) });
+        let (purses, child) = kind.idle_after(SECOND).child();
+        let (_system, tree) = start([child]).await;
+        for times in [before + 1, before + 2] {
+            assert_eq!(pay(&purses, 1, 5).await, 5 * times);
+            assert_eq!(pay(&purses, 2, 7).await, 7 * times);
+            sleep(5 * SECOND).await;
+            assert_eq!(purses.locate(&1).await.state.unwrap().stage, "asleep");
         }
         tree.shutdown().await;
         store.close().await.unwrap();

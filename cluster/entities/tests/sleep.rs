@@ -110,3 +110,18 @@ async fn entities_take_no_more_memory_than_they_may() {
     assert_eq!(puppets.figure("entities_memory_bytes"), 30_000.0);
     assert_eq!(puppets.figure("entities_awake"), 30.0);
 }
+
+#[tokio::test(start_paused = true)]
+async fn those_that_were_not_needed_again_make_room_and_the_oldest_of_them_first() {
+    let puppets = puppets(|kind| kind.hosts(1).awake_max(10)).await;
+    for key in (0..10).chain([8, 6, 4, 2, 0]).chain(100..105) {
+        puppets.count(key).await;
+    }
+    sleep(SECOND).await;
+    let mut ended = puppets.log.take();
+    ended.retain(|line| line.contains("ends"));
+    assert_eq!(
+        ended,
+        [1, 3, 5, 7, 9].map(|key| format!("{key} ends: displaced"))
+    );
+}
