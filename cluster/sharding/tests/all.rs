@@ -1,5 +1,6 @@
 //! What users are promised, with real nodes on loopback.
 
+mod durable;
 mod lab;
 mod moves;
 mod names;
@@ -7,3 +8,4 @@ mod names;
 mod processes;
 mod reminders;
 mod replicated;
+mod seen;

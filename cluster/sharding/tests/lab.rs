@@ -31,6 +31,10 @@ pub(crate) enum CounterMsg {
     Count { sender: u32, number: u64 },
     /// Where are you?
     Where(Reply<String>),
+    /// Its handler never returns.
+    Hang,
+    /// Its handler takes a millisecond.
+    Nap,
 }
 
 impl RemoteMessage for CounterMsg {
@@ -123,6 +127,8 @@ impl Entity for Counter {
                     .push(number);
             }
             CounterMsg::Where(reply) => reply.send(self.node.clone()),
+            CounterMsg::Hang => std::future::pending().await,
+            CounterMsg::Nap => tokio::time::sleep(Duration::from_millis(1)).await,
         }
         Ok(())
     }
@@ -212,6 +218,22 @@ impl Lab {
         self.start_with(name, seeds, config, is_cut).await
     }
 
+    /// The node `a` with all ranges, and `b`, which gets none unless `a` is drained.
+    pub(crate) async fn pair(&self, patience: Duration) -> (Part, Part) {
+        let config = self.config(&Arc::default()).patience(patience);
+        let config = || config.clone().balance_after(100 * SAFETY_NET);
+        let a = self.start_with("a", &[], config(), Arc::default()).await;
+        a.sees(&["a"]).await;
+        let b = self.start_with("b", &[&a], config(), Arc::default()).await;
+        b.sees(&["a"]).await;
+        until(|| async {
+            let is_open = a.sharding.report().kinds["counters"].ranges == 256;
+            (is_open && b.sharding.report().has_session).then_some(())
+        })
+        .await;
+        (a, b)
+    }
+
     pub(crate) async fn start_with(
         &self,
         name: &'static str,
@@ -284,6 +306,27 @@ impl Part {
             (owners == names && is_still && report.unowned == 0).then_some(())
         })
         .await;
+    }
+}
+
+impl Part {
+    /// Keys that live on this node.
+    pub(crate) fn keys(&self) -> impl Iterator<Item = u64> {
+        let name = self.node.id().name.to_string();
+        (0..).filter(move |key| self.sharding.locate(key).owner.as_ref() == Some(&name))
+    }
+
+    /// A figure, summed over its samples with these labels.
+    pub(crate) fn figure(&self, name: &str, labels: &[(&str, &str)]) -> u64 {
+        let families = self.node.system().metrics().read();
+        let family = families.iter().find(|family| family.name == name);
+        let family = family.unwrap_or_else(|| panic!("there is no {name}"));
+        let samples = family.samples.iter().filter(|sample| {
+            let has =
+                |label: &(&str, &str)| sample.labels.iter().any(|own| (own.0, &*own.1) == *label);
+            labels.iter().all(has)
+        });
+        samples.map(|sample| sample.value as u64).sum()
     }
 }
 

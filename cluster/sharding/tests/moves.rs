@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::task::JoinHandle;
 use treewarden_entities::Entities;
 
-use crate::lab::{ALONE, CounterMsg, Lab, soon, until};
+use crate::lab::{ALONE, CounterMsg, Lab, SAFETY_NET, soon, until};
 
 const KEYS: u64 = 40;
 
@@ -69,7 +69,7 @@ async fn no_message_is_lost_or_overtaken_while_nodes_join_and_leave_in_order() {
     a.sees(&["a", "b"]).await;
     let c = lab.start("c", &[&a]).await;
     a.sees(&["a", "b", "c"]).await;
-    assert_eq!(soon(c.sharding.drain(crate::lab::SAFETY_NET)).await, 0);
+    assert_eq!(soon(c.sharding.drain(SAFETY_NET)).await, 0);
     a.sees(&["a", "b"]).await;
     c.stop().await;
     ends.store(true, Ordering::Relaxed);
@@ -161,4 +161,36 @@ async fn a_node_without_a_session_owns_nothing_reaches_all_the_same_and_comes_ba
     }
     b.cut_off(false);
     a.sees(&["a", "b"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_that_has_much_more_to_do_gives_busy_ranges_away() {
+    let _alone = ALONE.lock().await;
+    let lab = Lab::calm();
+    let a = lab.start("a", &[]).await;
+    a.sees(&["a"]).await;
+    let b = lab.start("b", &[&a]).await;
+    // By their numbers they are too close to be worth a move.
+    until(|| async {
+        a.sharding
+            .report()
+            .nodes
+            .remove("b")
+            .filter(|b| b.ranges >= 112)
+    })
+    .await;
+    // Of ranges that weigh the same, the last ones go.
+    let stays = |key: &u64| a.sharding.locate(key).range < 64;
+    let busy: Vec<u64> = a.keys().filter(stays).take(16).collect();
+    let moved = until(|| async {
+        for key in busy.iter().cycle().take(320) {
+            let (sender, number) = (0, 0);
+            let told = a.counters.tell(key, CounterMsg::Count { sender, number });
+            told.await.unwrap();
+        }
+        let is_on_b = |key: &u64| a.sharding.locate(key).owner.as_deref() == Some("b");
+        busy.iter().copied().find(is_on_b)
+    })
+    .await;
+    until(|| async { owner(&b.counters, moved).await.filter(|owner| owner == "b") }).await;
 }

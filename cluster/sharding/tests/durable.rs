@@ -1,0 +1,155 @@
+//! Persistent entities whose stores go from node to node.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use treewarden_cluster::node::{Key, Preset};
+use treewarden_cluster::remote::RemoteMessage;
+use treewarden_cluster::{Node, NodeConfig};
+use treewarden_entities::Kind;
+use treewarden_persistence::actor::{CodecError, Effects, EventSourced, PersistentOptions, Stored};
+use treewarden_persistence::storage::{SimulatedDisk, Storage};
+use treewarden_runtime::{Failure, Reply, System};
+use treewarden_sharding::{Sharding, Stores};
+use treewarden_supervisor::Supervisor;
+
+use crate::lab::{ALONE, Lab, SAFETY_NET, soon, until};
+
+#[cfg(unix)]
+#[allow(dead_code, reason = "only its start is needed here")]
+#[path = "../../../persistence/tests/postgres/server.rs"]
+mod server;
+
+const KEYS: u64 = 4;
+
+/// Writes down numbers, on the node with this name.
+struct Ledger(&'static str);
+
+#[derive(Serialize, Deserialize)]
+enum LedgerMsg {
+    Write(u64),
+    Read(Reply<(String, Vec<u64>)>),
+}
+
+impl RemoteMessage for LedgerMsg {
+    const NAME: &'static str = "test/ledger";
+    const VERSION: u32 = 1;
+}
+
+struct Written(u64);
+
+impl Stored for Written {
+    fn format(&self) -> (&'static str, u32) {
+        ("written", 1)
+    }
+
+    fn encode(&self, into: &mut Vec<u8>) -> Result<(), CodecError> {
+        into.extend(self.0.to_le_bytes());
+        Ok(())
+    }
+
+    fn decode(_: &str, _: u32, bytes: &[u8]) -> Result<Self, CodecError> {
+        Ok(Self(u64::from_le_bytes(bytes.try_into()?)))
+    }
+}
+
+impl EventSourced for Ledger {
+    type Msg = LedgerMsg;
+    type Event = Written;
+    type State = Vec<u64>;
+    type Error = Failure;
+
+    fn apply(numbers: &mut Vec<u64>, event: &Written) {
+        numbers.push(event.0);
+    }
+
+    async fn handle(
+        &mut self,
+        msg: LedgerMsg,
+        _: &Vec<u64>,
+        cx: &mut Effects<'_, Self>,
+    ) -> Result<(), Failure> {
+        match msg {
+            LedgerMsg::Write(number) => cx.persist(Written(number)),
+            LedgerMsg::Read(reply) => {
+                let node = self.0.to_owned();
+                cx.reply_with(reply, move |numbers| (node, numbers.clone()));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Writes before, while and after `a` gives everything to `b`.
+async fn writes_across_a_move<S: Storage>(
+    storage: impl Fn(u16) -> S + Clone + Send + Sync + 'static,
+) {
+    let lab = Lab::calm();
+    let start = async |name: &'static str, seed: Option<SocketAddr>| {
+        let system = System::new(name);
+        let config = NodeConfig::new("test", name)
+            .preset(Preset::Local)
+            .key(Key::from_bytes([7; 32]))
+            .plaintext_links_on_loopback()
+            .seeds(seed);
+        let node = Arc::new(Node::start(&system, config).await.unwrap());
+        // No handler is cut off, however slow the disk is.
+        let config = lab.config(&Arc::default()).hand_over_within(SAFETY_NET);
+        let sharding = Sharding::new(node.clone(), config).unwrap();
+        let stores = Stores::new(storage.clone());
+        let make = move |_: u64, _| async move { Ok(Ledger(name)) };
+        let kind =
+            Kind::persistent_in("ledgers", stores.by_shard(), PersistentOptions::new(), make);
+        let ledgers = sharding.kind_with_stores(kind, &stores).unwrap();
+        let tree = Supervisor::one_for_one("app").child(sharding.child());
+        (node, sharding, ledgers, tree.start(&system).await.unwrap())
+    };
+    let (a, sharding, ledgers, tree_of_a) = start("a", None).await;
+    let write = async |number| {
+        for key in 0..KEYS {
+            let told = ledgers.tell(&key, LedgerMsg::Write(number));
+            soon(told).await.unwrap();
+        }
+    };
+    let all_have = async |node: &str, count| {
+        for key in 0..KEYS {
+            let read = soon(ledgers.ask(&key, LedgerMsg::Read)).await;
+            assert_eq!(read, Ok((node.into(), Vec::from_iter(0..count))), "{key}");
+        }
+    };
+    write(0).await;
+    all_have("a", 1).await;
+
+    let (_b, _, _, tree_of_b) = start("b", Some(a.local_addr())).await;
+    until(|| async { sharding.report().nodes.contains_key("b").then_some(()) }).await;
+    let draining = tokio::spawn(async move { sharding.drain(SAFETY_NET).await });
+    let mut count = 1;
+    while !draining.is_finished() {
+        write(count).await;
+        count += 1;
+        tokio::time::sleep(std::time::Duration::from_millis(5)).await;
+    }
+    assert_eq!(draining.await.unwrap(), 0);
+    write(count).await;
+    all_have("b", count + 1).await;
+    soon(tree_of_a.shutdown()).await;
+    soon(tree_of_b.shutdown()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_persistent_entity_has_all_that_it_was_told_after_a_move() {
+    let _alone = ALONE.lock().await;
+    let disks: Arc<Vec<_>> = Arc::new((0..256).map(SimulatedDisk::seeded).collect());
+    writes_across_a_move(move |range| disks[usize::from(range)].storage()).await;
+}
+
+#[cfg(unix)]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn stores_in_postgresql_go_from_node_to_node() {
+    let _alone = ALONE.lock().await;
+    let Some(server) = server::Server::shared() else {
+        return;
+    };
+    writes_across_a_move(move |range| server.storage(&format!("ledgers_{range}"))).await;
+}
