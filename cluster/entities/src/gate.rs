@@ -28,7 +28,8 @@ pub(crate) enum Closed {
 
 #[derive(Clone, Debug)]
 enum Gate {
-    Full(Arc<Semaphore>),
+    /// With how many messages have left the queue since it was closed.
+    Full(Arc<Semaphore>, u64),
     Down,
 }
 
@@ -50,7 +51,7 @@ struct State {
 impl State {
     fn of(&self, hash: u64) -> Option<Gate> {
         match &self.host {
-            Some(host) => Some(Gate::Full(host.clone())),
+            Some(host) => Some(Gate::Full(host.clone(), 0)),
             None => self.entities.get(&hash).cloned(),
         }
     }
@@ -68,7 +69,7 @@ impl Gates {
         match self.state.locked().of(hash) {
             None => Ok(()),
             Some(Gate::Down) => Err(Closed::Down),
-            Some(Gate::Full(room)) => match room.try_acquire() {
+            Some(Gate::Full(room, _)) => match room.try_acquire() {
                 Ok(permit) => {
                     permit.forget();
                     Ok(())
@@ -85,7 +86,7 @@ impl Gates {
             match gate {
                 None => return Ok(()),
                 Some(Gate::Down) => return Err(Closed::Down),
-                Some(Gate::Full(room)) => {
+                Some(Gate::Full(room, _)) => {
                     // An error says that this gate is gone; there may be another.
                     if let Ok(permit) = room.acquire().await {
                         permit.forget();
@@ -98,7 +99,7 @@ impl Gates {
 
     /// The queue of an entity is full.
     pub(crate) fn close(&self, hash: u64) {
-        self.put(hash, Gate::Full(no_room()));
+        self.put(hash, Gate::Full(no_room(), 0));
     }
 
     /// An entity takes nothing for a time. Those who wait for room are told.
@@ -106,10 +107,22 @@ impl Gates {
         self.put(hash, Gate::Down);
     }
 
-    /// One message has left a queue, which has room again.
-    pub(crate) fn admit_one(&self, hash: u64) {
-        if let Some(Gate::Full(room)) = self.state.locked().entities.get(&hash) {
-            room.add_permits(1);
+    /// One message has left a queue. If that has room again, one sender is let in.
+    pub(crate) fn note_taken(&self, hash: u64, has_room: bool) {
+        if let Some(Gate::Full(room, taken)) = self.state.locked().entities.get_mut(&hash) {
+            *taken += 1;
+            if has_room {
+                room.add_permits(1);
+            }
+        }
+    }
+
+    /// How many messages have left a full queue since its gate was closed. `None`: that is not what its senders wait for.
+    pub(crate) fn taken(&self, hash: u64) -> Option<u64> {
+        let state = self.state.locked();
+        match state.entities.get(&hash) {
+            Some(Gate::Full(_, taken)) if state.host.is_none() => Some(*taken),
+            _ => None,
         }
     }
 
@@ -159,7 +172,7 @@ impl Gates {
 
 /// Wakes those who wait, to look again.
 fn let_all_in(gate: &Gate) {
-    if let Gate::Full(room) = gate {
+    if let Gate::Full(room, _) = gate {
         room.close();
     }
 }
@@ -190,7 +203,10 @@ mod tests {
         let mut first = pin!(gates.pass(1));
         let mut second = pin!(gates.pass(1));
         assert!(poll(first.as_mut()).is_pending() && poll(second.as_mut()).is_pending());
-        gates.admit_one(1);
+        gates.note_taken(1, false);
+        assert!(poll(first.as_mut()).is_pending(), "it is still too long");
+        gates.note_taken(1, true);
+        assert_eq!((gates.taken(1), gates.taken(2)), (Some(2), None));
         assert_eq!(gates.try_pass(1), Err(Closed::Full), "somebody waits");
         assert!(poll(second.as_mut()).is_pending());
         assert_eq!(poll(first.as_mut()), Poll::Ready(Ok(())));

@@ -293,7 +293,12 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
                 return Err(closed.hand_back(letter.message));
             }
         }
-        let Some(host) = station.host.get() else {
+        self.post(hash, letter).await
+    }
+
+    /// The same past the gates. It waits for the mailbox of the host alone, which never waits for an entity.
+    pub(crate) async fn post(&self, hash: u64, letter: Letter<K, M>) -> Result<(), TellError<M>> {
+        let Some(host) = self.station(hash).host.get() else {
             return Err(TellError::Stopped(letter.message));
         };
         let (order, context) = Order::posted(hash, letter);

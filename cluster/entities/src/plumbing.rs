@@ -15,6 +15,7 @@ use treewarden_base::lease::Token;
 use treewarden_runtime::plumbing::guest::Travelling;
 use treewarden_runtime::{MessageContext, TellError};
 
+use crate::gate::Closed;
 use crate::handle::Entities;
 use crate::key::{self, Key, ShardId};
 
@@ -138,6 +139,28 @@ pub enum Undelivered<K, M> {
     Refused(TellError<M>),
 }
 
+/// Why a message that was [offered](Shards::offer) was not taken. It is handed back.
+#[derive(Debug)]
+pub enum NotTaken<K, M> {
+    /// Its shard is not here.
+    NotHere(Letter<K, M>),
+    /// It would have to wait for its entity.
+    NoRoom(Letter<K, M>),
+    /// The entity does not take it.
+    Refused(TellError<M>),
+}
+
+/// Stands for a key where its senders wait for room.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct KeyHash(u64);
+
+impl KeyHash {
+    /// That of this key.
+    pub fn of(key: &impl Key) -> Self {
+        Self(key::hash(key))
+    }
+}
+
 impl<K: Key, M: Send + 'static> Entities<K, M> {
     /// Which shards this process has.
     #[doc(hidden)]
@@ -215,6 +238,51 @@ impl<K: Key, M: Send + 'static> Shards<K, M> {
                 let sent = self.0.inner.try_send_here(hash, letter);
                 sent.map_err(Undelivered::Refused)
             }
+        }
+    }
+
+    /// Delivers a message if its entity has room. It may wait for a host that is busy, but never for an entity.
+    ///
+    /// # Errors
+    ///
+    /// See [`NotTaken`].
+    pub async fn offer(&self, letter: Letter<K, M>) -> Result<(), NotTaken<K, M>> {
+        let (inner, hash) = (&self.0.inner, key::hash(&letter.key));
+        if !inner.is_here(hash) {
+            return Err(NotTaken::NotHere(letter));
+        }
+        let gates = &inner.station(hash).gates;
+        match gates.any().then(|| gates.try_pass(hash)) {
+            None | Some(Ok(())) => inner.post(hash, letter).await.map_err(NotTaken::Refused),
+            Some(Err(Closed::Full)) => Err(NotTaken::NoRoom(letter)),
+            Some(Err(Closed::Down)) => Err(NotTaken::Refused(TellError::Stopped(letter.message))),
+        }
+    }
+
+    /// Waits, in line with other senders, until one message for an entity need not wait any more. [`deliver_accepted`](Self::deliver_accepted) follows.
+    pub async fn room(&self, KeyHash(hash): KeyHash) {
+        // What comes for one that is down is made a dead letter by its host.
+        let _ = self.0.inner.station(hash).gates.pass(hash).await;
+    }
+
+    /// A number that changes as long as the messages are worked off for which senders to this key wait.
+    #[must_use]
+    pub fn progress(&self, KeyHash(hash): KeyHash) -> u64 {
+        let station = self.0.inner.station(hash);
+        let taken = station.gates.taken(hash);
+        taken.unwrap_or_else(|| station.figures.handled.get())
+    }
+
+    /// Delivers a message that had been accepted once, also beyond the bound of its queue. It never waits for an entity.
+    ///
+    /// # Errors
+    ///
+    /// See [`Undelivered`].
+    pub async fn deliver_accepted(&self, letter: Letter<K, M>) -> Result<(), Undelivered<K, M>> {
+        let (inner, hash) = (&self.0.inner, key::hash(&letter.key));
+        match inner.is_here(hash) {
+            false => Err(Undelivered::NotHere(letter)),
+            true => inner.post(hash, letter).await.map_err(Undelivered::Refused),
         }
     }
 

@@ -74,13 +74,16 @@ impl ShardingConfig {
     }
 
     /// How long handlers that run may take when their range moves. Those that take longer are dropped. 2 s if nothing else is said.
+    ///
+    /// A flooded entity that takes nothing for so long, and at least 1 s, has stalled: messages of other nodes for which there is no room are refused.
     #[must_use]
     pub fn hand_over_within(mut self, limit: Duration) -> Self {
         self.hand_over = limit;
         self
     }
 
-    /// How long a message waits for an owner of its key before it is handed back. 10 s if nothing else is said.
+    /// How long a message waits for an owner of its key before it is handed back, and one of another node for an entity with a full queue that takes nothing.
+    /// 10 s if nothing else is said.
     #[must_use]
     pub fn patience(mut self, patience: Duration) -> Self {
         self.patience = patience;

@@ -1,6 +1,7 @@
 //! What users are promised, with real nodes on loopback.
 
 mod durable;
+mod floods;
 mod lab;
 mod moves;
 mod names;

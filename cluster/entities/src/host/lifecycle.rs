@@ -573,8 +573,9 @@ where
             if extra.queue.is_empty() {
                 extra.is_full = false;
                 self.gates().open(of.hash);
-            } else if extra.queue.len() < self.config.queue {
-                self.gates().admit_one(of.hash);
+            } else {
+                let has_room = extra.queue.len() < self.config.queue;
+                self.gates().note_taken(of.hash, has_room);
             }
         }
         self.note_dequeued(1);

@@ -2,12 +2,11 @@
 
 use std::convert::Infallible;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::remote::RemoteMessage;
-use treewarden_entities::plumbing::{Letter, Undelivered};
+use treewarden_entities::plumbing::Letter;
 use treewarden_runtime::plumbing::guest::Travelling;
 use treewarden_runtime::{Actor, ActorRef, Context, Failure};
 
@@ -52,7 +51,16 @@ pub(super) fn expose<K: RemoteKey, M: RemoteMessage>(
     for range in Range::all() {
         let part = part.clone();
         let name = part.door_name(range);
-        doors.add(name, system.spawn(Door { part, range }))?;
+        // The door before it may have.
+        let has_parked = true;
+        doors.add(
+            name,
+            system.spawn(Door {
+                part,
+                range,
+                has_parked,
+            }),
+        )?;
     }
     Ok(doors)
 }
@@ -61,6 +69,8 @@ pub(super) fn expose<K: RemoteKey, M: RemoteMessage>(
 struct Door<K, M> {
     part: Arc<Part<K, M>>,
     range: Range,
+    /// False: nothing is parked for the range.
+    has_parked: bool,
 }
 
 impl<K: RemoteKey, M: RemoteMessage> Actor for Door<K, M> {
@@ -76,19 +86,8 @@ impl<K: RemoteKey, M: RemoteMessage> Actor for Door<K, M> {
         match message {
             ToDoor::Letter { seen, key, message } => {
                 let letter = Letter::new(key, message, Travelling::take(cx).into_context());
-                let refused = match part.shards().deliver(letter).await {
-                    Ok(()) => return Ok(()),
-                    Err(Undelivered::Refused(error)) => Err(error),
-                    Err(Undelivered::NotHere(letter)) => {
-                        part.counts.passed_on.fetch_add(1, Ordering::Relaxed);
-                        part.send(self.range, letter, seen).await
-                    }
-                };
-                if let Err(error) = refused {
-                    // Whoever asks hears of it, because the reply is dropped.
-                    part.counts.refused.fetch_add(1, Ordering::Relaxed);
-                    tracing::debug!(kind = part.name(), range = %self.range, "a message of another node was not taken: {error}");
-                }
+                part.receive(self.range, letter, seen, &mut self.has_parked)
+                    .await;
             }
             ToDoor::Order(Order::Settle { asker, reply }) => {
                 part.settle_line(self.range, &[], &asker).await;

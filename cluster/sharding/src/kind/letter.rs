@@ -26,7 +26,7 @@ pub(crate) enum ToDoor<K, M> {
 
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Order {
-    /// Answer when all that came before has reached its entity, here or elsewhere.
+    /// Answer when all that came before has reached its entity or is parked for it, here or elsewhere.
     Settle {
         /// Who wants to know.
         asker: NodeName,

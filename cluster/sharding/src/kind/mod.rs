@@ -5,6 +5,8 @@
 //! | `mod` | [`Part`]: what the rest of the crate sees of a kind |
 //! | `send` | messages for entities that aren't here, in the order of each sender |
 //! | `door` | messages that come from other nodes |
+//! | `receive` | their way from a door to an entity |
+//! | `parking` | those whose entity has no room: which wait, and which are refused. Pure |
 //! | `tenure` | takes ranges, opens them, and hands them over |
 //! | `letter` | what goes over the wire |
 //!
@@ -12,9 +14,12 @@
 //!
 //! - A message for an entity of this node never comes by here: the core of entities has it at once.
 //! - Only `tenure` opens and closes shards, and only as [`Holdings`] says.
+//! - Nobody waits for room at an entity while it has the turn of a range.
 
 mod door;
 mod letter;
+mod parking;
+mod receive;
 mod send;
 mod tenure;
 
@@ -34,6 +39,7 @@ use treewarden_cluster::remote::RemoteMessage;
 use treewarden_entities::plumbing::{Letter, Shards};
 use treewarden_entities::{Entities, Key, ShardId};
 
+use self::receive::Lot;
 use self::send::SendQueue;
 use crate::holdings::Holdings;
 use crate::space::Space;
@@ -63,6 +69,7 @@ pub(crate) struct Part<K, M> {
     /// What old owners have sent of what was waiting, by the token of the move.
     parcels: Mutex<Parcels<K, M>>,
     lines: Vec<SendQueue<K, M>>,
+    lots: Vec<Lot<K, M>>,
     /// Something has changed that messages may wait for, and how often.
     news: watch::Sender<()>,
     changes: AtomicU64,
@@ -108,6 +115,7 @@ pub(crate) trait Hosted: Send + Sync {
 impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
     pub(crate) fn new(space: Arc<Space>, stores: Option<Stores>) -> Arc<Self> {
         Arc::new_cyclic(|myself| Self {
+            lots: (0..RANGES).map(|_| Lot::new(&space.config)).collect(),
             space,
             stores,
             entities: OnceLock::new(),

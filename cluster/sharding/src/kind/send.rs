@@ -1,7 +1,7 @@
 //! Messages for entities that aren't here: one after the other for each range, so that each sender's stay in order.
 //!
 //! Whoever has the turn first sends what an entity of this node had accepted and could not handle any more, then its own message. Nobody keeps the turn while
-//! there is no owner.
+//! there is no owner, or while an entity of this node has no room.
 
 use std::collections::VecDeque;
 use std::sync::atomic::Ordering;
@@ -65,6 +65,8 @@ struct Target<K, M> {
 /// What came of one attempt.
 enum Attempt<K, M> {
     Done(Result<(), TellError<M>>),
+    /// Its range is open here.
+    Here(Letter<K, M>),
     /// Nobody can take it now.
     Later(Letter<K, M>),
 }
@@ -76,10 +78,7 @@ impl<K: RemoteKey, M: RemoteMessage> Elsewhere<K, M> for Way<K, M> {
     fn tell(&self, letter: Letter<K, M>) -> Telling<'_, M> {
         Box::pin(async move {
             match self.0.upgrade() {
-                Some(part) => {
-                    part.send(Range::of(ShardId::of(&letter.key)), letter, 0)
-                        .await
-                }
+                Some(part) => part.send(letter).await,
                 None => Err(TellError::Gone(letter.message)),
             }
         })
@@ -106,13 +105,26 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
         self.news.send_replace(());
     }
 
-    /// Sends a message to the owner of its range, who may be this node by now. `seen`: whoever sent it here knew the table of this version.
-    pub(super) async fn send(
+    /// Sends a message to the owner of its range, who may be this node by now.
+    async fn send(&self, mut letter: Letter<K, M>) -> Result<(), TellError<M>> {
+        let range = Range::of(ShardId::of(&letter.key));
+        while let Some(for_here) = self.forward(range, letter, 0).await? {
+            match self.shards().deliver(for_here).await {
+                Ok(()) => break,
+                Err(Undelivered::Refused(error)) => return Err(error),
+                Err(Undelivered::NotHere(back)) => letter = back,
+            }
+        }
+        Ok(())
+    }
+
+    /// The same, but hands the message back if that is this node. `seen`: whoever sent it here knew the table of this version.
+    pub(super) async fn forward(
         &self,
         range: Range,
         mut letter: Letter<K, M>,
         seen: u64,
-    ) -> Result<(), TellError<M>> {
+    ) -> Result<Option<Letter<K, M>>, TellError<M>> {
         let patience = Instant::now() + self.space.config.patience;
         let own = letter.travelling.get().and_then(MessageContext::deadline);
         let deadline = own.map_or(patience, |own| own.min(patience));
@@ -123,7 +135,8 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
             };
             if self.send_left(range, &mut turn).await {
                 match self.attempt(range, &mut turn, letter, seen).await {
-                    Attempt::Done(result) => return result,
+                    Attempt::Done(result) => return result.map(|()| None),
+                    Attempt::Here(letter) => return Ok(Some(letter)),
                     Attempt::Later(back) => letter = back,
                 }
             }
@@ -154,12 +167,17 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
             let Some(letter) = left.locked().pop_front() else {
                 break;
             };
-            match self.attempt(range, turn, letter, 0).await {
-                Attempt::Done(Ok(())) => {}
-                Attempt::Done(Err(_)) => {
+            let sent = match self.attempt(range, turn, letter, 0).await {
+                Attempt::Done(result) => result.map_err(Undelivered::Refused),
+                Attempt::Here(letter) => self.shards().deliver_accepted(letter).await,
+                Attempt::Later(letter) => Err(Undelivered::NotHere(letter)),
+            };
+            match sent {
+                Ok(()) => {}
+                Err(Undelivered::Refused(_)) => {
                     self.counts.lost.fetch_add(1, Ordering::Relaxed);
                 }
-                Attempt::Later(letter) => {
+                Err(Undelivered::NotHere(letter)) => {
                     left.locked().push_front(letter);
                     return false;
                 }
@@ -201,7 +219,13 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
             let (next, version) = self.next(range, &mut turn.route, seen);
             match next {
                 Next::Wait => return Attempt::Later(letter),
-                Next::Here => return self.deliver_here(range, letter).await,
+                Next::Here if self.shards().is_open(ShardId::of(&letter.key)) => {
+                    return Attempt::Here(letter);
+                }
+                Next::Here => {
+                    self.open_again(range).await;
+                    return Attempt::Later(letter);
+                }
                 Next::Settle(old) => self.settle(range, turn, &old, &self.space.name).await,
                 Next::To(owner) => {
                     let before = turn.target.take().filter(|target| target.owner == owner);
@@ -217,17 +241,6 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
                     });
                     return self.tell(range, turn, letter).await;
                 }
-            }
-        }
-    }
-
-    async fn deliver_here(&self, range: Range, letter: Letter<K, M>) -> Attempt<K, M> {
-        match self.shards().deliver(letter).await {
-            Ok(()) => Attempt::Done(Ok(())),
-            Err(Undelivered::Refused(error)) => Attempt::Done(Err(error)),
-            Err(Undelivered::NotHere(letter)) => {
-                self.open_again(range).await;
-                Attempt::Later(letter)
             }
         }
     }

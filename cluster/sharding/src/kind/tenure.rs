@@ -193,11 +193,14 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
         }
         let limit = Instant::now() + self.space.config.hand_over;
         let deadline = self.space.closes_by().map_or(limit, |by| by.min(limit));
+        let close_all =
+            || join_all(shards_of(range).map(|shard| self.shards().close(shard, deadline)));
+        close_all().await;
+        let passing = self.lot(range).passing.lock().await;
         // Twice: what was on its way to them when they were closed is handed back by the second time.
-        for _ in 0..2 {
-            let closing = shards_of(range).map(|shard| self.shards().close(shard, deadline));
-            join_all(closing).await;
-        }
+        close_all().await;
+        self.unpark(range);
+        drop(passing);
         if let Some(stores) = &self.stores {
             stores.close(range).await;
         }

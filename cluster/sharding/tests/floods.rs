@@ -1,0 +1,108 @@
+//! Keys that get more from other nodes than their entities handle.
+
+use std::ops::Range;
+use std::time::Duration;
+
+use treewarden_entities::ShardId;
+use treewarden_runtime::AskError;
+
+use crate::lab::{ALONE, CounterMsg, Lab, Part, SAFETY_NET, soon, until};
+
+const REFUSED: &str = "sharding_messages_refused_total";
+
+async fn count(from: &Part, key: u64, numbers: Range<u64>) {
+    for number in numbers {
+        let message = CounterMsg::Count { sender: 0, number };
+        soon(from.counters.tell(&key, message)).await.unwrap();
+    }
+}
+
+/// Asks another key of the same shard. When that answers, the host has seen all that it got before.
+async fn neighbour_answers(from: &Part, key: u64) {
+    let is_neighbour = |other: &u64| ShardId::of(other) == ShardId::of(&key);
+    let neighbour = (key + 1..).find(is_neighbour).unwrap();
+    let answer = from.counters.ask(&neighbour, CounterMsg::Where);
+    assert_eq!(soon(answer).await.as_deref(), Ok("a"));
+}
+
+/// A key on `a` whose handler hangs, with the numbers up to 256 in its queue, which is full.
+async fn stuck(a: &Part, b: &Part) -> u64 {
+    let key = a.keys().next().unwrap();
+    soon(b.counters.tell(&key, CounterMsg::Hang)).await.unwrap();
+    neighbour_answers(b, key).await;
+    count(b, key, 0..256).await;
+    until(|| async {
+        let state = a.counters.locate(&key).await.state?;
+        (state.queued == 256).then_some(())
+    })
+    .await;
+    key
+}
+
+async fn handled(lab: &Lab, key: u64, count: u64) -> Vec<u64> {
+    until(|| async {
+        let numbers = lab.record.numbers(key, 0);
+        (numbers.len() as u64 >= count).then_some(numbers)
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_full_queue_holds_up_neither_other_keys_nor_a_move_and_what_waits_goes_along() {
+    let _alone = ALONE.lock().await;
+    let lab = Lab::calm();
+    let (a, b) = lab.pair(SAFETY_NET).await;
+    let key = stuck(&a, &b).await;
+    count(&b, key, 256..400).await;
+    neighbour_answers(&b, key).await;
+    assert_eq!(a.sharding.drain(SAFETY_NET).await, 0);
+    count(&b, key, 400..410).await;
+    assert_eq!(handled(&lab, key, 410).await, Vec::from_iter(0..410));
+    assert_eq!(a.figure(REFUSED, &[]), 0);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn what_exceeds_the_room_for_an_entity_that_hangs_is_refused_and_counted() {
+    let _alone = ALONE.lock().await;
+    let lab = Lab::calm();
+    let (a, b) = lab.pair(SAFETY_NET).await;
+    let key = stuck(&a, &b).await;
+    count(&b, key, 256..2000).await;
+    neighbour_answers(&b, key).await;
+    assert_eq!(a.figure(REFUSED, &[]), 2000 - 256 - 1024);
+    let asked = soon(b.counters.ask(&key, CounterMsg::Where)).await;
+    assert_eq!(asked, Err(AskError::Refused));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn what_waits_for_an_entity_that_hangs_is_refused_when_the_patience_is_over() {
+    let _alone = ALONE.lock().await;
+    let lab = Lab::calm();
+    let (a, b) = lab.pair(Duration::from_secs(1)).await;
+    let key = stuck(&a, &b).await;
+    let asked = soon(b.counters.ask(&key, CounterMsg::Where)).await;
+    assert_eq!(asked, Err(AskError::Refused));
+    assert_eq!(a.figure(REFUSED, &[]), 1);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_slow_entity_loses_nothing_of_a_flood_also_while_it_moves() {
+    let _alone = ALONE.lock().await;
+    let lab = Lab::calm();
+    let (a, b) = lab.pair(SAFETY_NET).await;
+    // Of those that move first.
+    let is_early = |key: &u64| a.sharding.locate(key).range < 32;
+    let key = a.keys().find(is_early).unwrap();
+    let flood = async {
+        for ten in 0..800 {
+            soon(b.counters.tell(&key, CounterMsg::Nap)).await.unwrap();
+            count(&b, key, 10 * ten..10 * (ten + 1)).await;
+        }
+    };
+    let drain = async {
+        handled(&lab, key, 2000).await;
+        a.sharding.drain(SAFETY_NET).await
+    };
+    assert_eq!(tokio::join!(flood, drain).1, 0);
+    assert_eq!(handled(&lab, key, 8000).await, Vec::from_iter(0..8000));
+}
