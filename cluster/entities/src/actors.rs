@@ -27,6 +27,7 @@ use crate::entity::{EndReason, Entity};
 use crate::failures::{FailureLimit, Failures, Recovery};
 use crate::key::Key;
 use crate::kind::Kind;
+use crate::watched::{Activity, Watched};
 
 /// So often an actor may crash before its entity is given up.
 const LIMIT: FailureLimit = FailureLimit {
@@ -51,6 +52,8 @@ impl<K: Key, A: Actor> Kind<WholeActor<K, A>> {
     ///
     /// For actors that exist already, and for those that need a reference of their own, monitors, streams or tasks. Such an entity takes as much as an
     /// actor while it is awake, so some hundred bytes more than a small one.
+    ///
+    /// It does not go to sleep while it is in a handler or has something stashed. Its timers do not keep it awake, and end when it sleeps.
     ///
     /// ```
     /// use treewarden_entities::Kind;
@@ -113,17 +116,22 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
             is_stopping: AtomicBool::new(false),
             phase,
         });
+        let activity = Arc::new(Activity::default());
+        let shared = activity.clone();
         let factory = move |init| {
-            let making = make(key.clone(), token, init);
-            async move { making.await.map(Some) }
+            let (making, activity) = (make(key.clone(), token, init), shared.clone());
+            async move { making.await.map(|actor| Some(Watched { actor, activity })) }
         };
         let spec = HostSpec::new(cx.path());
-        let (actor, host) = cx.system().host::<A, _, _>(spec, factory, keeper.clone())?;
+        let (actor, host) = cx
+            .system()
+            .host::<Watched<A>, _, _>(spec, factory, keeper.clone())?;
         drop(keeper.host.set(host.clone()));
         let running = self.running.insert(Running {
             actor,
             host,
             keeper,
+            activity,
             news: news.clone(),
         });
         running.host.start();
@@ -170,6 +178,11 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
         let _ = running.news.wait_for(is_over).await;
     }
 
+    fn is_busy_by_itself(&self) -> bool {
+        let running = self.running.as_ref();
+        running.is_some_and(|running| running.activity.is_busy())
+    }
+
     /// About what its task, its address and its mailbox take.
     fn memory(&self) -> usize {
         700 + size_of::<A>()
@@ -185,6 +198,7 @@ struct Running<M> {
     actor: ActorRef<M>,
     host: HostHandle,
     keeper: Arc<Keeper>,
+    activity: Arc<Activity>,
     news: watch::Receiver<Phase>,
 }
 

@@ -101,6 +101,12 @@ pub trait Entity: Sized + Send + 'static {
         size_of::<Self>()
     }
 
+    /// Whether it has work of which its host knows nothing, and so must not go to sleep. No part of the interface.
+    #[doc(hidden)]
+    fn is_busy_by_itself(&self) -> bool {
+        false
+    }
+
     /// A name for the message in reports, used if the entity fails while handling it: the name of the enum variant, for example.
     fn label(msg: &Self::Msg) -> &'static str {
         let _ = msg;

@@ -31,7 +31,7 @@
 //! |---|---|
 //! | `entity`, `context` | what you implement, and what a handler can use |
 //! | `kind`, `config` | how entities are made and kept |
-//! | `actors`, `durable` | whole actors as entities, and those whose state outlives the process |
+//! | `actors`, `watched`, `durable` | whole actors as entities, and those whose state outlives the process |
 //! | `handle`, `tell`, `ask`, `recipient` | writing to them |
 //! | `reminders` | messages that come after weeks, and entities that are awake after each start |
 //! | `key` | from a key to its shard |
@@ -69,6 +69,7 @@ mod recipient;
 mod reminders;
 mod seen;
 mod tell;
+mod watched;
 
 pub use actors::WholeActor;
 pub use ask::Ask;

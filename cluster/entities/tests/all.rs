@@ -1,6 +1,7 @@
 //! Tests that share one program, because a program for each takes several times as long to build.
 #![allow(missing_docs)]
 
+mod actors;
 mod common;
 #[cfg(feature = "persistence")]
 mod durable;

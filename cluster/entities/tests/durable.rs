@@ -80,11 +80,13 @@ async fn an_actor_can_be_an_entity_and_its_mailbox_outlives_its_crashes() {
     assert_eq!(greet().await.as_deref(), Ok("/app/greeters/alice alice 1"));
     tell(Greet::Stop).await;
     assert_eq!(greet().await.as_deref(), Ok("/app/greeters/alice alice 1"));
-    // What it has accepted is handled before it sleeps, and what comes then is for the next one.
+    // It stays awake for a handler that takes long, and sleeps after it.
     tell(Greet::Wait(60 * SECOND)).await;
     let early = greet();
     sleep(40 * SECOND).await;
-    assert_eq!(early.await.as_deref(), Ok("/app/greeters/alice alice 1"));
+    assert_eq!(early.await.as_deref(), Ok("/app/greeters/alice alice 2"));
+    sleep(40 * SECOND).await;
+    assert_eq!(greet().await.as_deref(), Ok("/app/greeters/alice alice 1"));
 }
 
 #[tokio::test(start_paused = true)]

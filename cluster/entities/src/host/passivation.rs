@@ -118,7 +118,8 @@ where
                 return;
             };
             self.sweep.is_crowded = false;
-            let found = self.shards.find_by(hash, |resident| resident.is_idle());
+            // The policy has forgotten it, so it goes also if its actor has just begun something: that is finished first.
+            let found = self.shards.find_by(hash, |resident| resident.is_at_rest());
             if let Some((resident, token)) = found {
                 let has_ended = self.lifecycle.end(resident, token, EndReason::Displaced);
                 self.lifecycle.leaving += usize::from(!has_ended);

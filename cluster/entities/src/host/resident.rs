@@ -82,6 +82,13 @@ impl<E: Entity> Resident<E> {
     /// Whether it can be sent to sleep without anybody noticing.
     #[inline]
     pub(super) fn is_idle(&self) -> bool {
+        self.is_at_rest()
+            && matches!(&self.stage, Stage::Idle(entity) if !entity.is_busy_by_itself())
+    }
+
+    /// The same as far as the host knows, which nobody else can change.
+    #[inline]
+    pub(super) fn is_at_rest(&self) -> bool {
         let is_needed = |extra: &Extra<E>| {
             !extra.queue.is_empty() || !extra.stash.is_empty() || !extra.timers.is_empty()
         };
