@@ -3,6 +3,9 @@
 //! The entity is the doorman of an actor that has its own address, task and mailbox: it starts the actor when the first message comes, passes messages on,
 //! and has it stop when nobody needs it. The mailbox outlives a crash of the actor, as in any tree; one that crashes too often is given up, and the entity
 //! with it.
+//!
+//! Where shards move, the actor gets one message at a time. The others wait in the queue of the entity, from where they can be handed over whatever the actor
+//! does; nobody could take them out of its mailbox.
 
 use std::fmt;
 use std::future::Future;
@@ -147,9 +150,14 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
     async fn handle(&mut self, msg: A::Msg, cx: &mut EntityContext<Self>) -> Result<(), Failure> {
         let running = self.running.as_ref().expect("it has started");
         // The receipt is told when the actor has handled it.
-        let told = match mem::take(&mut cx.travelling).into_context() {
-            Some(context) => running.actor.tell_with(msg, context).await,
-            None => running.actor.tell(msg).await,
+        let (actor, travelling) = (&running.actor, mem::take(&mut cx.travelling));
+        let can_move = cx.entities.inner.elsewhere.is_some();
+        let told = if can_move {
+            running.activity.tell_and_wait(actor, msg, travelling).await
+        } else if let Some(context) = travelling.into_context() {
+            actor.tell_with(msg, context).await
+        } else {
+            actor.tell(msg).await
         };
         match told {
             Ok(()) => Ok(()),

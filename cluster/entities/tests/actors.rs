@@ -1,10 +1,14 @@
 //! Whole actors as entities: when they sleep, and what moves with them.
 
-use tokio::time::sleep;
-use treewarden_entities::{Kind, WholeActor};
-use treewarden_runtime::{Actor, Context, Failure};
+use std::sync::Arc;
 
-use crate::common::{Log, Msg, SECOND, start};
+use tokio::time::{Instant, sleep};
+use treewarden_base::lease::Token;
+use treewarden_entities::{Kind, ShardId, WholeActor};
+use treewarden_runtime::{Actor, Context, Failure, MessageContext, Receipt};
+
+use crate::common::{Log, Msg, Puppets, SECOND, start};
+use crate::shards::Others;
 
 /// A puppet that is an actor.
 struct Player(u32, Log);
@@ -37,6 +41,17 @@ fn players(log: &Log) -> Kind<WholeActor<u32, Player>> {
     })
 }
 
+/// Players of which the one with the key 1 is here, and can move.
+async fn movable() -> (Puppets, Others) {
+    let (log, others) = (Log::default(), Others::default());
+    let (entities, child) = players(&log).child_with(Arc::new(others.clone()));
+    let players = start(log, entities, child).await;
+    let shards = players.entities.shards();
+    let opening = shards.open(ShardId::of(&1u32), Token(7), Vec::new());
+    assert!(opening.await.is_ok());
+    (players, others)
+}
+
 #[tokio::test(start_paused = true)]
 async fn an_actor_that_waits_or_has_something_stashed_does_not_go_to_sleep() {
     let log = Log::default();
@@ -52,4 +67,36 @@ async fn an_actor_that_waits_or_has_something_stashed_does_not_go_to_sleep() {
     sleep(10 * SECOND).await;
     assert_eq!(players.log.take(), ["1 waits", "2 notes 5"]);
     assert_eq!(players.figure("entities_awake"), 0.0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn what_waits_for_an_actor_is_handed_over_also_if_its_handler_hangs() {
+    let (players, others) = movable().await;
+    let _never = players.hold(1).await;
+    for number in 0..100 {
+        players.note(1, number).await;
+    }
+    sleep(SECOND).await;
+    let shards = players.entities.shards();
+    let closing = shards.close(ShardId::of(&1u32), Instant::now() + SECOND);
+    assert_eq!(closing.await.cut_off, 1);
+    assert_eq!(others.notes(), Vec::from_iter(0..100));
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_actor_that_can_move_goes_on_whatever_becomes_of_a_message_and_receipts_are_told() {
+    let (players, _) = movable().await;
+    let tell = async |name: &'static str, msg| {
+        let log = players.log.clone();
+        let receipt = Receipt::new(move |is_handled| log.add(format!("{name}: {is_handled}")));
+        let context = MessageContext::new().with_receipt(receipt);
+        players.entities.tell_with(&1, msg, context).await.unwrap();
+    };
+    tell("fails", Msg::Fail).await;
+    tell("stashed", Msg::Stash(5)).await;
+    players.note(1, 6).await;
+    players.entities.tell(&1, Msg::Unstash).await.unwrap();
+    players.count(1).await;
+    let expected = ["fails: false", "1 notes 6", "1 notes 5", "stashed: true"];
+    assert_eq!(players.log.take(), expected);
 }

@@ -14,7 +14,7 @@ use crate::common::{Log, Msg, Puppets, SECOND, kind, start};
 
 /// Keeps what was not for this process.
 #[derive(Clone, Default)]
-struct Others(Arc<Mutex<Vec<Letter<u32, Msg>>>>);
+pub(crate) struct Others(Arc<Mutex<Vec<Letter<u32, Msg>>>>);
 
 impl Elsewhere<u32, Msg> for Others {
     fn tell(&self, letter: Letter<u32, Msg>) -> Telling<'_, Msg> {
@@ -40,7 +40,7 @@ impl Others {
         std::mem::take(&mut self.0.lock().unwrap())
     }
 
-    fn notes(&self) -> Vec<u32> {
+    pub(crate) fn notes(&self) -> Vec<u32> {
         let letters = self.take();
         let note = |letter: Letter<u32, Msg>| match letter.message {
             Msg::Note(number) => Some(number),
