@@ -154,7 +154,7 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
         }
     }
 
-    #[cold]
+    #[inline(never)]
     fn send_later(
         &self,
         hash: u64,
@@ -162,7 +162,15 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
         message: M,
         context: Option<MessageContext>,
     ) -> Tell<'_, K, M> {
-        let letter = letter(key, message, context);
+        let mut letter = letter(key, message, context);
+        if !self.inner.is_here(hash)
+            && let Some(elsewhere) = &self.inner.elsewhere
+        {
+            match elsewhere.tell_at_once(ShardId::of_hash(hash), letter) {
+                Ok(()) => return Tell::sent(),
+                Err(back) => letter = back,
+            }
+        }
         Tell::later(Box::pin(self.inner.send(hash, letter)))
     }
 

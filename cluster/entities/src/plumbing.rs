@@ -64,7 +64,17 @@ pub trait Elsewhere<K, M>: Send + Sync + 'static {
     /// Somebody here tells an entity whose shard is not here. Waits for room as a tell does. [`TellError::Stopped`]: nobody has the shard.
     fn tell(&self, letter: Letter<K, M>) -> Telling<'_, M>;
 
-    /// The same without waiting.
+    /// Tried before [`tell`](Self::tell), to spare its future: sends the message if that takes no waiting.
+    ///
+    /// # Errors
+    ///
+    /// The message comes back as it was, for whichever reason.
+    fn tell_at_once(&self, shard: ShardId, letter: Letter<K, M>) -> Result<(), Letter<K, M>> {
+        let _ = shard;
+        Err(letter)
+    }
+
+    /// [`tell`](Self::tell) without waiting.
     ///
     /// # Errors
     ///

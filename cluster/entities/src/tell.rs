@@ -1,10 +1,12 @@
 //! The future of [`Entities::tell`](crate::Entities::tell).
 
+use std::cell::Cell;
 use std::fmt;
 use std::future::Future;
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 
+use tokio::task::coop;
 use treewarden_runtime::TellError;
 
 use crate::host::Order;
@@ -16,6 +18,17 @@ pub struct Tell<'a, K, M>(Way<'a, K, M>);
 enum Way<'a, K, M> {
     Direct(treewarden_runtime::Tell<'a, Order<K, M>>),
     Later(Sending<'a, M>),
+    /// It has gone elsewhere. Whoever never waits has to give others a turn now and then: the writer of the link first.
+    Sent {
+        is_charged: bool,
+    },
+}
+
+/// So many messages that go elsewhere cost a task one unit of its budget, as remote tells do. With fewer, each write to the link would have fewer.
+const MESSAGES_A_UNIT: u8 = 8;
+
+thread_local! {
+    static SENT: Cell<u8> = const { Cell::new(0) };
 }
 
 /// A message that has to wait, or to go elsewhere.
@@ -26,6 +39,14 @@ impl<'a, K, M> Tell<'a, K, M> {
     #[inline(always)]
     pub(crate) fn direct(tell: treewarden_runtime::Tell<'a, Order<K, M>>) -> Self {
         Self(Way::Direct(tell))
+    }
+
+    pub(crate) fn sent() -> Self {
+        let sent = (SENT.get() + 1) % MESSAGES_A_UNIT;
+        SENT.set(sent);
+        Self(Way::Sent {
+            is_charged: sent == 0,
+        })
     }
 
     pub(crate) fn later(sending: Sending<'a, M>) -> Self {
@@ -43,6 +64,12 @@ impl<K: Send + 'static, M: Send + 'static> Future for Tell<'_, K, M> {
                 .poll(cx)
                 .map_err(|error| error.map(Order::into_message)),
             Way::Later(sending) => sending.as_mut().poll(cx),
+            Way::Sent { is_charged } => {
+                if *is_charged {
+                    ready!(coop::poll_proceed(cx)).made_progress();
+                }
+                Poll::Ready(Ok(()))
+            }
         }
     }
 }
@@ -51,7 +78,7 @@ impl<K, M> fmt::Debug for Tell<'_, K, M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.0 {
             Way::Direct(tell) => tell.fmt(f),
-            Way::Later(_) => f.write_str("Tell(on its way)"),
+            Way::Later(_) | Way::Sent { .. } => f.write_str("Tell(on its way)"),
         }
     }
 }

@@ -85,19 +85,21 @@ impl<K: RemoteKey, M: RemoteMessage> Actor for Door<K, M> {
         let part = &self.part;
         match message {
             ToDoor::Letter { seen, key, message } => {
-                let letter = Letter::new(key, message, Travelling::take(cx).into_context());
+                let mut letter = Letter::new(key, message, None);
+                letter.travelling = Travelling::take(cx);
                 part.receive(self.range, letter, seen, &mut self.has_parked)
                     .await;
             }
+            // In boxes, since this future is moved for each message.
             ToDoor::Order(Order::Settle { asker, reply }) => {
-                part.settle_line(self.range, &[], &asker).await;
+                Box::pin(part.settle_line(self.range, &[], &asker)).await;
                 reply.send(());
             }
             ToDoor::Order(Order::HandOver {
                 token,
                 asker,
                 reply,
-            }) => reply.send(part.hand_over(self.range, token, &asker).await),
+            }) => reply.send(Box::pin(part.hand_over(self.range, token, &asker)).await),
         }
         Ok(())
     }

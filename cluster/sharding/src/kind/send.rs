@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use tokio::sync::watch;
+use tokio::sync::{MutexGuard, watch};
 use tokio::time::{Instant, timeout_at};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::membership::NodeName;
@@ -82,6 +82,13 @@ impl<K: RemoteKey, M: RemoteMessage> Elsewhere<K, M> for Way<K, M> {
                 None => Err(TellError::Gone(letter.message)),
             }
         })
+    }
+
+    fn tell_at_once(&self, shard: ShardId, letter: Letter<K, M>) -> Result<(), Letter<K, M>> {
+        match self.0.upgrade() {
+            Some(part) => part.send_at_once(Range::of(shard), letter),
+            None => Err(letter),
+        }
     }
 
     fn try_tell(&self, letter: Letter<K, M>) -> Result<(), TellError<M>> {
@@ -228,21 +235,62 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
                 }
                 Next::Settle(old) => self.settle(range, turn, &old, &self.space.name).await,
                 Next::To(owner) => {
-                    let before = turn.target.take().filter(|target| target.owner == owner);
-                    let door = match before {
-                        Some(target) => target.door,
-                        None => self.door(&owner, range),
-                    };
-                    turn.target = Some(Target {
-                        owner,
-                        door,
-                        version,
-                        changes,
-                    });
+                    self.aim(range, turn, owner, version, changes);
                     return self.tell(range, turn, letter).await;
                 }
             }
         }
+    }
+
+    /// Messages go to this owner until something changes.
+    fn aim(&self, range: Range, turn: &mut Turn<K, M>, owner: Owner, version: u64, changes: u64) {
+        let before = turn.target.take().filter(|target| target.owner == owner);
+        let door = match before {
+            Some(target) => target.door,
+            None => self.door(&owner, range),
+        };
+        turn.target = Some(Target {
+            owner,
+            door,
+            version,
+            changes,
+        });
+    }
+
+    /// Sends a message where the one before went, if nothing has changed since, nobody is before it, and the link has room.
+    fn send_at_once(&self, range: Range, letter: Letter<K, M>) -> Result<(), Letter<K, M>> {
+        // A link that has no room does not hand a context back.
+        if letter.travelling.get().is_some() {
+            return Err(letter);
+        }
+        let Some(mut turn) = self.free_turn(range) else {
+            return Err(letter);
+        };
+        let Turn { route, target } = &mut *turn;
+        let changes = self.changes.load(Ordering::Acquire);
+        let Some(target) = target.as_ref().filter(|target| target.changes == changes) else {
+            return Err(letter);
+        };
+        let (seen, Letter { key, message, .. }) = (target.version, letter);
+        match target.door.try_tell(ToDoor::Letter { seen, key, message }) {
+            Ok(()) => {
+                route.sent(&target.owner);
+                self.counts.sent.fetch_add(1, Ordering::Relaxed);
+                Ok(())
+            }
+            Err(error) => {
+                let (key, message) = handed_back(error);
+                Err(Letter::new(key, message, None))
+            }
+        }
+    }
+
+    /// The turn of a range, if no message is before one that comes now.
+    fn free_turn(&self, range: Range) -> Option<MutexGuard<'_, Turn<K, M>>> {
+        let line = self.line(range);
+        let turn = line.turn.try_lock().ok()?;
+        let is_first = line.left.locked().is_empty();
+        is_first.then_some(turn)
     }
 
     async fn tell(
@@ -329,44 +377,44 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
 
     fn try_send(&self, letter: Letter<K, M>) -> Result<(), TellError<M>> {
         let range = Range::of(ShardId::of(&letter.key));
-        let line = self.line(range);
-        let Ok(mut turn) = line.turn.try_lock() else {
+        let Some(mut turn) = self.free_turn(range) else {
             return Err(TellError::Full(letter.message));
         };
-        if !line.left.locked().is_empty() {
-            return Err(TellError::Full(letter.message));
-        }
-        let (next, version) = self.next(range, &mut turn.route, 0);
-        let owner = match next {
-            Next::To(owner) => owner,
-            Next::Here => {
-                return self
-                    .shards()
-                    .try_deliver(letter)
-                    .map_err(|error| match error {
+        let changes = self.changes.load(Ordering::Acquire);
+        if turn
+            .target
+            .as_ref()
+            .is_none_or(|target| target.changes != changes)
+        {
+            match self.next(range, &mut turn.route, 0) {
+                (Next::To(owner), version) => self.aim(range, &mut turn, owner, version, changes),
+                (Next::Here, _) => {
+                    let delivered = self.shards().try_deliver(letter);
+                    return delivered.map_err(|error| match error {
                         Undelivered::Refused(error) => error,
                         Undelivered::NotHere(letter) => TellError::Full(letter.message),
                     });
+                }
+                (Next::Wait | Next::Settle(_), _) => return Err(TellError::Full(letter.message)),
             }
-            Next::Wait | Next::Settle(_) => return Err(TellError::Full(letter.message)),
-        };
+        }
+        let Turn { route, target } = &mut *turn;
+        let Target {
+            owner,
+            door,
+            version,
+            ..
+        } = target.as_ref().expect("it was chosen just now");
         let (key, message, context) = letter.into_parts();
-        let door = match &turn.target {
-            Some(target) if target.owner == owner => target.door.clone(),
-            _ => self.door(&owner, range),
-        };
-        let message = ToDoor::Letter {
-            seen: version,
-            key,
-            message,
-        };
+        let seen = *version;
+        let message = ToDoor::Letter { seen, key, message };
         let told = match context {
             Some(context) => door.try_tell_with(message, context),
             None => door.try_tell(message),
         };
         match told {
             Ok(()) => {
-                turn.route.sent(&owner);
+                route.sent(owner);
                 self.counts.sent.fetch_add(1, Ordering::Relaxed);
                 Ok(())
             }
@@ -434,12 +482,17 @@ fn refused<K, M>(error: RemoteTellError<ToDoor<K, M>>) -> Result<TellError<M>, (
         RemoteTellError::TooLarge { .. } | RemoteTellError::Unencodable { .. }
     );
     let is_over = matches!(error, RemoteTellError::ShutDown(_));
-    let ToDoor::Letter { key, message, .. } = error.into_message() else {
-        unreachable!("what comes back is what was sent");
-    };
+    let (key, message) = handed_back(error);
     match (is_too_long, is_over) {
         (true, _) => Ok(TellError::TooHeavy(message)),
         (_, true) => Ok(TellError::Gone(message)),
         _ => Err((key, message)),
     }
+}
+
+fn handed_back<K, M>(error: RemoteTellError<ToDoor<K, M>>) -> (K, M) {
+    let ToDoor::Letter { key, message, .. } = error.into_message() else {
+        unreachable!("what comes back is what was sent");
+    };
+    (key, message)
 }
