@@ -3,6 +3,9 @@
 //! The entity is the doorman of an actor that has its own address, task and mailbox: it starts the actor when the first message comes, passes messages on,
 //! and has it stop when nobody needs it. The mailbox outlives a crash of the actor, as in any tree; one that crashes too often is given up, and the entity
 //! with it.
+//!
+//! Where shards move, the actor gets one message at a time. The others wait in the queue of the entity, from where they can be handed over whatever the actor
+//! does; nobody could take them out of its mailbox.
 
 use std::fmt;
 use std::future::Future;
@@ -27,6 +30,7 @@ use crate::entity::{EndReason, Entity};
 use crate::failures::{FailureLimit, Failures, Recovery};
 use crate::key::Key;
 use crate::kind::Kind;
+use crate::watched::{Activity, Watched};
 
 /// So often an actor may crash before its entity is given up.
 const LIMIT: FailureLimit = FailureLimit {
@@ -51,6 +55,8 @@ impl<K: Key, A: Actor> Kind<WholeActor<K, A>> {
     ///
     /// For actors that exist already, and for those that need a reference of their own, monitors, streams or tasks. Such an entity takes as much as an
     /// actor while it is awake, so some hundred bytes more than a small one.
+    ///
+    /// It does not go to sleep while it is in a handler or has something stashed. Its timers do not keep it awake, and end when it sleeps.
     ///
     /// ```
     /// use treewarden_entities::Kind;
@@ -113,17 +119,22 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
             is_stopping: AtomicBool::new(false),
             phase,
         });
+        let activity = Arc::new(Activity::default());
+        let shared = activity.clone();
         let factory = move |init| {
-            let making = make(key.clone(), token, init);
-            async move { making.await.map(Some) }
+            let (making, activity) = (make(key.clone(), token, init), shared.clone());
+            async move { making.await.map(|actor| Some(Watched { actor, activity })) }
         };
         let spec = HostSpec::new(cx.path());
-        let (actor, host) = cx.system().host::<A, _, _>(spec, factory, keeper.clone())?;
+        let (actor, host) = cx
+            .system()
+            .host::<Watched<A>, _, _>(spec, factory, keeper.clone())?;
         drop(keeper.host.set(host.clone()));
         let running = self.running.insert(Running {
             actor,
             host,
             keeper,
+            activity,
             news: news.clone(),
         });
         running.host.start();
@@ -139,9 +150,14 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
     async fn handle(&mut self, msg: A::Msg, cx: &mut EntityContext<Self>) -> Result<(), Failure> {
         let running = self.running.as_ref().expect("it has started");
         // The receipt is told when the actor has handled it.
-        let told = match mem::take(&mut cx.travelling).into_context() {
-            Some(context) => running.actor.tell_with(msg, context).await,
-            None => running.actor.tell(msg).await,
+        let (actor, travelling) = (&running.actor, mem::take(&mut cx.travelling));
+        let can_move = cx.entities.inner.elsewhere.is_some();
+        let told = if can_move {
+            running.activity.tell_and_wait(actor, msg, travelling).await
+        } else if let Some(context) = travelling.into_context() {
+            actor.tell_with(msg, context).await
+        } else {
+            actor.tell(msg).await
         };
         match told {
             Ok(()) => Ok(()),
@@ -170,6 +186,11 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
         let _ = running.news.wait_for(is_over).await;
     }
 
+    fn is_busy_by_itself(&self) -> bool {
+        let running = self.running.as_ref();
+        running.is_some_and(|running| running.activity.is_busy())
+    }
+
     /// About what its task, its address and its mailbox take.
     fn memory(&self) -> usize {
         700 + size_of::<A>()
@@ -185,6 +206,7 @@ struct Running<M> {
     actor: ActorRef<M>,
     host: HostHandle,
     keeper: Arc<Keeper>,
+    activity: Arc<Activity>,
     news: watch::Receiver<Phase>,
 }
 

@@ -154,7 +154,7 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
         }
     }
 
-    #[cold]
+    #[inline(never)]
     fn send_later(
         &self,
         hash: u64,
@@ -162,7 +162,15 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
         message: M,
         context: Option<MessageContext>,
     ) -> Tell<'_, K, M> {
-        let letter = letter(key, message, context);
+        let mut letter = letter(key, message, context);
+        if !self.inner.is_here(hash)
+            && let Some(elsewhere) = &self.inner.elsewhere
+        {
+            match elsewhere.tell_at_once(ShardId::of_hash(hash), letter) {
+                Ok(()) => return Tell::sent(),
+                Err(back) => letter = back,
+            }
+        }
         Tell::later(Box::pin(self.inner.send(hash, letter)))
     }
 
@@ -293,7 +301,12 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
                 return Err(closed.hand_back(letter.message));
             }
         }
-        let Some(host) = station.host.get() else {
+        self.post(hash, letter).await
+    }
+
+    /// The same past the gates. It waits for the mailbox of the host alone, which never waits for an entity.
+    pub(crate) async fn post(&self, hash: u64, letter: Letter<K, M>) -> Result<(), TellError<M>> {
+        let Some(host) = self.station(hash).host.get() else {
             return Err(TellError::Stopped(letter.message));
         };
         let (order, context) = Order::posted(hash, letter);

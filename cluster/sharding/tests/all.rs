@@ -1,5 +1,7 @@
 //! What users are promised, with real nodes on loopback.
 
+mod durable;
+mod floods;
 mod lab;
 mod moves;
 mod names;
@@ -7,3 +9,4 @@ mod names;
 mod processes;
 mod reminders;
 mod replicated;
+mod seen;

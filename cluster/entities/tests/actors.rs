@@ -1,0 +1,102 @@
+//! Whole actors as entities: when they sleep, and what moves with them.
+
+use std::sync::Arc;
+
+use tokio::time::{Instant, sleep};
+use treewarden_base::lease::Token;
+use treewarden_entities::{Kind, ShardId, WholeActor};
+use treewarden_runtime::{Actor, Context, Failure, MessageContext, Receipt};
+
+use crate::common::{Log, Msg, Puppets, SECOND, start};
+use crate::shards::Others;
+
+/// A puppet that is an actor.
+struct Player(u32, Log);
+
+impl Actor for Player {
+    type Msg = Msg;
+    type Error = Failure;
+
+    async fn handle(&mut self, msg: Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
+        let Self(key, log) = self;
+        match msg {
+            Msg::Note(number) => log.add(format!("{key} notes {number}")),
+            Msg::Wait(release) => {
+                log.add(format!("{key} waits"));
+                release.notified().await;
+            }
+            Msg::Stash(number) => cx.stash(Msg::Note(number))?,
+            Msg::Unstash => cx.unstash(),
+            Msg::Count(reply) => reply.send(0),
+            _ => return Err(Failure::msg("as told")),
+        }
+        Ok(())
+    }
+}
+
+fn players(log: &Log) -> Kind<WholeActor<u32, Player>> {
+    let log = log.clone();
+    Kind::of_actors("players", move |key, _| {
+        std::future::ready(Ok(Player(key, log.clone())))
+    })
+}
+
+/// Players of which the one with the key 1 is here, and can move.
+async fn movable() -> (Puppets, Others) {
+    let (log, others) = (Log::default(), Others::default());
+    let (entities, child) = players(&log).child_with(Arc::new(others.clone()));
+    let players = start(log, entities, child).await;
+    let shards = players.entities.shards();
+    let opening = shards.open(ShardId::of(&1u32), Token(7), Vec::new());
+    assert!(opening.await.is_ok());
+    (players, others)
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_actor_that_waits_or_has_something_stashed_does_not_go_to_sleep() {
+    let log = Log::default();
+    let (entities, child) = players(&log).idle_after(SECOND).child();
+    let players = start(log, entities, child).await;
+    let release = players.hold(1).await;
+    players.entities.tell(&2, Msg::Stash(5)).await.unwrap();
+    sleep(10 * SECOND).await;
+    assert_eq!(players.figure("entities_awake"), 2.0);
+    assert_eq!(players.figure("entities_waiting"), 0.0, "none is ending");
+    release.notify_one();
+    players.entities.tell(&2, Msg::Unstash).await.unwrap();
+    sleep(10 * SECOND).await;
+    assert_eq!(players.log.take(), ["1 waits", "2 notes 5"]);
+    assert_eq!(players.figure("entities_awake"), 0.0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn what_waits_for_an_actor_is_handed_over_also_if_its_handler_hangs() {
+    let (players, others) = movable().await;
+    let _never = players.hold(1).await;
+    for number in 0..100 {
+        players.note(1, number).await;
+    }
+    sleep(SECOND).await;
+    let shards = players.entities.shards();
+    let closing = shards.close(ShardId::of(&1u32), Instant::now() + SECOND);
+    assert_eq!(closing.await.cut_off, 1);
+    assert_eq!(others.notes(), Vec::from_iter(0..100));
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_actor_that_can_move_goes_on_whatever_becomes_of_a_message_and_receipts_are_told() {
+    let (players, _) = movable().await;
+    let tell = async |name: &'static str, msg| {
+        let log = players.log.clone();
+        let receipt = Receipt::new(move |is_handled| log.add(format!("{name}: {is_handled}")));
+        let context = MessageContext::new().with_receipt(receipt);
+        players.entities.tell_with(&1, msg, context).await.unwrap();
+    };
+    tell("fails", Msg::Fail).await;
+    tell("stashed", Msg::Stash(5)).await;
+    players.note(1, 6).await;
+    players.entities.tell(&1, Msg::Unstash).await.unwrap();
+    players.count(1).await;
+    let expected = ["fails: false", "1 notes 6", "1 notes 5", "stashed: true"];
+    assert_eq!(players.log.take(), expected);
+}
