@@ -2,10 +2,10 @@
 //!
 //! A run loop has room for the largest future of its actor: a handler's, the factory's, a hook's. That is often more than the state, and an actor that
 //! nobody writes to has no use for it. So the run loop lies in a box, and *rests* whenever it parks with a mailbox that holds no memory: after a start, and
-//! after the mailbox has [given its memory back](crate::idle). Then the box is dropped, and the next wake-up makes another. An actor that gets messages
+//! after the mailbox has [given its memory back](crate::idle). So it does between two incarnations. Then the box is dropped, and the next wake-up makes another. An actor that gets messages
 //! keeps its box, so nothing is allocated for them.
 //!
-//! Only a run loop between two messages rests. Its queue is parked, and its signal has the waker of the task.
+//! A run loop rests only when its signal has the waker of the task, and it has looked for orders and messages since.
 
 use std::{future::Future, sync::Arc};
 
@@ -35,8 +35,8 @@ pub(super) enum Phase {
     Between,
     /// One has begun, and has not been reported.
     Running,
-    /// The watchdog has given the address to another run loop.
-    GivenUp,
+    /// The address has ended, or the watchdog has given it to another run loop.
+    Over,
 }
 
 /// The whole life of an address: a future that does not care who polls it. If the cell has an observer its incarnations are started by order; without one
@@ -64,7 +64,7 @@ where
     async move {
         loop {
             Box::pin(run(&mut address)).await;
-            if address.phase != Phase::Running {
+            if address.phase == Phase::Over {
                 return;
             }
             Suspend::default().await;
@@ -74,8 +74,8 @@ where
 
 impl<A: Actor, S, W: Watch> Drop for Address<A, S, W> {
     fn drop(&mut self) {
-        if self.phase == Phase::GivenUp {
-            return self.watch.returned();
+        if self.phase == Phase::Over {
+            return;
         }
         // An instance is dropped before its end is told, and the end is told even if that drop panics.
         drop_actor(self.actor.take(), ExitReason::Killed);

@@ -5,9 +5,10 @@
 //! one never overlaps with it.
 
 use std::{
-    future::Future,
+    future::{Future, poll_fn},
     panic::{AssertUnwindSafe, catch_unwind},
     sync::Arc,
+    task::Poll,
 };
 
 use super::{
@@ -26,6 +27,7 @@ use crate::{
     exit::{ExitReason, Suspect},
     failure::Failure,
     host::Life,
+    mailbox::prefetch_all,
     panics,
     reference::ActorRef,
     scope,
@@ -33,7 +35,7 @@ use crate::{
     watchdog::Watch,
 };
 
-/// Serves an address until it is over, or [rests](super::address) in [`Phase::Running`]; from there the next call goes on.
+/// Serves an address until it is over, or [rests](super::address); its [`Phase`] says which. The next call goes on from there.
 pub(super) async fn run<A, S, W>(address: &mut Address<A, S, W>)
 where
     A: Actor,
@@ -48,20 +50,28 @@ where
         phase,
     } = address;
     let cell = &*cell;
+    prefetch_all(&**cell);
     let mut serving = ServeGuard::begin(cell, watch);
     let mut restarts_since_us = None;
     loop {
         let has_rested = *phase == Phase::Running;
         if has_rested {
             serving.unpark();
-        } else if let Order::Retire = serving.next_order().await {
-            return;
+        } else {
+            match poll_fn(|cx| Poll::Ready(serving.next_order(cx.waker()))).await {
+                Some(Order::Start) => {}
+                Some(Order::Retire) => break,
+                None => return,
+            }
         }
         *phase = Phase::Running;
         let life = match incarnation(&mut serving, actor, starter, has_rested).await {
             Outcome::Ended(life) => life,
             Outcome::Rests => return,
-            Outcome::GivenUp => return *phase = Phase::GivenUp,
+            Outcome::GivenUp => {
+                *phase = Phase::Over;
+                return serving.watch.returned();
+            }
         };
         *phase = Phase::Between;
         if let Some(tasks) = cell.core.running_tasks() {
@@ -69,7 +79,7 @@ where
             Box::pin(async move { tasks.wait(|running| running == 0).await }).await;
         }
         if !cell.core.report_at_rest(life) {
-            return;
+            break;
         }
         // The next incarnation may begin in the same poll, and end in it like this one: not for ever, and not at all if somebody
         // chooses whose turn it is.
@@ -81,6 +91,10 @@ where
             tokio::task::yield_now().await;
         }
     }
+    *phase = Phase::Over;
+    // One that was made beforehand, and never started.
+    drop_actor(actor.take(), ExitReason::Killed);
+    serving.end(false);
 }
 
 /// Why an incarnation is not served any more.

@@ -1,6 +1,6 @@
 //! The right to serve an address: to take its messages, and to end it.
 
-use std::{future::poll_fn, sync::Arc, task::Poll};
+use std::{sync::Arc, task::Waker};
 
 use super::{Cell, order, poll_budget::POLL_MESSAGES_MAX};
 use crate::{
@@ -41,32 +41,30 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
         }
     }
 
-    pub(super) async fn next_order(&mut self) -> Order {
-        poll_fn(|cx| {
-            let core = &self.cell.core;
-            self.cell.queue.signal().register(cx.waker());
-            let tell = order::TELL_RESTARTING | order::TELL_STOPPED;
-            let discard = order::DISCARD_GROUP | order::DISCARD_STOPPED;
-            let taken = core.take_orders(order::START | discard | tell);
-            if taken & tell != 0 {
-                core.tell_down(taken & order::TELL_STOPPED == 0);
-            }
-            if taken & order::DISCARD_GROUP != 0 {
-                self.discard_queue(DeadLetterReason::GroupRestart);
-            }
-            if taken & order::DISCARD_STOPPED != 0 {
-                self.discard_queue(DeadLetterReason::Stopped);
-            }
-            if core.orders() & order::RETIRE != 0 {
-                Poll::Ready(Order::Retire)
-            } else if taken & order::START != 0 {
-                Poll::Ready(Order::Start)
-            } else {
-                self.consumer.publish();
-                Poll::Pending
-            }
-        })
-        .await
+    /// Between incarnations. `None`: there is none, and the next one calls `waker`.
+    pub(super) fn next_order(&mut self, waker: &Waker) -> Option<Order> {
+        let core = &self.cell.core;
+        self.cell.queue.signal().register(waker);
+        let tell = order::TELL_RESTARTING | order::TELL_STOPPED;
+        let discard = order::DISCARD_GROUP | order::DISCARD_STOPPED;
+        let taken = core.take_orders(order::START | discard | tell);
+        if taken & tell != 0 {
+            core.tell_down(taken & order::TELL_STOPPED == 0);
+        }
+        if taken & order::DISCARD_GROUP != 0 {
+            self.discard_queue(DeadLetterReason::GroupRestart);
+        }
+        if taken & order::DISCARD_STOPPED != 0 {
+            self.discard_queue(DeadLetterReason::Stopped);
+        }
+        if core.orders() & order::RETIRE != 0 {
+            Some(Order::Retire)
+        } else if taken & order::START != 0 {
+            Some(Order::Start)
+        } else {
+            self.consumer.publish();
+            None
+        }
     }
 
     /// Discards as many messages as there are now.

@@ -15,7 +15,17 @@ pub(super) fn prefetch<T>(at: *const T) {
     let _ = at;
 }
 
-/// The same for an address that is going to be written to.
+/// Fetches all cache lines of a value side by side: where atomic operations lie between their uses, one would wait for the other.
+#[inline(always)]
+pub(crate) fn prefetch_all<T>(value: &T) {
+    const LINE: usize = 64;
+    let first = std::ptr::from_ref(value).cast::<u8>();
+    for line in 0..=size_of::<T>().div_ceil(LINE) {
+        prefetch(first.wrapping_add((line * LINE).min(size_of::<T>())));
+    }
+}
+
+/// [`prefetch`] for an address that is going to be written to.
 #[inline(always)]
 pub(super) fn prefetch_to_write<T>(at: *const T) {
     #[cfg(all(target_arch = "x86_64", not(miri)))]

@@ -209,6 +209,8 @@ impl RootTable {
         }
         let entry = u32::try_from(self.all.len()).expect("a system has fewer than 2^32 roots");
         self.all.push(taken);
+        // So an end allocates nothing. For a large block glibc first sorts all that was freed, and thousands that end would wait for that.
+        self.left.reserve(self.all.len());
         (entry, None)
     }
 
