@@ -205,6 +205,11 @@ impl HostHandle {
         self.target.handled()
     }
 
+    /// Whether its incarnation has a timer that is still to fire.
+    pub fn has_timers(&self) -> bool {
+        self.target.has_timers()
+    }
+
     /// The address itself, an [`ActorRef`] for the type of its messages.
     pub fn reference(&self) -> Box<dyn Any + Send> {
         self.target.clone().reference()
@@ -241,6 +246,7 @@ pub(crate) trait Hosted: Send + Sync {
     fn queue_depth(&self) -> usize;
     fn mailbox_load(&self) -> MailboxLoad;
     fn handled(&self) -> u64;
+    fn has_timers(&self) -> bool;
     fn reference(self: Arc<Self>) -> Box<dyn Any + Send>;
     fn path(&self) -> Arc<str>;
     fn inspect(&self) -> TreeSnapshot;
@@ -341,6 +347,10 @@ impl<M: Send + 'static> Hosted for Cell<M> {
 
     fn handled(&self) -> u64 {
         self.core.handled()
+    }
+
+    fn has_timers(&self) -> bool {
+        self.core.has_timers()
     }
 
     fn reference(self: Arc<Self>) -> Box<dyn Any + Send> {

@@ -41,6 +41,8 @@ const LIMIT: FailureLimit = FailureLimit {
 /// An [`Actor`] as an [`Entity`]: see [`Kind::of_actors`].
 pub struct WholeActor<K: Key, A: Actor> {
     make: Make<K, A>,
+    /// Not those of a persistent actor, which outlive its sleep.
+    timers_keep_awake: bool,
     running: Option<Running<A::Msg>>,
 }
 
@@ -56,7 +58,7 @@ impl<K: Key, A: Actor> Kind<WholeActor<K, A>> {
     /// For actors that exist already, and for those that need a reference of their own, monitors, streams or tasks. Such an entity takes as much as an
     /// actor while it is awake, so some hundred bytes more than a small one.
     ///
-    /// It does not go to sleep while it is in a handler or has something stashed. Its timers do not keep it awake, and end when it sleeps.
+    /// It does not go to sleep while it is in a handler, has a timer, or has something stashed.
     ///
     /// ```
     /// use treewarden_entities::Kind;
@@ -93,12 +95,17 @@ impl<K: Key, A: Actor> Kind<WholeActor<K, A>> {
         let make = move |key: K, _: Token, init: Init<A::Msg>| -> Making<A> {
             Box::pin(factory(key, init))
         };
-        Self::made_by(name, Arc::new(make))
+        Self::made_by(name, Arc::new(make), true)
     }
 
-    pub(crate) fn made_by(name: impl Into<Arc<str>>, make: Make<K, A>) -> Self {
+    pub(crate) fn made_by(
+        name: impl Into<Arc<str>>,
+        make: Make<K, A>,
+        timers_keep_awake: bool,
+    ) -> Self {
         Self::new(name, move |_| WholeActor {
             make: make.clone(),
+            timers_keep_awake,
             running: None,
         })
     }
@@ -188,7 +195,9 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
 
     fn is_busy_by_itself(&self) -> bool {
         let running = self.running.as_ref();
-        running.is_some_and(|running| running.activity.is_busy())
+        running.is_some_and(|running| {
+            running.activity.is_busy() || self.timers_keep_awake && running.host.has_timers()
+        })
     }
 
     /// About what its task, its address and its mailbox take.

@@ -121,7 +121,7 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
                 Ok(options.actor(actor, &store.journal(journal)))
             })
         };
-        Self::made_by(name, Arc::new(make))
+        Self::made_by(name, Arc::new(make), false)
     }
 }
 

@@ -27,6 +27,7 @@ impl Actor for Player {
             }
             Msg::Stash(number) => cx.stash(Msg::Note(number))?,
             Msg::Unstash => cx.unstash(),
+            Msg::SendAfter(delay, number) => drop(cx.send_after(delay, Msg::Note(number))),
             Msg::Count(reply) => reply.send(0),
             _ => return Err(Failure::msg("as told")),
         }
@@ -66,6 +67,20 @@ async fn an_actor_that_waits_or_has_something_stashed_does_not_go_to_sleep() {
     players.entities.tell(&2, Msg::Unstash).await.unwrap();
     sleep(10 * SECOND).await;
     assert_eq!(players.log.take(), ["1 waits", "2 notes 5"]);
+    assert_eq!(players.figure("entities_awake"), 0.0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_actor_goes_to_sleep_when_its_timer_has_fired_and_not_before() {
+    let log = Log::default();
+    let (entities, child) = players(&log).idle_after(SECOND).child();
+    let players = start(log, entities, child).await;
+    let later = Msg::SendAfter(15 * SECOND, 5);
+    players.entities.tell(&1, later).await.unwrap();
+    sleep(10 * SECOND).await;
+    assert_eq!(players.figure("entities_awake"), 1.0);
+    sleep(10 * SECOND).await;
+    assert_eq!(players.log.take(), ["1 notes 5"]);
     assert_eq!(players.figure("entities_awake"), 0.0);
 }
 

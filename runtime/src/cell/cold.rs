@@ -79,6 +79,10 @@ impl ColdState {
 pub(crate) trait Resource: Send + Sync {
     /// The incarnation has ended. It is off the list.
     fn end(&self);
+
+    fn is_timer(&self) -> bool {
+        false
+    }
 }
 
 struct LastExit {
@@ -264,6 +268,13 @@ impl Core {
         let resources = &mut cold.colder.as_mut()?.resources;
         let is_it = ptr::addr_eq(Arc::as_ptr(resources.get(key)?), what);
         is_it.then(|| resources.remove(key))
+    }
+
+    pub(crate) fn has_timers(&self) -> bool {
+        self.cold().is_some_and(|cold| {
+            let mut resources = cold.colder.iter().flat_map(|colder| &colder.resources);
+            resources.any(|(_, resource)| resource.is_timer())
+        })
     }
 
     /// Its tasks, to start one.

@@ -494,6 +494,10 @@ impl<M: Send + 'static> Cancel for ArmedTimer<M> {
 }
 
 impl<M: Send + 'static> Resource for ArmedTimer<M> {
+    fn is_timer(&self) -> bool {
+        true
+    }
+
     fn end(&self) {
         let mut state = self.state.locked();
         // It is off the list already.
