@@ -7,7 +7,7 @@ use tokio::time::sleep;
 use treewarden_cluster::groups::ClusterRef;
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_persistence::standby::{Copy, StandbyError};
-use treewarden_persistence::storage::StorageErrorKind;
+use treewarden_persistence::storage::{StorageError, StorageErrorKind};
 use treewarden_runtime::Failure;
 use treewarden_supervisor::TaskContext;
 
@@ -31,7 +31,8 @@ pub(crate) async fn run(cx: TaskContext, replica: Replica) -> Result<(), Failure
 /// Ends with an error of the files alone.
 async fn follow(replica: &Replica) -> Result<(), Failure> {
     loop {
-        if !is_open(replica).await? {
+        let is_copy = is_open(replica, &mut *replica.state().await).await?;
+        if !is_copy {
             sleep(PAUSE).await;
             continue;
         }
@@ -43,8 +44,7 @@ async fn follow(replica: &Replica) -> Result<(), Failure> {
 }
 
 /// Opens the copy, unless this node writes. False: not now.
-async fn is_open(replica: &Replica) -> Result<bool, Failure> {
-    let mut state = replica.state().await;
+pub(crate) async fn is_open(replica: &Replica, state: &mut State) -> Result<bool, Failure> {
     match &*state {
         State::Copies(_) => return Ok(true),
         State::Writes { source, .. } if source.position().is_some() => return Ok(false),
@@ -109,7 +109,14 @@ async fn copy_from(
         };
         match take(replica, epoch, answer).await? {
             Ok(()) => {}
-            Err(StandbyError::Diverged { position }) => put_aside(replica, position).await?,
+            Err(StandbyError::Diverged { position }) => {
+                let mut state = replica.state().await;
+                // Otherwise it has begun to write meanwhile.
+                if matches!(*state, State::Copies(_)) && epoch == replica.epoch() {
+                    *state = State::Idle;
+                    put_aside(replica, position).await?;
+                }
+            }
             Err(error) => return Err(Failure::from(error)),
         }
     }
@@ -141,12 +148,12 @@ pub(crate) async fn take(
     Ok(taken)
 }
 
-/// This node has events that the writer does not have. They are kept for people, and a new copy begins.
-async fn put_aside(replica: &Replica, position: u64) -> Result<(), Failure> {
-    let mut state = replica.state().await;
-    *state = State::Idle;
+/// This node has events that a later writer does not have. They are kept for people, and a new copy begins. The caller has the state locked, and the
+/// files closed.
+pub(crate) async fn put_aside(replica: &Replica, position: u64) -> Result<(), StandbyError> {
     let directory = replica.inner.directory.clone();
-    let aside = tokio::task::spawn_blocking(move || rename(&directory)).await??;
+    let renamed = tokio::task::spawn_blocking(move || rename(&directory)).await;
+    let aside = renamed.expect("it does not panic")?;
     tracing::error!(
         store = replica.inner.name,
         position,
@@ -156,7 +163,7 @@ async fn put_aside(replica: &Replica, position: u64) -> Result<(), Failure> {
     Ok(())
 }
 
-fn rename(directory: &Path) -> Result<PathBuf, Failure> {
+fn rename(directory: &Path) -> Result<PathBuf, StorageError> {
     let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH);
     let mut name = directory.as_os_str().to_owned();
     name.push(format!(
@@ -164,6 +171,7 @@ fn rename(directory: &Path) -> Result<PathBuf, Failure> {
         since_1970.unwrap_or_default().as_millis()
     ));
     let aside = PathBuf::from(name);
-    std::fs::rename(directory, &aside).map_err(Failure::from)?;
+    let failed = |error| StorageError::io(format!("put {} aside", directory.display()), error);
+    std::fs::rename(directory, &aside).map_err(failed)?;
     Ok(aside)
 }

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::remote::{RemoteMessage, SharedBytes};
+use treewarden_persistence::standby;
 use treewarden_runtime::Reply;
 
 #[derive(Serialize, Deserialize)]
@@ -26,6 +27,23 @@ impl RemoteMessage for Message {
 pub(crate) struct Greeting {
     /// Of the term in which it writes, if it does.
     pub(crate) writes_in: Option<u64>,
-    /// Behind the last entry that it has.
+    pub(crate) end: LogEnd,
+}
+
+/// How a log ends. The greater one takes over: a longer log of an earlier writer has only what that writer went on with alone.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct LogEnd {
+    /// Of the store that wrote the last frame. It rises with the epochs of terms, and is not the same number.
+    pub(crate) epoch: u64,
+    /// Behind the last entry.
     pub(crate) position: u64,
+}
+
+impl LogEnd {
+    pub(crate) fn of(copy: &standby::Copy) -> Self {
+        Self {
+            epoch: copy.epoch().0,
+            position: copy.position(),
+        }
+    }
 }

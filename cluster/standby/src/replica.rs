@@ -18,7 +18,7 @@ use treewarden_placement::singleton;
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply};
 use treewarden_supervisor::{Child, Shutdown, Supervisor};
 
-use crate::message::{Greeting, Message};
+use crate::message::{Greeting, LogEnd, Message};
 use crate::{follow, take_over};
 
 /// How long a source waits for something new before it says that there is nothing.
@@ -202,10 +202,18 @@ impl Replica {
 
 impl State {
     pub(crate) fn position(&self) -> u64 {
+        self.end().position
+    }
+
+    fn end(&self) -> LogEnd {
         match self {
-            Self::Idle => 0,
-            Self::Copies(copy) => copy.position(),
-            Self::Writes { source, .. } => source.position().unwrap_or_default(),
+            Self::Idle => LogEnd::default(),
+            Self::Copies(copy) => LogEnd::of(copy),
+            Self::Writes { source, .. } => {
+                let epoch = source.epoch().0;
+                let end = source.position().map(|position| LogEnd { epoch, position });
+                end.unwrap_or_default()
+            }
         }
     }
 }
@@ -229,14 +237,18 @@ impl Actor for Answerer {
     async fn handle(&mut self, message: Message, _: &mut Context<Self>) -> Result<(), Failure> {
         match message {
             Message::Greet { epoch, reply } => {
-                let state = self.0.state().await;
+                let mut state = self.0.state().await;
                 self.0.hear_of(&state, epoch);
+                // Files that are not open just now may have what nobody else has.
+                if let Err(error) = follow::is_open(&self.0, &mut state).await {
+                    tracing::debug!(%error, "this replica cannot say what it has");
+                }
                 reply.send(Greeting {
                     writes_in: match &*state {
                         State::Writes { epoch, .. } => Some(*epoch),
                         _ => None,
                     },
-                    position: state.position(),
+                    end: state.end(),
                 });
             }
             Message::Next { epoch, ask, reply } => {

@@ -1,5 +1,6 @@
 //! Begins to write: with everything that any replica has, and after whoever wrote before.
 
+use std::cmp::Reverse;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +14,8 @@ use treewarden_placement::singleton::TreeGuard;
 use treewarden_runtime::Failure;
 use treewarden_supervisor::{Supervisor, TaskContext};
 
-use crate::message::Message;
+use crate::follow::put_aside;
+use crate::message::{LogEnd, Message};
 use crate::replica::{Replica, State};
 
 /// Whoever does not answer for so long is not waited for.
@@ -30,7 +32,7 @@ pub enum TakeOverError {
         /// The epoch of its term.
         epoch: u64,
     },
-    /// Another replica has more than this one, and it could not be fetched. Try again, or take over there. To go on without it, stop that replica.
+    /// Another replica has more than this one, or the log of a later writer, and it could not be fetched. Try again, or take over there. To go on without it, stop that replica.
     Behind {
         /// Behind the last entry that this one has.
         position: u64,
@@ -49,7 +51,7 @@ impl fmt::Display for TakeOverError {
             Self::Late { epoch } => write!(f, "another node writes the store in epoch {epoch}"),
             Self::Behind { position, ahead } => write!(
                 f,
-                "another replica is at position {ahead} and this one at {position}, and the rest could not be fetched; try again, take over there, \
+                "another replica has a later log, up to position {ahead}, than this one, up to {position}, and it could not be fetched; try again, take over there, \
                  or stop that replica to go on without what it has"
             ),
             Self::Copy(error) => error.fmt(f),
@@ -70,9 +72,10 @@ impl std::error::Error for TakeOverError {
 
 impl Replica {
     /// Begins to write, in a term whose `epoch` is higher than all before. Whoever wrote before and can be reached ends, and what other replicas have
-    /// and this one lacks is fetched first. When the store is closed, this node follows the next writer.
+    /// and this one lacks is fetched first: the log of the latest writer counts, and files that contradict it are put aside.
+    /// When the store is closed, this node follows the next writer.
     ///
-    /// By hand: choose the replica that is farthest, if not all can be reached.
+    /// By hand: choose the replica that followed the last writer farthest, if not all can be reached.
     ///
     /// # Errors
     ///
@@ -99,7 +102,9 @@ impl Replica {
             _ => self.open_copy().await?,
         };
         let copy = self.fetch(copy, epoch).await?;
-        drop(copy);
+        let handed = tokio::task::spawn_blocking(move || copy.hand_over(epoch)).await;
+        let handed = handed.expect("it does not panic");
+        handed.map_err(TakeOverError::Copy)?;
         let opened = options.open(self.files()).await;
         let store = opened.map_err(TakeOverError::Open)?;
         tracing::info!(
@@ -133,15 +138,18 @@ impl Replica {
             if let Some(other) = greeting.writes_in.filter(|other| *other >= epoch) {
                 return Err(TakeOverError::Late { epoch: other });
             }
-            greeted.push((other, greeting.position));
+            greeted.push((other, greeting.end));
         }
-        // The farthest of those that failed. Another one may have as much.
-        let mut ahead = 0;
-        for (other, position) in greeted {
-            let mut was_opened_again = false;
-            while copy.position() < position {
+        greeted.sort_by_key(|(_, end)| Reverse(*end));
+        // The latest of those that failed. Another one may have as much.
+        let mut ahead = LogEnd::default();
+        for (other, end) in greeted {
+            let position = end.position;
+            let (mut was_opened_again, mut was_put_aside) = (false, false);
+            while end >= ahead && LogEnd::of(&copy) < end {
                 let piece;
                 (copy, piece) = fetch_piece(copy, &other, epoch).await;
+                let is_later = end.epoch > copy.epoch().0;
                 match piece {
                     Piece::Taken => {}
                     // It may be in the middle of files that only the lost writer had. Opened again, it goes on behind what is whole.
@@ -149,7 +157,16 @@ impl Replica {
                         drop(copy);
                         (copy, was_opened_again) = (self.open_copy().await?, true);
                     }
-                    Piece::Nothing | Piece::Diverged => {
+                    Piece::Diverged(from) if is_later && !was_put_aside => {
+                        drop(copy);
+                        put_aside(self, from).await.map_err(TakeOverError::Copy)?;
+                        (copy, was_put_aside) = (self.open_copy().await?, true);
+                    }
+                    Piece::Nothing | Piece::Diverged(_) if is_later => {
+                        ahead = end;
+                        break;
+                    }
+                    Piece::Nothing | Piece::Diverged(_) => {
                         tracing::warn!(
                             position,
                             "another replica has entries that do not follow those of this one; they are left there"
@@ -158,14 +175,17 @@ impl Replica {
                     }
                     Piece::Failed(error) => {
                         tracing::warn!(%error, position, "another replica has more than this one, and it could not be fetched");
-                        ahead = ahead.max(position);
+                        ahead = end;
                         break;
                     }
                 }
             }
         }
-        match copy.position() {
-            position if position < ahead => Err(TakeOverError::Behind { position, ahead }),
+        match LogEnd::of(&copy) {
+            own if own < ahead => Err(TakeOverError::Behind {
+                position: own.position,
+                ahead: ahead.position,
+            }),
             _ => Ok(copy),
         }
     }
@@ -175,7 +195,8 @@ impl Replica {
 enum Piece {
     Taken,
     Nothing,
-    Diverged,
+    /// From this position on.
+    Diverged(u64),
     Failed(Failure),
 }
 
@@ -198,7 +219,7 @@ async fn fetch_piece(mut copy: Copy, other: &ClusterRef<Message>, epoch: u64) ->
     let piece = match taken {
         Ok(()) if copy.ask() == before => Piece::Nothing,
         Ok(()) => Piece::Taken,
-        Err(StandbyError::Diverged { .. }) => Piece::Diverged,
+        Err(StandbyError::Diverged { position }) => Piece::Diverged(position),
         Err(error) => Piece::Failed(Failure::from(error)),
     };
     (copy, piece)

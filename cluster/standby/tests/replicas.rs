@@ -16,6 +16,7 @@ use treewarden_cluster::node::{Key, Preset};
 use treewarden_cluster::singleton::{SingletonConfig, SingletonOptions};
 use treewarden_cluster::transport::Gate;
 use treewarden_cluster::{Node, NodeConfig};
+use treewarden_persistence::standby::{Copy, Source};
 use treewarden_persistence::storage::Files;
 use treewarden_persistence::{AppendError, Expected, NewEvent, OpenError, Store, StoreOptions};
 use treewarden_runtime::{Actor, Context, Failure, Reply, System};
@@ -294,4 +295,63 @@ async fn a_node_does_not_take_over_without_what_another_is_known_to_have() {
     file.rewind().unwrap();
     file.write_all(&header[..4096]).unwrap();
     assert_eq!(numbers(&second.open(2).await.unwrap()).await, [0]);
+}
+
+/// Three nodes with a replica each, in a directory that also takes what is put aside. Nobody follows yet.
+async fn three(directory: &Directory) -> ([Arc<Node>; 3], [Replica; 3]) {
+    std::fs::create_dir_all(&directory.0).unwrap();
+    let a = node("a", &[]).await;
+    let (b, c) = (node("b", &[&a]).await, node("c", &[&a]).await);
+    let replicas = [(&a, "a"), (&b, "b"), (&c, "c")]
+        .map(|(node, name)| Replica::new(node.clone(), "orders", directory.0.join(name)));
+    ([a, b, c], replicas)
+}
+
+/// Copies all that the store has into a directory.
+async fn copy_to(store: &Store, directory: &Path) {
+    let mut copy = Copy::open(Files::at(directory)).unwrap();
+    while copy.position() < store.position() {
+        let answer = Source::new(store).answer(&copy.ask(), Duration::ZERO).await;
+        copy.take(&answer.unwrap()).unwrap();
+    }
+}
+
+/// The first replica has gone on alone, and has the longer log. The second has taken over without hearing of it.
+async fn take_over_after_two_writers(name: &str, by: usize) -> Vec<u8> {
+    let directory = Directory::new(name);
+    let (nodes, replicas) = three(&directory).await;
+    let store = replicas[0].open(1).await.unwrap();
+    append(&store, 0).await;
+    copy_to(&store, &directory.0.join("b")).await;
+    store.close().await.unwrap();
+    drop(store);
+    // How often files were opened says nothing about who wrote last.
+    for _ in 0..10 {
+        drop(Copy::open(Files::at(directory.0.join("a"))).unwrap());
+    }
+    let store = replicas[0].open(2).await.unwrap();
+    for number in 10..20 {
+        append(&store, number).await;
+    }
+    store.close().await.unwrap();
+    drop(store);
+    let store = replicas[1].open(3).await.unwrap();
+    append(&store, 1).await;
+    store.close().await.unwrap();
+    drop(store);
+
+    let _following = (follow(&replicas[0]).await, follow(&replicas[1]).await);
+    knows(&nodes[by], 2).await;
+    numbers(&replicas[by].open(4).await.unwrap()).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_take_over_prefers_the_log_of_the_later_writer_to_a_longer_one() {
+    assert_eq!(take_over_after_two_writers("later-1", 1).await, [0, 1]);
+    assert_eq!(take_over_after_two_writers("later-2", 2).await, [0, 1]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_writer_that_went_on_alone_takes_over_with_the_log_of_the_later_one() {
+    assert_eq!(take_over_after_two_writers("alone", 0).await, [0, 1]);
 }

@@ -151,6 +151,10 @@ impl Log {
         self.position
     }
 
+    pub(crate) fn epoch(&self) -> Epoch {
+        self.epoch
+    }
+
     pub(crate) fn has_failed(&self) -> bool {
         matches!(self.ended, Some(Ended::Failed(_) | Ended::Fenced(_)))
     }

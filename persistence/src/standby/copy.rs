@@ -34,6 +34,8 @@ pub struct Copy {
     segments: Vec<u64>,
     /// Where its log ends, as long as the current segment does not count: it has no frame, is behind a gap, or ends with a void frame.
     had: Option<u64>,
+    /// Of the last segment that counts.
+    epoch: u64,
     gap: Option<Gap>,
     source: Option<SourceSeen>,
     /// When it last had everything, or was opened.
@@ -108,6 +110,7 @@ impl Copy {
             at: None,
             segments: segments.collect(),
             had: is_incomplete.then_some(0),
+            epoch: members.headers.last().map_or(0, |last| last.epoch),
             gap: is_incomplete.then_some(Gap {
                 behind: 0,
                 missing: u64::MAX,
@@ -159,6 +162,25 @@ impl Copy {
     #[must_use]
     pub fn position(&self) -> u64 {
         self.had.unwrap_or_else(|| self.fetched())
+    }
+
+    /// The epoch of the store that wrote the last frame before [`position`](Self::position); 0 if there is none. Of two copies, the one with the
+    /// higher epoch takes over, and only among equal ones that with the higher position: the other may have what was never answered.
+    #[must_use]
+    pub fn epoch(&self) -> Epoch {
+        Epoch(self.epoch)
+    }
+
+    /// Closes the copy for a writer that takes over in `term`. Whoever opens the files as a store next gets an [epoch](Self::epoch) above those of
+    /// all earlier terms, also of writers that it has never heard of. Terms from 2^42 on count as equal.
+    ///
+    /// # Errors
+    ///
+    /// The storage fails.
+    pub fn hand_over(mut self, term: u64) -> Result<(), StandbyError> {
+        // An epoch also rises whenever files are opened, on each machine by itself. So each term has room for many.
+        self.storage.claim(Epoch(term.min(1 << 42) << 20))?;
+        Ok(())
     }
 
     /// Where it goes on.
@@ -249,6 +271,7 @@ impl Copy {
             self.gap = None;
         }
         self.had = None;
+        self.epoch = self.at.as_ref().map_or(0, |at| at.header.epoch);
         // Not by an entry: the source may have sent it before its sync, and lose it.
         let by_header = self.at.as_ref().map_or(0, |at| at.header.oldest);
         self.remove(|segment| segment < by_header.min(oldest_of_source))

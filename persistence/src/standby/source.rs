@@ -15,7 +15,7 @@ use crate::log::format::{VERSION, table};
 use crate::log::scan::{Expected, frame_at};
 use crate::log::source::{Buffered, Source as _};
 use crate::log::{History, OpenError, Shared, StoreId, file_of};
-use crate::storage::{Reader, StorageError, StorageErrorKind};
+use crate::storage::{Epoch, Reader, StorageError, StorageErrorKind};
 use crate::store::{Inner, Store};
 
 /// About so many bytes are sent at a time; one frame at least.
@@ -28,6 +28,7 @@ const PIECE: usize = 64 << 10;
 pub struct Source {
     store: Weak<Inner>,
     id: StoreId,
+    epoch: Epoch,
 }
 
 impl Source {
@@ -37,6 +38,7 @@ impl Source {
         Self {
             store: Arc::downgrade(&store.inner),
             id: store.id(),
+            epoch: store.inner.epoch,
         }
     }
 
@@ -44,6 +46,12 @@ impl Source {
     #[must_use]
     pub fn position(&self) -> Option<u64> {
         Some(self.store().ok()?.position())
+    }
+
+    /// The epoch in which the store writes: see [`Copy::epoch`](super::Copy::epoch).
+    #[must_use]
+    pub fn epoch(&self) -> Epoch {
+        self.epoch
     }
 
     /// See [`Store::fence`].

@@ -48,7 +48,7 @@ use self::writer::{Counters, Writer};
 use crate::log::scrub::Scrubbed;
 use crate::log::{Hold, OpenError, Shared, StoreId};
 use crate::storage::closing::{self, Ended};
-use crate::storage::{Storage, StorageError, StorageErrorKind};
+use crate::storage::{Epoch, Storage, StorageError, StorageErrorKind};
 use treewarden_base::sync::MutexExt;
 
 /// Journals of events, on one storage, for one process. Clones are the same store.
@@ -83,6 +83,7 @@ pub struct Store {
 
 pub(crate) struct Inner {
     pub(crate) shared: Arc<Shared>,
+    pub(crate) epoch: Epoch,
     pub(crate) queue: Arc<Queue>,
     durable: watch::Receiver<u64>,
     /// The same, whether it was answered yet or not.

@@ -146,7 +146,7 @@ impl StoreOptions {
             token: self.token,
         };
         let (log, opened) = Log::open(Box::new(storage), opening)?;
-        let shared = log.shared().clone();
+        let (shared, epoch) = (log.shared().clone(), log.epoch());
         tracing::info!(store = %shared.store, position = log.position(), scanned = opened.scanned, "opened a store");
         let queue = Arc::new(Queue::new(self.queue_bytes));
         let counters = Arc::new(Counters::default());
@@ -198,6 +198,7 @@ impl StoreOptions {
         };
         let inner = Inner {
             shared,
+            epoch,
             queue,
             durable: watching,
             written,
