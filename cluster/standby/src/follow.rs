@@ -73,6 +73,8 @@ async fn writer(replica: &Replica) -> Option<(ClusterRef<Message>, u64)> {
         let Ok(greeting) = other.ask(ANSWER_MAX, greet).await else {
             continue;
         };
+        // This process may be younger than that news.
+        replica.hear_of(&*replica.state().await, greeting.heard_of);
         let newest = found.as_ref().map(|(_, epoch)| *epoch);
         if let Some(epoch) = greeting.writes_in.filter(|epoch| newest < Some(*epoch)) {
             found = Some((other, epoch));

@@ -27,6 +27,8 @@ impl RemoteMessage for Message {
 pub(crate) struct Greeting {
     /// Of the term in which it writes, if it does.
     pub(crate) writes_in: Option<u64>,
+    /// The highest epoch that it has heard of.
+    pub(crate) heard_of: u64,
     pub(crate) end: LogEnd,
 }
 

@@ -248,6 +248,7 @@ impl Actor for Answerer {
                         State::Writes { epoch, .. } => Some(*epoch),
                         _ => None,
                     },
+                    heard_of: self.0.epoch(),
                     end: state.end(),
                 });
             }

@@ -138,6 +138,11 @@ impl Replica {
             if let Some(other) = greeting.writes_in.filter(|other| *other >= epoch) {
                 return Err(TakeOverError::Late { epoch: other });
             }
+            if greeting.heard_of > epoch {
+                let epoch = greeting.heard_of;
+                self.hear_of(&State::Idle, epoch);
+                return Err(TakeOverError::Late { epoch });
+            }
             greeted.push((other, greeting.end));
         }
         greeted.sort_by_key(|(_, end)| Reverse(*end));

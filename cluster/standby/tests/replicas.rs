@@ -355,3 +355,18 @@ async fn a_take_over_prefers_the_log_of_the_later_writer_to_a_longer_one() {
 async fn a_writer_that_went_on_alone_takes_over_with_the_log_of_the_later_one() {
     assert_eq!(take_over_after_two_writers("alone", 0).await, [0, 1]);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replica_that_starts_learns_of_the_latest_writer_from_the_others() {
+    let directory = Directory::new("learn");
+    let (nodes, [first, second, _]) = three(&directory).await;
+    // Nobody is told of this term, and its writer is gone.
+    second.open(5).await.unwrap().close().await.unwrap();
+    let _second = follow(&second).await;
+    knows(&nodes[0], 1).await;
+    let late = first.open(4).await.map(drop);
+    assert!(
+        matches!(late, Err(TakeOverError::Late { epoch: 5 })),
+        "{late:?}"
+    );
+}
