@@ -18,6 +18,8 @@ pub(crate) struct Cursor {
     journal: u32,
     /// The next sequence.
     next: u64,
+    /// Where the index last said that it is.
+    segment: u32,
     run: Option<OpenRun>,
     buffer: Vec<u8>,
 }
@@ -102,6 +104,7 @@ impl Cursor {
         Self {
             journal,
             next: next.max(1),
+            segment: 0,
             run: None,
             buffer: Vec::new(),
         }
@@ -120,24 +123,31 @@ impl Cursor {
         bytes_max: usize,
         events_max: usize,
     ) -> Result<(), ReadError> {
-        let mut has_looked_again = false;
+        let mut missing = None;
         while batch.size() < bytes_max && batch.len() < events_max {
-            if !self.has_entries() && !self.find_run(shared)? {
-                break;
-            }
-            match self.read_piece(shared, batch, bytes_max, events_max) {
-                Ok(()) => has_looked_again = false,
-                // The segment went, and what is left of it lies elsewhere now.
-                Err(ReadError::Storage(error))
-                    if error.kind == StorageErrorKind::NotFound && !has_looked_again =>
-                {
-                    has_looked_again = true;
-                    self.run = None;
-                }
+            match self.step(shared, batch, bytes_max, events_max) {
+                Ok(true) => {}
+                Ok(false) => break,
+                Err(error) if may_have_moved(&error, self.segment, &mut missing) => self.run = None,
                 Err(error) => return Err(error),
             }
         }
         Ok(())
+    }
+
+    /// Reads a piece. `false`: there is none yet.
+    fn step(
+        &mut self,
+        shared: &Shared,
+        batch: &mut Batch,
+        bytes_max: usize,
+        events_max: usize,
+    ) -> Result<bool, ReadError> {
+        if !self.has_entries() && !self.find_run(shared)? {
+            return Ok(false);
+        }
+        self.read_piece(shared, batch, bytes_max, events_max)?;
+        Ok(true)
     }
 
     fn has_entries(&self) -> bool {
@@ -170,6 +180,7 @@ impl Cursor {
             };
         };
         let (first, segment, is_cut) = (run.first, run.segment, run.is_cut);
+        self.segment = segment;
         // Of a run that grows, only the new part is copied.
         let passed = match &self.run {
             Some(old) if old.first == first && old.segment == segment => {
@@ -292,6 +303,13 @@ impl Cursor {
         }
         Ok(())
     }
+}
+
+/// Whether to ask the index again: a segment can be retired between the look at the index and the read, and what is left of it lies elsewhere then.
+/// It is lost only if the index names the segment that was `missing` once more.
+pub(crate) fn may_have_moved(error: &ReadError, segment: u32, missing: &mut Option<u32>) -> bool {
+    matches!(error, ReadError::Storage(error) if error.kind == StorageErrorKind::NotFound)
+        && missing.replace(segment) != Some(segment)
 }
 
 /// A snapshot or state, and what it is.

@@ -68,10 +68,20 @@ fn pass(shared: &Shared, scrubbed: &Scrubbed, pace: &mut dyn FnMut(usize), ended
             damage.what
         );
     };
-    let mut survey = Survey::new(shared.reader.clone(), OnDamage::EndThere);
-    let Ok(members) = survey.members(&shared.files()) else {
-        // Files went while they were looked at. There is another pass.
-        return;
+    let (survey, members) = loop {
+        let files = shared.files();
+        let mut survey = Survey::new(shared.reader.clone(), OnDamage::EndThere);
+        match survey.members(&files) {
+            Ok(members) => break (survey, members),
+            // A file went while it was looked at.
+            Err(_)
+                if shared.files().first().map(|first| &first.name)
+                    != files.first().map(|first| &first.name) => {}
+            Err(error) => {
+                tracing::error!(%error, "the files of the store cannot be checked; treewarden store check says more");
+                return;
+            }
+        }
     };
     survey.damages.iter().for_each(&mut report);
     // The last one is being written, and proven by what is written next.

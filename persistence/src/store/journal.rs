@@ -9,7 +9,8 @@ use super::replay::{Replay, blocking};
 use super::transaction::{self, Expected, NewEvent};
 use super::{Store, transaction::NAME_MAX};
 use crate::log::format::entry::Kind;
-use crate::log::read::read_snapshot;
+use crate::log::index::Located;
+use crate::log::read::{may_have_moved, read_snapshot};
 use crate::log::{self, AppendError, ReadError, Write};
 
 /// The events, snapshots and state of one name. Clones are the same journal.
@@ -138,33 +139,33 @@ impl Journal {
     /// See [`snapshot`](Self::snapshot).
     pub fn snapshot_blocking(&self, sequence: u64) -> Result<Option<Snapshot>, SnapshotError> {
         let shared = &self.store.inner.shared;
-        let located = {
-            let index = shared.index();
-            let journal = index
-                .find(&self.name)
-                .and_then(|number| index.journal(number));
-            let Some(journal) = journal else {
-                return Ok(None);
-            };
-            let mut snapshots = journal.snapshots.iter().flatten();
-            snapshots
-                .find(|snapshot| snapshot.sequence <= sequence)
-                .copied()
-        };
-        let Some(located) = located else {
-            return Ok(None);
-        };
-        let (kind, version, payload) =
-            read_snapshot(shared, located).map_err(|error| SnapshotError {
-                sequence: located.sequence,
-                error,
-            })?;
-        Ok(Some(Snapshot {
-            sequence: located.sequence,
-            name: shared.types().name(kind).cloned().unwrap_or_default(),
-            version,
-            payload,
-        }))
+        let mut missing = None;
+        while let Some(located) = self.locate_snapshot(sequence) {
+            let sequence = located.sequence;
+            match read_snapshot(shared, located) {
+                Ok((kind, version, payload)) => {
+                    return Ok(Some(Snapshot {
+                        sequence,
+                        name: shared.types().name(kind).cloned().unwrap_or_default(),
+                        version,
+                        payload,
+                    }));
+                }
+                Err(error) if may_have_moved(&error, located.segment, &mut missing) => {}
+                Err(error) => return Err(SnapshotError { sequence, error }),
+            }
+        }
+        Ok(None)
+    }
+
+    /// Where the newest snapshot up to this sequence is now.
+    fn locate_snapshot(&self, sequence: u64) -> Option<Located> {
+        let index = self.store.inner.shared.index();
+        let journal = index.journal(index.find(&self.name)?)?;
+        let mut snapshots = journal.snapshots.iter().flatten();
+        snapshots
+            .find(|snapshot| snapshot.sequence <= sequence)
+            .copied()
     }
 
     /// Whether it has this event, or had it.
