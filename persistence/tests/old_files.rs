@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use treewarden_persistence::storage::{
     Epoch, FileInfo, FileName, Reader, SimulatedDisk, SimulatedStorage, Storage, StorageError,
 };
-use treewarden_persistence::{Expected, NewEvent, ReadError, Store, StoreOptions};
+use treewarden_persistence::{Expected, NewEvent, OpenError, ReadError, Store, StoreOptions};
 
 /// What happens before each of the next reads, with the file that is about to be read.
 type Before = Arc<Mutex<Vec<Box<dyn FnOnce(&FileName) + Send>>>>;
@@ -116,4 +116,40 @@ fn a_snapshot_is_found_although_its_file_is_retired_while_it_is_read() {
     let found = racing().journal("kept").snapshot_blocking(u64::MAX);
     let found = found.expect("it reads").expect("there is one");
     assert_eq!(found.payload, b"snapshot");
+}
+
+/// A closed store, of which the fourth event is damaged, in this finished file.
+fn damaged() -> (SimulatedDisk, FileName) {
+    let disk = disk();
+    let open = || StoreOptions::new().inline().check_all();
+    let store = open().open_blocking(disk.storage()).expect("it opens");
+    for number in 1..=40 {
+        append(&store, "kept", &[number; 1000]);
+    }
+    drop(store);
+    drop(open().open_blocking(disk.storage()).expect("it is whole"));
+    let (file, bytes) = disk.contents().remove(0);
+    let at = bytes.windows(100).position(|bytes| bytes == [4; 100]);
+    disk.flip(&file, at.expect("it is there") as u64 + 50, 1);
+    (disk, file)
+}
+
+#[test]
+fn a_store_that_checks_all_does_not_open_with_damage_in_a_finished_file() {
+    let (disk, file) = damaged();
+    let before = disk.contents();
+    let options = || StoreOptions::new().inline();
+    let refused = options().check_all().open_blocking(disk.storage());
+    let refused = refused.expect_err("it is damaged");
+    let OpenError::Damaged(damage) = &refused else {
+        panic!("{refused}");
+    };
+    let place = format!("{file} is damaged at offset {}", damage.offset);
+    let message = refused.to_string();
+    assert!(message.contains(&place) && message.contains("Restore a backup"));
+    assert_eq!(disk.contents(), before);
+
+    let rest = options().give_up_from(damage.position.expect("it is known"));
+    let store = rest.open_blocking(disk.storage()).expect("it opens");
+    assert_eq!(count(&store, "kept").expect("it reads"), 3);
 }

@@ -107,6 +107,7 @@ fn marker() -> FileName {
 fn finish(storage: Box<dyn Storage>) -> Result<(), BackupError> {
     let opening = Opening {
         on_damage: OnDamage::Refuse,
+        reads_all: false,
         begins_history: true,
         is_restoring: true,
         token: None,

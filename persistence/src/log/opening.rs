@@ -28,6 +28,8 @@ use crate::storage::{Epoch, FileInfo, Storage, StorageError, StorageErrorKind};
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Opening {
     pub(crate) on_damage: OnDamage,
+    /// Whether finished segments are compared with their checksums first.
+    pub(crate) reads_all: bool,
     /// Whether another history begins: what is written from now on must not be taken for what somebody else writes at the same positions.
     pub(crate) begins_history: bool,
     /// Whether it was restored just now, and the marker is ours.
@@ -90,6 +92,7 @@ impl Log {
             token::leave(&mut *storage, &files, token)?;
         }
         let mut survey = Survey::new(storage.reader(), opening.on_damage);
+        survey.reads_all = opening.reads_all;
         let segments = survey.run(&files)?;
         let (headers, end) = (&segments.headers, &segments.end);
         let unproven = end.as_ref().and_then(|end| end.unproven.as_ref());

@@ -57,6 +57,8 @@ pub(crate) struct Survey {
     pub(crate) untabled: Vec<Untabled>,
     pub(crate) opened: Opened,
     on_damage: OnDamage,
+    /// Whether the entries of segments with a table are read as well.
+    pub(crate) reads_all: bool,
     pub(crate) has_given_up: bool,
     /// What was passed over, with [`OnDamage::EndThere`].
     pub(crate) damages: Vec<Damage>,
@@ -95,6 +97,7 @@ impl Survey {
             untabled: Vec::new(),
             opened: Opened::default(),
             on_damage,
+            reads_all: false,
             has_given_up: false,
             damages: Vec::new(),
         }
@@ -229,7 +232,11 @@ impl Survey {
             let file = file_of(header.segment);
             let length = files.iter().find(|info| info.name == file);
             let length = length.map_or(0, |info| info.length);
-            let here = match self.read_table(header, length, bound)? {
+            let table = match self.is_found_damaged(header, bound)? {
+                true => None,
+                false => self.read_table(header, length, bound)?,
+            };
+            let here = match table {
                 Some(end) => end,
                 None => self.read_entries(header, bound)?,
             };
@@ -241,6 +248,22 @@ impl Survey {
             }
         }
         Ok((end, headers.len()))
+    }
+
+    /// Reads the entries of a segment, if all are to be read or the log is to be given up there. A table would hide their damage.
+    fn is_found_damaged(&self, header: &Header, bound: Option<u64>) -> Result<bool, OpenError> {
+        let positions = header.position..=bound.unwrap_or(u64::MAX);
+        let is_named =
+            matches!(self.on_damage, OnDamage::GiveUpFrom(from) if positions.contains(&from));
+        if !self.reads_all && !is_named {
+            return Ok(false);
+        }
+        let mut source = self.source(header.segment);
+        match scan(header.place(), &mut source, start_of(header), bound, |_| {}) {
+            Ok(_) => Ok(false),
+            Err(ScanError::Damaged { .. }) => Ok(true),
+            Err(ScanError::Storage(error)) => Err(error.into()),
+        }
     }
 
     /// Segments that the last frame has retired may be gone already. The rest of that frame counts when it has been written again.

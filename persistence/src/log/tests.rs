@@ -29,6 +29,7 @@ struct Known {
 fn open(disk: &SimulatedDisk) -> Log {
     let opening = Opening {
         on_damage: OnDamage::Refuse,
+        reads_all: false,
         begins_history: false,
         is_restoring: false,
         token: None,

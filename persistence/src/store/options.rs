@@ -25,6 +25,7 @@ pub struct StoreOptions {
     seal_after: Duration,
     recoveries: usize,
     give_up_from: Option<u64>,
+    checks_all: bool,
     scrub_rate: u64,
     is_inline: bool,
     copies: Waiting,
@@ -38,6 +39,7 @@ impl Default for StoreOptions {
             seal_after: Duration::from_millis(10),
             recoveries: 32,
             give_up_from: None,
+            checks_all: false,
             scrub_rate: 4 << 20,
             is_inline: false,
             copies: Waiting::No,
@@ -76,6 +78,13 @@ impl StoreOptions {
     /// history then, since its positions will be used again.
     pub fn give_up_from(mut self, position: u64) -> Self {
         self.give_up_from = Some(position);
+        self
+    }
+
+    /// Reads all files when the store is opened, and refuses with [`OpenError::Damaged`] wherever an event is damaged. Opening then takes as long as
+    /// reading the log. By default the events of finished files are left to the [scrubber](Self::scrub_rate) and to whoever reads them.
+    pub fn check_all(mut self) -> Self {
+        self.checks_all = true;
         self
     }
 
@@ -141,6 +150,7 @@ impl StoreOptions {
                 Some(position) => OnDamage::GiveUpFrom(position),
                 None => OnDamage::Refuse,
             },
+            reads_all: self.checks_all,
             begins_history: false,
             is_restoring: false,
             token: self.token,
