@@ -153,3 +153,20 @@ fn a_store_that_checks_all_does_not_open_with_damage_in_a_finished_file() {
     let store = rest.open_blocking(disk.storage()).expect("it opens");
     assert_eq!(count(&store, "kept").expect("it reads"), 3);
 }
+
+#[test]
+fn damage_that_a_replay_finds_is_counted_and_named() {
+    let (disk, file) = damaged();
+    let store = StoreOptions::new().inline().open_blocking(disk.storage());
+    let store = store.expect("finished files are not read");
+    assert_eq!(store.stats().damaged_files, 0);
+    for _ in 0..2 {
+        let Err(ReadError::Damaged(found)) = count(&store, "kept") else {
+            panic!("it is damaged");
+        };
+        assert_eq!(store.stats().damaged_files, 1);
+        let known = store.damages().remove(0);
+        assert_eq!((&known.file, known.offset), (&file, found.offset));
+    }
+    append(&store, "other", b"writing goes on");
+}

@@ -19,6 +19,7 @@
 //! | `view` | a log as others see it who do not write it |
 //! | `verify` | compares a whole segment with its checksums |
 //! | `scrub` | does so slowly, all the time |
+//! | `damages` | what was found damaged since the log was opened |
 //! | `hold` | keeps files for those who read them as files |
 //!
 //! Rules:
@@ -30,6 +31,7 @@
 pub(crate) mod batch;
 mod chain;
 mod commit;
+mod damages;
 mod error;
 pub(crate) mod format;
 pub(crate) mod gap;
@@ -51,6 +53,7 @@ pub(crate) mod types;
 pub(crate) mod verify;
 pub(crate) mod view;
 
+use std::collections::BTreeMap;
 use std::sync::{
     Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard, Weak,
 };
@@ -81,6 +84,7 @@ pub(crate) struct Shared {
     types: RwLock<Types>,
     /// Those who read the files of the log.
     holds: Mutex<Vec<Weak<hold::Held>>>,
+    damaged: Mutex<BTreeMap<FileName, Damage>>,
     /// Oldest first; the last one is the current.
     pub(crate) histories: Vec<History>,
 }
@@ -94,6 +98,7 @@ impl Shared {
             index: Mutex::default(),
             types: RwLock::default(),
             holds: Mutex::default(),
+            damaged: Mutex::default(),
             histories: Vec::new(),
         }
     }

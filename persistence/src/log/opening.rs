@@ -157,6 +157,7 @@ impl Log {
                 index: Mutex::new(index),
                 types: RwLock::new(types),
                 holds: Mutex::default(),
+                damaged: Mutex::default(),
                 histories: header.histories.clone(),
             }),
             epoch,

@@ -129,7 +129,10 @@ impl Cursor {
                 Ok(true) => {}
                 Ok(false) => break,
                 Err(error) if may_have_moved(&error, self.segment, &mut missing) => self.run = None,
-                Err(error) => return Err(error),
+                Err(error) => {
+                    shared.failed_to_read(&error);
+                    return Err(error);
+                }
             }
         }
         Ok(())
@@ -317,6 +320,10 @@ pub(crate) fn read_snapshot(
     shared: &Shared,
     located: Located,
 ) -> Result<(u32, u32, Vec<u8>), ReadError> {
+    read_whole(shared, located).inspect_err(|error| shared.failed_to_read(error))
+}
+
+fn read_whole(shared: &Shared, located: Located) -> Result<(u32, u32, Vec<u8>), ReadError> {
     let mut buffer = Vec::new();
     let (entry, _) = read_entry(shared, located.segment, located.offset, &mut buffer)?;
     let mut records = entry.records;

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use super::survey::{OnDamage, Survey};
 use super::verify::{VerifyError, verify};
-use super::{Damage, Shared};
+use super::{Damage, Shared, damages};
 use crate::storage::StorageErrorKind;
 
 /// A pass begins at most so often.
@@ -23,8 +23,6 @@ const HEAD_START: usize = 1 << 20;
 pub(crate) struct Scrubbed {
     /// Bytes that were read.
     pub(crate) bytes: AtomicU64,
-    /// Files that are damaged, as far as is known.
-    pub(crate) damaged: AtomicU64,
 }
 
 /// Starts a thread that reads so many bytes in a second. It ends with the sender.
@@ -57,16 +55,10 @@ fn is_over(ended: &Receiver<()>, wait: Duration) -> bool {
 
 /// Reads all finished segments once.
 fn pass(shared: &Shared, scrubbed: &Scrubbed, pace: &mut dyn FnMut(usize), ended: &Receiver<()>) {
-    let mut damaged = 0;
-    let mut report = |damage: &Damage| {
-        damaged += 1;
-        scrubbed.damaged.fetch_max(damaged, Ordering::Relaxed);
-        tracing::error!(
-            file = %damage.file,
-            offset = damage.offset,
-            "a file of the store is damaged: {}. Make a backup now, and restore it: treewarden store check says more",
-            damage.what
-        );
+    // In each pass again, as long as nobody mends it.
+    let report = |damage: &Damage| {
+        damages::report(damage);
+        shared.keep(damage);
     };
     let (survey, members) = loop {
         let files = shared.files();
@@ -83,7 +75,7 @@ fn pass(shared: &Shared, scrubbed: &Scrubbed, pace: &mut dyn FnMut(usize), ended
             }
         }
     };
-    survey.damages.iter().for_each(&mut report);
+    survey.damages.iter().for_each(report);
     // The last one is being written, and proven by what is written next.
     for pair in members.headers.windows(2) {
         if is_over(ended, Duration::ZERO) {
@@ -101,7 +93,7 @@ fn pass(shared: &Shared, scrubbed: &Scrubbed, pace: &mut dyn FnMut(usize), ended
         );
         scrubbed.bytes.fetch_add(read, Ordering::Relaxed);
         match verified {
-            Ok(_) => {}
+            Ok(_) => shared.found_whole(pair[0].segment),
             Err(VerifyError::Storage(error)) if error.kind == StorageErrorKind::NotFound => {}
             Err(VerifyError::Storage(error)) => report(&Damage::new(
                 pair[0].segment,
@@ -111,5 +103,4 @@ fn pass(shared: &Shared, scrubbed: &Scrubbed, pace: &mut dyn FnMut(usize), ended
             Err(VerifyError::Damaged(damage)) => report(&damage),
         }
     }
-    scrubbed.damaged.store(damaged, Ordering::Relaxed);
 }

@@ -46,7 +46,7 @@ pub use self::replay::{Event, Events, Replay};
 pub use self::transaction::{Expected, NewEvent, Transaction};
 use self::writer::{Counters, Writer};
 use crate::log::scrub::Scrubbed;
-use crate::log::{Hold, OpenError, Shared, StoreId};
+use crate::log::{Damage, Hold, OpenError, Shared, StoreId};
 use crate::storage::closing::{self, Ended};
 use crate::storage::{Epoch, Storage, StorageError, StorageErrorKind};
 use treewarden_base::sync::MutexExt;
@@ -138,7 +138,7 @@ pub struct Stats {
     pub is_alone: bool,
     /// Bytes of them that were read to see whether they are whole.
     pub scrubbed_bytes: u64,
-    /// Files that are damaged, as far as that is known. The log says which.
+    /// Files that are damaged, as far as that is known. [`Store::damages`] and the log say which.
     pub damaged_files: u64,
 }
 
@@ -251,10 +251,18 @@ impl Store {
         self.inner.shared.hold(0, bytes_max)
     }
 
+    /// The damage that was found since the store was opened, by whoever read it: one place in each file. Each was logged as an error, with what to do:
+    /// make a backup now, and restore it.
+    #[must_use]
+    pub fn damages(&self) -> Vec<Damage> {
+        self.inner.shared.damages()
+    }
+
     /// Figures for metrics.
     #[must_use]
     pub fn stats(&self) -> Stats {
         let counters = &self.inner.counters;
+        let damaged_files = self.damages().len() as u64;
         let (copied, is_alone) = self.inner.copies.seen();
         let index = self.inner.shared.index();
         Stats {
@@ -269,7 +277,7 @@ impl Store {
             journals: index.journals().len(),
             log_bytes: index.finished().map(|(_, bytes)| bytes).sum(),
             scrubbed_bytes: self.inner.scrubbed.bytes.load(Ordering::Relaxed),
-            damaged_files: self.inner.scrubbed.damaged.load(Ordering::Relaxed),
+            damaged_files,
         }
     }
 

@@ -1,0 +1,51 @@
+//! Damage that was found while the log is open, by whoever read it: one place for each file.
+
+use super::{Damage, ReadError, Shared, file_of, segment_of};
+use treewarden_base::sync::MutexExt;
+
+impl Shared {
+    /// Keeps it for [`damages`](Self::damages), and tells people unless the file is known to be damaged.
+    pub(crate) fn found(&self, damage: &Damage) {
+        if self.keep(damage) {
+            report(damage);
+        }
+    }
+
+    /// The same if this error is damage.
+    pub(crate) fn failed_to_read(&self, error: &ReadError) {
+        if let ReadError::Damaged(damage) = error {
+            self.found(damage);
+        }
+    }
+
+    /// Whether it is news.
+    pub(super) fn keep(&self, damage: &Damage) -> bool {
+        let mut known = self.damaged.locked();
+        known.insert(damage.file.clone(), damage.clone()).is_none()
+    }
+
+    /// All of this segment was read, and is whole.
+    pub(super) fn found_whole(&self, segment: u64) {
+        self.damaged.locked().remove(&file_of(segment));
+    }
+
+    /// In the files that the log still has, oldest first.
+    pub(crate) fn damages(&self) -> Vec<Damage> {
+        let mut known: Vec<_> = self.damaged.locked().values().cloned().collect();
+        let index = self.index();
+        known.retain(|damage| {
+            segment_of(&damage.file)
+                .is_some_and(|segment| index.begun().contains_key(&(segment as u32)))
+        });
+        known
+    }
+}
+
+pub(super) fn report(damage: &Damage) {
+    tracing::error!(
+        file = %damage.file,
+        offset = damage.offset,
+        "a file of the store is damaged: {}. Make a backup now, and restore it: treewarden store check says more",
+        damage.what
+    );
+}
