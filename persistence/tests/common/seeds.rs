@@ -4,29 +4,24 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
-/// Numbers from a seed.
+use treewarden_base::random;
+
+/// Numbers from a seed, as `u64`.
 #[derive(Clone, Debug)]
-pub(crate) struct Random(u64);
+pub(crate) struct Random(random::Random);
 
 impl Random {
     pub(crate) fn new(seed: u64) -> Self {
-        Self(seed.wrapping_mul(0x2545_F491_4F6C_DD1D) | 1)
-    }
-
-    fn next(&mut self) -> u64 {
-        self.0 ^= self.0 << 13;
-        self.0 ^= self.0 >> 7;
-        self.0 ^= self.0 << 17;
-        self.0
+        Self(random::Random::new(seed))
     }
 
     /// From 0 to below `end`.
     pub(crate) fn below(&mut self, end: u64) -> u64 {
-        (self.next() >> 16) % end
+        self.0.up_to(end - 1)
     }
 
     pub(crate) fn one_in(&mut self, count: u64) -> bool {
-        self.below(count) == 0
+        self.0.one_in(count)
     }
 }
 
