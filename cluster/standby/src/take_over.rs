@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::fmt;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,6 +10,7 @@ use treewarden_cluster::groups::ClusterRef;
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_cluster::singleton::Term;
 use treewarden_persistence::standby::{Copy, Source, StandbyError};
+use treewarden_persistence::storage::{Files, StorageError};
 use treewarden_persistence::{OpenError, Store, StoreOptions};
 use treewarden_placement::singleton::TreeGuard;
 use treewarden_runtime::Failure;
@@ -102,9 +104,7 @@ impl Replica {
             _ => self.open_copy().await?,
         };
         let copy = self.fetch(copy, epoch).await?;
-        let handed = tokio::task::spawn_blocking(move || copy.hand_over(epoch)).await;
-        let handed = handed.expect("it does not panic");
-        handed.map_err(TakeOverError::Copy)?;
+        on_files(move || copy.hand_over(epoch)).await?;
         let opened = options.open(self.files()).await;
         let store = opened.map_err(TakeOverError::Open)?;
         tracing::info!(
@@ -122,9 +122,74 @@ impl Replica {
 
     async fn open_copy(&self) -> Result<Copy, TakeOverError> {
         let files = self.files();
-        let opened = tokio::task::spawn_blocking(move || Copy::open(files)).await;
-        let opened = opened.expect("it does not panic");
-        opened.map_err(TakeOverError::Copy)
+        on_files(move || Copy::open(files)).await
+    }
+
+    /// Where a log is fetched that contradicts the files of this replica.
+    fn beside(&self) -> PathBuf {
+        let mut name = self
+            .inner
+            .directory
+            .components()
+            .as_path()
+            .as_os_str()
+            .to_owned();
+        name.push(".fetching");
+        name.into()
+    }
+
+    /// Fetches all that another replica has into a new directory. False: it could not be fetched.
+    async fn fetch_beside(
+        &self,
+        other: &ClusterRef<Message>,
+        end: LogEnd,
+        epoch: u64,
+    ) -> Result<bool, TakeOverError> {
+        let beside = self.beside();
+        let mut copy = on_files(move || {
+            if beside.exists() {
+                let failed =
+                    |error| StorageError::io(format!("remove {}", beside.display()), error);
+                std::fs::remove_dir_all(&beside).map_err(failed)?;
+            }
+            Copy::open(Files::at(&beside))
+        })
+        .await?;
+        while LogEnd::of(&copy) < end {
+            let piece;
+            (copy, piece) = fetch_piece(copy, other, epoch).await;
+            match piece {
+                Piece::Taken => {}
+                Piece::Nothing | Piece::Diverged(_) => return Ok(false),
+                Piece::Failed(error) => {
+                    tracing::warn!(%error, "the log of a later writer could not be fetched");
+                    return Ok(false);
+                }
+            }
+        }
+        Ok(true)
+    }
+
+    /// Puts the files aside, which differ from this position on, and goes on with those that were fetched beside them.
+    async fn replace_files(&self, position: u64) -> Result<Copy, TakeOverError> {
+        put_aside(self, position)
+            .await
+            .map_err(TakeOverError::Copy)?;
+        let (beside, directory) = (self.beside(), self.inner.directory.clone());
+        on_files(move || {
+            let failed = |error| StorageError::io(format!("rename {}", beside.display()), error);
+            std::fs::rename(&beside, &directory).map_err(failed)?;
+            // Before anything is answered from there.
+            #[cfg(unix)]
+            {
+                let parent = std::fs::File::open(directory.join(".."));
+                parent
+                    .and_then(|parent| parent.sync_all())
+                    .map_err(failed)?;
+            }
+            Copy::open(Files::at(&directory))
+        })
+        .await
     }
 
     /// Ends the writer before, has its copies leave it, and takes what others have.
@@ -150,7 +215,7 @@ impl Replica {
         let mut ahead = LogEnd::default();
         for (other, end) in greeted {
             let position = end.position;
-            let (mut was_opened_again, mut was_put_aside) = (false, false);
+            let mut was_opened_again = false;
             while end >= ahead && LogEnd::of(&copy) < end {
                 let piece;
                 (copy, piece) = fetch_piece(copy, &other, epoch).await;
@@ -162,12 +227,17 @@ impl Replica {
                         drop(copy);
                         (copy, was_opened_again) = (self.open_copy().await?, true);
                     }
-                    Piece::Diverged(from) if is_later && !was_put_aside => {
-                        drop(copy);
-                        put_aside(self, from).await.map_err(TakeOverError::Copy)?;
-                        (copy, was_put_aside) = (self.open_copy().await?, true);
+                    Piece::Diverged(from) if is_later => {
+                        // Its own files stay until the others are whole: they are the best there is should that replica be lost now.
+                        if self.fetch_beside(&other, end, epoch).await? {
+                            drop(copy);
+                            copy = self.replace_files(from).await?;
+                        } else {
+                            ahead = end;
+                        }
+                        break;
                     }
-                    Piece::Nothing | Piece::Diverged(_) if is_later => {
+                    Piece::Nothing if is_later => {
                         ahead = end;
                         break;
                     }
@@ -194,6 +264,15 @@ impl Replica {
             _ => Ok(copy),
         }
     }
+}
+
+/// Does something where it may block.
+async fn on_files<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, StandbyError> + Send + 'static,
+) -> Result<T, TakeOverError> {
+    let done = tokio::task::spawn_blocking(work).await;
+    done.expect("it does not panic")
+        .map_err(TakeOverError::Copy)
 }
 
 /// What came of asking another replica for what comes next.

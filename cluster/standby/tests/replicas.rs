@@ -317,9 +317,8 @@ async fn copy_to(store: &Store, directory: &Path) {
 }
 
 /// The first replica has gone on alone, and has the longer log. The second has taken over without hearing of it.
-async fn take_over_after_two_writers(name: &str, by: usize) -> Vec<u8> {
-    let directory = Directory::new(name);
-    let (nodes, replicas) = three(&directory).await;
+async fn two_writers(directory: &Directory) -> ([Arc<Node>; 3], [Replica; 3], Store) {
+    let (nodes, replicas) = three(directory).await;
     let store = replicas[0].open(1).await.unwrap();
     append(&store, 0).await;
     copy_to(&store, &directory.0.join("b")).await;
@@ -337,10 +336,28 @@ async fn take_over_after_two_writers(name: &str, by: usize) -> Vec<u8> {
     drop(store);
     let store = replicas[1].open(3).await.unwrap();
     append(&store, 1).await;
+    (nodes, replicas, store)
+}
+
+/// Follows, and waits until its files are open, so that it answers a greeting at once.
+async fn follow_as_copy(replica: &Replica) -> Tree {
+    let tree = follow(replica).await;
+    until("it is a copy", async || {
+        replica.status().await.role == Role::Copy
+    })
+    .await;
+    tree
+}
+
+async fn take_over_after_two_writers(name: &str, by: usize) -> Vec<u8> {
+    let directory = Directory::new(name);
+    let (nodes, replicas, store) = two_writers(&directory).await;
     store.close().await.unwrap();
     drop(store);
-
-    let _following = (follow(&replicas[0]).await, follow(&replicas[1]).await);
+    let _following = (
+        follow_as_copy(&replicas[0]).await,
+        follow_as_copy(&replicas[1]).await,
+    );
     knows(&nodes[by], 2).await;
     numbers(&replicas[by].open(4).await.unwrap()).await
 }
@@ -362,11 +379,32 @@ async fn a_replica_that_starts_learns_of_the_latest_writer_from_the_others() {
     let (nodes, [first, second, _]) = three(&directory).await;
     // Nobody is told of this term, and its writer is gone.
     second.open(5).await.unwrap().close().await.unwrap();
-    let _second = follow(&second).await;
+    let _second = follow_as_copy(&second).await;
     knows(&nodes[0], 1).await;
     let late = first.open(4).await.map(drop);
     assert!(
         matches!(late, Err(TakeOverError::Late { epoch: 5 })),
         "{late:?}"
     );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_keeps_its_files_until_it_has_all_of_the_later_log() {
+    let directory = Directory::new("keep");
+    let (nodes, replicas, _store) = two_writers(&directory).await;
+    let later = follow(&replicas[1]).await;
+    knows(&nodes[0], 1).await;
+    let file = directory.0.join("b/log-0000000002");
+    let mut file = std::fs::File::options().write(true).open(file).unwrap();
+    file.seek(std::io::SeekFrom::Start(4096)).unwrap();
+    file.write_all(&[0; 64]).unwrap();
+    let refused = replicas[0].open(4).await.map(drop);
+    assert!(
+        matches!(refused, Err(TakeOverError::Behind { .. })),
+        "{refused:?}"
+    );
+
+    later.shutdown().await;
+    knows(&nodes[0], 0).await;
+    assert_eq!(numbers(&replicas[0].open(5).await.unwrap()).await.len(), 11);
 }
