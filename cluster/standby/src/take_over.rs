@@ -1,6 +1,8 @@
 //! Begins to write: with everything that any replica has, and after whoever wrote before.
 
+use std::cmp::Reverse;
 use std::fmt;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,12 +10,14 @@ use treewarden_cluster::groups::ClusterRef;
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_cluster::singleton::Term;
 use treewarden_persistence::standby::{Copy, Source, StandbyError};
+use treewarden_persistence::storage::{Files, StorageError};
 use treewarden_persistence::{OpenError, Store, StoreOptions};
 use treewarden_placement::singleton::TreeGuard;
 use treewarden_runtime::Failure;
 use treewarden_supervisor::{Supervisor, TaskContext};
 
-use crate::message::Message;
+use crate::follow::put_aside;
+use crate::message::{LogEnd, Message};
 use crate::replica::{Replica, State};
 
 /// Whoever does not answer for so long is not waited for.
@@ -30,7 +34,7 @@ pub enum TakeOverError {
         /// The epoch of its term.
         epoch: u64,
     },
-    /// Another replica has more than this one, and it could not be fetched. Try again, or take over there. To go on without it, stop that replica.
+    /// Another replica has more than this one, or the log of a later writer, and it could not be fetched. Try again, or take over there. To go on without it, stop that replica.
     Behind {
         /// Behind the last entry that this one has.
         position: u64,
@@ -49,7 +53,7 @@ impl fmt::Display for TakeOverError {
             Self::Late { epoch } => write!(f, "another node writes the store in epoch {epoch}"),
             Self::Behind { position, ahead } => write!(
                 f,
-                "another replica is at position {ahead} and this one at {position}, and the rest could not be fetched; try again, take over there, \
+                "another replica has a later log, up to position {ahead}, than this one, up to {position}, and it could not be fetched; try again, take over there, \
                  or stop that replica to go on without what it has"
             ),
             Self::Copy(error) => error.fmt(f),
@@ -70,9 +74,10 @@ impl std::error::Error for TakeOverError {
 
 impl Replica {
     /// Begins to write, in a term whose `epoch` is higher than all before. Whoever wrote before and can be reached ends, and what other replicas have
-    /// and this one lacks is fetched first. When the store is closed, this node follows the next writer.
+    /// and this one lacks is fetched first: the log of the latest writer counts, and files that contradict it are put aside.
+    /// When the store is closed, this node follows the next writer.
     ///
-    /// By hand: choose the replica that is farthest, if not all can be reached.
+    /// By hand: choose the replica that followed the last writer farthest, if not all can be reached.
     ///
     /// # Errors
     ///
@@ -99,7 +104,7 @@ impl Replica {
             _ => self.open_copy().await?,
         };
         let copy = self.fetch(copy, epoch).await?;
-        drop(copy);
+        on_files(move || copy.hand_over(epoch)).await?;
         let opened = options.open(self.files()).await;
         let store = opened.map_err(TakeOverError::Open)?;
         tracing::info!(
@@ -117,9 +122,74 @@ impl Replica {
 
     async fn open_copy(&self) -> Result<Copy, TakeOverError> {
         let files = self.files();
-        let opened = tokio::task::spawn_blocking(move || Copy::open(files)).await;
-        let opened = opened.expect("it does not panic");
-        opened.map_err(TakeOverError::Copy)
+        on_files(move || Copy::open(files)).await
+    }
+
+    /// Where a log is fetched that contradicts the files of this replica.
+    fn beside(&self) -> PathBuf {
+        let mut name = self
+            .inner
+            .directory
+            .components()
+            .as_path()
+            .as_os_str()
+            .to_owned();
+        name.push(".fetching");
+        name.into()
+    }
+
+    /// Fetches all that another replica has into a new directory. False: it could not be fetched.
+    async fn fetch_beside(
+        &self,
+        other: &ClusterRef<Message>,
+        end: LogEnd,
+        epoch: u64,
+    ) -> Result<bool, TakeOverError> {
+        let beside = self.beside();
+        let mut copy = on_files(move || {
+            if beside.exists() {
+                let failed =
+                    |error| StorageError::io(format!("remove {}", beside.display()), error);
+                std::fs::remove_dir_all(&beside).map_err(failed)?;
+            }
+            Copy::open(Files::at(&beside))
+        })
+        .await?;
+        while LogEnd::of(&copy) < end {
+            let piece;
+            (copy, piece) = fetch_piece(copy, other, epoch).await;
+            match piece {
+                Piece::Taken => {}
+                Piece::Nothing | Piece::Diverged(_) => return Ok(false),
+                Piece::Failed(error) => {
+                    tracing::warn!(%error, "the log of a later writer could not be fetched");
+                    return Ok(false);
+                }
+            }
+        }
+        Ok(true)
+    }
+
+    /// Puts the files aside, which differ from this position on, and goes on with those that were fetched beside them.
+    async fn replace_files(&self, position: u64) -> Result<Copy, TakeOverError> {
+        put_aside(self, position)
+            .await
+            .map_err(TakeOverError::Copy)?;
+        let (beside, directory) = (self.beside(), self.inner.directory.clone());
+        on_files(move || {
+            let failed = |error| StorageError::io(format!("rename {}", beside.display()), error);
+            std::fs::rename(&beside, &directory).map_err(failed)?;
+            // Before anything is answered from there.
+            #[cfg(unix)]
+            {
+                let parent = std::fs::File::open(directory.join(".."));
+                parent
+                    .and_then(|parent| parent.sync_all())
+                    .map_err(failed)?;
+            }
+            Copy::open(Files::at(&directory))
+        })
+        .await
     }
 
     /// Ends the writer before, has its copies leave it, and takes what others have.
@@ -133,15 +203,23 @@ impl Replica {
             if let Some(other) = greeting.writes_in.filter(|other| *other >= epoch) {
                 return Err(TakeOverError::Late { epoch: other });
             }
-            greeted.push((other, greeting.position));
+            if greeting.heard_of > epoch {
+                let epoch = greeting.heard_of;
+                self.hear_of(&State::Idle, epoch);
+                return Err(TakeOverError::Late { epoch });
+            }
+            greeted.push((other, greeting.end));
         }
-        // The farthest of those that failed. Another one may have as much.
-        let mut ahead = 0;
-        for (other, position) in greeted {
+        greeted.sort_by_key(|(_, end)| Reverse(*end));
+        // The latest of those that failed. Another one may have as much.
+        let mut ahead = LogEnd::default();
+        for (other, end) in greeted {
+            let position = end.position;
             let mut was_opened_again = false;
-            while copy.position() < position {
+            while end >= ahead && LogEnd::of(&copy) < end {
                 let piece;
                 (copy, piece) = fetch_piece(copy, &other, epoch).await;
+                let is_later = end.epoch > copy.epoch().0;
                 match piece {
                     Piece::Taken => {}
                     // It may be in the middle of files that only the lost writer had. Opened again, it goes on behind what is whole.
@@ -149,7 +227,21 @@ impl Replica {
                         drop(copy);
                         (copy, was_opened_again) = (self.open_copy().await?, true);
                     }
-                    Piece::Nothing | Piece::Diverged => {
+                    Piece::Diverged(from) if is_later => {
+                        // Its own files stay until the others are whole: they are the best there is should that replica be lost now.
+                        if self.fetch_beside(&other, end, epoch).await? {
+                            drop(copy);
+                            copy = self.replace_files(from).await?;
+                        } else {
+                            ahead = end;
+                        }
+                        break;
+                    }
+                    Piece::Nothing if is_later => {
+                        ahead = end;
+                        break;
+                    }
+                    Piece::Nothing | Piece::Diverged(_) => {
                         tracing::warn!(
                             position,
                             "another replica has entries that do not follow those of this one; they are left there"
@@ -158,24 +250,37 @@ impl Replica {
                     }
                     Piece::Failed(error) => {
                         tracing::warn!(%error, position, "another replica has more than this one, and it could not be fetched");
-                        ahead = ahead.max(position);
+                        ahead = end;
                         break;
                     }
                 }
             }
         }
-        match copy.position() {
-            position if position < ahead => Err(TakeOverError::Behind { position, ahead }),
+        match LogEnd::of(&copy) {
+            own if own < ahead => Err(TakeOverError::Behind {
+                position: own.position,
+                ahead: ahead.position,
+            }),
             _ => Ok(copy),
         }
     }
+}
+
+/// Does something where it may block.
+async fn on_files<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, StandbyError> + Send + 'static,
+) -> Result<T, TakeOverError> {
+    let done = tokio::task::spawn_blocking(work).await;
+    done.expect("it does not panic")
+        .map_err(TakeOverError::Copy)
 }
 
 /// What came of asking another replica for what comes next.
 enum Piece {
     Taken,
     Nothing,
-    Diverged,
+    /// From this position on.
+    Diverged(u64),
     Failed(Failure),
 }
 
@@ -198,7 +303,7 @@ async fn fetch_piece(mut copy: Copy, other: &ClusterRef<Message>, epoch: u64) ->
     let piece = match taken {
         Ok(()) if copy.ask() == before => Piece::Nothing,
         Ok(()) => Piece::Taken,
-        Err(StandbyError::Diverged { .. }) => Piece::Diverged,
+        Err(StandbyError::Diverged { position }) => Piece::Diverged(position),
         Err(error) => Piece::Failed(Failure::from(error)),
     };
     (copy, piece)
