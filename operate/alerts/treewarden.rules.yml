@@ -113,6 +113,20 @@ groups:
         annotations:
           summary: 'A voter of the replicated store has no majority, or can''t take part.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#notvoting
+      - alert: StoreNotWriting
+        expr: 'treewarden_store_writable == 0'
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: 'A store refuses all appends: its disk is full or has failed, or somebody else has opened it.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#storenotwriting
+      - alert: StoreDamaged
+        expr: 'treewarden_store_damaged_files > 0'
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: 'A file of a store is damaged.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#storedamaged
       - alert: CopyMissing
         expr: 'treewarden_volumes_degraded > 0'
         for: 10m

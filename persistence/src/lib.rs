@@ -37,7 +37,7 @@
 //! | [`backup`] | copies of a store while it runs, restoring them, and looking at a store from outside |
 //! | [`standby`] | a copy on another machine that can take the place of the store |
 //! | [`storage`] | the seam to disks: files, a PostgreSQL server (feature `postgres`), and a simulated disk for tests |
-//! | [`conformance`] | what every storage must do |
+//! | `conformance` (a feature) | what every storage must do |
 //! | `log` | the format, group commit, recovery |
 //! | `store` | journals for callers, the queue, and the thread that writes |
 
@@ -46,6 +46,7 @@
 #[cfg(feature = "actors")]
 pub mod actor;
 pub mod backup;
+#[cfg(feature = "conformance")]
 pub mod conformance;
 pub mod follow;
 mod log;

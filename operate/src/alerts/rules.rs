@@ -265,6 +265,20 @@ pub fn rules() -> Vec<Rule> {
             "A voter of the replicated store has no majority, or can't take part.",
         ),
         rule(
+            "StoreNotWriting",
+            Page,
+            MINUTE,
+            series("store_writable").last().pair(Operator::Equals, 0.0),
+            "A store refuses all appends: its disk is full or has failed, or somebody else has opened it.",
+        ),
+        rule(
+            "StoreDamaged",
+            Page,
+            MINUTE,
+            series("store_damaged_files").last().above(0.0),
+            "A file of a store is damaged.",
+        ),
+        rule(
             "CopyMissing",
             Page,
             10 * MINUTE,

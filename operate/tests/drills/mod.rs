@@ -4,12 +4,14 @@ mod alerts;
 mod events;
 mod findings;
 mod replication;
+mod stores;
 mod watch;
 
 use crate::files::read;
 
 /// Where drills are. Those that need certificates, stores or faults are beside what makes them.
-const FILES: [&str; 5] = [
+const FILES: [&str; 6] = [
+    "operate/tests/drills/stores.rs",
     "operate/tests/drills/replication.rs",
     "operate/tests/drills/alerts.rs",
     "operate/tests/drills/findings.rs",

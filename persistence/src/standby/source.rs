@@ -116,8 +116,10 @@ fn next(shared: &Shared, at: Option<&At>) -> Result<(Next, u64, u64), StandbyErr
             segments: shared.index().begun().clone(),
         };
         match log.next(at) {
-            // A segment was removed that nobody needs any more.
-            Err(StandbyError::Storage(error)) if error.kind == StorageErrorKind::NotFound => {}
+            // A segment was removed meanwhile that nobody needs any more. Otherwise it is really missing.
+            Err(StandbyError::Storage(error))
+                if error.kind == StorageErrorKind::NotFound
+                    && *shared.index().begun() != log.segments => {}
             next => {
                 let oldest = log.segments.keys().next().copied().unwrap_or_default();
                 let next = next?;

@@ -7,7 +7,7 @@
 //! | [`SimulatedDisk`] | tests: power cuts, torn writes, full disks, failing syncs, all from a seed |
 //!
 //! Whatever is durable goes through this seam and is tested on the simulated disk. To add a storage, implement the two traits and
-//! run the [conformance suite](crate::conformance) on it.
+//! run the suite in `conformance` (a feature) on it.
 
 pub(crate) mod closing;
 mod error;

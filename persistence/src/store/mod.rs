@@ -9,6 +9,7 @@
 //! | `replay` | reading events |
 //! | `bookmarks` | what is kept for those who follow the log |
 //! | `copies` | answers that wait for a copy on another machine |
+//! | `figures` | its metrics |
 //! | `queue` | what waits to be written |
 //! | `gathering` | whether a group waits a moment for more (pure) |
 //! | `writer` | the thread that writes |
@@ -17,6 +18,8 @@
 mod appending;
 pub(crate) mod bookmarks;
 mod copies;
+#[cfg(feature = "actors")]
+mod figures;
 mod gathering;
 mod journal;
 mod options;
@@ -136,7 +139,9 @@ pub struct Stats {
     pub copied: Option<u64>,
     /// Answers should wait for a copy, and do not, because no copy has had what was written for too long.
     pub is_alone: bool,
-    /// Bytes of them that were read to see whether they are whole.
+    /// The last append found the disk full.
+    pub is_full: bool,
+    /// Bytes of finished files that were read to see whether they are whole.
     pub scrubbed_bytes: u64,
     /// Files that are damaged, as far as that is known. [`Store::damages`] and the log say which.
     pub damaged_files: u64,
@@ -258,7 +263,7 @@ impl Store {
         self.inner.shared.damages()
     }
 
-    /// Figures for metrics.
+    /// Its figures. With the feature `actors`, `Store::show` makes metrics of them.
     #[must_use]
     pub fn stats(&self) -> Stats {
         let counters = &self.inner.counters;
@@ -268,6 +273,7 @@ impl Store {
         Stats {
             copied,
             is_alone,
+            is_full: counters.is_full.load(Ordering::Relaxed),
             appends: counters.appends.load(Ordering::Relaxed),
             refused: counters.refused.load(Ordering::Relaxed),
             commits: counters.commits.load(Ordering::Relaxed),

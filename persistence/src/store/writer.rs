@@ -13,7 +13,7 @@ use super::copies::Copies;
 use super::gathering::Gathering;
 use super::queue::{Queue, Request, Taken};
 use super::tidier;
-use crate::log::{Log, Outcome, Transaction};
+use crate::log::{AppendError, Log, Outcome, Transaction};
 use crate::storage::StorageError;
 
 /// A frame takes requests until it has this many bytes.
@@ -29,6 +29,8 @@ pub(crate) struct Counters {
     pub(crate) commit_ns: AtomicU64,
     /// Set before the first writer hears of it.
     pub(crate) has_failed: AtomicBool,
+    /// From an append that found no room to the next one that is written.
+    pub(crate) is_full: AtomicBool,
 }
 
 /// The log, with what everybody may see of it.
@@ -151,6 +153,10 @@ impl Writer {
         self.counters
             .has_failed
             .store(self.log.has_failed(), Ordering::Relaxed);
+        let is_full = |outcome: &Outcome| matches!(outcome, Err(AppendError::Full(_)));
+        if written > 0 || outcomes.iter().any(is_full) {
+            self.counters.is_full.store(written == 0, Ordering::Relaxed);
+        }
         add(&self.counters.bytes, bytes as u64);
         add(&self.counters.commit_ns, took.as_nanos() as u64);
     }

@@ -1,0 +1,72 @@
+//! Alerts for stores.
+
+use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
+use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions};
+use treewarden_runtime::System;
+
+use super::watch::{Watch, figures, system};
+
+fn open(disk: &SimulatedDisk, system: &System) -> Store {
+    let store = StoreOptions::new().inline().open_blocking(disk.storage());
+    let store = store.expect("it opens");
+    store.show(system, "orders");
+    store
+}
+
+async fn is_written(store: &Store, byte: u8) -> bool {
+    let event = [byte; 1000];
+    let event = [NewEvent::new("ordered", 1, &event)];
+    let journal = store.journal("orders");
+    journal.append(Expected::Any, &event).await.is_ok()
+}
+
+async fn fires(system: &System, alert: &str) -> bool {
+    let mut watch = Watch::new();
+    watch.pass(2, &figures(system).await);
+    watch.fires(alert)
+}
+
+#[tokio::test]
+async fn a_store_that_does_not_write_is_told_of_until_it_has_room_or_is_opened_again() {
+    let (disk, system) = (SimulatedDisk::seeded(1), system("shop"));
+    let store = open(&disk, &system);
+    assert!(is_written(&store, 1).await && !fires(&system, "StoreNotWriting").await);
+
+    disk.set_capacity(disk.used());
+    while is_written(&store, 2).await {}
+    assert!(fires(&system, "StoreNotWriting").await);
+    disk.set_capacity(u64::MAX);
+    assert!(is_written(&store, 3).await && !fires(&system, "StoreNotWriting").await);
+
+    disk.inject(Operation::Sync, 0, Fault::Fails);
+    assert!(!is_written(&store, 4).await && fires(&system, "StoreNotWriting").await);
+    drop(store);
+    let store = open(&disk, &system);
+    assert!(is_written(&store, 5).await && !fires(&system, "StoreNotWriting").await);
+}
+
+#[tokio::test]
+async fn damage_that_was_found_is_told_of_until_the_store_is_whole_again() {
+    let (disk, system) = (
+        SimulatedDisk::seeded(1).file_length(16 << 10),
+        system("shop"),
+    );
+    let store = open(&disk, &system);
+    for byte in 1..=40 {
+        assert!(is_written(&store, byte).await);
+    }
+    assert!(!fires(&system, "StoreDamaged").await);
+    let (file, bytes) = disk.contents().remove(0);
+    let at = bytes.windows(100).position(|bytes| bytes == [4; 100]);
+    let at = at.expect("the fourth event is in the first file") as u64 + 50;
+    disk.flip(&file, at, 1);
+    let mut replay = store.journal("orders").replay(..);
+    while let Ok(Some(_)) = replay.next().await {}
+    assert!(fires(&system, "StoreDamaged").await);
+
+    // As a restored backup has it.
+    drop((replay, store));
+    disk.flip(&file, at, 1);
+    let _store = open(&disk, &system);
+    assert!(!fires(&system, "StoreDamaged").await);
+}
