@@ -32,7 +32,7 @@ pub(super) struct Limits {
 
 /// What becomes of a message that can't be delivered now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Verdict {
+pub(super) enum Admission {
     Park,
     /// Ask again when something has changed.
     Wait,
@@ -72,16 +72,18 @@ impl<K: Ord, L> Parking<K, L> {
         self.lines.contains_key(key)
     }
 
-    pub(super) fn judge(&self, key: &K, is_moving: bool) -> Verdict {
+    pub(super) fn judge(&self, key: &K, is_moving: bool) -> Admission {
         if is_moving && self.count < MOVING_MAX {
-            return Verdict::Park;
+            return Admission::Park;
         }
         match self.lines.get(key) {
-            None if self.count < BEGIN_MAX => Verdict::Park,
-            Some(line) if line.looks >= self.limits.overdue => Verdict::Refuse,
-            Some(line) if line.letters.len() < LINE_MAX && self.count < RANGE_MAX => Verdict::Park,
-            Some(line) if line.looks >= self.limits.stalled => Verdict::Refuse,
-            _ => Verdict::Wait,
+            None if self.count < BEGIN_MAX => Admission::Park,
+            Some(line) if line.looks >= self.limits.overdue => Admission::Refuse,
+            Some(line) if line.letters.len() < LINE_MAX && self.count < RANGE_MAX => {
+                Admission::Park
+            }
+            Some(line) if line.looks >= self.limits.stalled => Admission::Refuse,
+            _ => Admission::Wait,
         }
     }
 
@@ -171,7 +173,7 @@ mod tests {
     /// Parks as many as may be, and says how many.
     fn fill(parking: &mut Parking<usize, usize>, key: usize, is_moving: bool) -> usize {
         let mut count = 0;
-        while parking.judge(&key, is_moving) == Verdict::Park {
+        while parking.judge(&key, is_moving) == Admission::Park {
             parking.park(key, count);
             count += 1;
         }
@@ -186,14 +188,14 @@ mod tests {
             let refused = parking.look(&1, goes_on).unwrap().len();
             (refused, parking.judge(&1, false))
         };
-        assert_eq!(look(false), (0, Verdict::Wait));
-        assert_eq!(look(true), (0, Verdict::Wait));
-        assert_eq!(look(false), (0, Verdict::Wait));
-        assert_eq!(look(false), (0, Verdict::Refuse));
-        assert_eq!(look(false), (0, Verdict::Refuse));
-        assert_eq!(look(false), (LINE_MAX, Verdict::Refuse));
-        assert_eq!(look(false), (0, Verdict::Refuse));
-        assert_eq!(look(true), (0, Verdict::Park));
+        assert_eq!(look(false), (0, Admission::Wait));
+        assert_eq!(look(true), (0, Admission::Wait));
+        assert_eq!(look(false), (0, Admission::Wait));
+        assert_eq!(look(false), (0, Admission::Refuse));
+        assert_eq!(look(false), (0, Admission::Refuse));
+        assert_eq!(look(false), (LINE_MAX, Admission::Refuse));
+        assert_eq!(look(false), (0, Admission::Refuse));
+        assert_eq!(look(true), (0, Admission::Park));
     }
 
     #[test]
@@ -220,6 +222,6 @@ mod tests {
         assert_eq!(parked + fill(&mut parking, 0, true), MOVING_MAX);
         assert_eq!(parking.take(&1), Vec::from_iter(0..LINE_MAX));
         assert_eq!(parking.take_all().count(), MOVING_MAX - LINE_MAX);
-        assert_eq!(parking.judge(&0, false), Verdict::Park);
+        assert_eq!(parking.judge(&0, false), Admission::Park);
     }
 }

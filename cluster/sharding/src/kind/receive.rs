@@ -19,7 +19,7 @@ use treewarden_entities::plumbing::{KeyHash, Letter, NotTaken, Undelivered};
 use treewarden_runtime::plumbing::guest;
 use treewarden_runtime::{DeadLetterReason, TellError};
 
-use super::parking::{Limits, Parking, Verdict};
+use super::parking::{Admission, Limits, Parking};
 use super::{Part, RemoteKey};
 use crate::config::ShardingConfig;
 use crate::holdings::Stage;
@@ -110,10 +110,10 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
         // Before the look at the table.
         let mut news = self.news.subscribe();
         let is_moving = self.space.table().place(range).owner != self.space.session();
-        let verdict = {
+        let admission = {
             let mut parking = lot.parking.locked();
-            let verdict = parking.judge(&hash, is_moving);
-            if verdict == Verdict::Park {
+            let admission = parking.judge(&hash, is_moving);
+            if admission == Admission::Park {
                 let is_first = parking.park(hash, letter);
                 drop(parking);
                 if is_first {
@@ -121,9 +121,9 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
                 }
                 return None;
             }
-            verdict
+            admission
         };
-        if verdict == Verdict::Refuse {
+        if admission == Admission::Refuse {
             self.refuse(letter);
             return None;
         }
