@@ -319,3 +319,31 @@ async fn reminders_come_in_time_and_once_also_in_the_next_process_and_wake_whom_
     assert!(reminders.pending().await.unwrap().is_empty());
     tree.shutdown().await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn reminders_that_came_before_a_later_one_leave_no_timers_behind() {
+    let store = open(&SimulatedDisk::seeded(1)).await;
+    let heard = Arc::new(Mutex::new(Vec::new()));
+    let hearing = heard.clone();
+    let trial = move |key: &u32| Trial {
+        key: *key,
+        heard: hearing.clone(),
+        fails: Arc::default(),
+    };
+    let (trials, child) = Kind::new("trials", trial).child();
+    let (reminders, keeper) = Reminders::<u32, Over>::new("trials", &store, &trials);
+    let (_system, tree) = start([child, keeper]).await;
+    let handled_by_keeper = || tree.inspect().children[1].handled.expect("an actor");
+
+    let late = reminders.set(&1, "over", 3600 * SECOND, Over(1));
+    late.await.unwrap();
+    for _ in 0..20 {
+        reminders.set(&2, "over", SECOND, Over(2)).await.unwrap();
+        sleep(60 * SECOND).await;
+    }
+    let before = handled_by_keeper();
+    sleep(2410 * SECOND).await;
+    assert_eq!(heard.lock().unwrap().last(), Some(&(1, 1)));
+    assert_eq!(handled_by_keeper() - before, 2, "a ring, and its receipt");
+    tree.shutdown().await;
+}

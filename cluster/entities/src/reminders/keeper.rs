@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::runtime::Handle;
 use tokio::time::Instant;
 use treewarden_persistence::actor::{Effects, EventSourced, Stored};
-use treewarden_runtime::{Failure, MessageContext, Receipt, Reply};
+use treewarden_runtime::{Failure, MessageContext, Receipt, Reply, Timer};
 
 use super::Reminder;
 use super::record::{Event, Record, State};
@@ -47,8 +47,8 @@ pub(super) struct Keeper<K, M, R> {
     entities: Entities<K, M>,
     wall_clock: fn() -> SystemTime,
     schedule: Schedule,
-    /// When it looks again, if it does.
-    looks_at: Option<Instant>,
+    /// When it looks again, if it does, and its only timer.
+    next_look: Option<(Instant, Timer)>,
 }
 
 impl<K, M, R> Keeper<K, M, R>
@@ -63,7 +63,7 @@ where
             entities,
             wall_clock,
             schedule: Schedule::default(),
-            looks_at: None,
+            next_look: None,
         }
     }
 
@@ -76,17 +76,24 @@ where
     fn look_later(&mut self, cx: &mut Effects<'_, Self>) {
         let next = self.schedule.next();
         if let Some(next) = next
-            && self.looks_at.is_none_or(|looks_at| next < looks_at)
+            && self.next_look.as_ref().is_none_or(|(at, _)| next < *at)
         {
-            self.looks_at = Some(next);
-            cx.context().send_at(next, Order::Ring);
+            self.look_at(next, cx);
+        }
+    }
+
+    /// Each ring sets a timer for the next one, so a timer that was left running would be followed by others for as long as there are reminders.
+    fn look_at(&mut self, at: Instant, cx: &mut Effects<'_, Self>) {
+        let timer = cx.context().send_at(at, Order::Ring);
+        if let Some((_, replaced)) = self.next_look.replace((at, timer)) {
+            replaced.cancel();
         }
     }
 
     /// Tells entities what is due.
     fn ring(&mut self, state: &State, cx: &mut Effects<'_, Self>) {
         let now = Instant::now();
-        self.looks_at = None;
+        self.next_look = None;
         let due = self.schedule.offer(now, OFFERS_MAX);
         let is_more = due.len() == OFFERS_MAX;
         let records = due
@@ -118,8 +125,9 @@ where
             system.spawn_task(&Handle::current(), telling);
         }
         if is_more {
-            self.looks_at = Some(now + PAUSE);
-            cx.context().send_after(PAUSE, Order::Ring);
+            self.look_at(now + PAUSE, cx);
+        } else {
+            self.look_later(cx);
         }
     }
 }
@@ -231,10 +239,7 @@ where
                 pending.sort_by_key(|reminder| reminder.due);
                 reply.send(pending);
             }
-            Order::Ring => {
-                self.ring(state, cx);
-                self.look_later(cx);
-            }
+            Order::Ring => self.ring(state, cx),
             Order::Handled(id) => {
                 // It may have been cancelled or replaced meanwhile.
                 if state.reminders.contains_key(&id) {
