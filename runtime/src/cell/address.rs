@@ -77,6 +77,10 @@ impl<A: Actor, S, W: Watch> Drop for Address<A, S, W> {
         if self.phase == Phase::Over {
             return;
         }
+        // It was given up, and a panic has ended the run loop before that could say so.
+        if !self.watch.remains() {
+            return self.watch.returned();
+        }
         // An instance is dropped before its end is told, and the end is told even if that drop panics.
         drop_actor(self.actor.take(), ExitReason::Killed);
         ServeGuard::begin(&self.cell, &mut self.watch).end(self.phase == Phase::Running);

@@ -50,7 +50,7 @@ const FILLED: u8 = 3;
 /// The asker has gone away.
 const ABANDONED: u8 = 4;
 
-struct Slot<V> {
+struct AnswerCell<V> {
     state: AtomicU8,
     /// `None` when FILLED: there is no answer, or it has been taken.
     value: UnsafeCell<Option<V>>,
@@ -66,7 +66,7 @@ type Call<V> = Box<dyn FnOnce(V) + Send>;
 /// A right, and where its answer comes out. `asker` is woken by the answer, unless the asker [polls](Answer::poll) with another waker.
 #[inline]
 pub(crate) fn channel<V>(asker: Waker) -> (Right<V>, Answer<V>) {
-    let slot = NonNull::from(Box::leak(Box::new(Slot {
+    let slot = NonNull::from(Box::leak(Box::new(AnswerCell {
         state: AtomicU8::new(WAKER),
         value: UnsafeCell::new(None),
         waker: UnsafeCell::new(Some(asker)),
@@ -81,12 +81,12 @@ const CALL: usize = 1;
 /// In place of a right's word while another thread looks at its slot.
 const LOOKING: usize = 2;
 
-const _: () = assert!(align_of::<Slot<()>>() > CALL && align_of::<Call<()>>() > CALL);
+const _: () = assert!(align_of::<AnswerCell<()>>() > CALL && align_of::<Call<()>>() > CALL);
 
 /// The right to answer, once. See the [module](self).
 pub(crate) struct Right<V> {
     /// Null, [`LOOKING`], a slot, or a box of a call with the mark [`CALL`].
-    word: AtomicPtr<Slot<V>>,
+    word: AtomicPtr<AnswerCell<V>>,
     _value: PhantomData<V>,
 }
 
@@ -99,7 +99,7 @@ enum Note {
 
 /// What a right leads to.
 enum Target<V> {
-    Asker(NonNull<Slot<V>>),
+    Asker(NonNull<AnswerCell<V>>),
     Call(Box<Call<V>>),
 }
 
@@ -114,7 +114,7 @@ impl<V> UnwindSafe for Right<V> {}
 impl<V> RefUnwindSafe for Right<V> {}
 
 impl<V> Right<V> {
-    fn of(word: *mut Slot<V>) -> Self {
+    fn of(word: *mut AnswerCell<V>) -> Self {
         Self {
             word: AtomicPtr::new(word),
             _value: PhantomData,
@@ -124,7 +124,10 @@ impl<V> Right<V> {
     /// A right that calls `call` with the value.
     pub(crate) fn calling(call: Call<V>) -> Self {
         let call = Box::into_raw(Box::new(call));
-        Self::of(call.cast::<Slot<V>>().map_addr(|address| address | CALL))
+        Self::of(
+            call.cast::<AnswerCell<V>>()
+                .map_addr(|address| address | CALL),
+        )
     }
 
     /// Answers, if that has not been done yet. If the asker has given up, its note is called.
@@ -187,7 +190,7 @@ impl<V> Right<V> {
     }
 
     /// Puts LOOKING into the word; the caller stores another one soon.
-    fn hold(&self) -> *mut Slot<V> {
+    fn hold(&self) -> *mut AnswerCell<V> {
         let looking = ptr::without_provenance_mut(LOOKING);
         let mut backoff = Backoff::new();
         loop {
@@ -235,7 +238,7 @@ impl<V> Drop for Right<V> {
 ///
 /// The caller took the slot out of the one right to it.
 #[inline]
-unsafe fn fill<V>(slot: NonNull<Slot<V>>, value: Option<V>, note: Note) {
+unsafe fn fill<V>(slot: NonNull<AnswerCell<V>>, value: Option<V>, note: Note) {
     let to = slot.as_ptr();
     // SAFETY: the slot lives until it is FILLED or we free it. No reference to all of it is made, since the asker may free
     // it as soon as FILLED is stored. Before FILLED the value is ours. The waker is ours if FILLING replaced WAKER, and the
@@ -259,7 +262,7 @@ unsafe fn fill<V>(slot: NonNull<Slot<V>>, value: Option<V>, note: Note) {
 
 /// Drops a slot whose asker has given up.
 #[cold]
-fn drop_unseen<V>(slot: Box<Slot<V>>, note: Note) {
+fn drop_unseen<V>(slot: Box<AnswerCell<V>>, note: Note) {
     // SAFETY: the slot is ours alone.
     let left = slot.waker.with_mut(|cell| unsafe { (*cell).take() });
     drop(slot);
@@ -270,14 +273,14 @@ fn drop_unseen<V>(slot: Box<Slot<V>>, note: Note) {
 
 /// Where an answer comes out, once. See the [module](self).
 pub(crate) struct Answer<V> {
-    slot: NonNull<Slot<V>>,
+    slot: NonNull<AnswerCell<V>>,
 }
 
 // SAFETY: as for `Right`.
 unsafe impl<V: Send> Send for Answer<V> {}
 
 impl<V> Answer<V> {
-    fn slot(&self) -> &Slot<V> {
+    fn slot(&self) -> &AnswerCell<V> {
         // SAFETY: the slot lives until the asker has abandoned or freed it, which only its drop does.
         unsafe { self.slot.as_ref() }
     }

@@ -2,7 +2,7 @@
 //!
 //! All reminders of a kind are in one journal, so that none has to be looked for in those of entities that sleep. A persistent actor keeps them, and tells
 //! an entity what is due. When the entity has handled it the reminder is gone; until then it is offered again. So it comes at least once, and a second time
-//! only after a failure.
+//! after a failure, or if its entity is so busy that it has not been handled within 30 s.
 //!
 //! | file | subject |
 //! |---|---|
