@@ -29,7 +29,8 @@ pub(crate) struct Greeting {
     pub(crate) writes_in: Option<u64>,
     /// The highest epoch that it has heard of.
     pub(crate) heard_of: u64,
-    pub(crate) end: LogEnd,
+    /// `None`: its files do not open, so it cannot say.
+    pub(crate) end: Option<LogEnd>,
 }
 
 /// How a log ends. The greater one takes over: a longer log of an earlier writer has only what that writer went on with alone.

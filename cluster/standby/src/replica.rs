@@ -202,17 +202,17 @@ impl Replica {
 
 impl State {
     pub(crate) fn position(&self) -> u64 {
-        self.end().position
+        self.end().unwrap_or_default().position
     }
 
-    fn end(&self) -> LogEnd {
+    /// `None`: the files are not open.
+    fn end(&self) -> Option<LogEnd> {
         match self {
-            Self::Idle => LogEnd::default(),
-            Self::Copies(copy) => LogEnd::of(copy),
+            Self::Idle => None,
+            Self::Copies(copy) => Some(LogEnd::of(copy)),
             Self::Writes { source, .. } => {
                 let epoch = source.epoch().0;
-                let end = source.position().map(|position| LogEnd { epoch, position });
-                end.unwrap_or_default()
+                source.position().map(|position| LogEnd { epoch, position })
             }
         }
     }

@@ -41,6 +41,8 @@ pub enum TakeOverError {
         /// The same for the other one.
         ahead: u64,
     },
+    /// Another replica answers and cannot open its files, which may have what this one lacks. Try again. To go on without them, stop that replica.
+    Unopened,
     /// The files of the copy.
     Copy(StandbyError),
     /// The store did not open.
@@ -56,6 +58,9 @@ impl fmt::Display for TakeOverError {
                 "another replica has a later log, up to position {ahead}, than this one, up to {position}, and it could not be fetched; try again, take over there, \
                  or stop that replica to go on without what it has"
             ),
+            Self::Unopened => f.write_str(
+                "another replica cannot open its files, which may have what this one lacks; try again, or stop that replica to go on without them",
+            ),
             Self::Copy(error) => error.fmt(f),
             Self::Open(error) => error.fmt(f),
         }
@@ -65,7 +70,7 @@ impl fmt::Display for TakeOverError {
 impl std::error::Error for TakeOverError {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         match self {
-            Self::Late { .. } | Self::Behind { .. } => None,
+            Self::Late { .. } | Self::Behind { .. } | Self::Unopened => None,
             Self::Copy(error) => Some(error),
             Self::Open(error) => Some(error),
         }
@@ -208,7 +213,7 @@ impl Replica {
                 self.hear_of(&State::Idle, epoch);
                 return Err(TakeOverError::Late { epoch });
             }
-            greeted.push((other, greeting.end));
+            greeted.push((other, greeting.end.ok_or(TakeOverError::Unopened)?));
         }
         greeted.sort_by_key(|(_, end)| Reverse(*end));
         // The latest of those that failed. Another one may have as much.

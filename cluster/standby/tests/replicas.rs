@@ -408,3 +408,28 @@ async fn a_node_keeps_its_files_until_it_has_all_of_the_later_log() {
     knows(&nodes[0], 0).await;
     assert_eq!(numbers(&replicas[0].open(5).await.unwrap()).await.len(), 11);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replica_that_cannot_open_its_files_is_not_taken_for_empty() {
+    let directory = Directory::new("locked");
+    let (nodes, [first, second, _]) = three(&directory).await;
+    let store = first.open(1).await.unwrap();
+    append(&store, 0).await;
+    store.close().await.unwrap();
+    drop(store);
+    let lock = Copy::open(Files::at(directory.0.join("a"))).unwrap();
+    let _following = follow(&first).await;
+    knows(&nodes[1], 1).await;
+    let refused = second.open(2).await.map(drop);
+    assert!(
+        matches!(refused, Err(TakeOverError::Unopened)),
+        "{refused:?}"
+    );
+
+    drop(lock);
+    until("it is a copy", async || {
+        first.status().await.role == Role::Copy
+    })
+    .await;
+    assert_eq!(numbers(&second.open(2).await.unwrap()).await, [0]);
+}
