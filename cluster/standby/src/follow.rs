@@ -167,7 +167,8 @@ pub(crate) async fn put_aside(replica: &Replica, position: u64) -> Result<(), St
 
 fn rename(directory: &Path) -> Result<PathBuf, StorageError> {
     let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH);
-    let mut name = directory.as_os_str().to_owned();
+    // Without a separator at its end, or the new name would be inside of it.
+    let mut name = directory.components().as_path().as_os_str().to_owned();
     name.push(format!(
         ".aside-{}",
         since_1970.unwrap_or_default().as_millis()

@@ -433,3 +433,13 @@ async fn a_replica_that_cannot_open_its_files_is_not_taken_for_empty() {
     .await;
     assert_eq!(numbers(&second.open(2).await.unwrap()).await, [0]);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_directory_that_is_named_with_a_slash_at_its_end_is_put_aside_too() {
+    let directory = Directory::new("slash");
+    let (nodes, replicas, _store) = two_writers(&directory).await;
+    let _following = follow(&replicas[1]).await;
+    knows(&nodes[0], 1).await;
+    let first = Replica::new(nodes[0].clone(), "orders", directory.0.join("a/"));
+    assert_eq!(numbers(&first.open(4).await.unwrap()).await, [0, 1]);
+}
