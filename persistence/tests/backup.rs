@@ -444,3 +444,30 @@ fn a_backup_is_no_store_and_a_store_no_place_for_a_backup() {
     assert!(matches!(restored, Err(BackupError::NotEmpty { .. })));
     assert_eq!(other.contents(), before);
 }
+
+#[test]
+fn a_backup_refuses_a_copy_that_has_begun_another_file_of_the_same_number() {
+    let [disk, other, target] = [1, 2, 3].map(SimulatedDisk::seeded);
+    let (mut known, mut random) = (Known::default(), Random::new(1));
+    let store = open(disk.storage());
+    known.work(&store, &mut random, 5);
+    disk.kill();
+    for (file, bytes) in disk.contents() {
+        other.put(file, bytes);
+    }
+    drop(treewarden_persistence::standby::Copy::open(other.storage()).expect("a copy"));
+
+    // The original begins a file, and writes nothing new. The copy takes over without having heard of that.
+    let original = open(disk.storage());
+    let backup = || Backup::on(target.storage());
+    original.backup_blocking(backup()).expect("a backup");
+    let before = target.contents();
+    let successor = open(other.storage());
+    known.work(&successor, &mut random, 5);
+    let mixed = successor.backup_blocking(backup());
+    assert!(
+        matches!(mixed, Err(BackupError::OtherHistory { .. })),
+        "{mixed:?}"
+    );
+    assert_eq!(target.contents(), before, "the backup is as it was");
+}

@@ -57,15 +57,15 @@ pub(crate) fn run(
     storage: &mut dyn Storage,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Copied, BackupError> {
-    let newest = look(source)?;
-    let newest = newest.last().ok_or(BackupError::NoStore)?;
+    let headers = look(source)?;
+    let newest = headers.last().ok_or(BackupError::NoStore)?;
     // Before anything is changed there.
     let found = place::find(storage)?;
-    check(&found, newest)?;
+    check(&found, newest, &headers)?;
     claim(storage, Epoch(0)).map_err(BackupError::Backup)?;
     // Another backup may have ended just now.
     let found = place::find(storage)?;
-    check(&found, newest)?;
+    check(&found, newest, &headers)?;
     let mut copying = Copying {
         source,
         storage,
@@ -77,7 +77,7 @@ pub(crate) fn run(
     copying.run(newest)
 }
 
-fn check(found: &Found, newest: &Header) -> Result<(), BackupError> {
+fn check(found: &Found, newest: &Header, headers: &[Header]) -> Result<(), BackupError> {
     if let Some(file) = found.stranger() {
         return Err(BackupError::NotEmpty { file: file.clone() });
     }
@@ -91,6 +91,7 @@ fn check(found: &Found, newest: &Header) -> Result<(), BackupError> {
         });
     }
     plan::check_history(manifest, newest)
+        .and_then(|()| plan::check_segments(manifest, headers))
         .map_err(|Diverged { position }| BackupError::OtherHistory { position })
 }
 

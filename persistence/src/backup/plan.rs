@@ -50,6 +50,28 @@ pub(super) fn check_history(backup: &Manifest, newest: &Header) -> Result<(), Di
     }
 }
 
+/// Whether the segments that the backup has are those of the store with the same numbers. A copy that takes over numbers its segments by itself, and
+/// the original may have begun one of that number without writing anything new: positions do not show that.
+pub(super) fn check_segments(backup: &Manifest, store: &[Header]) -> Result<(), Diverged> {
+    let (Some(last), Some(newest)) = (backup.histories.last(), store.last()) else {
+        return Ok(());
+    };
+    let Some(at) = newest.histories.iter().position(|history| history == last) else {
+        return Ok(());
+    };
+    let later = &newest.histories[at + 1..];
+    for header in store {
+        if let Some(history) = header.histories.last()
+            && later.contains(history)
+            && backup.find(header.segment).is_some()
+        {
+            let position = history.first;
+            return Err(Diverged { position });
+        }
+    }
+    Ok(())
+}
+
 /// What to do for each segment of the store.
 pub(super) fn steps(backup: &Manifest, store: &[Header]) -> Vec<Step> {
     let step = |(at, header): (usize, &Header)| {
