@@ -18,6 +18,7 @@ use treewarden_cluster::{
 };
 use treewarden_consensus::{Consensus, ConsensusConfig};
 use treewarden_operate::{Operate, alerts::rules, metrics};
+use treewarden_persistence::{Store, storage::SimulatedDisk};
 use treewarden_placement::singleton;
 use treewarden_regions::{Regions, RegionsConfig};
 use treewarden_runtime::{
@@ -68,6 +69,9 @@ async fn figures() -> BTreeSet<String> {
     let _regions = Regions::join(&system, world, RegionsConfig::new("eu", ["eu", "us"]))
         .await
         .expect("it starts");
+    let store = Store::open(SimulatedDisk::seeded(1).storage()).await;
+    let store = store.expect("it is empty");
+    store.show(&system, "orders");
     let pool = Pool::new("pool", 1, |number| worker(&number.to_string()));
     let reports = singleton::child("reports", node.clone(), SingletonConfig::default(), |_| {
         Supervisor::one_for_one("reports")

@@ -485,10 +485,14 @@ async fn a_node_whose_datagrams_are_dropped_is_probed_over_tcp_and_not_accused()
     let a = start(config("a", &[])).await;
     let b = start(config("b", &[&a])).await;
     let muffled = Arc::new(AtomicBool::new(false));
-    let socket = UdpSocket::bind(any_port()).await.unwrap();
-    let listener = TcpListener::bind(socket.local_addr().unwrap())
-        .await
-        .unwrap();
+    // A port that is free for datagrams may be taken for streams.
+    let (socket, listener) = loop {
+        let socket = UdpSocket::bind(any_port()).await.unwrap();
+        match TcpListener::bind(socket.local_addr().unwrap()).await {
+            Ok(listener) => break (socket, listener),
+            Err(error) => assert_eq!(error.kind(), io::ErrorKind::AddrInUse),
+        }
+    };
     let transport = Muffled(socket, muffled.clone());
     let c = Agent::start_on_both(transport, listener, config("c", &[&a])).unwrap();
     let nodes = [&a, &b, &c];
