@@ -69,11 +69,10 @@ impl Shared {
 
     /// The copy of this node, for what it can read at once; else the one that leads.
     fn first(&self, volume: u16, call: &Call) -> Option<String> {
-        if let Call::List { seen, .. } | Call::Read { seen, .. } = call
-            && *seen > 0
+        if let Some(seen @ 1..) = call.seen()
             && self
                 .copy(volume)
-                .is_some_and(|copy| copy.replica.applied() >= *seen)
+                .is_some_and(|copy| copy.replica.applied() >= seen)
         {
             return Some(self.node.id().name.to_string());
         }

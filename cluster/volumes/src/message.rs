@@ -57,6 +57,23 @@ pub(crate) enum Call {
         length: u32,
         seen: u64,
     },
+    /// The newest small files of a folder, each as a whole.
+    ReadSmall {
+        folder: String,
+        seen: u64,
+    },
+}
+
+impl Call {
+    /// `None`: it writes.
+    pub(crate) fn seen(&self) -> Option<u64> {
+        match self {
+            Self::Write(_) => None,
+            Self::List { seen, .. } | Self::Read { seen, .. } | Self::ReadSmall { seen, .. } => {
+                Some(*seen)
+            }
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,6 +85,7 @@ pub(crate) enum Served {
     },
     Files(Vec<(String, u64)>),
     Bytes(SharedBytes),
+    Small(Vec<(String, SharedBytes)>),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -158,8 +158,8 @@ impl Shared {
         if known.stage == Stage::New {
             return Err(elsewhere);
         }
-        if let Call::List { seen, .. } | Call::Read { seen, .. } = &call
-            && timeout(BEHIND_MAX, replica.reached(*seen)).await.is_err()
+        if let Some(seen) = call.seen()
+            && timeout(BEHIND_MAX, replica.reached(seen)).await.is_err()
         {
             return Err(NotServed::Unknown {
                 why: "its copy is behind".into(),
@@ -174,6 +174,9 @@ impl Shared {
                 Err(NotDone::Unknown { why }) => Err(NotServed::Unknown { why }),
             },
             Call::List { folder, seen } => Ok(Served::Files(replica.list(&folder, seen).await)),
+            Call::ReadSmall { folder, seen } => {
+                Ok(Served::Small(replica.read_small(&folder, seen).await))
+            }
             Call::Read {
                 folder,
                 file,

@@ -9,6 +9,7 @@ use std::sync::mpsc::sync_channel;
 use std::sync::{Arc, Mutex};
 
 use treewarden_base::sync::MutexExt;
+use treewarden_cluster::remote::SharedBytes;
 use treewarden_persistence::storage::{
     Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind,
 };
@@ -59,6 +60,8 @@ struct Way {
 struct View {
     synced: u64,
     tail: Vec<u8>,
+    /// What the copies had of it at the claim, if it is small, until the store has been opened.
+    ahead: Option<SharedBytes>,
 }
 
 impl View {
@@ -192,14 +195,39 @@ impl Way {
         self.command(nothing, &attempt).map(drop)
     }
 
+    /// A store has one more file for each time that it was opened, mostly a small one, and looks into all of them when it is opened again. One call for each
+    /// look would make each move of a range take longer than the one before.
+    fn read_ahead(&self, files: &mut BTreeMap<FileName, View>) -> Result<(), StorageError> {
+        if files.is_empty() {
+            return Ok(());
+        }
+        let attempt = format!("read {}", self.folder);
+        let (folder, seen) = (self.folder.clone(), self.seen.load(Ordering::Acquire));
+        let small = match self.call(Call::ReadSmall { folder, seen }, &attempt)? {
+            Served::Small(small) => small,
+            other => return Err(unexpected(&attempt, &other)),
+        };
+        for (name, bytes) in small {
+            let view = FileName::new(&name).and_then(|name| files.get_mut(&name));
+            // Otherwise a later owner has changed it.
+            if let Some(view) = view.filter(|view| view.synced == bytes.len() as u64) {
+                view.ahead = Some(bytes);
+            }
+        }
+        Ok(())
+    }
+
     fn list(&self) -> Result<BTreeMap<FileName, View>, StorageError> {
         let attempt = format!("list {}", self.folder);
         let (folder, seen) = (self.folder.clone(), self.seen.load(Ordering::Acquire));
         match self.call(Call::List { folder, seen }, &attempt)? {
             Served::Files(files) => {
                 let files = files.into_iter().filter_map(|(name, synced)| {
-                    let tail = Vec::new();
-                    Some((FileName::new(&name)?, View { synced, tail }))
+                    let view = View {
+                        synced,
+                        ..View::default()
+                    };
+                    Some((FileName::new(&name)?, view))
                 });
                 Ok(files.collect())
             }
@@ -227,7 +255,8 @@ impl Storage for VolumeStorage {
                 return Err(StorageError::new(StorageErrorKind::Failed, attempt));
             }
         };
-        let files = self.way.list()?;
+        let mut files = self.way.list()?;
+        self.way.read_ahead(&mut files)?;
         *self.way.files.locked() = Some(files);
         (self.epoch, self.number, self.ended) = (Some(epoch), 0, None);
         self.unsynced.clear();
@@ -311,6 +340,7 @@ impl Storage for VolumeStorage {
     fn truncate(&mut self, file: &FileName, length: u64) -> Result<(), StorageError> {
         self.change(file, "cut", |files| {
             let view = files.get_mut(file).ok_or(StorageErrorKind::NotFound)?;
+            view.ahead = None;
             match length.checked_sub(view.synced) {
                 Some(tail) => view.tail.truncate(tail as usize),
                 None => (view.synced, view.tail) = (length, Vec::new()),
@@ -326,6 +356,13 @@ impl Storage for VolumeStorage {
             let file = file.to_string();
             Ok(Change::Remove { file })
         })
+    }
+
+    fn settle(&mut self) -> Result<(), StorageError> {
+        if let Some(files) = &mut *self.way.files.locked() {
+            files.values_mut().for_each(|view| view.ahead = None);
+        }
+        Ok(())
     }
 
     fn reader(&self) -> Arc<dyn Reader> {
@@ -346,15 +383,27 @@ impl Reader for Way {
         let view = match &*self.files.locked() {
             None => None,
             Some(files) => match files.get(file) {
-                Some(view) => Some((view.synced, view.tail.clone())),
+                Some(view) => Some(view.clone()),
                 None => return Err(StorageError::new(StorageErrorKind::NotFound, attempt())),
             },
         };
         if self.seen.load(Ordering::Acquire) == 0 {
             self.catch_up()?;
         }
-        let (synced, tail) = view.unwrap_or((u64::MAX, Vec::new()));
-        let mut filled = 0;
+        let View {
+            synced,
+            tail,
+            ahead,
+        } = view.unwrap_or(View {
+            synced: u64::MAX,
+            ..View::default()
+        });
+        let ahead = ahead
+            .as_ref()
+            .and_then(|ahead| ahead.get(offset as usize..))
+            .unwrap_or_default();
+        let mut filled = ahead.len().min(into.len());
+        into[..filled].copy_from_slice(&ahead[..filled]);
         while filled < into.len() && offset + (filled as u64) < synced {
             let from = offset + filled as u64;
             let length = (into.len() - filled).min(READ_BYTES);
@@ -418,7 +467,7 @@ mod tests {
                 Call::List { folder, seen } => {
                     Served::Files(after(&steps[..seen as usize]).0.list(&folder))
                 }
-                Call::Read { .. } => unreachable!("nobody reads bytes"),
+                Call::Read { .. } | Call::ReadSmall { .. } => unreachable!("nobody reads bytes"),
             })
         };
         VolumeStorage::through(Box::new(caller), "test".into(), 0, "orders".into())

@@ -10,9 +10,18 @@ use crate::systems::System;
 /// Entities are so many times lighter, and faster to start, than the actors of the best peer.
 const GATE: f64 = 4.0;
 
-/// Measures, and prints the table. `false`: a gate was missed.
+/// Measures, and prints each row when it is there. `false`: a gate was missed.
 pub(crate) fn compare(plan: &Plan) -> io::Result<bool> {
-    let mut rows = Vec::new();
+    println!(
+        "| workload | unit | {} |",
+        plan.systems
+            .iter()
+            .map(|system| system.name())
+            .collect::<Vec<_>>()
+            .join(" | ")
+    );
+    println!("|---|---|{}", "---|".repeat(plan.systems.len()));
+    let mut has_passed = true;
     for &workload in &plan.workloads {
         let systems = plan.systems.iter().copied();
         let measured = systems.filter(|system| system.has(workload));
@@ -27,20 +36,6 @@ pub(crate) fn compare(plan: &Plan) -> io::Result<bool> {
                 figures.push(run(*system, workload, keys)?);
             }
         }
-        rows.push((workload, figures));
-    }
-
-    println!(
-        "| workload | unit | {} |",
-        plan.systems
-            .iter()
-            .map(|system| system.name())
-            .collect::<Vec<_>>()
-            .join(" | ")
-    );
-    println!("|---|---|{}", "---|".repeat(plan.systems.len()));
-    let mut has_passed = true;
-    for (workload, figures) in &mut rows {
         let medians: Vec<_> = figures
             .iter_mut()
             .map(|(system, figures)| (*system, median(figures)))
@@ -56,7 +51,7 @@ pub(crate) fn compare(plan: &Plan) -> io::Result<bool> {
             workload.unit(),
             cells.join(" | ")
         );
-        has_passed &= passes(*workload, &medians);
+        has_passed &= passes(workload, &medians);
     }
     Ok(has_passed)
 }

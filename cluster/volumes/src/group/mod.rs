@@ -29,6 +29,7 @@ use futures_util::future::BoxFuture;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ClientWriteError, RaftError};
 use openraft::{AsyncRuntime, ChangeMembers, Instant, Raft, RaftMetrics};
+use treewarden_cluster::remote::SharedBytes;
 use treewarden_consensus::engine::{Peers, Timing};
 use treewarden_consensus::plumbing::{Batches, Member, Upkeep, Work, config, hand_over, log_ends};
 use treewarden_persistence::Journal;
@@ -249,6 +250,32 @@ impl<R: AsyncRuntime> Replica<R> {
         };
         let read = machine.blocking::<R, _, _>(read).await;
         read.unwrap_or_else(|error| Err(StorageError::io("read a copy", error)))
+    }
+
+    /// The small files of a folder, the last first, as many as fit into one answer. What can't be read is left out: whoever needs it asks again, and hears why.
+    pub(crate) async fn read_small(&self, folder: &str, seen: u64) -> Vec<(String, SharedBytes)> {
+        const FILE_MAX: u64 = 64 << 10;
+        let (mut found, mut room) = (Vec::new(), 512 << 10);
+        for (file, length) in self.list(folder, seen).await.into_iter().rev() {
+            if let Ok((place, _)) = self.0.machine.find(folder, &file).await
+                && (1..=FILE_MAX.min(room)).contains(&length)
+            {
+                room -= length;
+                found.push((file, place, length as usize));
+            }
+        }
+        let read = move || {
+            let whole = found.into_iter().filter_map(|(file, place, length)| {
+                let mut bytes = vec![0; length];
+                (place.read(0, &mut bytes).ok()? == length).then(|| (file, bytes.into()))
+            });
+            whole.collect()
+        };
+        self.0
+            .machine
+            .blocking::<R, _, _>(read)
+            .await
+            .unwrap_or_default()
     }
 
     /// The next step that this copy will take.

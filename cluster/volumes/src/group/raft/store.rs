@@ -33,11 +33,14 @@ impl Log {
             Bound::Excluded(end) => *end,
             Bound::Unbounded => u64::MAX,
         };
-        let wanted = log.entries.iter().map(|(_, entry)| entry);
-        let wanted = wanted.skip(start.saturating_sub(first) as usize);
+        // Before anything else is made of it: only then is skipping not counting.
+        let wanted = log
+            .entries
+            .iter()
+            .skip(start.saturating_sub(first) as usize);
         let wanted = wanted.take(end.saturating_sub(start.max(first)) as usize);
         let (mut entries, mut bytes) = (Vec::new(), 0);
-        for entry in wanted {
+        for (_, entry) in wanted {
             bytes += convert::size(entry);
             if !entries.is_empty() && bytes > bytes_max {
                 break;

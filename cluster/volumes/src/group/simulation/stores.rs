@@ -2,6 +2,7 @@
 //!
 //! Their calls block, so they have a thread. It and the simulation take turns: time stands still until the thread has made its next call.
 
+use std::sync::atomic::AtomicUsize;
 use std::sync::mpsc::{Receiver, Sender, channel};
 
 use treewarden_persistence::storage::{StorageError, StorageErrorKind};
@@ -96,7 +97,10 @@ async fn serve(world: World, questions: Receiver<Question>) -> (usize, u64) {
 
 /// Any copy that has everything answers.
 async fn read(world: &World, call: &Call) -> Result<Served, StorageError> {
-    let (Call::List { folder, seen } | Call::Read { folder, seen, .. }) = call else {
+    let (Call::List { folder, seen }
+    | Call::ReadSmall { folder, seen }
+    | Call::Read { folder, seen, .. }) = call
+    else {
         unreachable!("it reads");
     };
     loop {
@@ -107,6 +111,9 @@ async fn read(world: &World, call: &Call) -> Result<Served, StorageError> {
             continue;
         };
         let look = async {
+            if let Call::ReadSmall { .. } = call {
+                return Ok(Served::Small(replica.read_small(folder, *seen).await));
+            }
             let Call::Read {
                 file,
                 offset,
@@ -175,4 +182,37 @@ fn each_store_that_takes_over_finds_what_the_ones_before_were_told_whatever_fail
         events > 30 * seeds && cuts > 0,
         "{events} events and {cuts} cuts in {seeds} runs"
     );
+}
+
+#[test]
+fn opening_a_store_takes_no_more_calls_however_often_it_was_opened_before() {
+    let (questions, asked) = channel();
+    let (passing, passed) = channel::<Question>();
+    let calls = Arc::new(AtomicUsize::new(0));
+    let counted = calls.clone();
+    std::thread::spawn(move || {
+        for question in passed {
+            counted.fetch_add(1, Ordering::Relaxed);
+            questions.send(question).unwrap();
+        }
+    });
+    let openings = std::thread::spawn(move || {
+        let opening = |sequence| {
+            let before = calls.load(Ordering::Relaxed);
+            let store = open(&passing);
+            let needed = calls.load(Ordering::Relaxed) - before;
+            let event = [NewEvent::new("ordered", 1, b"one")];
+            let journal = store.journal("orders");
+            journal
+                .append(Expected::At(sequence), &event)
+                .wait()
+                .unwrap();
+            store.close_blocking().unwrap();
+            needed
+        };
+        (0..20).map(opening).collect::<Vec<_>>()
+    });
+    SimRuntime::with_seed(7).block_on(async { serve(World::begin(7, false).await, asked).await });
+    let needed = openings.join().unwrap();
+    assert_eq!(needed[19], needed[2], "{needed:?}");
 }
