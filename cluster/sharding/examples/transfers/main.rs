@@ -147,9 +147,10 @@ fn run(plan: &Plan) -> Outcome {
     nodes.start_transfers(plan.rate)?;
     std::thread::sleep(CALM);
     nodes.slowest()?;
-    std::thread::sleep(3 * CALM);
-    println!("all well   callers waited {} ms at most", nodes.slowest()?);
     for round in 0..plan.rounds {
+        // Until the node that came back has caught up, and for comparison.
+        std::thread::sleep(2 * CALM);
+        println!("all well   callers waited {} ms at most", nodes.slowest()?);
         let name = nodes::NAMES[random.below(nodes::NAMES.len())];
         let what = if round % 2 == 0 { "killed" } else { "drained" };
         match round % 2 {
