@@ -15,6 +15,10 @@ use crate::engine::{VoterChange, VoterId};
 #[cfg(unix)]
 use super::control::{Order, OrderAnswer};
 
+/// How long a voter waits to hear of a change that it has ordered. One that was removed may never.
+#[cfg(unix)]
+const HEARS_WITHIN: std::time::Duration = std::time::Duration::from_secs(5);
+
 #[cfg(unix)]
 pub(crate) async fn obey(consensus: &Consensus, order: Order) -> OrderAnswer {
     let voter = consensus
@@ -27,12 +31,34 @@ pub(crate) async fn obey(consensus: &Consensus, order: Order) -> OrderAnswer {
         Order::Replace { old, new } => (Some(old), Some(voter.newcomer(&new).await?)),
     };
     let within = super::control::ANSWER_WITHIN;
+    let (old, new) = (remove.clone(), add.as_ref().map(|(id, _)| VoterId(*id)));
     let changed = consensus.call_within(Call::Voters { remove, add }, within);
     match changed.await {
-        Ok(_) => Ok(voter.report().await),
+        Ok(_) => {
+            // The leader and a majority know of it. This voter need not be among them.
+            let mut status = voter.engine.status_changes();
+            let known = status.wait_for(|status| shows_change(status, old.as_deref(), new));
+            let known = tokio::time::timeout(HEARS_WITHIN, known).await;
+            let is_known = known.is_ok_and(|known| known.is_ok());
+            let mut report = voter.report().await;
+            if !is_known {
+                let late = "the change is made, but this voter has not heard of it: ask another one for the status";
+                report.problems.push(late.into());
+            }
+            Ok(report)
+        }
         Err(ConsensusError::Invalid { why }) => Err(why),
         Err(error) => Err(error.to_string()),
     }
+}
+
+/// Whether the node `old` has gone and `new` votes. They may have one name.
+#[cfg(unix)]
+fn shows_change(status: &crate::engine::Status, old: Option<&str>, new: Option<VoterId>) -> bool {
+    let is_old = |(id, name): (&VoterId, &String)| Some(&**name) == old && Some(*id) != new;
+    !status.is_changing
+        && new.is_none_or(|new| status.voters.contains_key(&new))
+        && !status.voters.iter().any(is_old)
 }
 
 impl Voter {
