@@ -82,6 +82,10 @@ impl<S: Storage> Storage for FaultyStorage<S> {
         self.inner.is_copy()
     }
 
+    fn is_near(&self) -> bool {
+        self.inner.is_near()
+    }
+
     fn settle(&mut self) -> Result<(), StorageError> {
         self.inner.settle()
     }

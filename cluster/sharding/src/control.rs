@@ -35,7 +35,7 @@ pub(crate) enum Control {
 
 impl RemoteMessage for Control {
     const NAME: &'static str = "treewarden/sharding";
-    const VERSION: u32 = 1;
+    const VERSION: u32 = 2;
 }
 
 /// A node as it is now.

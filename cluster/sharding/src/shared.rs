@@ -1,6 +1,6 @@
 //! [`Shared`]: all that a node has of one sharding.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -12,7 +12,7 @@ use crate::control::Status;
 use crate::kind::Hosted;
 use crate::planner::{Member, Standing};
 use crate::space::Space;
-use crate::table::{Range, Table};
+use crate::table::{RANGES, Range, Table};
 
 /// Over shorter times a rate says little.
 const RATE_OVER: Duration = Duration::from_secs(1);
@@ -125,11 +125,24 @@ impl Shared {
             health_percent: metadata.health_percent,
             busy,
             open,
+            near: self.near(),
         };
         Status {
             member: Some(member),
             version,
         }
+    }
+
+    /// Ranges of which at least half of the stores have their bytes here.
+    fn near(&self) -> BTreeSet<Range> {
+        let kinds: Vec<_> = self.kinds().iter().filter_map(|kind| kind.near()).collect();
+        let mut counts = [0; RANGES];
+        for range in kinds.iter().flatten() {
+            counts[range.index()] += 1;
+        }
+        let needed = kinds.len().div_ceil(2).max(1);
+        let near = Range::all().filter(|range| counts[range.index()] >= needed);
+        near.collect()
     }
 
     fn busy(&self, open: &HashMap<Range, u64>) -> HashMap<Range, f32> {

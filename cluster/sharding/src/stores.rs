@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
-use tokio::sync::{Mutex, watch};
+use tokio::sync::{Mutex, oneshot, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 use treewarden_base::backoff::grown;
@@ -40,11 +40,15 @@ type Opening = Pin<Box<dyn Future<Output = Result<Store, OpenError>> + Send>>;
 
 /// A store for each of the 256 ranges, for the entities of one kind. Clones are the same.
 ///
-/// A store is opened when the first entity of its range asks for its journal, and closed before the range goes to another node. One that has failed is opened again.
+/// A store is opened when the first entity of its range asks for its journal. It is closed before the range goes to another node, which opens it at once. One that has
+/// failed is opened again.
 pub struct Stores(Arc<Inner>);
 
 struct Inner {
     open: Box<dyn Fn(u16, StoreOptions) -> Opening + Send + Sync>,
+    /// Makes a storage that is only asked where its bytes are.
+    probe: Box<dyn Fn(u16) -> Box<dyn Storage> + Send + Sync>,
+    probes: std::sync::Mutex<Vec<Box<dyn Storage>>>,
     rooms: Vec<Room>,
     works: std::sync::Mutex<Vec<(String, Work)>>,
 }
@@ -61,6 +65,8 @@ struct Room {
 impl Stores {
     /// `storage` says where the store of a range is: somewhere that all nodes reach, such as a schema of a PostgreSQL server, or a folder that they share.
     ///
+    /// It is also called for ranges that are elsewhere, to ask whether their bytes are [near](Storage::is_near). So it should make a handle and do nothing else.
+    ///
     /// ```
     /// use treewarden_persistence::storage::Files;
     /// use treewarden_sharding::Stores;
@@ -68,6 +74,8 @@ impl Stores {
     /// let stores = Stores::new(|range| Files::at(format!("data/accounts/{range}")).file_length(1 << 20));
     /// ```
     pub fn new<S: Storage>(storage: impl Fn(u16) -> S + Send + Sync + 'static) -> Self {
+        let storage = Arc::new(storage);
+        let probed = storage.clone();
         let open = move |range, options: StoreOptions| -> Opening {
             let storage = storage(range);
             Box::pin(async move { options.open(storage).await })
@@ -75,6 +83,8 @@ impl Stores {
         let rooms = Range::all().map(|_| Room::default()).collect();
         Self(Arc::new(Inner {
             open: Box::new(open),
+            probe: Box::new(move |range| Box::new(probed(range))),
+            probes: Default::default(),
             rooms,
             works: Default::default(),
         }))
@@ -126,11 +136,33 @@ impl Stores {
 
     /// The range is here, and its entities take messages.
     pub(crate) fn opened(&self, range: Range, token: Token) {
-        let mut working = JoinSet::new();
+        let mut working = self.0.rooms[range.index()].working.locked();
         for (what, work) in self.0.works.locked().clone() {
             working.spawn(self.clone().keep_working(range, token, what, work));
         }
-        *self.0.rooms[range.index()].working.locked() = working;
+    }
+
+    /// Opens a store before anybody asks for it. That goes on if the future is dropped.
+    pub(crate) async fn warm(&self, range: Range, token: Token) {
+        let (stores, (done, opened)) = (self.clone(), oneshot::channel::<()>());
+        let opening = async move {
+            if let Err(error) = stores.of_range(range, token).await {
+                tracing::debug!(%range, %error, "whoever needs the store of a range tries again");
+            }
+            drop(done);
+        };
+        self.0.rooms[range.index()].working.locked().spawn(opening);
+        let _ = opened.await;
+    }
+
+    /// The ranges whose bytes are on this node.
+    pub(crate) fn near(&self) -> Vec<Range> {
+        let mut probes = self.0.probes.locked();
+        if probes.is_empty() {
+            probes.extend(Range::all().map(|range| (self.0.probe)(range.0)));
+        }
+        let near = Range::all().filter(|range| probes[range.index()].is_near());
+        near.collect()
     }
 
     async fn keep_working(self, range: Range, token: Token, what: String, work: Work) {
@@ -202,14 +234,17 @@ impl Stores {
         }
     }
 
-    /// The range goes elsewhere, and nothing of it runs here any more.
-    pub(crate) async fn close(&self, range: Range) {
+    /// The range goes elsewhere, and nothing of it runs here any more. Returns whether its store was open.
+    pub(crate) async fn close(&self, range: Range) -> bool {
         let room = &self.0.rooms[range.index()];
         let mut working = std::mem::take(&mut *room.working.locked());
         working.shutdown().await;
-        if let Some((_, store)) = room.store.lock().await.take() {
-            close(range, &store).await;
-        }
+        let mut open = room.store.lock().await;
+        let Some((_, store)) = open.take() else {
+            return false;
+        };
+        close(range, &store).await;
+        true
     }
 }
 

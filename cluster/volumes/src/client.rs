@@ -36,7 +36,7 @@ impl Shared {
                 untried.retain(|other| *other != node);
                 match self.ask(&node, volume, &call).await {
                     Ok(served) => {
-                        if matches!(call, Call::Write(_)) {
+                        if !matches!(call, Call::Read { .. }) {
                             self.set_leader(volume, Some(node));
                         }
                         return Ok(served);
@@ -69,7 +69,7 @@ impl Shared {
 
     /// The copy of this node, for what it can read at once; else the one that leads.
     fn first(&self, volume: u16, call: &Call) -> Option<String> {
-        if let Some(seen @ 1..) = call.seen()
+        if let Call::Read { seen, .. } = *call
             && self
                 .copy(volume)
                 .is_some_and(|copy| copy.replica.applied() >= seen)

@@ -32,7 +32,7 @@ pub(crate) enum Message {
 
 impl RemoteMessage for Message {
     const NAME: &'static str = "treewarden/volumes";
-    const VERSION: u32 = 1;
+    const VERSION: u32 = 2;
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -42,50 +42,53 @@ pub(crate) struct Greeting {
     pub(crate) standing: Standing,
 }
 
-/// `seen`: the answer has to contain all steps before this one.
+/// Any copy that has enough answers a read; all else is for the one that leads.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Call {
     Write(Command),
+    /// The files as they are now, whoever has written them.
     List {
         folder: String,
-        seen: u64,
     },
     Read {
         folder: String,
         file: String,
         offset: u64,
         length: u32,
+        /// The answer has to contain all steps before this one.
         seen: u64,
     },
-    /// The newest small files of a folder, each as a whole.
-    ReadSmall {
+    /// [`Command::Claim`], answered with the files.
+    Claim {
         folder: String,
-        seen: u64,
+        floor: u64,
     },
 }
 
-impl Call {
-    /// `None`: it writes.
-    pub(crate) fn seen(&self) -> Option<u64> {
-        match self {
-            Self::Write(_) => None,
-            Self::List { seen, .. } | Self::Read { seen, .. } | Self::ReadSmall { seen, .. } => {
-                Some(*seen)
-            }
-        }
-    }
-}
-
+/// `seen`: a copy that has all steps before this one can be read.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Served {
-    /// Behind which step the outcome can be seen.
     Written {
         outcome: Outcome,
         seen: u64,
     },
-    Files(Vec<(String, u64)>),
+    Files {
+        files: Vec<(String, u64)>,
+        seen: u64,
+    },
     Bytes(SharedBytes),
-    Small(Vec<(String, SharedBytes)>),
+    Claimed(Claimed),
+}
+
+/// A folder as its next writer finds it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Claimed {
+    pub(crate) epoch: u64,
+    pub(crate) files: Vec<(String, u64)>,
+    /// A store has one more file for each time that it was opened, mostly a small one, and looks into all of them when it is opened again. One call for each look
+    /// would make each move of a range take longer than the one before.
+    pub(crate) small: Vec<(String, SharedBytes)>,
+    pub(crate) seen: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,12 +3,10 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 use openraft_rt_tokio::TokioRuntime;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
-use tokio::time::timeout;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::membership::{NodeId, State};
@@ -20,9 +18,6 @@ use crate::group::{NotDone, Replica, Status};
 use crate::message::{Call, Greeting, Message, NotServed, Served};
 use crate::planner::Standing;
 use crate::table::{Assignment, Stage};
-
-/// How long a reader waits for a copy that does not have everything yet, before it asks another one.
-const BEHIND_MAX: Duration = Duration::from_millis(30);
 
 pub(crate) struct Shared {
     pub(crate) node: Arc<Node>,
@@ -158,45 +153,12 @@ impl Shared {
         if known.stage == Stage::New {
             return Err(elsewhere);
         }
-        if let Some(seen) = call.seen()
-            && timeout(BEHIND_MAX, replica.reached(seen)).await.is_err()
-        {
-            return Err(NotServed::Unknown {
-                why: "its copy is behind".into(),
-            });
-        }
-        match call {
-            Call::Write(command) => match replica.write(command).await {
-                Ok((outcome, seen)) => Ok(Served::Written { outcome, seen }),
-                Err(NotDone::Follows { leader }) => Err(NotServed::Elsewhere {
-                    leader: leader.and_then(|id| known.node(id).map(str::to_owned)),
-                }),
-                Err(NotDone::Unknown { why }) => Err(NotServed::Unknown { why }),
+        replica.serve(call).await.map_err(|error| match error {
+            NotDone::Follows { leader } => NotServed::Elsewhere {
+                leader: leader.and_then(|id| known.node(id).map(str::to_owned)),
             },
-            Call::List { folder, seen } => Ok(Served::Files(replica.list(&folder, seen).await)),
-            Call::ReadSmall { folder, seen } => {
-                Ok(Served::Small(replica.read_small(&folder, seen).await))
-            }
-            Call::Read {
-                folder,
-                file,
-                offset,
-                length,
-                seen,
-            } => {
-                let place = (offset, length as usize);
-                match replica.read((&folder, &file), place, seen).await {
-                    Ok(bytes) => Ok(Served::Bytes(bytes.into())),
-                    Err(error) if is_missing(&error) => Err(NotServed::NotFound),
-                    Err(error) => Err(NotServed::Unknown {
-                        why: error.to_string(),
-                    }),
-                }
-            }
-        }
+            NotDone::Unknown { why } => NotServed::Unknown { why },
+            NotDone::NotFound => NotServed::NotFound,
+        })
     }
-}
-
-fn is_missing(error: &treewarden_persistence::storage::StorageError) -> bool {
-    error.kind == treewarden_persistence::storage::StorageErrorKind::NotFound
 }

@@ -7,6 +7,7 @@ use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::sync_channel;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::SharedBytes;
@@ -23,6 +24,8 @@ const FILE_BYTES: u64 = 4 << 20;
 /// How many bytes go to the copies at a time.
 const WRITE_BYTES: usize = 512 << 10;
 const READ_BYTES: usize = 512 << 10;
+/// How long the small files of a store stay in memory after it was opened: whoever was busy with it before wakes soon, and reads its events.
+const AHEAD_KEPT: Duration = Duration::from_secs(10);
 
 /// Files that several nodes keep, for one writer. Made by [`Volumes::storage`](crate::Volumes::storage).
 ///
@@ -30,6 +33,8 @@ const READ_BYTES: usize = 512 << 10;
 /// [`inline`](treewarden_persistence::StoreOptions::inline).
 pub struct VolumeStorage {
     way: Arc<Way>,
+    /// `None` in simulations.
+    node: Option<Arc<Shared>>,
     epoch: Option<u64>,
     /// Of the last write in this epoch.
     number: u64,
@@ -49,7 +54,7 @@ struct Way {
     name: String,
     volume: u16,
     folder: String,
-    /// Whoever reads has to see all steps before this one.
+    /// Whoever reads without a claim has to see all steps before this one.
     seen: AtomicU64,
     /// The files as the writer has them. `None`: nobody writes here.
     files: Mutex<Option<BTreeMap<FileName, View>>>,
@@ -59,8 +64,10 @@ struct Way {
 #[derive(Clone, Default)]
 struct View {
     synced: u64,
+    /// A copy with all steps before this one has these bytes. So old files are read from the copy of this node, however far that is behind the last write.
+    seen: u64,
     tail: Vec<u8>,
-    /// What the copies had of it at the claim, if it is small, until the store has been opened.
+    /// What the copies had of it at the claim, if it is small.
     ahead: Option<SharedBytes>,
 }
 
@@ -73,8 +80,12 @@ impl View {
 impl VolumeStorage {
     pub(crate) fn new(shared: Arc<Shared>, volume: u16, folder: String) -> Self {
         let name = shared.config.name.clone();
+        let node = Some(shared.clone());
         let caller = move |what, attempt: &str| call(&shared, volume, what, attempt);
-        Self::through(Box::new(caller), name, volume, folder)
+        Self {
+            node,
+            ..Self::through(Box::new(caller), name, volume, folder)
+        }
     }
 
     /// With any way to the copies: that of a node, or of a simulation.
@@ -88,6 +99,7 @@ impl VolumeStorage {
                 seen: AtomicU64::new(0),
                 files: Mutex::default(),
             }),
+            node: None,
             epoch: None,
             number: 0,
             unsynced: Vec::new(),
@@ -125,7 +137,8 @@ impl VolumeStorage {
         }
     }
 
-    fn write(&mut self, changes: Vec<Change>) -> Result<(), StorageError> {
+    /// Returns behind which step the changes can be seen.
+    fn write(&mut self, changes: Vec<Change>) -> Result<u64, StorageError> {
         let attempt = self.attempt(&"write");
         let epoch = self
             .epoch
@@ -137,9 +150,15 @@ impl VolumeStorage {
             number: self.number,
             changes,
         };
-        match self.way.command(command, &attempt)? {
-            Outcome::Written => Ok(()),
-            Outcome::Fenced { .. } => Err(StorageError::new(StorageErrorKind::Fenced, attempt)),
+        match self.way.call(Call::Write(command), &attempt)? {
+            Served::Written {
+                outcome: Outcome::Written,
+                seen,
+            } => Ok(seen),
+            Served::Written {
+                outcome: Outcome::Fenced { .. },
+                ..
+            } => Err(StorageError::new(StorageErrorKind::Fenced, attempt)),
             other => {
                 let attempt = format!("{attempt}: {other:?}");
                 Err(StorageError::new(StorageErrorKind::Failed, attempt))
@@ -172,68 +191,48 @@ impl Way {
         (self.caller)(call, attempt)
     }
 
-    fn command(&self, command: Command, attempt: &str) -> Result<Outcome, StorageError> {
-        match self.call(Call::Write(command), attempt)? {
-            Served::Written { outcome, seen } => {
-                self.seen.fetch_max(seen, Ordering::AcqRel);
-                Ok(outcome)
-            }
-            other => Err(unexpected(attempt, &other)),
-        }
-    }
-
-    /// Has reads see all that was written so far, by anybody. Without that a copy could answer that is behind, or still empty.
-    fn catch_up(&self) -> Result<(), StorageError> {
-        // No writer has this epoch, so the step changes nothing.
-        let nothing = Command::Write {
-            folder: self.folder.clone(),
-            epoch: 0,
-            number: 0,
-            changes: Vec::new(),
-        };
-        let attempt = format!("read {}", self.folder);
-        self.command(nothing, &attempt).map(drop)
-    }
-
-    /// A store has one more file for each time that it was opened, mostly a small one, and looks into all of them when it is opened again. One call for each
-    /// look would make each move of a range take longer than the one before.
-    fn read_ahead(&self, files: &mut BTreeMap<FileName, View>) -> Result<(), StorageError> {
-        if files.is_empty() {
-            return Ok(());
-        }
-        let attempt = format!("read {}", self.folder);
-        let (folder, seen) = (self.folder.clone(), self.seen.load(Ordering::Acquire));
-        let small = match self.call(Call::ReadSmall { folder, seen }, &attempt)? {
-            Served::Small(small) => small,
-            other => return Err(unexpected(&attempt, &other)),
-        };
-        for (name, bytes) in small {
-            let view = FileName::new(&name).and_then(|name| files.get_mut(&name));
-            // Otherwise a later owner has changed it.
-            if let Some(view) = view.filter(|view| view.synced == bytes.len() as u64) {
-                view.ahead = Some(bytes);
-            }
-        }
-        Ok(())
-    }
-
+    /// The files with all that was written so far, by anybody. Reads see that from now on: without it a copy could answer that is behind, or still empty.
     fn list(&self) -> Result<BTreeMap<FileName, View>, StorageError> {
         let attempt = format!("list {}", self.folder);
-        let (folder, seen) = (self.folder.clone(), self.seen.load(Ordering::Acquire));
-        match self.call(Call::List { folder, seen }, &attempt)? {
-            Served::Files(files) => {
-                let files = files.into_iter().filter_map(|(name, synced)| {
-                    let view = View {
-                        synced,
-                        ..View::default()
-                    };
-                    Some((FileName::new(&name)?, view))
-                });
-                Ok(files.collect())
+        let folder = self.folder.clone();
+        match self.call(Call::List { folder }, &attempt)? {
+            Served::Files { files, seen } => {
+                self.seen.fetch_max(seen, Ordering::AcqRel);
+                Ok(views(files, seen))
             }
             other => Err(unexpected(&attempt, &other)),
         }
     }
+
+    /// How somebody sees a file who has not claimed it: as long as the copy that answers has it.
+    fn unclaimed(&self) -> Result<View, StorageError> {
+        if self.seen.load(Ordering::Acquire) == 0 {
+            self.list()?;
+        }
+        Ok(View {
+            synced: u64::MAX,
+            seen: self.seen.load(Ordering::Acquire),
+            ..View::default()
+        })
+    }
+
+    fn forget_ahead(&self) {
+        if let Some(files) = &mut *self.files.locked() {
+            files.values_mut().for_each(|view| view.ahead = None);
+        }
+    }
+}
+
+fn views(files: Vec<(String, u64)>, seen: u64) -> BTreeMap<FileName, View> {
+    let files = files.into_iter().filter_map(|(name, synced)| {
+        let view = View {
+            synced,
+            seen,
+            ..View::default()
+        };
+        Some((FileName::new(&name)?, view))
+    });
+    files.collect()
 }
 
 fn unexpected(attempt: &str, answer: &Served) -> StorageError {
@@ -244,19 +243,20 @@ fn unexpected(attempt: &str, answer: &Served) -> StorageError {
 impl Storage for VolumeStorage {
     fn claim(&mut self, floor: Epoch) -> Result<Epoch, StorageError> {
         let attempt = self.attempt(&"claim the files");
-        let claim = Command::Claim {
+        let claim = Call::Claim {
             folder: self.way.folder.clone(),
             floor: floor.0,
         };
-        let epoch = match self.way.command(claim, &attempt)? {
-            Outcome::Claimed { epoch } => epoch,
-            other => {
-                let attempt = format!("{attempt}: {other:?}");
-                return Err(StorageError::new(StorageErrorKind::Failed, attempt));
-            }
+        let claimed = match self.way.call(claim, &attempt)? {
+            Served::Claimed(claimed) => claimed,
+            other => return Err(unexpected(&attempt, &other)),
         };
-        let mut files = self.way.list()?;
-        self.way.read_ahead(&mut files)?;
+        let (epoch, mut files) = (claimed.epoch, views(claimed.files, claimed.seen));
+        for (name, bytes) in claimed.small {
+            if let Some(view) = FileName::new(&name).and_then(|name| files.get_mut(&name)) {
+                view.ahead = Some(bytes);
+            }
+        }
         *self.way.files.locked() = Some(files);
         (self.epoch, self.number, self.ended) = (Some(epoch), 0, None);
         self.unsynced.clear();
@@ -265,8 +265,7 @@ impl Storage for VolumeStorage {
 
     fn list(&mut self) -> Result<Vec<FileInfo>, StorageError> {
         let claimed = self.way.files.locked().clone();
-        let unclaimed = || self.way.catch_up().and_then(|()| self.way.list());
-        let files = claimed.map_or_else(unclaimed, Ok)?;
+        let files = claimed.map_or_else(|| self.way.list(), Ok)?;
         let files = files.into_iter().map(|(name, view)| FileInfo {
             name,
             length: view.length(),
@@ -314,6 +313,7 @@ impl Storage for VolumeStorage {
             return Err(ended.clone());
         }
         let mut changes = std::mem::take(&mut self.unsynced).into_iter().peekable();
+        let mut seen = 0;
         while changes.peek().is_some() {
             let (mut group, mut bytes) = (Vec::new(), 0);
             while let Some(change) = changes.next_if(|change| {
@@ -322,19 +322,22 @@ impl Storage for VolumeStorage {
             }) {
                 group.push(change);
             }
-            if let Err(error) = self.write(group) {
-                // A part may be on its way.
-                self.ended = Some(error.clone());
-                return Err(error);
-            }
+            // After an error a part may be on its way.
+            let written = self.write(group);
+            seen = written.inspect_err(|error| self.ended = Some(error.clone()))?;
         }
         if let Some(files) = &mut *self.way.files.locked() {
-            for view in files.values_mut() {
-                view.synced = view.length();
+            for view in files.values_mut().filter(|view| !view.tail.is_empty()) {
+                (view.synced, view.seen) = (view.length(), seen);
                 view.tail = Vec::new();
             }
         }
         Ok(())
+    }
+
+    /// The copies take changes in the order in which they were made.
+    fn barrier(&mut self) -> Result<(), StorageError> {
+        self.ended.clone().map_or(Ok(()), Err)
     }
 
     fn truncate(&mut self, file: &FileName, length: u64) -> Result<(), StorageError> {
@@ -358,9 +361,20 @@ impl Storage for VolumeStorage {
         })
     }
 
+    fn is_near(&self) -> bool {
+        let node = self.node.as_ref();
+        node.is_some_and(|node| node.copy(self.way.volume).is_some())
+    }
+
     fn settle(&mut self) -> Result<(), StorageError> {
-        if let Some(files) = &mut *self.way.files.locked() {
-            files.values_mut().for_each(|view| view.ahead = None);
+        if let Some(node) = &self.node {
+            let way = Arc::downgrade(&self.way);
+            node.handle.spawn(async move {
+                tokio::time::sleep(AHEAD_KEPT).await;
+                way.upgrade().inspect(|way| way.forget_ahead());
+            });
+        } else {
+            self.way.forget_ahead();
         }
         Ok(())
     }
@@ -387,17 +401,12 @@ impl Reader for Way {
                 None => return Err(StorageError::new(StorageErrorKind::NotFound, attempt())),
             },
         };
-        if self.seen.load(Ordering::Acquire) == 0 {
-            self.catch_up()?;
-        }
         let View {
             synced,
+            seen,
             tail,
             ahead,
-        } = view.unwrap_or(View {
-            synced: u64::MAX,
-            ..View::default()
-        });
+        } = view.map_or_else(|| self.unclaimed(), Ok)?;
         let ahead = ahead
             .as_ref()
             .and_then(|ahead| ahead.get(offset as usize..))
@@ -413,7 +422,7 @@ impl Reader for Way {
                 file: file.to_string(),
                 offset: from,
                 length,
-                seen: self.seen.load(Ordering::Acquire),
+                seen,
             };
             let bytes = match self.call(call, &attempt())? {
                 Served::Bytes(bytes) => bytes,
@@ -447,8 +456,9 @@ impl fmt::Debug for VolumeStorage {
 mod tests {
     use super::*;
     use crate::files::state::State;
+    use crate::message::Claimed;
 
-    /// The way to a leader with these steps behind it, and to a copy that takes no more of them than a reader asks for.
+    /// The way to a leader with these steps behind it.
     fn storage(steps: &Arc<Mutex<Vec<Command>>>) -> VolumeStorage {
         let steps = steps.clone();
         let caller = move |call, _: &str| {
@@ -464,10 +474,27 @@ mod tests {
                     let (outcome, seen) = (after(&steps).1, steps.len() as u64);
                     Served::Written { outcome, seen }
                 }
-                Call::List { folder, seen } => {
-                    Served::Files(after(&steps[..seen as usize]).0.list(&folder))
+                Call::Claim { folder, floor } => {
+                    let files = after(&steps).0.list(&folder);
+                    steps.push(Command::Claim { folder, floor });
+                    let Outcome::Claimed { epoch } = after(&steps).1 else {
+                        unreachable!("a claim never fails");
+                    };
+                    Served::Claimed(Claimed {
+                        epoch,
+                        files,
+                        small: Vec::new(),
+                        seen: steps.len() as u64,
+                    })
                 }
-                Call::Read { .. } | Call::ReadSmall { .. } => unreachable!("nobody reads bytes"),
+                Call::List { folder } => Served::Files {
+                    files: after(&steps).0.list(&folder),
+                    seen: steps.len() as u64,
+                },
+                // Each byte says how many steps the copy had to have.
+                Call::Read { length, seen, .. } => {
+                    Served::Bytes(vec![seen as u8; length as usize].into())
+                }
             })
         };
         VolumeStorage::through(Box::new(caller), "test".into(), 0, "orders".into())
@@ -487,5 +514,25 @@ mod tests {
             let lengths = looker.list().unwrap().into_iter().map(|file| file.length);
             assert_eq!(lengths.collect::<Vec<_>>(), [offset + 3]);
         }
+    }
+
+    #[test]
+    fn a_file_is_read_from_any_copy_that_has_its_last_bytes_whatever_was_written_since() {
+        let mut writer = storage(&Arc::default());
+        writer.claim(Epoch(0)).unwrap();
+        let [old, new] = ["1.log", "2.log"].map(|name| FileName::new(name).unwrap());
+        for file in [&old, &new] {
+            writer.create(file).unwrap();
+            writer.append(file, 0, b"a").unwrap();
+            writer.sync().unwrap();
+        }
+        writer.append(&new, 1, b"b").unwrap();
+        writer.sync().unwrap();
+        let steps_needed = |file| {
+            let mut byte = [0];
+            writer.reader().read(file, 0, &mut byte).unwrap();
+            byte[0]
+        };
+        assert_eq!([&old, &new].map(steps_needed), [2, 4]);
     }
 }

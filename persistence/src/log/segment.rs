@@ -36,7 +36,7 @@ impl Segment {
     }
 }
 
-/// Creates a segment and makes its header durable. Nothing may be written to it before.
+/// Creates a segment. Its header is durable before anything that is written to it.
 ///
 /// After an error the file may exist with a part of its header: as if it did not.
 pub(super) fn begin(storage: &mut dyn Storage, header: &Header) -> Result<Segment, StorageError> {
@@ -48,7 +48,7 @@ pub(super) fn begin(storage: &mut dyn Storage, header: &Header) -> Result<Segmen
         storage.remove(&file)?;
         return Err(error);
     }
-    storage.sync()?;
+    storage.barrier()?;
     Ok(Segment {
         number: header.segment,
         file,

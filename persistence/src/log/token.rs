@@ -19,7 +19,7 @@ pub(super) fn check(files: &[FileInfo], token: Token) -> Result<(), OpenError> {
     }
 }
 
-/// Leaves a token for whoever comes next, durably.
+/// Leaves a token for whoever comes next. It is durable before anything that is written after it.
 pub(super) fn leave(
     storage: &mut dyn Storage,
     files: &[FileInfo],
@@ -32,7 +32,7 @@ pub(super) fn leave(
         storage.create(&file_of(token))?;
         storage.truncate(&file_of(token), 0)?;
         // Before the others go: there is always one.
-        storage.sync()?;
+        storage.barrier()?;
     }
     for lower in seen(files).filter(|seen| *seen < token) {
         storage.remove(&file_of(lower))?;

@@ -97,6 +97,15 @@ pub trait Storage: Send + 'static {
     /// reported as durable.
     fn sync(&mut self) -> Result<(), StorageError>;
 
+    /// Sees to it that no later change becomes durable without the changes so far. That is a [`sync`](Self::sync), unless the storage keeps the order anyway.
+    ///
+    /// # Errors
+    ///
+    /// As for a sync.
+    fn barrier(&mut self) -> Result<(), StorageError> {
+        self.sync()
+    }
+
     /// Cuts a file. What was reserved behind `length` is given back.
     ///
     /// # Errors
@@ -114,6 +123,12 @@ pub trait Storage: Send + 'static {
     /// Whether these files were copied from somewhere else since they were last [settled](Self::settle). Whoever writes to a copy must not be
     /// taken for the one who goes on with the original.
     fn is_copy(&self) -> bool {
+        false
+    }
+
+    /// Of files that several machines can open: whether this one has their bytes on its own disk. Whoever chooses the next writer may prefer it then. Needs no
+    /// claim, and answers at once.
+    fn is_near(&self) -> bool {
         false
     }
 
@@ -162,6 +177,10 @@ impl Storage for Box<dyn Storage> {
         (**self).sync()
     }
 
+    fn barrier(&mut self) -> Result<(), StorageError> {
+        (**self).barrier()
+    }
+
     fn truncate(&mut self, file: &FileName, length: u64) -> Result<(), StorageError> {
         (**self).truncate(file, length)
     }
@@ -172,6 +191,10 @@ impl Storage for Box<dyn Storage> {
 
     fn is_copy(&self) -> bool {
         (**self).is_copy()
+    }
+
+    fn is_near(&self) -> bool {
+        (**self).is_near()
     }
 
     fn settle(&mut self) -> Result<(), StorageError> {

@@ -43,12 +43,21 @@ pub(crate) enum Order {
 /// What becomes of a request for a range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum HandedOver {
-    /// Nothing of it runs here any more. So many messages that had been accepted follow.
-    Free { left: u64 },
+    /// Nothing of it runs here any more.
+    Free(Left),
     /// Ask again.
     Busy,
     /// Somebody with a later token has asked before.
     TooLate,
+}
+
+/// What an old owner leaves to the next one.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Left {
+    /// So many that had been accepted follow.
+    pub(crate) messages: u64,
+    /// Whether the store of the range was open, and so will be needed soon.
+    pub(crate) had_store: bool,
 }
 
 /// What comes first in the encoding of a door's message. An entity's message follows in its own encoding.

@@ -39,6 +39,7 @@ use treewarden_cluster::remote::RemoteMessage;
 use treewarden_entities::plumbing::{Letter, Shards};
 use treewarden_entities::{Entities, Key, ShardId};
 
+use self::letter::Left;
 use self::receive::Lot;
 use self::send::SendQueue;
 use crate::holdings::Holdings;
@@ -64,8 +65,8 @@ pub(crate) struct Part<K, M> {
     holdings: Mutex<Holdings>,
     /// Tasks that take ranges.
     taking: Mutex<HashMap<Range, JoinHandle<()>>>,
-    /// How much was waiting when a range was handed over, by the token of that.
-    handed_over: Mutex<HashMap<Range, (u64, u64)>>,
+    /// What was left when a range was handed over, by the token of that.
+    handed_over: Mutex<HashMap<Range, (u64, Left)>>,
     /// What old owners have sent of what was waiting, by the token of the move.
     parcels: Mutex<Parcels<K, M>>,
     lines: Vec<SendQueue<K, M>>,
@@ -103,6 +104,8 @@ pub(crate) trait Hosted: Send + Sync {
     fn follow(&self);
     /// What is open, by its token.
     fn open(&self) -> Vec<(Range, u64)>;
+    /// The ranges whose state is on the disk of this node. `None`: it has no stores.
+    fn near(&self) -> Option<Vec<Range>>;
     /// How many messages each shard has had here.
     fn loads(&self) -> Vec<(ShardId, u64)>;
     fn counts(&self) -> &Counts;
@@ -196,6 +199,10 @@ impl<K: RemoteKey, M: RemoteMessage> Hosted for Part<K, M> {
 
     fn open(&self) -> Vec<(Range, u64)> {
         self.holdings.locked().open().collect()
+    }
+
+    fn near(&self) -> Option<Vec<Range>> {
+        self.stores.as_ref().map(Stores::near)
     }
 
     fn loads(&self) -> Vec<(ShardId, u64)> {

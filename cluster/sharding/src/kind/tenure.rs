@@ -1,7 +1,7 @@
 //! Takes ranges, opens them, and hands them over.
 //!
 //! Taking a range, in this order: what this node had sent to others for it has arrived; each of those who may have it says that nothing of it runs there any
-//! more; what was waiting there is here; its shards are open, with that at the head of their queues.
+//! more; its store is open, if it was there; what was waiting there is here; its shards are open, with that at the head of their queues.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use treewarden_entities::ShardId;
 use treewarden_entities::plumbing::Letter;
 use treewarden_runtime::MessageContext;
 
-use super::letter::{HandedOver, Order, Parcel, ToDoor};
+use super::letter::{HandedOver, Left, Order, Parcel, ToDoor};
 use super::{Part, RemoteKey};
 use crate::holdings::{self, Asked, Stage};
 use crate::table::{Owner, Range, SHARDS_EACH};
@@ -26,6 +26,8 @@ const PAUSE: Duration = Duration::from_millis(50);
 const PAUSE_SHORT: Duration = Duration::from_millis(5);
 /// How long a next owner waits for messages that are announced.
 const PARCELS_MAX: Duration = Duration::from_secs(5);
+/// How long a move waits for the store of its range.
+const WARM_MAX: Duration = Duration::from_millis(500);
 /// Between two attempts to open a shard.
 const OPEN_AGAIN: (Duration, Duration) = (Duration::from_millis(20), Duration::from_secs(1));
 
@@ -73,7 +75,7 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
         )
         .await;
         let mut done = vec![me.clone()];
-        let mut left = 0;
+        let mut left = Left::default();
         loop {
             let table = self.space.table();
             let from = &table.place(range).from;
@@ -97,8 +99,9 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
                 () = self.space.until_elsewhere(range, owner) => continue,
             };
             match answer {
-                Ok(HandedOver::Free { left: more }) => {
-                    left += more;
+                Ok(HandedOver::Free(more)) => {
+                    left.messages += more.messages;
+                    left.had_store |= more.had_store;
                     done.push(owner.clone());
                 }
                 Ok(HandedOver::Busy) => sleep(PAUSE_SHORT).await,
@@ -110,7 +113,12 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
                 }
             }
         }
-        self.await_parcels(range, token, left).await;
+        if let Some(stores) = self.stores.as_ref().filter(|_| left.had_store) {
+            // As a part of the move, so that few are opened at a time, and mostly before a caller comes. If it takes longer, entities wait for it themselves.
+            let warm = stores.warm(range, Token(token));
+            let _ = timeout(WARM_MAX, warm).await;
+        }
+        self.await_parcels(range, token, left.messages).await;
         let parcels = self.parcels.locked().remove(&(range, token));
         self.line(range)
             .left
@@ -183,8 +191,8 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
         }
     }
 
-    /// Stops whatever takes a range, or runs in it.
-    async fn close(&self, range: Range) {
+    /// Stops whatever takes a range, or runs in it. Returns whether its store was open.
+    async fn close(&self, range: Range) -> bool {
         let taking = self.taking.locked().remove(&range);
         if let Some(taking) = taking {
             taking.abort();
@@ -201,9 +209,10 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
         close_all().await;
         self.unpark(range);
         drop(passing);
-        if let Some(stores) = &self.stores {
-            stores.close(range).await;
-        }
+        let had_store = match &self.stores {
+            Some(stores) => stores.close(range).await,
+            None => false,
+        };
         // What had come from old owners goes on to the next.
         let mut parcels = self.parcels.locked();
         let here = parcels.extract_if(|key, _| key.0 == range);
@@ -211,6 +220,7 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
             .left
             .locked()
             .extend(here.flat_map(|(_, letters)| letters));
+        had_store
     }
 
     fn closed(&self, range: Range) {
@@ -229,16 +239,17 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
                 // An answer may have been lost.
                 let before = self.handed_over.locked().get(&range).copied();
                 let left = before.filter(|before| before.0 == token);
-                return HandedOver::Free {
-                    left: left.map_or(0, |before| before.1),
-                };
+                return HandedOver::Free(left.map_or_else(Left::default, |before| before.1));
             }
             Asked::Close => {}
         }
         self.changed();
-        self.close(range).await;
+        let had_store = self.close(range).await;
         let letters: Vec<Letter<K, M>> = self.line(range).left.locked().drain(..).collect();
-        let left = letters.len() as u64;
+        let left = Left {
+            messages: letters.len() as u64,
+            had_store,
+        };
         self.handed_over.locked().insert(range, (token, left));
         let target: RemoteRef<Parcel<K, M>> =
             self.space.node.remote(&asker.node, &self.parcels_name());
@@ -261,6 +272,6 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
             }
         }
         self.closed(range);
-        HandedOver::Free { left }
+        HandedOver::Free(left)
     }
 }

@@ -2,6 +2,8 @@
 //!
 //! A range weighs 1 for being there, and as much again for each average share of all messages that it gets. So ranges are spread evenly while nothing
 //! happens, and by what they cost when something does. Nodes are compared by weight for their health: one at 50 % gets half.
+//!
+//! A node that has the state of a range on its own disk reads it without the network, and is preferred as long as that tilts nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -14,6 +16,8 @@ const BUSY_MIN: f32 = 10.0;
 /// Balancing begins when the fullest and the emptiest node differ by this share of the average, and ends when they differ by less than the other.
 const TILTED: f32 = 0.25;
 const LEVEL: f32 = 0.1;
+/// By this share of the average a node with the state of a range may be fuller than others, and get the range all the same.
+const NEAR: f32 = 0.15;
 const SMOOTHED_OVER: Duration = Duration::from_secs(30);
 
 pub(super) struct Scales<'v> {
@@ -107,7 +111,12 @@ impl<'v> Scales<'v> {
             *zones.entry(&pan.member.zone).or_default() += pan.weight;
         }
         let others = self.pans.iter().filter(|(owner, _)| Some(**owner) != not);
-        let key = |pan: &Pan<'_>| (pan.fullness(weight), zones[&*pan.member.zone]);
+        let bonus = NEAR * self.weights.iter().sum::<f32>() / self.pans.len() as f32;
+        let key = |pan: &Pan<'_>| {
+            let is_near = pan.member.near.contains(&range);
+            let more = if is_near { weight - bonus } else { weight };
+            (pan.fullness(more), zones[&*pan.member.zone])
+        };
         let best = others.min_by(|(_, one), (_, other)| {
             let ((full, zone), (other_full, other_zone)) = (key(one), key(other));
             full.total_cmp(&other_full)
@@ -153,9 +162,13 @@ impl<'v> Scales<'v> {
             |range: &Range| !self.given.contains(range) && settled(*range) == Some(*from);
         let theirs = Range::all().filter(is_theirs);
         let weight = |range: &Range| self.weights[range.index()];
+        let merit = |range: &Range| match empty.member.near.contains(range) {
+            true => 2.0 * weight(range),
+            false => weight(range),
+        };
         let best = theirs
             .filter(helps)
-            .max_by(|one, other| weight(one).total_cmp(&weight(other)))?;
+            .max_by(|one, other| merit(one).total_cmp(&merit(other)))?;
         let (from, to, weight) = ((*from).clone(), (*to).clone(), weight(&best));
         self.pans.get_mut(&from)?.weight -= weight;
         self.pans.get_mut(&to)?.weight += weight;

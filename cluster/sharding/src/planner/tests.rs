@@ -46,6 +46,7 @@ impl Cluster {
             health_percent: 100,
             open: HashMap::new(),
             busy: HashMap::new(),
+            near: BTreeSet::new(),
         };
         self.members.insert(name, member);
     }
@@ -287,6 +288,53 @@ fn busy_ranges_are_spread_and_small_differences_move_nothing() {
     cluster.step();
     assert!(cluster.moves > 0);
     assert!(cluster.moves <= PACE.moves_max);
+}
+
+#[test]
+fn a_range_goes_to_a_node_that_has_its_state_on_disk_and_the_nodes_stay_level() {
+    const NAMES: [&str; 5] = ["a", "b", "c", "d", "e"];
+    // Sixteen volumes, each on three nodes in a row.
+    let join = |cluster: &mut Cluster, at: usize| {
+        cluster.join(NAMES[at], "1");
+        let has_copy = |range: &Range| (range.index() % 16 + at) % 5 < 3;
+        cluster.member(NAMES[at]).near = Range::all().filter(has_copy).collect();
+    };
+    let check = |cluster: &mut Cluster, after: &str| {
+        cluster.rest();
+        let is_far = |member: &Member, range: &Range| !member.near.contains(range);
+        let far = |member: &Member| member.open.keys().filter(|at| is_far(member, at)).count();
+        assert_eq!(
+            cluster.members.values().map(far).sum::<usize>(),
+            0,
+            "{after}"
+        );
+        let counts = cluster.counts();
+        let (least, most) = (counts.values().min(), counts.values().max());
+        assert!(
+            4 * most.unwrap() <= 5 * least.unwrap(),
+            "{after}: {counts:?}"
+        );
+    };
+    let mut cluster = Cluster::new();
+    (0..5).for_each(|at| join(&mut cluster, at));
+    check(&mut cluster, "the start");
+    cluster.lose("b");
+    check(&mut cluster, "a loss");
+    join(&mut cluster, 1);
+    check(&mut cluster, "a join");
+    cluster.member("d").standing = Standing::Draining;
+    check(&mut cluster, "a drain");
+}
+
+#[test]
+fn a_node_with_all_state_on_its_disk_gets_little_more_than_others() {
+    let mut cluster = Cluster::new();
+    cluster.join("a", "1");
+    cluster.join("b", "1");
+    cluster.member("a").near = Range::all().collect();
+    cluster.rest();
+    assert!((129..=140).contains(&cluster.counts()["a"]));
+    assert_eq!(cluster.moves, 0, "it is no reason to balance");
 }
 
 #[test]

@@ -31,6 +31,8 @@ pub(crate) struct Member {
     pub(crate) open: HashMap<Range, u64>,
     /// Messages a second, where there are any.
     pub(crate) busy: HashMap<Range, f32>,
+    /// Ranges whose state it has on its own disk, whoever owns them.
+    pub(crate) near: BTreeSet<Range>,
 }
 
 impl Member {

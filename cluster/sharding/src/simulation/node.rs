@@ -80,6 +80,7 @@ impl Node {
             health_percent: 100,
             open: self.holdings.open().collect(),
             busy: HashMap::new(),
+            near: Default::default(),
         })
     }
 

@@ -180,6 +180,12 @@ impl State {
             .collect()
     }
 
+    /// The same with all that tells whether their bytes have changed.
+    pub(crate) fn files_of(&self, folder: &str) -> BTreeMap<String, FileState> {
+        let files = self.folders.get(folder).map(|folder| folder.files.clone());
+        files.unwrap_or_default()
+    }
+
     pub(crate) fn find(&self, folder: &str, file: &str) -> Option<FileState> {
         self.folders.get(folder)?.files.get(file).copied()
     }

@@ -6,6 +6,7 @@
 //! | file | subject |
 //! |---|---|
 //! | `mod` | a copy, as its node uses it |
+//! | `serve` | answers whoever uses the files |
 //! | `receive` | answers other copies |
 //! | `record` | what a copy must not forget (pure) |
 //! | `log` | that, in memory and in a journal |
@@ -16,6 +17,7 @@ mod log;
 mod raft;
 mod receive;
 mod record;
+mod serve;
 #[cfg(test)]
 mod simulation;
 
@@ -29,11 +31,10 @@ use futures_util::future::BoxFuture;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ClientWriteError, RaftError};
 use openraft::{AsyncRuntime, ChangeMembers, Instant, Raft, RaftMetrics};
-use treewarden_cluster::remote::SharedBytes;
 use treewarden_consensus::engine::{Peers, Timing};
 use treewarden_consensus::plumbing::{Batches, Member, Upkeep, Work, config, hand_over, log_ends};
 use treewarden_persistence::Journal;
-use treewarden_persistence::storage::{Storage, StorageError};
+use treewarden_persistence::storage::Storage;
 use treewarden_runtime::Failure;
 
 use self::log::Log;
@@ -106,12 +107,21 @@ struct Parts<R: AsyncRuntime> {
 }
 
 /// Why a copy didn't do something.
-#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum NotDone {
     /// Another one leads, if this one knows which.
     Follows { leader: Option<u64> },
     /// It may have been done.
     Unknown { why: String },
+    /// There is no such file.
+    NotFound,
+}
+
+impl NotDone {
+    fn unknown(why: impl ToString) -> Self {
+        let why = why.to_string();
+        Self::Unknown { why }
+    }
 }
 
 /// What a copy knows of its volume.
@@ -211,71 +221,15 @@ impl<R: AsyncRuntime> Replica<R> {
         match written {
             Ok(written) => Ok((written.response, written.log_id.index + 1)),
             Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward))) => {
-                let leader = forward.leader_id.filter(|leader| *leader != self.0.me);
-                Err(NotDone::Follows { leader })
+                Err(self.follows(forward.leader_id))
             }
-            Err(error) => Err(NotDone::Unknown {
-                why: error.to_string(),
-            }),
+            Err(error) => Err(NotDone::unknown(error)),
         }
     }
 
-    /// Waits until everything before `seen` is here.
-    pub(crate) async fn reached(&self, seen: u64) {
-        self.0.machine.reached(seen).await;
-    }
-
-    /// The files of a folder, once everything before `seen` is here.
-    pub(crate) async fn list(&self, folder: &str, seen: u64) -> Vec<(String, u64)> {
-        self.0.machine.reached(seen).await;
-        self.0.machine.lock().await.state.list(folder)
-    }
-
-    /// Bytes of a file, once everything before `seen` is here. Fewer only at its end.
-    pub(crate) async fn read(
-        &self,
-        (folder, file): (&str, &str),
-        (offset, length): (u64, usize),
-        seen: u64,
-    ) -> Result<Vec<u8>, StorageError> {
-        let machine = &self.0.machine;
-        machine.reached(seen).await;
-        let (place, end) = machine.find(folder, file).await?;
-        let length = length.min(end.saturating_sub(offset) as usize);
-        let read = move || {
-            let mut bytes = vec![0; length];
-            let read = place.read(offset, &mut bytes)?;
-            bytes.truncate(read);
-            Ok(bytes)
-        };
-        let read = machine.blocking::<R, _, _>(read).await;
-        read.unwrap_or_else(|error| Err(StorageError::io("read a copy", error)))
-    }
-
-    /// The small files of a folder, the last first, as many as fit into one answer. What can't be read is left out: whoever needs it asks again, and hears why.
-    pub(crate) async fn read_small(&self, folder: &str, seen: u64) -> Vec<(String, SharedBytes)> {
-        const FILE_MAX: u64 = 64 << 10;
-        let (mut found, mut room) = (Vec::new(), 512 << 10);
-        for (file, length) in self.list(folder, seen).await.into_iter().rev() {
-            if let Ok((place, _)) = self.0.machine.find(folder, &file).await
-                && (1..=FILE_MAX.min(room)).contains(&length)
-            {
-                room -= length;
-                found.push((file, place, length as usize));
-            }
-        }
-        let read = move || {
-            let whole = found.into_iter().filter_map(|(file, place, length)| {
-                let mut bytes = vec![0; length];
-                (place.read(0, &mut bytes).ok()? == length).then(|| (file, bytes.into()))
-            });
-            whole.collect()
-        };
-        self.0
-            .machine
-            .blocking::<R, _, _>(read)
-            .await
-            .unwrap_or_default()
+    fn follows(&self, leader: Option<u64>) -> NotDone {
+        let leader = leader.filter(|leader| *leader != self.0.me);
+        NotDone::Follows { leader }
     }
 
     /// The next step that this copy will take.

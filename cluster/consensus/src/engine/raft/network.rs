@@ -27,6 +27,8 @@ use crate::log::Member;
 
 /// How much of a snapshot is sent at a time.
 const PIECE: usize = 768 << 10;
+/// How much later than the leader a follower may tell those who watch.
+const COMMIT_WAITS: Duration = Duration::from_millis(10);
 
 /// How long a follower has for a request. openraft gives it the time between two heartbeats. Entries have to be carried and synced, which takes longer on a slow
 /// link or a busy disk, and sending them again would make that worse.
@@ -178,7 +180,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Peer<R> {
     where
         S: Stream<Item = AppendEntriesRequest<Types<R>>> + OptionalSend + Unpin + 'static,
     {
-        stream_append(self, requests, option)
+        stream_append(self, requests, option, COMMIT_WAITS)
     }
 
     async fn vote(

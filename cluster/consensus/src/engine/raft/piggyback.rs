@@ -13,27 +13,28 @@ use openraft::network::{NetAppend, RPCOption, stream_append_sequential};
 use openraft::raft::{AppendEntriesRequest, StreamAppendResult};
 use openraft::{AsyncRuntime, RaftTypeConfig};
 
-/// How much later than the leader a follower may apply the last entry, and tell those who watch.
-const WAIT_MAX: Duration = Duration::from_millis(10);
-
 /// What a follower answers to a stream of requests.
 pub type Appended<'s, C> =
     BoxFuture<'s, Result<BoxStream<'s, Result<StreamAppendResult<C>, RPCError<C>>>, RPCError<C>>>;
 
 /// Sends requests one after the other. Each begins where the one before has ended and has its commit, so one without entries can be left out for the next.
+///
+/// `wait_max`: how much later than the leader a follower may apply the last entry.
 pub fn stream_append<C: RaftTypeConfig>(
     network: &mut impl NetAppend<C>,
     requests: impl Stream<Item = AppendEntriesRequest<C>> + Send + Unpin + 'static,
     option: RPCOption,
+    wait_max: Duration,
 ) -> Appended<'_, C> {
     let requests =
-        piggybacked::<C::AsyncRuntime, _>(requests, |request| request.entries.is_empty());
+        piggybacked::<C::AsyncRuntime, _>(requests, wait_max, |request| request.entries.is_empty());
     stream_append_sequential(network, requests, option)
 }
 
 /// A heartbeat is a stream of its own, which ends: it never waits.
 fn piggybacked<R: AsyncRuntime, T: Send + 'static>(
     requests: impl Stream<Item = T> + Send + Unpin + 'static,
+    wait_max: Duration,
     is_empty: fn(&T) -> bool,
 ) -> BoxStream<'static, T> {
     Box::pin(stream::unfold(
@@ -41,7 +42,7 @@ fn piggybacked<R: AsyncRuntime, T: Send + 'static>(
         move |mut requests| async move {
             let mut request = requests.next().await?;
             if is_empty(&request)
-                && let Ok(Some(next)) = R::timeout(WAIT_MAX, requests.next()).await
+                && let Ok(Some(next)) = R::timeout(wait_max, requests.next()).await
             {
                 request = next;
             }
@@ -64,7 +65,8 @@ mod tests {
             sleep_until(begun + Duration::from_millis(*at)).await;
             *entries
         });
-        let sent = piggybacked::<TokioRuntime, _>(requests.boxed(), |entries| *entries == 0);
+        let wait = Duration::from_millis(10);
+        let sent = piggybacked::<TokioRuntime, _>(requests.boxed(), wait, |entries| *entries == 0);
         sent.map(|entries| (begun.elapsed().as_millis() as u64, entries))
             .collect()
             .await

@@ -81,6 +81,11 @@ impl Inner {
         Ok(())
     }
 
+    /// The next index to be applied to this state.
+    pub(crate) fn applied(&self) -> u64 {
+        next(self.last)
+    }
+
     fn checkpoint(&self) -> Checkpoint {
         Checkpoint {
             last: self.last,

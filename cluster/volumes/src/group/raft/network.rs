@@ -30,6 +30,8 @@ const PIECE: usize = 512 << 10;
 /// How long another copy has for a piece, and for the files that it has already.
 const PIECE_MAX: Duration = Duration::from_secs(10);
 const BEGIN_MAX: Duration = Duration::from_secs(120);
+/// Nobody waits for a follower to take a step, and with many volumes each has few: a short wait would double the requests.
+const COMMIT_WAITS: Duration = Duration::from_millis(100);
 
 /// The way to the others.
 pub(crate) struct Network<R> {
@@ -211,7 +213,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Peer<R> {
     where
         S: Stream<Item = AppendEntriesRequest<Types<R>>> + OptionalSend + Unpin + 'static,
     {
-        stream_append(self, requests, option)
+        stream_append(self, requests, option, COMMIT_WAITS)
     }
 
     async fn vote(

@@ -5,6 +5,7 @@
 use std::sync::atomic::AtomicUsize;
 use std::sync::mpsc::{Receiver, Sender, channel};
 
+use treewarden_base::lease::Token;
 use treewarden_persistence::storage::{StorageError, StorageErrorKind};
 use treewarden_persistence::{Expected, NewEvent, Store};
 
@@ -16,7 +17,7 @@ const SEEDS: u64 = 3;
 
 type Question = (Call, Sender<Result<Served, StorageError>>);
 
-fn open(questions: &Sender<Question>) -> Store {
+fn open(questions: &Sender<Question>, token: u64) -> Store {
     let questions = questions.clone();
     let caller = move |call, attempt: &str| {
         let (send, answer) = channel();
@@ -25,7 +26,8 @@ fn open(questions: &Sender<Question>) -> Store {
         answer.recv().unwrap_or_else(|_| Err(ended()))
     };
     let storage = VolumeStorage::through(Box::new(caller), "test".into(), 0, FOLDER.into());
-    StoreOptions::new().inline().open_blocking(storage).unwrap()
+    let options = StoreOptions::new().inline().token(Token(token));
+    options.open_blocking(storage).unwrap()
 }
 
 fn payload(sequence: u64) -> Vec<u8> {
@@ -38,7 +40,7 @@ fn take_turns(seed: u64, questions: &Sender<Question>, is_repaired: &AtomicBool)
     let (mut told, mut before) = (0, None::<Store>);
     loop {
         let is_last = is_repaired.load(Ordering::Relaxed);
-        let store = open(questions);
+        let store = open(questions, told);
         if let Some(before) = before.take() {
             let event = [NewEvent::new("ordered", 1, b"late")];
             let journal = before.journal("orders");
@@ -73,36 +75,26 @@ fn take_turns(seed: u64, questions: &Sender<Question>, is_repaired: &AtomicBool)
 async fn serve(world: World, questions: Receiver<Question>) -> (usize, u64) {
     let (mut cuts, mut last) = (0, 0);
     while let Ok((call, answer)) = questions.recv() {
-        let served = match call {
-            Call::Write(command) => {
-                if let Command::Write { changes, .. } = &command {
-                    let is_cut = |change: &&Change| matches!(change, Change::Cut { .. });
-                    cuts += changes.iter().filter(is_cut).count();
-                }
-                let pause = world
-                    .lock()
-                    .random
-                    .duration_below(Duration::from_millis(100));
-                SimRuntime::sleep(pause).await;
-                let (outcome, seen, _) = world.write(&command).await.unwrap();
-                last = seen;
-                Ok(Served::Written { outcome, seen })
-            }
-            call => read(&world, &call).await,
-        };
+        if let Call::Write(Command::Write { changes, .. }) = &call {
+            let is_cut = |change: &&Change| matches!(change, Change::Cut { .. });
+            cuts += changes.iter().filter(is_cut).count();
+            let pause = world
+                .lock()
+                .random
+                .duration_below(Duration::from_millis(100));
+            SimRuntime::sleep(pause).await;
+        }
+        let served = ask_any(&world, call).await;
+        if let Ok(Served::Written { seen, .. }) = served {
+            last = seen;
+        }
         answer.send(served).unwrap();
     }
     (cuts, last)
 }
 
-/// Any copy that has everything answers.
-async fn read(world: &World, call: &Call) -> Result<Served, StorageError> {
-    let (Call::List { folder, seen }
-    | Call::ReadSmall { folder, seen }
-    | Call::Read { folder, seen, .. }) = call
-    else {
-        unreachable!("it reads");
-    };
+/// Asks copies at random, until one has done it and its answer arrives.
+async fn ask_any(world: &World, call: Call) -> Result<Served, StorageError> {
     loop {
         let mut ids = world.ids();
         world.lock().random.shuffle(&mut ids);
@@ -110,26 +102,14 @@ async fn read(world: &World, call: &Call) -> Result<Served, StorageError> {
         let Some((replica, is_alive)) = world.running(ids[0]) else {
             continue;
         };
-        let look = async {
-            if let Call::ReadSmall { .. } = call {
-                return Ok(Served::Small(replica.read_small(folder, *seen).await));
+        let served = SimRuntime::timeout(Duration::from_secs(2), replica.serve(call.clone())).await;
+        let is_lost = world.lock().loses() || !is_alive.load(Ordering::Relaxed);
+        match served {
+            Ok(Ok(served)) if !is_lost => return Ok(served),
+            Ok(Err(NotDone::NotFound)) if !is_lost => {
+                return Err(StorageError::new(StorageErrorKind::NotFound, "read"));
             }
-            let Call::Read {
-                file,
-                offset,
-                length,
-                ..
-            } = call
-            else {
-                return Ok(Served::Files(replica.list(folder, *seen).await));
-            };
-            let read = replica.read((folder, file), (*offset, *length as usize), *seen);
-            read.await.map(|bytes| Served::Bytes(bytes.into()))
-        };
-        if let Ok(served) = SimRuntime::timeout(Duration::from_millis(30), look).await
-            && is_alive.load(Ordering::Relaxed)
-        {
-            return served;
+            _ => SimRuntime::sleep(Duration::from_millis(10)).await,
         }
     }
 }
@@ -185,7 +165,7 @@ fn each_store_that_takes_over_finds_what_the_ones_before_were_told_whatever_fail
 }
 
 #[test]
-fn opening_a_store_takes_no_more_calls_however_often_it_was_opened_before() {
+fn opening_a_store_takes_three_calls_however_often_it_was_opened_before() {
     let (questions, asked) = channel();
     let (passing, passed) = channel::<Question>();
     let calls = Arc::new(AtomicUsize::new(0));
@@ -199,7 +179,7 @@ fn opening_a_store_takes_no_more_calls_however_often_it_was_opened_before() {
     let openings = std::thread::spawn(move || {
         let opening = |sequence| {
             let before = calls.load(Ordering::Relaxed);
-            let store = open(&passing);
+            let store = open(&passing, sequence);
             let needed = calls.load(Ordering::Relaxed) - before;
             let event = [NewEvent::new("ordered", 1, b"one")];
             let journal = store.journal("orders");
@@ -214,5 +194,5 @@ fn opening_a_store_takes_no_more_calls_however_often_it_was_opened_before() {
     });
     SimRuntime::with_seed(7).block_on(async { serve(World::begin(7, false).await, asked).await });
     let needed = openings.join().unwrap();
-    assert_eq!(needed[19], needed[2], "{needed:?}");
+    assert_eq!(needed, [3; 20]);
 }

@@ -1,0 +1,154 @@
+//! Answers the calls of whoever uses the files.
+
+use std::time::Duration;
+
+use openraft::errors::{LinearizableReadError, RaftError};
+use openraft::{AsyncRuntime, LinearizerOption};
+use treewarden_cluster::remote::SharedBytes;
+use treewarden_persistence::storage::{StorageError, StorageErrorKind};
+
+use super::{NotDone, Replica};
+use crate::files::state::{Command, Outcome};
+use crate::message::{Call, Claimed, Served};
+
+/// How long a reader waits for a copy that does not have everything yet, before it asks another one.
+const BEHIND_MAX: Duration = Duration::from_millis(30);
+/// How long a majority has to confirm that this copy leads.
+const CONFIRM_MAX: Duration = Duration::from_secs(1);
+/// Files up to this length come with the answer to a claim, as long as they fit.
+const SMALL_FILE: u64 = 64 << 10;
+const SMALL_FILES: u64 = 512 << 10;
+
+impl<R: AsyncRuntime> Replica<R> {
+    pub(crate) async fn serve(&self, call: Call) -> Result<Served, NotDone> {
+        match call {
+            Call::Write(command) => {
+                let (outcome, seen) = self.write(command).await?;
+                Ok(Served::Written { outcome, seen })
+            }
+            Call::Claim { folder, floor } => self.claim(folder, floor).await.map(Served::Claimed),
+            Call::List { folder } => {
+                let seen = self.confirm().await?;
+                let files = self.list(&folder, seen).await;
+                Ok(Served::Files { files, seen })
+            }
+            Call::Read {
+                folder,
+                file,
+                offset,
+                length,
+                seen,
+            } => {
+                let reached = R::timeout(BEHIND_MAX, self.0.machine.reached(seen)).await;
+                reached.map_err(|_| NotDone::unknown("its copy is behind"))?;
+                let place = (offset, length as usize);
+                match self.read((&folder, &file), place, seen).await {
+                    Ok(bytes) => Ok(Served::Bytes(bytes.into())),
+                    Err(error) if error.kind == StorageErrorKind::NotFound => {
+                        Err(NotDone::NotFound)
+                    }
+                    Err(error) => Err(NotDone::unknown(error)),
+                }
+            }
+        }
+    }
+
+    /// Makes sure that this copy leads, without a step. All that was answered so far lies before the index that it returns.
+    async fn confirm(&self) -> Result<u64, NotDone> {
+        // No answer counts that was asked for before this.
+        let fresh =
+            LinearizerOption::new(Some(Duration::ZERO), true).with_wait_timeout(CONFIRM_MAX);
+        match self.0.raft.get_read_linearizer(fresh).await {
+            Ok(confirmed) => Ok(confirmed.read_log_id().index() + 1),
+            Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(forward))) => {
+                Err(self.follows(forward.leader_id))
+            }
+            Err(error) => Err(NotDone::unknown(error)),
+        }
+    }
+
+    /// Fences whoever wrote to a folder, and says what the next writer will ask for anyway.
+    async fn claim(&self, folder: String, floor: u64) -> Result<Claimed, NotDone> {
+        let machine = &self.0.machine;
+        let (before, unchanged_since) = {
+            let inner = machine.lock().await;
+            (inner.state.files_of(&folder), inner.applied())
+        };
+        let claim = Command::Claim {
+            folder: folder.clone(),
+            floor,
+        };
+        let (outcome, seen) = self.write(claim).await?;
+        let Outcome::Claimed { epoch } = outcome else {
+            return Err(NotDone::unknown(format!("a claim ends as {outcome:?}")));
+        };
+        machine.reached(seen).await;
+        let now = machine.lock().await.state.files_of(&folder);
+        let files = now.iter().map(|(name, file)| (name.clone(), file.length));
+        let files: Vec<_> = files.collect();
+        Ok(Claimed {
+            epoch,
+            small: self.read_small(&folder, &files).await,
+            files,
+            // Other copies hear only with the next step that the claim counts. To read the files they need not.
+            seen: if now == before { unchanged_since } else { seen },
+        })
+    }
+
+    /// The files of a folder, once everything before `seen` is here.
+    pub(crate) async fn list(&self, folder: &str, seen: u64) -> Vec<(String, u64)> {
+        self.0.machine.reached(seen).await;
+        self.0.machine.lock().await.state.list(folder)
+    }
+
+    /// Bytes of a file, once everything before `seen` is here. Fewer only at its end.
+    pub(crate) async fn read(
+        &self,
+        (folder, file): (&str, &str),
+        (offset, length): (u64, usize),
+        seen: u64,
+    ) -> Result<Vec<u8>, StorageError> {
+        let machine = &self.0.machine;
+        machine.reached(seen).await;
+        let (place, end) = machine.find(folder, file).await?;
+        let length = length.min(end.saturating_sub(offset) as usize);
+        let read = move || {
+            let mut bytes = vec![0; length];
+            let read = place.read(offset, &mut bytes)?;
+            bytes.truncate(read);
+            Ok(bytes)
+        };
+        let read = machine.blocking::<R, _, _>(read).await;
+        read.unwrap_or_else(|error| Err(StorageError::io("read a copy", error)))
+    }
+
+    /// The small ones of these files, the last first. What can't be read is left out: whoever needs it asks again, and hears why.
+    async fn read_small(
+        &self,
+        folder: &str,
+        files: &[(String, u64)],
+    ) -> Vec<(String, SharedBytes)> {
+        let machine = &self.0.machine;
+        let (mut found, mut room) = (Vec::new(), SMALL_FILES);
+        for (file, length) in files.iter().rev() {
+            if (1..=SMALL_FILE.min(room)).contains(length)
+                && let Ok((place, _)) = machine.find(folder, file).await
+            {
+                room -= length;
+                found.push((file.clone(), place, *length as usize));
+            }
+        }
+        if found.is_empty() {
+            return Vec::new();
+        }
+        let read = move || {
+            let whole = found.into_iter().filter_map(|(file, place, length)| {
+                let mut bytes = vec![0; length];
+                (place.read(0, &mut bytes).ok()? == length).then(|| (file, bytes.into()))
+            });
+            whole.collect()
+        };
+        let read = machine.blocking::<R, _, _>(read).await;
+        read.unwrap_or_default()
+    }
+}
