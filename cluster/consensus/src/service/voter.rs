@@ -58,7 +58,6 @@ pub(crate) async fn run(cx: TaskContext, consensus: Consensus) -> Result<(), Fai
     loop {
         let failure = match opened {
             Ok(voter) => {
-                cx.ready();
                 let begun = Instant::now();
                 let Some(failure) = vote(&cx, &consensus, Arc::new(voter)).await else {
                     return Ok(());
@@ -88,6 +87,8 @@ async fn vote(cx: &TaskContext, consensus: &Consensus, voter: Arc<Voter>) -> Opt
     #[cfg(unix)]
     let _door = open_door(consensus);
     *consensus.voter_place() = Some(voter.clone());
+    // Not before: whoever has started the tree may give an order at once.
+    cx.ready();
     let ended = match exposed {
         Ok(()) => tokio::select! {
             failure = voter.find_place() => Some(failure),
