@@ -1,4 +1,4 @@
-//! Nodes with a part in a store, on loopback, with short times.
+//! Nodes with a part in a store, on loopback.
 
 use std::future::Future;
 use std::path::{Path, PathBuf};
@@ -46,7 +46,18 @@ pub(crate) struct Part {
 }
 
 impl Part {
+    /// With the usual times: with shorter ones, a busy machine is taken for a lost majority.
     pub(crate) async fn start(name: &str, list: &[&str], dir: &Path, seeds: &[&Part]) -> Self {
+        Self::with(Timing::default(), name, list, dir, seeds).await
+    }
+
+    pub(crate) async fn with(
+        timing: Timing,
+        name: &str,
+        list: &[&str],
+        dir: &Path,
+        seeds: &[&Part],
+    ) -> Self {
         let system = System::new(name);
         let config = NodeConfig::new("test", name)
             .preset(Preset::Local)
@@ -54,11 +65,6 @@ impl Part {
             .plaintext_links_on_loopback()
             .seeds(seeds.iter().map(|seed| seed.node.local_addr()));
         let node = Arc::new(Node::start(&system, config).await.unwrap());
-        let timing = Timing {
-            heartbeat: Duration::from_millis(50),
-            election: (Duration::from_millis(300), Duration::from_millis(600)),
-            ..Timing::default()
-        };
         let config = ConsensusConfig::new(list.to_vec(), dir).timing(timing);
         let consensus = Consensus::new(node.clone(), config).unwrap();
         let tree = Supervisor::one_for_one("app").child(consensus.child());
