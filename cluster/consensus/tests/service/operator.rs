@@ -70,6 +70,17 @@ async fn a_voter_that_lost_its_disk_does_not_vote_until_it_is_replaced() {
     })
     .await;
     assert!(missing.contains("treewarden voters replace c"), "{missing}");
+    // The orders go to a, which has to reach the new c. And b need not have been part of any majority so far.
+    until(|| async {
+        let report = order(&scratch.of("a"), Order::Status).await.ok()?;
+        let is_settled = report.voters.iter().all(|voter| match &voter.state {
+            VoterState::Missing { why } => voter.node == "c" && why.contains("lost its disk"),
+            VoterState::Follows { behind } => *behind == 0,
+            _ => true,
+        });
+        (is_settled && report.leader.is_some()).then_some(())
+    })
+    .await;
     let replace = |old: &str, new: &str| Order::Replace {
         old: old.into(),
         new: new.into(),
