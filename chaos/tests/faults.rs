@@ -45,6 +45,8 @@ async fn children_crash_again_and_again_until_the_fault_ends() {
     let fault = service.begin("crash path=/app/carts/* every=100ms for=5m");
     until("it goes on", || service.carts().iter().sum::<u64>() > 6).await;
     assert!(service.chaos.end(fault.expect("it begins").id));
+    // In the middle of a crash, it ends after that.
+    until("it is told", || !service.heard.of("fault.ended").is_empty()).await;
     let ended = service.heard.of("fault.ended");
     assert!(
         ended[0].contains("somebody has ended it; felt "),
