@@ -75,10 +75,13 @@ async fn raced(bench: &Bench<'_>) -> Result<(), TooSlow> {
             .iter()
             .map(|asker| bench.ask(asker, &name, bench.ttl));
         let granted = join_all(asked).await;
+        // Whoever was answered late may have got it after another one's ran out.
+        for grant in granted.iter().flatten() {
+            bench.is_in_time(*grant)?;
+        }
         let mut winners = askers.iter().zip(granted);
         let winner = winners.find_map(|(asker, grant)| Some((asker, grant?)));
         let (asker, grant) = winner.expect("one of them gets it");
-        bench.is_in_time(grant)?;
         let others = winners.filter(|(_, grant)| grant.is_some()).count();
         assert_eq!(others, 0, "more than one gets it in round {round}");
         assert!(grant.token > last);
