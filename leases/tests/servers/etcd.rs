@@ -115,6 +115,7 @@ async fn a_member_that_is_away_or_silent_is_left_for_the_next() {
     let Some(server) = Server::shared() else {
         return;
     };
+    eventually(&leases(access(server.port)), "a member there").await;
     // Takes connections and never answers.
     let silent = tokio::net::TcpListener::bind("127.0.0.1:0")
         .await

@@ -292,7 +292,9 @@ async fn a_server_and_a_client_show_certificates_of_an_authority_that_both_know(
             true,
         ),
     ] {
-        let asked = leases(access).acquire("a", "me", short).await;
+        // Those that fail are tried again for a third of the ttl; the good one may need as long.
+        let ttl = if is_good { 2 * TTL } else { short };
+        let asked = leases(access).acquire("a", "me", ttl).await;
         assert_eq!(asked.is_ok(), is_good, "{asked:?}");
     }
     let open = Access::at("http://127.0.0.1:1").authorities(&trusted);

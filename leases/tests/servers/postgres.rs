@@ -206,7 +206,8 @@ async fn a_long_transaction_keeps_others_out_and_its_own_lease_alive() {
         return;
     };
     let mut resource = Resource::new(server, "orders").await;
-    let short = Duration::from_secs(1);
+    // A request may take a third of it, with its sync.
+    let short = Duration::from_secs(6);
     let token = resource
         .leases
         .acquire("long", "a", short)

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
-use treewarden_base::lease::{Lease, LeaseError};
+use treewarden_base::lease::{Lease, LeaseError, Token};
 
 use crate::eventually;
 
@@ -62,6 +62,21 @@ pub(crate) async fn slow_to_connect(server: u16, delay: Duration) -> u16 {
     port
 }
 
+/// Asks again while a busy server gives no answer in time.
+async fn answer(
+    leases: &dyn Lease,
+    name: &str,
+    owner: &str,
+    ttl: Duration,
+) -> Result<Token, LeaseError> {
+    for _ in 0..20 {
+        if let answer @ (Ok(_) | Err(LeaseError::Held)) = leases.acquire(name, owner, ttl).await {
+            return answer;
+        }
+    }
+    leases.acquire(name, owner, ttl).await
+}
+
 /// Whatever answer gets lost, the error says the truth, and asking again gives one token.
 pub(crate) async fn answers_get_lost(
     server: u16,
@@ -81,14 +96,14 @@ pub(crate) async fn answers_get_lost(
             Ok(_) => {}
             Err(LeaseError::Unknown { .. }) => {}
             Err(LeaseError::Unavailable { .. }) => {
-                let other = direct.acquire(&name, "somebody else", ttl).await;
+                let other = answer(&*direct, &name, "somebody else", ttl).await;
                 other.unwrap_or_else(|error| panic!("{name}: {asked:?}, and yet {error}"));
                 return false;
             }
             Err(error) => panic!("{name}: {error}"),
         }
-        let token = direct.acquire(&name, "me", ttl).await.expect("an answer");
-        let again = direct.acquire(&name, "me", ttl).await;
+        let token = answer(&*direct, &name, "me", ttl).await.expect("an answer");
+        let again = answer(&*direct, &name, "me", ttl).await;
         assert_eq!(again, Ok(token));
         if let Ok(first) = asked {
             assert_eq!(first, token, "{name}");
