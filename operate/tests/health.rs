@@ -4,7 +4,7 @@ mod common;
 
 use std::time::{Duration, Instant};
 
-use common::{Order, get, serve, shop, tell, until, worker};
+use common::{Order, get, reserved, serve, shop, tell, until, worker};
 use treewarden_operate::Operate;
 use treewarden_runtime::System;
 use treewarden_runtime::protection::{Passage, ProtectionSnapshot};
@@ -155,8 +155,8 @@ async fn probes_are_answered_while_every_worker_thread_is_blocked() {
 #[tokio::test]
 async fn a_server_is_a_child_of_a_tree_and_frees_its_addresses_with_it() {
     let system = System::new("test");
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("there is a port");
-    let addr = listener.local_addr().expect("it has one");
+    let addr = reserved();
+    let listener = std::net::TcpListener::bind(addr).expect("it is free");
     let app = || {
         let listen = treewarden_operate::Listen::from(addr).no_page();
         let forever = || async { std::future::pending::<()>().await };

@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use common::{Order, get, program, samples, scrape, serve, shop, tell, until, worker};
+use common::{Order, get, program, reserved, samples, scrape, serve, shop, tell, until, worker};
 use treewarden_operate::Operate;
 use treewarden_runtime::{Criticality, Mailbox, Shedding, System};
 use treewarden_supervisor::{Child, Restart, Supervisor};
@@ -248,9 +248,7 @@ async fn a_real_prometheus_scrapes_it_and_sees_a_counter_rise() {
     );
     let file = folder.join("prometheus.yml");
     std::fs::write(&file, config).expect("it can be written");
-    let port = std::net::TcpListener::bind("127.0.0.1:0").expect("there is a port");
-    let addr = port.local_addr().expect("it has one");
-    drop(port);
+    let addr = reserved();
     let server = Command::new(prometheus)
         .arg(format!("--config.file={}", file.display()))
         .arg(format!(

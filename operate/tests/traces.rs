@@ -300,11 +300,10 @@ async fn a_handler_that_fails_is_a_span_with_an_error() {
 
 #[tokio::test]
 async fn spans_for_a_collector_that_is_away_are_dropped_and_counted_and_delay_nobody() {
-    // Nobody listens there any more.
-    let address = {
-        let port = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        port.local_addr().unwrap()
-    };
+    // Nobody listens there, and no collector of another test gets the port.
+    let port = tokio::net::TcpSocket::new_v4().unwrap();
+    port.bind(([127, 0, 0, 1], 0).into()).unwrap();
+    let address = port.local_addr().unwrap();
     let otlp = Otlp::builder("shop")
         .endpoint(format!("http://{address}"))
         .timeout(Duration::from_millis(200))

@@ -2,7 +2,6 @@
 
 use std::{
     io::{BufRead, BufReader},
-    net::TcpListener,
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
     time::Duration,
@@ -12,6 +11,20 @@ use treewarden::chaos::Experiment;
 
 /// So many times as short.
 const FAST: u32 = 10;
+
+/// A port that nobody else gets, also while its node starts or is away.
+fn reserved_port() -> u16 {
+    let socket = tokio::net::TcpSocket::new_v4().expect("there are sockets");
+    socket.set_reuseaddr(true).expect("it can be set");
+    let anywhere = std::net::SocketAddr::from(([127, 0, 0, 1], 0));
+    socket.bind(anywhere).expect("there is a port");
+    let addr = socket.local_addr().expect("it has one");
+    // Linux lets a server listen beside a socket that is only bound, and gives the port to nobody who asks for any.
+    if cfg!(target_os = "linux") {
+        std::mem::forget(socket);
+    }
+    addr.port()
+}
 
 /// The shop, which ends with its test.
 struct Shop {
@@ -23,12 +36,7 @@ struct Shop {
 
 impl Shop {
     fn open() -> Self {
-        // Free a moment ago.
-        let listeners = [0; 3].map(|_| TcpListener::bind("127.0.0.1:0").expect("there are ports"));
-        let ports = listeners.map(|listener| {
-            let addr = listener.local_addr().expect("it listens");
-            addr.port().to_string()
-        });
+        let ports = [(); 3].map(|()| reserved_port().to_string());
         let name = format!("treewarden-gamedays-test-{}", std::process::id());
         let dir = std::env::temp_dir().join(name);
         let mut process = Command::new(env!("CARGO_BIN_EXE_gamedays"))

@@ -1,7 +1,6 @@
 //! Servers of our own: in folders that are removed with them, and ended with this process however that ends.
 
 use std::io::{BufRead, BufReader, Write};
-use std::net::TcpListener;
 use std::os::unix::fs::MetadataExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
@@ -102,9 +101,18 @@ fn unprivileged(script: &str) -> Command {
     command
 }
 
+/// A port that no other test gets, also while its server starts or is away.
 pub(crate) fn free_port() -> u16 {
-    let free = TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr());
-    free.expect("a free port").port()
+    let socket = tokio::net::TcpSocket::new_v4().expect("there are sockets");
+    socket.set_reuseaddr(true).expect("it can be set");
+    let anywhere = std::net::SocketAddr::from(([127, 0, 0, 1], 0));
+    socket.bind(anywhere).expect("there is a port");
+    let addr = socket.local_addr().expect("it has one");
+    // Linux lets a server listen beside a socket that is only bound, and gives the port to nobody who asks for any.
+    if cfg!(target_os = "linux") {
+        std::mem::forget(socket);
+    }
+    addr.port()
 }
 
 /// A file of an installed package. `TREEWARDEN_SERVERS` may name a folder into which packages were unpacked.

@@ -12,7 +12,7 @@ use tokio::{
     net::TcpStream,
 };
 
-use super::{program, until};
+use super::{program, reserved, until};
 
 /// A window without a screen. Dropping it ends the browser.
 pub(crate) struct Browser {
@@ -26,9 +26,7 @@ impl Browser {
     pub(crate) async fn start(width: u32) -> Option<Self> {
         let chromium = program("chromium", "chromium")?;
         let driver = program("chromedriver", "chromium-driver")?;
-        let port = std::net::TcpListener::bind("127.0.0.1:0").expect("there is a port");
-        let addr = port.local_addr().expect("it has one");
-        drop(port);
+        let addr = reserved();
         let driver = Command::new(driver)
             .arg(format!("--port={}", addr.port()))
             .stdout(Stdio::null())

@@ -80,6 +80,20 @@ pub(crate) fn anywhere() -> Listen {
     SocketAddr::from(([127, 0, 0, 1], 0)).into()
 }
 
+/// An address that no other test gets, also while nobody listens there.
+pub(crate) fn reserved() -> SocketAddr {
+    let socket = tokio::net::TcpSocket::new_v4().expect("there are sockets");
+    socket.set_reuseaddr(true).expect("it can be set");
+    let anywhere = SocketAddr::from(([127, 0, 0, 1], 0));
+    socket.bind(anywhere).expect("there is a port");
+    let addr = socket.local_addr().expect("it has one");
+    // Linux lets a server listen beside a socket that is only bound, and gives the port to nobody who asks for any.
+    if cfg!(target_os = "linux") {
+        std::mem::forget(socket);
+    }
+    addr
+}
+
 pub(crate) fn serve(operate: &Operate) -> (Server, SocketAddr, SocketAddr) {
     let server = operate.serve(anywhere()).expect("there are free ports");
     let page = server.page_addr().expect("there is a page");

@@ -19,7 +19,7 @@ use treewarden_cluster::{
     singleton::SingletonConfig,
     transport::Gate,
 };
-use treewarden_operate::{Operate, Outcome, metrics};
+use treewarden_operate::{Listen, Operate, Outcome, metrics};
 use treewarden_placement::singleton;
 use treewarden_runtime::{
     ActionOrder, Actor, Context, Criticality, Failure, HandlerBudget, Mailbox, MessageContext,
@@ -29,7 +29,7 @@ use treewarden_runtime::{
 use treewarden_supervisor::{Child, Pool, Supervisor, Tree};
 
 use super::watch::{Watch, figures, figures_when, system};
-use crate::common::{Order, get, serve, shop, tell, until, worker};
+use crate::common::{Order, get, reserved, serve, shop, tell, until, worker};
 
 const SECOND: Duration = Duration::from_secs(1);
 const MINUTE: Duration = Duration::from_secs(60);
@@ -347,7 +347,9 @@ async fn a_node_that_is_gone_is_started_again_and_two_that_want_no_work_are_put_
         ),
         Err(_) => "up{job=\"treewarden\"} 0\n".into(),
     };
-    let (server, probes, _) = serve(&operates[0]);
+    let probes = reserved();
+    let server = operates[0].serve(Listen::from(probes).no_page());
+    let server = server.expect("it is free");
     watch.pass(1, &up(probes).await);
     assert!(!watch.fires("NodeGone"));
     server.stop().await;
