@@ -2,7 +2,10 @@
 
 mod common;
 
-use std::time::{Duration, Instant};
+use std::{
+    sync::mpsc,
+    time::{Duration, Instant},
+};
 
 use common::{Order, get, reserved, serve, shop, tell, until, worker};
 use treewarden_operate::Operate;
@@ -51,25 +54,25 @@ async fn a_core_child_that_is_away_for_three_seconds_takes_the_node_out_and_a_re
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     let carts = tree.supervisor("carts").expect("it is there");
-    carts.terminate_child("a").await.expect("it is there");
     let away = Instant::now();
+    carts.terminate_child("a").await.expect("it is there");
     until("it wants no work", async || {
         get(probes, "/readyz").await.status == 503
     })
     .await;
     assert!(
-        away.elapsed() >= Duration::from_millis(2900),
+        away.elapsed() >= Duration::from_secs(3),
         "{:?}",
         away.elapsed()
     );
     let answer = get(probes, "/readyz").await;
-    assert!(
-        answer
-            .body
-            .contains("{\"path\":\"/app/carts/a\",\"since_seconds\":3,\"text\":\"is away\"}"),
-        "{}",
-        answer.body
-    );
+    let is_told = (3..=away.elapsed().as_secs()).any(|seconds| {
+        let why = format!(
+            "{{\"path\":\"/app/carts/a\",\"since_seconds\":{seconds},\"text\":\"is away\"}}"
+        );
+        answer.body.contains(&why)
+    });
+    assert!(is_told, "{}", answer.body);
     assert_eq!(
         (
             get(probes, "/livez").await.status,
@@ -92,6 +95,13 @@ async fn what_all_nodes_share_is_degraded_and_not_down() {
         Some(breaker.since(Duration::from_secs(7)))
     });
     let (_server, probes, _) = serve(&operate);
+    // A probe waits only a moment for the guards, and otherwise says what was known before.
+    until("the guards were asked", async || {
+        let answer = get(probes, "/readyz").await;
+        assert_eq!(answer.status, 200);
+        answer.body.contains("degraded")
+    })
+    .await;
     let answer = get(probes, "/readyz").await;
     assert_eq!(answer.status, 200);
     let expected = "{\"status\":\"degraded\",\"why\":[{\"path\":\"breaker/db\",\"since_seconds\":7,\"text\":\"is open\"}]}\n";
@@ -117,37 +127,41 @@ async fn a_node_that_is_cordoned_or_shuts_down_wants_no_work_and_lives() {
 async fn probes_are_answered_while_every_worker_thread_is_blocked() {
     let system = System::new("test");
     let operate = Operate::attach(&system);
-    let blockers = (0..2).map(|number| worker(&format!("blocker-{number}")));
-    let app = Supervisor::one_for_one("app").children(blockers);
-    let tree = app.start(&system).await.expect("it starts");
+    let _tree = shop(&system).await;
     let (server, probes, _) = serve(&operate);
     assert_eq!(get(probes, "/livez").await.status, 200);
-    for number in 0..2 {
-        let time = Duration::from_millis(1500);
-        tell(&tree, &format!("blocker-{number}"), Order::Block(time)).await;
-    }
+    // Each is blocked until its sender is dropped.
+    let let_go = [(); 2].map(|()| {
+        let (blocks, is_blocked) = mpsc::channel();
+        let (let_go, held) = mpsc::channel::<()>();
+        tokio::spawn(async move {
+            blocks.send(()).expect("the test waits for it");
+            let _ = held.recv();
+        });
+        let blocked = is_blocked.recv_timeout(Duration::from_secs(60));
+        blocked.expect("a worker thread takes it");
+        let_go
+    });
     // On a thread of its own, as kubelet is.
     let asked = std::thread::spawn(move || {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build();
         runtime.expect("it can be made").block_on(async {
-            let begin = Instant::now();
             let mut fastest = Duration::MAX;
-            while begin.elapsed() < Duration::from_secs(1) {
+            for _ in 0..20 {
                 let asked = Instant::now();
                 for path in ["/livez", "/readyz"] {
                     assert_eq!(get(probes, path).await.status, 200);
                 }
                 fastest = fastest.min(asked.elapsed());
-                tokio::time::sleep(Duration::from_millis(20)).await;
             }
             fastest
         })
     });
-    let fastest = tokio::task::spawn_blocking(|| asked.join()).await;
-    let fastest = fastest.expect("it runs").expect("it asserts");
-    // Before the handlers came back. The fastest, because other tests run beside this one.
+    let fastest = asked.join().expect("it asserts");
+    drop(let_go);
+    // The fastest, because other tests run beside this one.
     assert!(fastest < Duration::from_secs(1), "{fastest:?}");
     server.stop().await;
 }
