@@ -12,7 +12,7 @@ use tokio::{
     net::TcpStream,
     sync::Semaphore,
     task::JoinHandle,
-    time::{Instant, sleep, timeout},
+    time::{sleep, timeout},
 };
 use treewarden_operate::{Operate, edge::Edge};
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, MessageContext, Reply, System};
@@ -94,19 +94,30 @@ async fn who_does_not_end_a_connection_is_waited_for_only_so_long_and_a_request_
     let edge = Edge::new()
         .notice(Duration::ZERO)
         .patience(Duration::from_millis(300));
-    let slow = async || {
-        sleep(Duration::from_millis(900)).await;
-        "done"
+    let [arrived, goes_on] = [(); 2].map(|()| Arc::new(Semaphore::new(0)));
+    let slow = {
+        let (arrived, goes_on) = (arrived.clone(), goes_on.clone());
+        move || {
+            let (arrived, goes_on) = (arrived.clone(), goes_on.clone());
+            async move {
+                arrived.add_permits(1);
+                goes_on.acquire().await.unwrap().forget();
+                "done"
+            }
+        }
     };
     let (address, server) = serve(&edge, Router::new().route("/", get(slow))).await;
     let _silent = TcpStream::connect(address).await.unwrap();
     let asking =
         tokio::spawn(async move { ask(&mut TcpStream::connect(address).await.unwrap()).await });
-    sleep(Duration::from_millis(100)).await;
-    let began = Instant::now();
-    let left = edge.leave().await;
+    let came = timeout(SAFETY_NET, arrived.acquire()).await;
+    came.unwrap().unwrap().forget();
+    // Both connections stay until it has left, and that is sooner than with the usual patience.
+    let left = timeout(Duration::from_secs(10), edge.leave())
+        .await
+        .unwrap();
     assert_eq!(left.connections_left, 2);
-    assert!(began.elapsed() < Duration::from_millis(800));
+    goes_on.add_permits(1);
     assert!(
         timeout(SAFETY_NET, asking)
             .await
