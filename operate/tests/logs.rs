@@ -202,11 +202,13 @@ fn a_level_is_changed_for_a_subtree_while_the_service_runs_and_goes_back_by_itse
     };
     assert!(written().is_empty());
     let subtree = Scope::Subtree("/app/pay".into());
-    let lasts = Duration::from_millis(300);
-    logs.change(subtree.clone(), LevelFilter::DEBUG, lasts)
+    logs.change(subtree.clone(), LevelFilter::DEBUG, 10 * SAFETY_NET)
         .unwrap();
     assert_eq!(written(), ["in /app/pay/1", "about /app/pay/1"]);
     assert_eq!(logs.changes()[0].scope, subtree);
+    // It takes the place of the one before.
+    let lasts = Duration::from_millis(300);
+    logs.change(subtree, LevelFilter::DEBUG, lasts).unwrap();
     let began = Instant::now();
     while !logs.changes().is_empty() {
         assert!(began.elapsed() < SAFETY_NET);
