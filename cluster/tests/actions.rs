@@ -2,17 +2,13 @@
 
 use std::time::Duration;
 
-use treewarden_cluster::{
-    Node, NodeConfig,
-    membership::State,
-    node::{Key, Preset},
-};
+use treewarden_cluster::{Node, NodeConfig, membership::State, node::Preset};
 use treewarden_runtime::{Action, ActionOrder, System};
 
 fn config(name: &str) -> NodeConfig {
     NodeConfig::new("test", name)
         .preset(Preset::Local)
-        .key(Key::from_bytes([7; 32]))
+        .key(crate::key())
         .plaintext_links_on_loopback()
 }
 
@@ -87,9 +83,7 @@ async fn a_file_is_read_again_and_what_changes_is_said_before() {
         std::fs::write(&file, text).unwrap();
     };
     write("[metadata]\nroles = ['orders']\n");
-    let config = NodeConfig::from_file(&file)
-        .unwrap()
-        .key(Key::from_bytes([7; 32]));
+    let config = NodeConfig::from_file(&file).unwrap().key(crate::key());
     let node = Node::start(&System::new("a"), config).await.unwrap();
     write("[metadata]\nroles = ['mail']\n[links]\nasks_max = 7\n");
     let (effect, said) = act(&node, "node", "reload").await;

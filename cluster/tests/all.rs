@@ -14,3 +14,16 @@ mod partition_by_lease;
 #[path = "../../leases/tests/hold/server.rs"]
 mod server;
 mod singleton;
+
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+
+use treewarden_cluster::node::Key;
+
+/// A key of this test's own, by its thread. Members keep trying the port of one that is gone, and a test beside this one may get that port: with
+/// one key the two clusters would become one.
+fn key() -> Key {
+    let test = BuildHasherDefault::<DefaultHasher>::default().hash_one(std::thread::current().id());
+    let mut bytes = [7; 32];
+    bytes[..8].copy_from_slice(&test.to_le_bytes());
+    Key::from_bytes(bytes)
+}

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::lease::{Lease, LeaseError, LeaseFuture, Token};
-use treewarden_cluster::node::{Key, Preset};
+use treewarden_cluster::node::Preset;
 use treewarden_cluster::singleton::{SingletonCommand, SingletonConfig, SingletonElection};
 use treewarden_cluster::{Node, NodeConfig};
 use treewarden_runtime::System;
@@ -21,7 +21,7 @@ const MARGIN: Duration = Duration::from_secs(2);
 async fn start(name: &str, seeds: &[&Node]) -> Node {
     let config = NodeConfig::new("test", name)
         .preset(Preset::Local)
-        .key(Key::from_bytes([7; 32]))
+        .key(crate::key())
         .plaintext_links_on_loopback()
         .seeds(seeds.iter().map(|seed| seed.local_addr()));
     Node::start(&System::new(name), config).await.unwrap()

@@ -8,7 +8,7 @@ use treewarden_cluster::{
     Node, NodeConfig,
     groups::{Address, GroupAskError, GroupRouteError, GroupRouter},
     membership::{CORDON, Metadata},
-    node::{Key, Preset},
+    node::Preset,
     remote::{RemoteAskError, RemoteMessage},
 };
 use treewarden_runtime::{
@@ -103,7 +103,7 @@ async fn start(name: &str, zone: &str, seeds: &[&Node]) -> (Node, ActorRef<Work>
     let system = System::new(name);
     let config = NodeConfig::new("test", name)
         .preset(Preset::Lan)
-        .key(Key::from_bytes([7; 32]))
+        .key(crate::key())
         .plaintext_links_on_loopback()
         .metadata(Metadata {
             zone: zone.to_owned(),

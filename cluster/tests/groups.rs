@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use treewarden_cluster::{
     Node, NodeConfig,
     groups::{Change, GroupError},
-    node::{Key, Preset},
+    node::Preset,
     remote::RemoteMessage,
 };
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply, System};
@@ -41,7 +41,7 @@ async fn start(name: &str, seeds: &[&Node]) -> (Node, ActorRef<Greet>) {
     let system = System::new(name);
     let config = NodeConfig::new("test", name)
         .preset(Preset::Local)
-        .key(Key::from_bytes([7; 32]))
+        .key(crate::key())
         .plaintext_links_on_loopback()
         .seeds(seeds.iter().map(|seed| seed.local_addr()));
     let node = Node::start(&system, config).await.unwrap();

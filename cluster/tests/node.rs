@@ -16,7 +16,7 @@ use treewarden_cluster::transport::{Credentials, Identity};
 use treewarden_cluster::{
     Node, NodeConfig, NodeError,
     membership::{Event, NodeId},
-    node::{Key, Preset, Protocol},
+    node::{Preset, Protocol},
     remote::{Refusal, RemoteAskError, RemoteMessage, RemoteRef, RemoteTellError},
 };
 use treewarden_runtime::{
@@ -64,7 +64,7 @@ impl Actor for Greeter {
 fn config(name: &str) -> NodeConfig {
     NodeConfig::new("test", name)
         .preset(Preset::Local)
-        .key(Key::from_bytes([7; 32]))
+        .key(crate::key())
         .plaintext_links_on_loopback()
 }
 
@@ -281,7 +281,7 @@ async fn a_node_does_not_start_without_a_key() {
 #[tokio::test]
 async fn a_node_does_not_start_before_it_was_said_how_its_links_are_protected() {
     let system = System::new("test");
-    let plain = || NodeConfig::new("test", "a").key(Key::from_bytes([7; 32]));
+    let plain = || NodeConfig::new("test", "a").key(crate::key());
     let refused = Node::start(&system, plain()).await;
     assert!(matches!(refused, Err(NodeError::LinkSecurityNeeded)));
 
@@ -338,7 +338,7 @@ async fn a_node_whose_certificate_has_ended_is_refused_until_it_has_a_new_one() 
         system.event_sink_or(|| heard.clone());
         let config = NodeConfig::new("test", name)
             .preset(Preset::Local)
-            .key(Key::from_bytes([7; 32]))
+            .key(crate::key())
             .credentials(credentials)
             .seeds(seeds.iter().map(|seed| seed.local_addr()));
         let node = Node::start(&system, config).await.unwrap();

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use treewarden_cluster::{
     Node, NodeConfig,
     membership::{DownReason, Event, NodeId, State},
-    node::{Drained, Key, Preset},
+    node::{Drained, Preset},
     remote::{RemoteMessage, RemoteRef},
     singleton::{SingletonCommand, SingletonConfig},
     transport::Gate,
@@ -62,7 +62,7 @@ async fn start(name: &str, seeds: &[&Node]) -> (Node, Gate) {
     let gate = Gate::new();
     let config = NodeConfig::new("test", name)
         .preset(Preset::Local)
-        .key(Key::from_bytes([7; 32]))
+        .key(crate::key())
         .plaintext_links_on_loopback()
         .seeds(seeds.iter().map(|seed| seed.local_addr()))
         .gate(gate.clone());

@@ -7,7 +7,7 @@ use tokio::time::{sleep, timeout};
 use treewarden_base::lease::Lease;
 use treewarden_cluster::agent::AgentError;
 use treewarden_cluster::membership::State;
-use treewarden_cluster::node::{Key, NodeError, Preset, Rejoin};
+use treewarden_cluster::node::{NodeError, Preset, Rejoin};
 use treewarden_cluster::partition::LeaseMajority;
 use treewarden_cluster::transport::Gate;
 use treewarden_cluster::{Node, NodeConfig};
@@ -20,7 +20,7 @@ const LIMIT: Duration = Duration::from_secs(60);
 fn config(name: &str) -> NodeConfig {
     NodeConfig::new("test", name)
         .preset(Preset::Local)
-        .key(Key::from_bytes([7; 32]))
+        .key(crate::key())
         .plaintext_links_on_loopback()
         .rejoin(Rejoin::Never)
 }

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use treewarden_cluster::membership::{Metadata, State};
-use treewarden_cluster::node::{Key, Preset};
+use treewarden_cluster::node::Preset;
 use treewarden_cluster::singleton::{SingletonCommand, SingletonConfig, SingletonElection};
 use treewarden_cluster::{Node, NodeConfig};
 use treewarden_runtime::System;
@@ -66,7 +66,7 @@ async fn start(name: &str, role: &str, seeds: &[&Node], log: &Log) -> Node {
     let system = System::new(name);
     let config = NodeConfig::new("test", name)
         .preset(Preset::Local)
-        .key(Key::from_bytes([7; 32]))
+        .key(crate::key())
         .plaintext_links_on_loopback()
         .metadata(Metadata {
             roles: vec![role.to_owned()],
@@ -161,7 +161,7 @@ async fn the_work_of_a_node_that_dies_begins_elsewhere_after_it_was_declared_dow
 async fn the_work_ends_with_a_node_that_is_dropped() {
     let config = NodeConfig::new("test", "a")
         .preset(Preset::Local)
-        .key(Key::from_bytes([7; 32]))
+        .key(crate::key())
         .plaintext_links_on_loopback();
     let node = Node::start(&System::new("a"), config).await.unwrap();
     let mut election = node.singleton("work", SingletonConfig::new(MARGIN));
@@ -182,7 +182,7 @@ async fn the_work_ends_with_a_node_that_is_dropped() {
 async fn without_a_margin_the_work_begins_at_once() {
     let config = NodeConfig::new("test", "a")
         .preset(Preset::Local)
-        .key(Key::from_bytes([7; 32]))
+        .key(crate::key())
         .plaintext_links_on_loopback();
     let node = Node::start(&System::new("a"), config).await.unwrap();
     let mut election = node.singleton("work", SingletonConfig::new(Duration::ZERO));

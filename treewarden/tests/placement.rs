@@ -1,6 +1,10 @@
 //! Children on other nodes, on running nodes of the loopback interface.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    hash::{BuildHasher, BuildHasherDefault, DefaultHasher},
+    sync::Arc,
+    time::Duration,
+};
 
 use serde::{Deserialize, Serialize};
 use treewarden::{
@@ -56,6 +60,15 @@ fn kinds() -> Kinds {
         .children_max(4)
 }
 
+/// A key of this test's own, by its thread. Members keep trying the port of one that is gone, and a test beside this one may get that port: with
+/// one key the two clusters would become one.
+fn key() -> Key {
+    let test = BuildHasherDefault::<DefaultHasher>::default().hash_one(std::thread::current().id());
+    let mut bytes = [7; 32];
+    bytes[..8].copy_from_slice(&test.to_le_bytes());
+    Key::from_bytes(bytes)
+}
+
 /// A node with a host, and a keeper of items.
 struct Member {
     node: Arc<Node>,
@@ -67,7 +80,7 @@ impl Member {
         let system = System::new(name);
         let config = NodeConfig::new("test", name)
             .preset(Preset::Local)
-            .key(Key::from_bytes([7; 32]))
+            .key(key())
             .plaintext_links_on_loopback()
             .metadata(Metadata {
                 zone: zone.to_owned(),
@@ -309,7 +322,7 @@ async fn two_items_of_one_name_are_refused_at_the_start() {
     let system = System::new("a");
     let config = NodeConfig::new("test", "a")
         .preset(Preset::Local)
-        .key(Key::from_bytes([7; 32]))
+        .key(key())
         .plaintext_links_on_loopback();
     let node = Arc::new(Node::start(&system, config).await.unwrap());
     let keeper = KeeperConfig::new(Duration::from_millis(300));

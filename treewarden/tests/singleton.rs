@@ -1,5 +1,6 @@
 //! The tree of a singleton, on running nodes of the loopback interface.
 
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,6 +11,15 @@ use treewarden::prelude::*;
 use treewarden::singleton;
 
 const LIMIT: Duration = Duration::from_secs(30);
+
+/// A key of this test's own, by its thread. Members keep trying the port of one that is gone, and a test beside this one may get that port: with
+/// one key the two clusters would become one.
+fn key() -> Key {
+    let test = BuildHasherDefault::<DefaultHasher>::default().hash_one(std::thread::current().id());
+    let mut bytes = [7; 32];
+    bytes[..8].copy_from_slice(&test.to_le_bytes());
+    Key::from_bytes(bytes)
+}
 
 /// A member whose tree has the singleton in it.
 struct Member {
@@ -34,7 +44,7 @@ impl Member {
         let system = System::new(name);
         let config = NodeConfig::new("test", name)
             .preset(Preset::Local)
-            .key(Key::from_bytes([7; 32]))
+            .key(key())
             .plaintext_links_on_loopback()
             .seeds(seeds.iter().map(|seed| seed.node.local_addr()));
         let node = Arc::new(Node::start(&system, config).await.unwrap());

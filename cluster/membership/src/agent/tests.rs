@@ -1,5 +1,6 @@
 //! What happens when clocks are wrong, or the machine was suspended. The clocks of a test are those of its thread.
 
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
@@ -10,8 +11,17 @@ use crate::swim::{DownReason, Event, State};
 const LIMIT: Duration = Duration::from_secs(60);
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
+/// A key of this test's own, by its thread. Members keep trying the port of one that is gone, and a test beside this one may get that port: with
+/// one key the two clusters would become one.
+fn key() -> Key {
+    let test = BuildHasherDefault::<DefaultHasher>::default().hash_one(std::thread::current().id());
+    let mut bytes = [1; 32];
+    bytes[..8].copy_from_slice(&test.to_le_bytes());
+    Key::from_bytes(bytes)
+}
+
 async fn start(node: &str, bind: SocketAddr, seeds: &[&AgentHandle]) -> AgentHandle {
-    let mut config = AgentConfig::new("test", node, bind, Key::from_bytes([1; 32]), Preset::Local);
+    let mut config = AgentConfig::new("test", node, bind, key(), Preset::Local);
     config.seeds = seeds.iter().map(|seed| Seed::Addr(seed.addr())).collect();
     Agent::start(config).await.expect("the agent starts")
 }

@@ -14,14 +14,12 @@ use treewarden_membership::agent::{
     Agent, AgentConfig, AgentError, AgentHandle, CallError, DatagramTransport, Events, Preset,
     ResolveFuture, Resolver, Security, Seed,
 };
-use treewarden_membership::datagram::{Key, NONCE_BYTES, opening};
+use treewarden_membership::datagram::{NONCE_BYTES, opening};
 use treewarden_membership::swim::{CommandError, DownReason, Event, Metadata, NodeName, State};
 
-const LIMIT: Duration = Duration::from_secs(30);
+use crate::key;
 
-fn key(byte: u8) -> Key {
-    Key::from_bytes([byte; 32])
-}
+const LIMIT: Duration = Duration::from_secs(30);
 
 fn any_port() -> SocketAddr {
     (Ipv4Addr::LOCALHOST, 0).into()

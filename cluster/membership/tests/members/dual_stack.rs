@@ -4,7 +4,6 @@ use std::net::{SocketAddr, UdpSocket};
 use std::time::Duration;
 
 use treewarden_membership::agent::{Agent, AgentConfig, AgentHandle, AgentStats, Preset, Seed};
-use treewarden_membership::datagram::Key;
 use treewarden_membership::swim::State;
 
 const LIMIT: Duration = Duration::from_secs(60);
@@ -16,7 +15,7 @@ async fn start(
     seeds: &[&AgentHandle],
 ) -> AgentHandle {
     let addr = |text: &str| text.parse::<SocketAddr>().expect("an address");
-    let key = Key::from_bytes([1; 32]);
+    let key = crate::key(1);
     let mut config = AgentConfig::new("test", node, addr(bind), key, Preset::Local);
     config.advertise = advertise.map(addr);
     config.seeds = seeds.iter().map(|seed| Seed::Addr(seed.addr())).collect();

@@ -6,7 +6,6 @@ use std::time::Duration;
 use treewarden_membership::agent::{
     Agent, AgentConfig, AgentHandle, CallError, Notices, Preset, Seed,
 };
-use treewarden_membership::datagram::Key;
 use treewarden_membership::swim::wire::VERSION_MIN;
 use treewarden_membership::swim::{
     CommandError, NOTICE_BYTES_MAX, NOTICE_NAME_BYTES_MAX, Notice, NoticeError, State,
@@ -16,7 +15,7 @@ const LIMIT: Duration = Duration::from_secs(30);
 
 fn config(node: &str, seeds: &[&AgentHandle]) -> AgentConfig {
     let bind = (Ipv4Addr::LOCALHOST, 0).into();
-    let key = Key::from_bytes([1; 32]);
+    let key = crate::key(1);
     let mut config = AgentConfig::new("test", node, bind, key, Preset::Local);
     config.seeds = seeds.iter().map(|node| Seed::Addr(node.addr())).collect();
     config

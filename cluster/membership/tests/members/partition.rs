@@ -6,7 +6,6 @@ use std::time::Duration;
 use treewarden_membership::agent::{
     Agent, AgentConfig, AgentError, AgentHandle, Events, Preset, Rejoin, Seed,
 };
-use treewarden_membership::datagram::Key;
 use treewarden_membership::partition::{
     DownAfter, KeepMajority, Lease, LeaseAnswer, LeaseFuture, LeaseMajority, OfTwo, Undecided,
 };
@@ -19,7 +18,7 @@ const STABLE_AFTER: Duration = Duration::from_millis(200);
 
 fn config(node: &str, seeds: &[&AgentHandle]) -> AgentConfig {
     let any_port = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
-    let key = Key::from_bytes([1; 32]);
+    let key = crate::key(1);
     let mut config = AgentConfig::new("test", node, any_port, key, Preset::Local);
     config.rejoin = Rejoin::Never;
     config.policy = Box::new(KeepMajority::new(STABLE_AFTER));
