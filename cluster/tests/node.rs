@@ -260,9 +260,21 @@ async fn a_port_in_use_is_an_error_that_names_address_and_protocol() {
     let tcp = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let at = tcp.local_addr().unwrap();
     check(try_at(at).await, at, Protocol::Tcp);
-    let udp = UdpSocket::bind("127.0.0.1:0").await.unwrap();
-    let at = udp.local_addr().unwrap();
-    let refused = try_at(at).await;
+    // A port that is free for datagrams may be taken for streams.
+    let (at, refused) = soon(async {
+        loop {
+            let udp = UdpSocket::bind("127.0.0.1:0").await.unwrap();
+            let at = udp.local_addr().unwrap();
+            match try_at(at).await {
+                Err(NodeError::AddressInUse {
+                    protocol: Protocol::Tcp,
+                    ..
+                }) => {}
+                refused => break (at, refused),
+            }
+        }
+    })
+    .await;
     assert!(
         refused
             .as_ref()
