@@ -10,7 +10,6 @@ use treewarden_cluster::{Node, NodeConfig};
 use treewarden_runtime::System;
 
 const LIMIT: Duration = Duration::from_secs(30);
-/// Three quarters of it are longer than any pause of a busy machine: who did not run for so long stops the work.
 const MARGIN: Duration = Duration::from_secs(2);
 
 /// Who began and stopped when.
@@ -74,7 +73,12 @@ async fn start(name: &str, role: &str, seeds: &[&Node], log: &Log) -> Node {
         })
         .seeds(seeds.iter().map(|seed| seed.local_addr()));
     let node = Node::start(&system, config).await.unwrap();
-    let mut election = node.singleton("work", SingletonConfig::new(MARGIN).role("worker"));
+    // Nothing is cut off here, and a pause of a busy machine is no reason to stop the work.
+    let config = SingletonConfig {
+        contact: LIMIT / 3,
+        ..SingletonConfig::new(MARGIN)
+    };
+    let mut election = node.singleton("work", config.role("worker"));
     let (name, log) = (name.to_owned(), log.clone());
     tokio::spawn(async move {
         while let Some(command) = election.next().await {
@@ -133,6 +137,7 @@ async fn the_work_of_a_node_that_dies_begins_elsewhere_after_it_was_declared_dow
     // Boots are of the millisecond: who starts in the same one may be taken for the older.
     tokio::time::sleep(Duration::from_millis(5)).await;
     let c = start("c", "worker", &[&a, &b], &log).await;
+    let lived_at = Instant::now();
     // Without a word: for the others it is dead, and it hears nothing of being declared down.
     a.agent().shutdown().await;
     let is_down = async {
@@ -140,16 +145,22 @@ async fn the_work_of_a_node_that_dies_begins_elsewhere_after_it_was_declared_dow
             let member = node.member("a");
             member.is_some_and(|member| member.state.is_down())
         };
-        while !(down(&b) && down(&c)) {
+        // The last look at which the heir did not know it: the next one may come much later than the verdict.
+        let mut not_down_at = lived_at;
+        while !down(&b) {
+            not_down_at = Instant::now();
             assert_eq!(log.begun(), 1, "unreachable moves nothing");
             tokio::time::sleep(Duration::from_millis(1)).await;
         }
-        Instant::now()
+        while !down(&c) {
+            tokio::time::sleep(Duration::from_millis(1)).await;
+        }
+        not_down_at
     };
-    let down_at = tokio::time::timeout(LIMIT, is_down).await.unwrap();
+    let not_down_at = tokio::time::timeout(LIMIT, is_down).await.unwrap();
     let by_b = log.until_begun("b").await;
     assert!(
-        by_b.at >= down_at + MARGIN / 2,
+        by_b.at >= not_down_at + MARGIN,
         "not before the margin is over"
     );
     assert!(by_b.epoch > by_a.epoch);
