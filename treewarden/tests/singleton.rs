@@ -86,6 +86,12 @@ async fn the_tree_of_a_singleton_runs_on_one_member_and_moves_when_that_leaves()
     let a = Member::start("a", &[]).await;
     a.until(true).await;
     let b = Member::start("b", &[&a]).await;
+    let know_each_other = async {
+        while a.node.member("b").is_none() || b.node.member("a").is_none() {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    };
+    tokio::time::timeout(LIMIT, know_each_other).await.unwrap();
     tokio::time::sleep(Duration::from_millis(300)).await;
     assert!(a.works() && !b.works());
     a.node.leave().await.unwrap();
