@@ -12,7 +12,7 @@ use treewarden::{
         Node, NodeConfig,
         membership::{Metadata, NodeId},
         node::{Key, Preset},
-        remote::RemoteMessage,
+        remote::{Lane, RemoteMessage},
         singleton::SingletonConfig,
     },
     placement::{self, Item, KeeperConfig, Kinds, Pace, Refusal, StartError},
@@ -160,7 +160,9 @@ async fn a_child_of_a_kind_is_started_on_another_node_supervised_there_monitored
 
     // It is restarted there, with the arguments that it was started with, and its references stay valid.
     let mut monitor = counter.monitor();
-    counter.tell(CounterMsg::Crash).await.unwrap();
+    // On the lane of the monitor, which a message on another one can overtake.
+    let behind_monitor = counter.on(Lane::Control);
+    behind_monitor.tell(CounterMsg::Crash).await.unwrap();
     let down = tokio::time::timeout(LIMIT, monitor.next()).await.unwrap();
     assert!(
         matches!(

@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-use treewarden_remote::{Location, RemoteMonitor, UnknownTarget};
+use treewarden_remote::{Lane, Location, RemoteMonitor, UnknownTarget};
 use treewarden_runtime::{ExitReason, MonitorEvent};
 
 use crate::support::*;
@@ -20,7 +20,8 @@ async fn a_monitor_tells_how_an_actor_on_another_node_ended() {
     let (a, b, _) = pair().await;
     let check = |name: &'static str, message: Msg, why: &'static str| {
         b.expose(name, Recorder::default());
-        let r = a.remote(&b, name);
+        // On the lane of the monitor, which a message on another one can overtake.
+        let r = a.remote(&b, name).on(Lane::Control);
         async move {
             let mut monitor = r.monitor();
             soon(r.tell(message)).await.unwrap();
