@@ -114,7 +114,7 @@ async fn an_ask_ends_at_its_deadline() {
 async fn a_request_whose_deadline_passes_in_the_remote_mailbox_is_not_handled() {
     let (a, b, _) = pair().await;
     let gate = Arc::new(tokio::sync::Semaphore::new(0));
-    b.expose(
+    let actor = b.expose(
         "slow",
         Recorder {
             gate: Some(gate.clone()),
@@ -122,10 +122,14 @@ async fn a_request_whose_deadline_passes_in_the_remote_mailbox_is_not_handled() 
         },
     );
     let slow = a.remote(&b, "slow");
-    soon(slow.tell(Msg::Note(1))).await.unwrap();
+    // There is a link, and the handler is busy.
+    assert_eq!(soon(slow.ask(Msg::Noted)).await, Ok(vec![]));
+    actor.tell(Msg::Note(1)).await.unwrap();
+    until(|| actor.queue_depth() == 0).await;
     let ask = slow.ask(Msg::Hold).timeout(Duration::from_millis(20));
     assert_eq!(soon(ask).await, Err(AskError::Timeout.into()));
-    // It left with less than 20 ms to live, and more than that passes after its asker has given up.
+    // It has less than 20 ms to live from when it arrives, and more than that passes.
+    until(|| actor.queue_depth() == 1).await;
     tokio::time::sleep(Duration::from_millis(40)).await;
     gate.add_permits(1);
     assert_eq!(soon(slow.ask(Msg::Noted)).await, Ok(vec![1]));
