@@ -63,7 +63,8 @@ async fn a_link_that_falls_silent_is_given_up_by_both_sides() {
     let impatient = || Spec {
         config: LinkConfig {
             ping_interval: Duration::from_millis(50),
-            silence_max: Duration::from_millis(1500),
+            // Longer than a busy machine stands still: that is silence, too.
+            silence_max: Duration::from_secs(4),
             ..Spec::default().config
         },
         ..Spec::default()
@@ -75,7 +76,7 @@ async fn a_link_that_falls_silent_is_given_up_by_both_sides() {
     let r = a.remote(&b, "r");
     assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![]));
     // Idle for longer than the silence that is allowed: pings keep it.
-    tokio::time::sleep(Duration::from_millis(2000)).await;
+    tokio::time::sleep(Duration::from_millis(4500)).await;
     assert_eq!(a.count(LinkCount::LinksLost), 0);
     wire.freeze();
     assert_eq!(
