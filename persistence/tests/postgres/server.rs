@@ -6,6 +6,7 @@ use std::os::unix::fs::MetadataExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdout, Command, Stdio};
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Mutex, OnceLock};
 
 use treewarden_persistence::storage::Postgres;
@@ -155,9 +156,21 @@ pub(crate) fn skipped(missing: &str) {
     let _ = std::io::stderr().write_all(line.as_bytes());
 }
 
+/// A port that stays free while its server starts or restarts: each is given out once, and lies below those that the system chooses.
 pub(crate) fn free_port() -> u16 {
-    let free = TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr());
-    free.expect("a free port").port()
+    const FIRST: u32 = 10_000;
+    const PORTS: u32 = 20_000;
+    static TRIED: AtomicU32 = AtomicU32::new(0);
+    // Other runs on this machine begin elsewhere.
+    let begin = std::process::id() % PORTS * 67;
+    loop {
+        let tried = TRIED.fetch_add(1, Ordering::Relaxed);
+        assert!(tried < PORTS, "no port is free");
+        let port = (FIRST + (begin + tried) % PORTS) as u16;
+        if TcpListener::bind(("127.0.0.1", port)).is_ok() {
+            return port;
+        }
+    }
 }
 
 /// A shell that runs this script as somebody who is not root, because servers refuse to run as root.
