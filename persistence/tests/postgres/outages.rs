@@ -146,10 +146,14 @@ fn a_server_that_has_lost_what_it_confirmed_is_noticed_at_the_next_append() {
         "UPDATE forgetful.store SET epoch = epoch - 1, stamp = 7",
     ];
     for (last, forget) in forget.into_iter().enumerate() {
-        let store = open(server.storage("forgetful"));
+        // Nothing is written but what is appended here.
+        let options = StoreOptions::new().seal_after(Duration::from_secs(600));
+        let store = options
+            .open_blocking(server.storage("forgetful"))
+            .expect("it opens");
         append(&store, last as u64).expect("an append");
-        // So that the last bytes are there to prove the append, and no more follow.
-        std::thread::sleep(Duration::from_millis(300));
+        // The last bytes, which may be lost, are those of another journal.
+        super::append(&store.journal("other"), Expected::Any, b"last").expect("an append");
         server.sql(forget);
         let error = append(&store, last as u64 + 1).expect_err("it was noticed");
         assert!(matches!(error, AppendError::Unknown(_)), "{error}");
