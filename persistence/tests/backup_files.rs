@@ -34,6 +34,7 @@ fn backups_from_inside_and_outside_are_consistent_while_the_store_is_written_and
     let (directory, inside, outside) = (Directory::new(), Directory::new(), Directory::new());
     let store = open(directory.path()).expect("it opens");
     let (is_over, answered) = (AtomicBool::new(false), AtomicU64::new(0));
+    let has_first_file = || directory.path().join("log-0000000001").exists();
     std::thread::scope(|scope| {
         // Two journals with the same number of events in each transaction, and one whose events are soon deleted.
         scope.spawn(|| {
@@ -59,7 +60,9 @@ fn backups_from_inside_and_outside_are_consistent_while_the_store_is_written_and
         });
         let begun = Instant::now();
         let mut rounds = 0;
-        while rounds < 4 || begun.elapsed() < Duration::from_secs(1) {
+        // A slow disk takes longer until the first file goes.
+        let awaits_compaction = || has_first_file() && begun.elapsed() < Duration::from_secs(60);
+        while rounds < 4 || begun.elapsed() < Duration::from_secs(1) || awaits_compaction() {
             rounds += 1;
             let before = answered.load(Ordering::Acquire);
             store.backup_blocking(inside.path()).expect("a backup");
@@ -76,12 +79,8 @@ fn backups_from_inside_and_outside_are_consistent_while_the_store_is_written_and
         }
         is_over.store(true, Ordering::Relaxed);
     });
-    let first = std::fs::read_dir(directory.path())
-        .expect("a directory")
-        .flatten();
-    let is_first = |file: std::fs::DirEntry| file.file_name() == "log-0000000001";
     assert!(
-        !first.into_iter().any(is_first),
+        !has_first_file(),
         "nothing was compacted, so this shows nothing"
     );
 }
