@@ -91,12 +91,21 @@ impl Store {
                 }
             };
             assert_eq!(kept, token.to_string(), "{name}");
-            let other = self.order(CLIENT, &format!("acquire {name} other 600000"));
-            assert_eq!(
-                other,
-                Err("somebody else has the lease".to_owned()),
-                "{name}"
-            );
+            self.refused(CLIENT, &format!("acquire {name} other 600000"), |why| {
+                why == "somebody else has the lease"
+            });
+        }
+    }
+
+    /// Gives an order that is never obeyed, until it is refused for the expected reason: an election may come between.
+    fn refused(&mut self, node: usize, order: &str, is_expected: impl Fn(&str) -> bool) {
+        let begun = Instant::now();
+        loop {
+            let why = self.order(node, order).expect_err(order);
+            if is_expected(&why) {
+                return;
+            }
+            assert!(begun.elapsed() < LIMIT, "{order}: {why}");
         }
     }
 
@@ -153,13 +162,9 @@ fn a_leader_whose_cable_is_pulled_grants_nothing_and_the_others_go_on() {
     cable(&store, false);
     store.grant("without-it");
     // It may wait for an election at first, and then knows that it is alone.
-    let refused = store.order(leader, "acquire alone me 600000");
-    let refused = refused.expect_err("one of three grants nothing");
-    let why = store.order(leader, "acquire alone me 600000").unwrap_err();
-    assert!(
-        why.contains("no majority of the voters") && why.contains("waiting for"),
-        "{refused}; {why}"
-    );
+    store.refused(leader, "acquire alone me 600000", |why| {
+        why.contains("no majority of the voters") && why.contains("waiting for")
+    });
     cable(&store, true);
     store.check();
     store.grant("together");
