@@ -26,6 +26,8 @@ enum Msg {
     Work(Duration, &'static str),
     /// Like `Work`, on a thread.
     Block(Duration, &'static str),
+    /// Blocks a thread until the sender is dropped.
+    BlockUntil(std::sync::mpsc::Receiver<()>),
     Done(&'static str),
     /// Works until told, and says when it was dropped.
     Wait(oneshot::Receiver<()>, SaysWhenDropped),
@@ -74,6 +76,12 @@ impl Actor for Worker {
             Msg::Block(time, line) => {
                 let work = move || std::thread::sleep(time);
                 cx.pipe_blocking(work, move |()| Msg::Done(line)).await;
+            }
+            Msg::BlockUntil(released) => {
+                let work = move || {
+                    let _ = released.recv();
+                };
+                cx.pipe_blocking(work, |()| Msg::Done("released")).await;
             }
             Msg::Wait(told, says) => {
                 let work = async move {
@@ -307,10 +315,10 @@ async fn who_waits_for_an_answer_is_told_when_the_task_that_has_it_is_dropped() 
 #[tokio::test]
 async fn blocking_work_takes_one_place() {
     let (worker, _) = worker(2);
-    let time = Duration::from_millis(300);
-    worker.tell(Msg::Block(time, "a")).await.unwrap();
+    let (_release, released) = std::sync::mpsc::channel();
+    worker.tell(Msg::BlockUntil(released)).await.unwrap();
     assert_eq!(worker.ask(Msg::Ask).await, Ok(7));
-    sleep(time / 3).await;
+    sleep(Duration::from_millis(100)).await;
     let text = worker.system().snapshot().to_string();
     assert!(text.contains("1 of 2 running"), "{text}");
 }
