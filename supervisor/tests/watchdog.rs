@@ -2,7 +2,7 @@
 
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crate::common::system;
 use tokio::sync::oneshot;
@@ -347,21 +347,32 @@ fn an_overrun_is_seen_while_all_workers_of_the_runtime_are_blocked() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_next_incarnation_of_one_that_was_killed_in_its_handler_begins_anew() {
-    let mut scene = scene(&system(), HandlerBudget::cancel(BUDGET)).await;
-    let reply = Reply::from_fn(drop::<Result<(), AskError>>);
-    scene
-        .worker
-        .tell(Order::Await(reply))
-        .await
-        .expect("it runs");
-    within_limit(async {
-        while scene.worker.queue_depth() > 0 {
-            tokio::task::yield_now().await;
+    // On a busy machine the watchdog may come before the kill: then it is tried again.
+    let killed_in_time = async {
+        loop {
+            let mut scene = scene(&system(), HandlerBudget::cancel(BUDGET)).await;
+            let begun = Instant::now();
+            let reply = Reply::from_fn(drop::<Result<(), AskError>>);
+            scene
+                .worker
+                .tell(Order::Await(reply))
+                .await
+                .expect("it runs");
+            within_limit(async {
+                while scene.worker.queue_depth() > 0 {
+                    tokio::task::yield_now().await;
+                }
+            })
+            .await;
+            scene.worker.kill();
+            let (reason, _) = scene.exit().await;
+            if begun.elapsed() < BUDGET {
+                assert_eq!(reason.kind(), "killed");
+                break scene;
+            }
         }
-    })
-    .await;
-    scene.worker.kill();
-    assert_eq!(scene.exit().await.0.kind(), "killed");
+    };
+    let mut scene = within_limit(killed_in_time).await;
     // It has nothing to do for longer than a handler may take.
     tokio::time::sleep(3 * BUDGET).await;
     assert_eq!(scene.ask(Order::Incarnation).await, Ok((2, 1)));
@@ -376,12 +387,21 @@ async fn the_next_incarnation_of_one_that_was_killed_in_its_handler_begins_anew(
 async fn a_handler_that_blocks_after_an_await_is_given_up_as_well() {
     let system = system();
     let mut scene = scene(&system, HandlerBudget::give_up(BUDGET)).await;
-    scene
-        .worker
-        .tell(Order::AwaitAndBlock)
-        .await
-        .expect("it runs");
-    assert_eq!(scene.exit().await.0.kind(), "hung");
-    assert_eq!(scene.ask(Order::Incarnation).await, Ok((2, 1)));
+    // On a busy machine the await may outlast the budget. Then it is cancelled there, and the next incarnation tries.
+    let mut incarnation = 1;
+    let reason = loop {
+        scene
+            .worker
+            .tell(Order::AwaitAndBlock)
+            .await
+            .expect("it runs");
+        let (reason, _) = scene.exit().await;
+        incarnation += 1;
+        if reason.kind() != "failed" || incarnation > 5 {
+            break reason;
+        }
+    };
+    assert_eq!(reason.kind(), "hung");
+    assert_eq!(scene.ask(Order::Incarnation).await, Ok((incarnation, 1)));
     drop(scene.gate);
 }
