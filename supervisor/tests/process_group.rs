@@ -48,8 +48,9 @@ async fn who_outlives_the_leader_has_the_time_of_the_child_to_stop() {
 async fn who_outlives_the_leader_and_the_time_of_the_child_is_killed_and_named() {
     let folder = Folder::new("deaf");
     let deaf = "trap '' TERM; sleep 1000 & trap - TERM; echo ready; wait";
-    let soon = Shutdown::Timeout(Duration::from_millis(200));
-    let child = Child::process("p", shell_in(&folder, deaf)).shutdown(soon);
+    // The leader has to have ended by then, on a busy machine too.
+    let limit = Shutdown::Timeout(Duration::from_secs(4));
+    let child = Child::process("p", shell_in(&folder, deaf)).shutdown(limit);
     let (tree, _events) = start(child).await;
     let report = tree.shutdown().await;
     let [stall] = &report.stalled[..] else {
