@@ -82,6 +82,9 @@ async fn a_service_that_drains_before_it_stops() {
     let mut events = tree.events();
     assert_eq!(reapers(), 4);
     signal_after(|| println!("\nup")).await;
+    // The input ends when all have got the signal: whoever crashed before that could not be sent it.
+    let read = std::io::stdin().read_line(&mut String::new());
+    assert_eq!(read.expect("it can be read"), 0);
     std::fs::write(folder.path().join("crash"), "").expect("it can be written");
     // Drains: until all have ended, and the one that crashed is up again.
     let (mut ended, mut up_again) = (Vec::new(), false);
@@ -107,7 +110,8 @@ async fn a_service_that_drains_before_it_stops() {
 #[test]
 fn what_ends_by_the_signal_that_ends_the_service_is_not_restarted_and_what_crashes_is() {
     let mut service = program(&[], "a_service_that_drains_before_it_stops");
-    let mut service = service.stdout(Stdio::piped()).spawn().expect("it starts");
+    let service = service.stdin(Stdio::piped()).stdout(Stdio::piped());
+    let mut service = service.spawn().expect("it starts");
     let mut lines = BufReader::new(service.stdout.take().expect("it is piped")).lines();
     let is_up = lines
         .by_ref()
@@ -124,6 +128,7 @@ fn what_ends_by_the_signal_that_ends_the_service_is_not_restarted_and_what_crash
         .args(all)
         .status();
     assert!(kill.expect("there is a kill").success());
+    drop(service.stdin.take());
     let rest: Vec<_> = lines.map_while(Result::ok).collect();
     let status = service.wait().expect("it ends");
     assert!(status.success(), "{}", rest.join("\n"));
