@@ -142,22 +142,31 @@ async fn one_that_does_not_listen_is_reported_and_left_behind_and_one_that_comes
         }
         Ok::<(), Failure>(())
     });
-    let late = Child::blocking("late", |cx| {
+    let (holds, held) = bounded::<()>(0);
+    let late = Child::blocking("late", move |cx| {
         cx.ready();
         let _ = cx.cancelled().recv();
-        std::thread::sleep(Duration::from_millis(100));
+        let _ = held.recv();
         Ok::<(), Failure>(())
     });
     let soon = Shutdown::Timeout(Duration::from_millis(20));
     let tree = Supervisor::one_for_one("app")
-        .report_hung_after(Duration::from_millis(500))
+        // The late one has so long to come back, on a busy machine too.
+        .report_hung_after(Duration::from_secs(4))
         .abandon_hung_on_shutdown()
         .child(deaf.shutdown(soon))
         .child(late.shutdown(soon))
         .start(&system())
         .await
         .expect("it starts");
-    let report = within_limit(tree.shutdown()).await;
+    // The late one is stopped first, and comes back when its time is over.
+    let mut events = tree.events();
+    let lets_go = async move {
+        let is_stall = |report: &Report<ExitReason>| matches!(report, Report::Stalled { .. });
+        crate::common::next(&mut events, is_stall).await;
+        drop(holds);
+    };
+    let (report, ()) = tokio::join!(within_limit(tree.shutdown()), within_limit(lets_go));
     let stalled: Vec<_> = report
         .stalled
         .iter()
