@@ -19,7 +19,8 @@ use super::members::{self, Member};
 use super::reaper::Reaper;
 
 /// How long a group that is dropped with its runtime is waited for, so that no zombie stays: so many times so long.
-const DROP_WAITS: u32 = 100;
+/// Who is killed needs a processor to end, which a busy machine may withhold for a second or two.
+const DROP_WAITS: u32 = 3000;
 const DROP_WAIT: Duration = Duration::from_millis(1);
 
 /// How often one looks whether something is left: often at first, because most end together.
