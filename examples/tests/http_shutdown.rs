@@ -27,18 +27,20 @@ async fn a_web_service() -> Result<(), Failure> {
     };
     let router = Router::new().route("/", get(work));
     let farewell = Farewell {
-        quiet: Duration::from_secs(1),
+        // Longer than a busy machine keeps the clients, or this process, from running.
+        quiet: Duration::from_secs(5),
         at_most: SAFETY_NET / 2,
     };
     let address = SocketAddr::from(([127, 0, 0, 1], 0));
     let server = Child::task("http", move |cx| {
         serve(cx, address, router.clone(), farewell)
     });
-    let tree = Supervisor::one_for_one("app")
-        .child(server.shutdown(Shutdown::Timeout(SAFETY_NET)))
-        .start(&System::new("web"))
-        .await?;
-    terminated().await?;
+    let system = System::new("web");
+    let app = Supervisor::one_for_one("app").child(server.shutdown(Shutdown::Timeout(SAFETY_NET)));
+    // The signal may come as soon as the server answers, so it is listened for first.
+    let signal = async { terminated().await.map_err(Failure::from) };
+    let started = async { app.start(&system).await.map_err(Failure::from) };
+    let (_, tree) = tokio::try_join!(biased; signal, started)?;
     let report = tree.shutdown().await;
     assert!(report.is_clean(), "{report}");
     Ok(())
