@@ -4,11 +4,13 @@ use std::borrow::Cow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use treewarden_persistence::Store;
 use treewarden_runtime::{MetricFamily, System};
 
 use crate::kind::Counts;
 use crate::report;
 use crate::shared::Shared;
+use crate::stores::Stores;
 
 type Read = fn(&Counts) -> &AtomicU64;
 
@@ -77,6 +79,17 @@ pub(crate) fn show(system: &System, shared: &Arc<Shared>) {
                 family.push(labels, count as f64);
             }
             families.push(family);
+        }
+        for kind in shared.kinds() {
+            if let Some(health) = kind.stores().map(Stores::health) {
+                let name = format!("{}/{}", report.name, kind.name());
+                let is_writable = health.unwritable == 0;
+                families.extend(Store::health_figures(
+                    &name,
+                    is_writable,
+                    health.damaged_files,
+                ));
+            }
         }
         Some(families)
     });

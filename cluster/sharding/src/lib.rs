@@ -96,8 +96,9 @@ mod route;
 mod service;
 mod session;
 mod shared;
-#[cfg(test)]
-mod simulation;
+#[cfg(any(test, feature = "simulation"))]
+#[doc(hidden)]
+pub mod simulation;
 mod space;
 mod stores;
 mod table;

@@ -135,7 +135,8 @@ impl Shared {
 
     /// Ranges of which at least half of the stores have their bytes here.
     fn near(&self) -> BTreeSet<Range> {
-        let kinds: Vec<_> = self.kinds().iter().filter_map(|kind| kind.near()).collect();
+        let of = |kind: &Arc<dyn Hosted>| Some(kind.stores()?.near());
+        let kinds: Vec<_> = self.kinds().iter().filter_map(of).collect();
         let mut counts = [0; RANGES];
         for range in kinds.iter().flatten() {
             counts[range.index()] += 1;

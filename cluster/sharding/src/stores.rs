@@ -7,6 +7,7 @@ use std::fmt;
 use std::panic::AssertUnwindSafe;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures_util::FutureExt;
@@ -57,9 +58,19 @@ struct Inner {
 #[derive(Default)]
 struct Room {
     store: Mutex<Option<(Token, Store)>>,
+    /// The last attempt to open it has failed, and not because it is somebody else's.
+    is_shut: AtomicBool,
     /// The store was closed for another one.
     replaced: watch::Sender<()>,
     working: std::sync::Mutex<JoinSet<()>>,
+}
+
+/// What is wrong with the stores of a node.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Health {
+    /// Stores that can't be opened, or are full.
+    pub(crate) unwritable: u64,
+    pub(crate) damaged_files: u64,
 }
 
 impl Stores {
@@ -114,7 +125,10 @@ impl Stores {
             None => {}
         }
         *open = None;
-        let store = self.open(range, token).await?;
+        let opened = self.open(range, token).await;
+        let is_shut = !matches!(opened, Ok(_) | Err(OpenError::Fenced { .. }));
+        room.is_shut.store(is_shut, Ordering::Relaxed);
+        let store = opened?;
         *open = Some((token, store.clone()));
         Ok(store)
     }
@@ -153,6 +167,22 @@ impl Stores {
         };
         self.0.rooms[range.index()].working.locked().spawn(opening);
         let _ = opened.await;
+    }
+
+    /// How the stores of this node are. One that has failed counts only if it can't be opened again.
+    pub(crate) fn health(&self) -> Health {
+        let mut health = Health::default();
+        for room in &self.0.rooms {
+            health.unwritable += u64::from(room.is_shut.load(Ordering::Relaxed));
+            if let Ok(open) = room.store.try_lock()
+                && let Some((_, store)) = &*open
+            {
+                let stats = store.stats();
+                health.unwritable += u64::from(stats.is_full);
+                health.damaged_files += stats.damaged_files;
+            }
+        }
+        health
     }
 
     /// The ranges whose bytes are on this node.
@@ -240,6 +270,7 @@ impl Stores {
         let mut working = std::mem::take(&mut *room.working.locked());
         working.shutdown().await;
         let mut open = room.store.lock().await;
+        room.is_shut.store(false, Ordering::Relaxed);
         let Some((_, store)) = open.take() else {
             return false;
         };
@@ -293,6 +324,17 @@ mod tests {
         disk.inject(Operation::Sync, 0, Fault::Fails);
         assert!(!writes(&stores, 5).await);
         assert!(writes(&stores, 5).await);
+    }
+
+    #[tokio::test]
+    async fn a_store_that_can_not_be_opened_is_trouble_until_it_can() {
+        let disk = SimulatedDisk::seeded(1);
+        let stores = on(&disk);
+        disk.inject(Operation::Sync, 0, Fault::Fails);
+        stores.journal(&7_u64, Token(5)).await.unwrap_err();
+        assert_eq!(stores.health().unwritable, 1);
+        assert!(writes(&stores, 5).await);
+        assert_eq!(stores.health(), Health::default());
     }
 
     #[tokio::test]

@@ -1,18 +1,20 @@
 //! Persistent entities whose stores go from node to node.
 
 use std::net::SocketAddr;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::node::{Key, Preset};
 use treewarden_cluster::remote::RemoteMessage;
 use treewarden_cluster::{Node, NodeConfig};
-use treewarden_entities::Kind;
+use treewarden_entities::{Entities, Kind};
 use treewarden_persistence::actor::{CodecError, Effects, EventSourced, PersistentOptions, Stored};
-use treewarden_persistence::storage::{SimulatedDisk, Storage};
+use treewarden_persistence::storage::{
+    Epoch, FileInfo, FileName, Reader, SimulatedDisk, SimulatedStorage, Storage, StorageError,
+};
 use treewarden_runtime::{Failure, Reply, System};
-use treewarden_sharding::{Sharding, Stores};
-use treewarden_supervisor::Supervisor;
+use treewarden_sharding::{Sharding, ShardingConfig, Stores, Whereabouts};
+use treewarden_supervisor::{Supervisor, Tree};
 
 use crate::lab::{ALONE, Lab, SAFETY_NET, soon, until};
 
@@ -81,30 +83,35 @@ impl EventSourced for Ledger {
     }
 }
 
+async fn start<S: Storage>(
+    config: ShardingConfig,
+    name: &'static str,
+    seed: Option<SocketAddr>,
+    storage: impl Fn(u16) -> S + Send + Sync + 'static,
+) -> (Arc<Node>, Sharding, Entities<u64, LedgerMsg>, Tree) {
+    let system = System::new(name);
+    let of_node = NodeConfig::new("test", name)
+        .preset(Preset::Local)
+        .key(Key::from_bytes([7; 32]))
+        .plaintext_links_on_loopback()
+        .seeds(seed);
+    let node = Arc::new(Node::start(&system, of_node).await.unwrap());
+    // No handler is cut off, however slow the disk is.
+    let sharding = Sharding::new(node.clone(), config.hand_over_within(SAFETY_NET)).unwrap();
+    let stores = Stores::new(storage);
+    let make = move |_: u64, _| async move { Ok(Ledger(name)) };
+    let kind = Kind::persistent_in("ledgers", stores.by_shard(), PersistentOptions::new(), make);
+    let ledgers = sharding.kind_with_stores(kind, &stores).unwrap();
+    let tree = Supervisor::one_for_one("app").child(sharding.child());
+    (node, sharding, ledgers, tree.start(&system).await.unwrap())
+}
+
 /// Writes before, while and after `a` gives everything to `b`.
 async fn writes_across_a_move<S: Storage>(
     storage: impl Fn(u16) -> S + Clone + Send + Sync + 'static,
 ) {
     let lab = Lab::calm();
-    let start = async |name: &'static str, seed: Option<SocketAddr>| {
-        let system = System::new(name);
-        let config = NodeConfig::new("test", name)
-            .preset(Preset::Local)
-            .key(Key::from_bytes([7; 32]))
-            .plaintext_links_on_loopback()
-            .seeds(seed);
-        let node = Arc::new(Node::start(&system, config).await.unwrap());
-        // No handler is cut off, however slow the disk is.
-        let config = lab.config(&Arc::default()).hand_over_within(SAFETY_NET);
-        let sharding = Sharding::new(node.clone(), config).unwrap();
-        let stores = Stores::new(storage.clone());
-        let make = move |_: u64, _| async move { Ok(Ledger(name)) };
-        let kind =
-            Kind::persistent_in("ledgers", stores.by_shard(), PersistentOptions::new(), make);
-        let ledgers = sharding.kind_with_stores(kind, &stores).unwrap();
-        let tree = Supervisor::one_for_one("app").child(sharding.child());
-        (node, sharding, ledgers, tree.start(&system).await.unwrap())
-    };
+    let start = |name, seed| start(lab.config(&Arc::default()), name, seed, storage.clone());
     let (a, sharding, ledgers, tree_of_a) = start("a", None).await;
     let write = async |number| {
         for key in 0..KEYS {
@@ -152,4 +159,97 @@ async fn stores_in_postgresql_go_from_node_to_node() {
         return;
     };
     writes_across_a_move(move |range| server.storage(&format!("ledgers_{range}"))).await;
+}
+
+/// A storage that says where its bytes are, and tells when it is claimed.
+struct Placed {
+    inner: SimulatedStorage,
+    is_near: bool,
+    claimed: Box<dyn Fn() + Send>,
+}
+
+impl Storage for Placed {
+    fn is_near(&self) -> bool {
+        self.is_near
+    }
+
+    fn claim(&mut self, floor: Epoch) -> Result<Epoch, StorageError> {
+        (self.claimed)();
+        self.inner.claim(floor)
+    }
+
+    fn list(&mut self) -> Result<Vec<FileInfo>, StorageError> {
+        self.inner.list()
+    }
+
+    fn create(&mut self, file: &FileName) -> Result<u64, StorageError> {
+        self.inner.create(file)
+    }
+
+    fn append(&mut self, file: &FileName, offset: u64, bytes: &[u8]) -> Result<(), StorageError> {
+        self.inner.append(file, offset, bytes)
+    }
+
+    fn sync(&mut self) -> Result<(), StorageError> {
+        self.inner.sync()
+    }
+
+    fn truncate(&mut self, file: &FileName, length: u64) -> Result<(), StorageError> {
+        self.inner.truncate(file, length)
+    }
+
+    fn remove(&mut self, file: &FileName) -> Result<(), StorageError> {
+        self.inner.remove(file)
+    }
+
+    fn reader(&self) -> Arc<dyn Reader> {
+        self.inner.reader()
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_range_goes_where_its_bytes_are_and_its_store_is_open_before_anybody_asks() {
+    let _alone = ALONE.lock().await;
+    // Without a preference the two would take turns.
+    let home = |range: u16| if range % 4 < 2 { "b" } else { "c" };
+    let (lab, claims) = (Lab::calm(), Arc::new(Mutex::new(Vec::new())));
+    let disks: Arc<Vec<_>> = Arc::new((0..256).map(SimulatedDisk::seeded).collect());
+    let start = |name, seed| {
+        let (disks, claims) = (disks.clone(), claims.clone());
+        let config = lab.config(&Arc::default()).balance_after(100 * SAFETY_NET);
+        start(config, name, seed, move |range| {
+            let claims = claims.clone();
+            Placed {
+                inner: disks[usize::from(range)].storage(),
+                is_near: home(range) == name,
+                claimed: Box::new(move || claims.lock().unwrap().push((name, range))),
+            }
+        })
+    };
+    let (a, sharding, ledgers, tree_of_a) = start("a", None).await;
+    soon(ledgers.tell(&7, LedgerMsg::Write(0))).await.unwrap();
+    soon(ledgers.ask(&7, LedgerMsg::Read)).await.unwrap();
+    let others = [
+        start("b", Some(a.local_addr())).await,
+        start("c", Some(a.local_addr())).await,
+    ];
+    for (node, sharding, ..) in &others {
+        let is_known = || a.member(node.id().name.as_str()).is_some();
+        until(|| async { (is_known() && sharding.report().has_session).then_some(()) }).await;
+    }
+    assert_eq!(sharding.drain(SAFETY_NET).await, 0);
+
+    let ranges = sharding.report().ranges;
+    let at_home = |place: &&Whereabouts| place.owner.as_deref() == Some(home(place.range));
+    // Some go elsewhere if a node is too slow to answer the planner.
+    let near = ranges.iter().filter(at_home).count();
+    assert!(near > 200, "{near}");
+    let Whereabouts { range, owner, .. } = sharding.locate(&7);
+    until(|| async { (claims.lock().unwrap().len() > 1).then_some(()) }).await;
+    let owner = owner.unwrap();
+    assert_eq!(*claims.lock().unwrap(), [("a", range), (&*owner, range)]);
+    soon(tree_of_a.shutdown()).await;
+    for (.., tree) in others {
+        soon(tree.shutdown()).await;
+    }
 }

@@ -10,7 +10,7 @@ use treewarden_cluster::membership::Metadata;
 use treewarden_cluster::node::{Key, Preset};
 use treewarden_cluster::{Node, NodeConfig};
 use treewarden_consensus::{Consensus, ConsensusConfig, Timing};
-use treewarden_persistence::storage::Files;
+use treewarden_persistence::storage::{Files, Storage};
 use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions, conformance};
 use treewarden_runtime::System;
 use treewarden_supervisor::{Supervisor, Tree};
@@ -422,4 +422,35 @@ fn all_copies_of_a_node_write_to_one_log() {
     for name in journals {
         assert!(log.journal(name).last_sequence() > 0);
     }
+}
+
+#[test]
+fn the_next_writer_reads_its_own_copy() {
+    let scratch = Scratch::new("near");
+    let mut parts = start_with(&scratch, &["a", "b", "c"], PATIENT);
+    parts[0].sees(is_well);
+    // Too long to come with the claim.
+    let payload = vec![7; 100 << 10];
+    let open = |part: &Part| StoreOptions::new().open_blocking(part.volumes.storage("shop"));
+    let store = open(&parts[0]).unwrap();
+    let event = [NewEvent::new("scanned", 1, &payload)];
+    store
+        .journal("a")
+        .append(Expected::Any, &event)
+        .wait()
+        .unwrap();
+    store.close_blocking().unwrap();
+    let next = parts.pop().unwrap();
+    assert!(next.volumes.storage("shop").is_near());
+    let store = open(&next).unwrap();
+    next.sees(|report| {
+        report
+            .volumes
+            .values()
+            .all(|volume| volume.copies["c"] == Some(0))
+    });
+    parts.into_iter().for_each(Part::kill);
+    let mut replay = store.journal("a").replay(..);
+    let events = replay.next_blocking().unwrap().unwrap();
+    assert!(events.iter().map(|event| event.payload).eq([&payload[..]]));
 }

@@ -17,6 +17,27 @@ impl Store {
         });
     }
 
+    /// What the alerts go by, for whoever shows many stores as one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn health_figures(store: &str, is_writable: bool, damaged_files: u64) -> [MetricFamily; 2] {
+        let gauge = |name, help, value| {
+            MetricFamily::gauge(name, help).sample([("store", store.to_owned().into())], value)
+        };
+        [
+            gauge(
+                "store_writable",
+                "0 if its storage has failed or is full, or somebody else has opened it.",
+                f64::from(is_writable),
+            ),
+            gauge(
+                "store_damaged_files",
+                "Files that are known to be damaged.",
+                damaged_files as f64,
+            ),
+        ]
+    }
+
     fn figures(&self, store: &str) -> Vec<MetricFamily> {
         let stats = self.stats();
         let with = |family: MetricFamily, value| {
@@ -25,6 +46,7 @@ impl Store {
         let counter = |name, help, value| with(MetricFamily::counter(name, help), value);
         let gauge = |name, help, value| with(MetricFamily::gauge(name, help), value);
         let is_writable = !self.has_failed() && !stats.is_full;
+        let [writable, damaged] = Self::health_figures(store, is_writable, stats.damaged_files);
         vec![
             counter(
                 "store_appends_total",
@@ -56,16 +78,8 @@ impl Store {
                 "Bytes in finished files of the log.",
                 stats.log_bytes as f64,
             ),
-            gauge(
-                "store_writable",
-                "0 if its storage has failed or is full, or somebody else has opened it.",
-                f64::from(is_writable),
-            ),
-            gauge(
-                "store_damaged_files",
-                "Files that are known to be damaged.",
-                stats.damaged_files as f64,
-            ),
+            writable,
+            damaged,
             gauge(
                 "store_alone",
                 "1 if answers should wait for a standby and do not, because none keeps up.",

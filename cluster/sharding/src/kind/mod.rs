@@ -104,8 +104,7 @@ pub(crate) trait Hosted: Send + Sync {
     fn follow(&self);
     /// What is open, by its token.
     fn open(&self) -> Vec<(Range, u64)>;
-    /// The ranges whose state is on the disk of this node. `None`: it has no stores.
-    fn near(&self) -> Option<Vec<Range>>;
+    fn stores(&self) -> Option<&Stores>;
     /// How many messages each shard has had here.
     fn loads(&self) -> Vec<(ShardId, u64)>;
     fn counts(&self) -> &Counts;
@@ -201,8 +200,8 @@ impl<K: RemoteKey, M: RemoteMessage> Hosted for Part<K, M> {
         self.holdings.locked().open().collect()
     }
 
-    fn near(&self) -> Option<Vec<Range>> {
-        self.stores.as_ref().map(Stores::near)
+    fn stores(&self) -> Option<&Stores> {
+        self.stores.as_ref()
     }
 
     fn loads(&self) -> Vec<(ShardId, u64)> {

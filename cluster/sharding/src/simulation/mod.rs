@@ -9,42 +9,37 @@
 //! - Without pauses a range is never open on two nodes, whatever else happens.
 //! - After the trouble every range is open on exactly one node, and soon nothing moves any more.
 //!
+//! The tests of `volumes` [`run`] it with real stores, on copies that fail as well.
+//!
 //! `TREEWARDEN_SEED=7` replays one run, `TREEWARDEN_SEEDS=1000` does more.
 
 mod node;
 mod store;
+#[cfg(test)]
+mod tests;
 mod world;
 
 use self::world::{Trouble, World};
 
-fn seeds(few: u64) -> Vec<u64> {
-    let number = |name| std::env::var(name).ok()?.parse::<u64>().ok();
-    match number("TREEWARDEN_SEED") {
-        Some(seed) => vec![seed],
-        None => (0..number("TREEWARDEN_SEEDS").unwrap_or(few)).collect(),
-    }
+/// What the nodes do with their ranges. Nodes have numbers.
+pub trait Entities {
+    /// Those of a range may write now, by this token.
+    fn work(&mut self, node: usize, range: u16, token: u64);
+    /// They end in order.
+    fn close(&mut self, node: usize, range: u16);
+    /// The process of a node is gone.
+    fn crash(&mut self, node: usize);
 }
 
-#[test]
-fn a_range_is_never_open_twice_while_nodes_crash_drain_and_lose_messages() {
-    for seed in seeds(3) {
-        let trouble = Trouble {
-            pauses: false,
-            lost: 0.1,
-        };
-        World::new(seed, trouble).run();
-    }
-}
-
-#[test]
-fn effects_are_one_line_also_when_nodes_stand_still_past_their_session() {
-    let mut refused = 0;
-    for seed in seeds(8) {
-        let trouble = Trouble {
-            pauses: true,
-            lost: 0.1,
-        };
-        refused += World::new(seed, trouble).run();
-    }
-    assert!(refused > 0, "no late write was tried, so nothing was shown");
+/// One run with all kinds of trouble.
+///
+/// # Panics
+///
+/// A promise was broken.
+pub fn run(seed: u64, entities: &mut dyn Entities) {
+    let trouble = Trouble {
+        pauses: true,
+        lost: 0.1,
+    };
+    World::new(seed, trouble, entities).run();
 }

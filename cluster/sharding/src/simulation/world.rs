@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use treewarden_base::random::Random;
 
+use super::Entities;
 use super::node::{Node, TTL};
 use super::store::{Journals, Store, Time};
 use crate::holdings::{Asked, Order, Stage};
@@ -46,7 +47,8 @@ enum Event {
     Fault,
 }
 
-pub(super) struct World {
+pub(super) struct World<'e> {
+    entities: &'e mut dyn Entities,
     seed: u64,
     random: Random,
     trouble: Trouble,
@@ -59,9 +61,10 @@ pub(super) struct World {
     last_change: Time,
 }
 
-impl World {
-    pub(super) fn new(seed: u64, trouble: Trouble) -> Self {
+impl<'e> World<'e> {
+    pub(super) fn new(seed: u64, trouble: Trouble, entities: &'e mut dyn Entities) -> Self {
         let mut world = Self {
+            entities,
             seed,
             random: Random::new(seed),
             trouble,
@@ -157,6 +160,7 @@ impl World {
                     let writes: Vec<(Range, u64)> = self.nodes[to.0].writes().collect();
                     for (range, token) in writes {
                         self.journals.append(range, token);
+                        self.entities.work(to.0, range.0, token);
                     }
                     self.at(37, Event::Write(to));
                 }
@@ -181,6 +185,7 @@ impl World {
             Event::Closed(to, range) => {
                 if self.awake(to, || Event::Closed(to, range)) {
                     self.nodes[to.0].holdings.closed(range);
+                    self.entities.close(to.0, range.0);
                     self.follow(to);
                 }
             }
@@ -396,7 +401,10 @@ impl World {
         }
         let at = self.random.below(NAMES.len());
         match self.random.below(4) {
-            0 => self.nodes[at].is_up = false,
+            0 => {
+                self.nodes[at].is_up = false;
+                self.entities.crash(at);
+            }
             1 => self.nodes[at].is_draining ^= true,
             2 if self.trouble.pauses => {
                 let time = self.random.up_to(3 * TTL);

@@ -8,8 +8,10 @@
 //! | `mod` | machines, the network, trouble from a seed, and writers that know what they wrote |
 //! | `cases` | one kind of trouble each, in a fixed order |
 //! | `stores` | the same trouble from a seed, with real stores as writers |
+//! | `owners` | the same, while the owners of these stores fail too |
 
 mod cases;
+mod owners;
 mod stores;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -15,17 +15,27 @@ use crate::storage::VolumeStorage;
 
 const SEEDS: u64 = 3;
 
-type Question = (Call, Sender<Result<Served, StorageError>>);
+pub(super) type Question = (Call, Sender<Result<Served, StorageError>>);
 
-fn open(questions: &Sender<Question>, token: u64) -> Store {
+/// A folder for a process, whose calls leave it as long as it is alive.
+pub(super) fn storage(
+    questions: &Sender<Question>,
+    folder: &str,
+    is_alive: Arc<AtomicBool>,
+) -> VolumeStorage {
     let questions = questions.clone();
     let caller = move |call, attempt: &str| {
         let (send, answer) = channel();
-        let _ = questions.send((call, send));
+        let question = Some((call, send)).filter(|_| is_alive.load(Ordering::Relaxed));
+        let _ = question.map(|question| questions.send(question));
         let ended = || StorageError::new(StorageErrorKind::Failed, attempt);
         answer.recv().unwrap_or_else(|_| Err(ended()))
     };
-    let storage = VolumeStorage::through(Box::new(caller), "test".into(), 0, FOLDER.into());
+    VolumeStorage::through(Box::new(caller), "test".into(), 0, folder.into())
+}
+
+fn open(questions: &Sender<Question>, token: u64) -> Store {
+    let storage = storage(questions, FOLDER, Arc::new(true.into()));
     let options = StoreOptions::new().inline().token(Token(token));
     options.open_blocking(storage).unwrap()
 }
@@ -94,7 +104,7 @@ async fn serve(world: World, questions: Receiver<Question>) -> (usize, u64) {
 }
 
 /// Asks copies at random, until one has done it and its answer arrives.
-async fn ask_any(world: &World, call: Call) -> Result<Served, StorageError> {
+pub(super) async fn ask_any(world: &World, call: Call) -> Result<Served, StorageError> {
     loop {
         let mut ids = world.ids();
         world.lock().random.shuffle(&mut ids);

@@ -1,0 +1,220 @@
+//! All faults at once: the simulated cluster of `sharding` decides who has which range, and its nodes keep real stores in these copies.
+//!
+//! Owners crash, drain, stand still past their sessions and lose messages. Meanwhile copies lose power, disks and links, and calls end without an answer, in the
+//! middle of whatever their store does. The cluster has the thread of the stores, so one of its nodes calls at a time.
+
+use std::sync::mpsc::{Receiver, Sender, channel};
+
+use treewarden_base::lease::Token;
+use treewarden_persistence::storage::{StorageError, StorageErrorKind};
+use treewarden_persistence::{Expected, NewEvent, OpenError, ReadError, Store};
+use treewarden_sharding::simulation::{self as cluster, Entities};
+
+use super::stores::{Question, ask_any, storage};
+use super::*;
+
+const SEEDS: u64 = 4;
+/// So many ranges have an entity.
+const RANGES: u16 = 8;
+/// How long a call waits for a majority.
+const PATIENCE: Duration = Duration::from_secs(2);
+
+/// An entity that is awake.
+struct Awake {
+    store: Store,
+    token: u64,
+    /// Of its last event.
+    sequence: u64,
+    /// Its process. When that has crashed, nothing more leaves it.
+    is_alive: Arc<AtomicBool>,
+}
+
+#[derive(Default)]
+struct Books {
+    /// The events whose writers were told that they are durable, by sequence.
+    told: BTreeMap<u64, Vec<u8>>,
+    /// The highest token with which the store was opened.
+    opened_by: u64,
+}
+
+/// What shows that a run has tried something.
+#[derive(Clone, Copy, Debug, Default)]
+struct Counts {
+    told: u64,
+    take_overs: u64,
+    stale: u64,
+    unanswered: u64,
+}
+
+struct Accounts {
+    random: Random,
+    questions: Sender<Question>,
+    awake: BTreeMap<(usize, u16), Awake>,
+    books: BTreeMap<u16, Books>,
+    counts: Counts,
+}
+
+impl Accounts {
+    /// Opens the store of a range, and reads the events as an entity does. `None`: the storage has refused or failed.
+    fn wake(&mut self, range: u16, token: u64) -> Option<Awake> {
+        let is_alive = Arc::new(AtomicBool::new(true));
+        let storage = storage(&self.questions, &range.to_string(), is_alive.clone());
+        let options = StoreOptions::new().inline().token(Token(token));
+        let store = match options.open_blocking(storage) {
+            Ok(store) => store,
+            Err(OpenError::Fenced { .. } | OpenError::Storage(_)) => return None,
+            Err(error) => panic!("range {range}: {error}"),
+        };
+        let books = self.books.entry(range).or_default();
+        assert!(token >= books.opened_by, "a stale owner has opened {range}");
+        self.counts.take_overs += u64::from(token > books.opened_by && !books.told.is_empty());
+        books.opened_by = token;
+        let (mut replay, mut found) = (store.journal("account").replay(..), BTreeMap::new());
+        loop {
+            let events = match replay.next_blocking() {
+                Ok(Some(events)) => events,
+                Ok(None) => break,
+                Err(ReadError::Storage(_)) => return None,
+                Err(error) => panic!("range {range}: {error}"),
+            };
+            found.extend(
+                events
+                    .iter()
+                    .map(|one| (one.sequence, one.payload.to_vec())),
+            );
+        }
+        for (sequence, event) in &books.told {
+            assert_eq!(found.get(sequence), Some(event), "{range}: {sequence}");
+        }
+        // Each begins with the token of its writer.
+        let tokens = found.values().map(|event| &event[..8]);
+        assert!(tokens.is_sorted(), "the events of {range} are not one line");
+        Some(Awake {
+            store,
+            token,
+            sequence: found.len() as u64,
+            is_alive,
+        })
+    }
+}
+
+impl Entities for Accounts {
+    fn work(&mut self, node: usize, range: u16, token: u64) {
+        let is_stale = self
+            .books
+            .get(&range)
+            .is_some_and(|of| token < of.opened_by);
+        if range >= RANGES || !(is_stale || self.random.one_in(20)) {
+            return;
+        }
+        self.counts.stale += u64::from(is_stale);
+        let awake = self.awake.remove(&(node, range));
+        let awake = awake.filter(|awake| awake.token == token);
+        let Some(mut awake) = awake.or_else(|| self.wake(range, token)) else {
+            return;
+        };
+        let payload = [token, self.random.next_u64()]
+            .map(u64::to_be_bytes)
+            .concat();
+        let event = [NewEvent::new("paid", 1, &payload)];
+        let journal = awake.store.journal("account");
+        if journal
+            .append(Expected::At(awake.sequence), &event)
+            .wait()
+            .is_err()
+        {
+            self.counts.unanswered += u64::from(!is_stale);
+            return;
+        }
+        assert!(!is_stale, "a stale owner of {range} has written");
+        awake.sequence += 1;
+        let told = &mut self.books.entry(range).or_default().told;
+        assert_eq!(told.insert(awake.sequence, payload), None, "{range}");
+        self.counts.told += 1;
+        self.awake.insert((node, range), awake);
+    }
+
+    fn close(&mut self, node: usize, range: u16) {
+        self.awake.remove(&(node, range));
+    }
+
+    fn crash(&mut self, node: usize) {
+        for (_, awake) in self.awake.extract_if(.., |at, _| at.0 == node) {
+            awake.is_alive.store(false, Ordering::Relaxed);
+        }
+    }
+}
+
+/// Runs the cluster. In the end somebody reads all events once more.
+fn live(seed: u64, questions: Sender<Question>) -> Counts {
+    let mut accounts = Accounts {
+        random: Random::new(seed),
+        questions,
+        awake: BTreeMap::new(),
+        books: BTreeMap::new(),
+        counts: Counts::default(),
+    };
+    cluster::run(seed, &mut accounts);
+    let counts = accounts.counts;
+    for range in 0..RANGES {
+        let is_read = (0..100).any(|_| accounts.wake(range, u64::MAX / 2).is_some());
+        assert!(is_read, "range {range} can't be read any more");
+    }
+    counts
+}
+
+/// Answers until the thread has ended. A call that is given up may still be done.
+async fn serve(world: World, questions: Receiver<Question>) {
+    while let Ok((call, answer)) = questions.recv() {
+        let patience = {
+            let random = &mut world.lock().random;
+            match random.one_in(40) {
+                true => random.duration_below(Duration::from_millis(20)),
+                false => PATIENCE,
+            }
+        };
+        let served = SimRuntime::timeout(patience, ask_any(&world, call)).await;
+        let given_up = |_| Err(StorageError::new(StorageErrorKind::Failed, "call"));
+        answer.send(served.unwrap_or_else(given_up)).unwrap();
+    }
+}
+
+fn run(seed: u64, prints: bool) -> Counts {
+    let (questions, asked) = channel();
+    let cluster = std::thread::spawn(move || live(seed, questions));
+    SimRuntime::with_seed(seed).block_on(async move {
+        let world = World::begin(seed, prints).await;
+        let troubled = world.clone();
+        SimRuntime::spawn(async move {
+            loop {
+                troubled.trouble().await;
+                SimRuntime::sleep(Duration::from_secs(5)).await;
+            }
+        });
+        serve(world, asked).await;
+    });
+    cluster.join().unwrap()
+}
+
+#[test]
+fn no_answered_event_is_lost_and_no_stale_owner_writes_while_owners_and_copies_fail_at_once() {
+    if let Some(seed) = number("TREEWARDEN_SEED") {
+        println!("{:?}", run(seed, true));
+        return;
+    }
+    let seeds = 0..number("TREEWARDEN_SEEDS").unwrap_or(SEEDS);
+    let all = seeds.map(|seed| {
+        println!("seed {seed}");
+        run(seed, false)
+    });
+    let all: Vec<Counts> = all.collect();
+    let counted: [fn(&Counts) -> u64; 4] = [
+        |counts| counts.told,
+        |counts| counts.take_overs,
+        |counts| counts.stale,
+        |counts| counts.unanswered,
+    ];
+    let has_tried = |count: &fn(&Counts) -> u64| all.iter().any(|run| count(run) > 0);
+    assert!(counted.iter().all(has_tried), "{all:?}");
+    println!("{all:?}");
+}
