@@ -16,18 +16,6 @@ pub(crate) struct Encoded {
 }
 
 impl Encoded {
-    /// The bytes, if all of them are in one place.
-    #[inline]
-    pub(crate) fn as_slice(&self) -> Option<&[u8]> {
-        self.pieces.is_empty().then_some(&self.bytes)
-    }
-
-    /// It was copied to where it is written from: the next message can have its memory.
-    #[inline]
-    pub(crate) fn recycle(self) {
-        recycle(self.bytes);
-    }
-
     pub(crate) fn len(&self) -> usize {
         let pieces = self.pieces.iter().map(|(_, piece)| piece.len());
         self.bytes.len() + pieces.sum::<usize>()
@@ -144,6 +132,7 @@ impl Payload {
     /// # Errors
     ///
     /// [`CodecError`]: it does not fit, or its `Serialize` failed.
+    #[inline]
     pub fn postcard(&mut self, value: &impl Serialize) -> Result<(), CodecError> {
         postcard::serialize_with_flavor(value, Appending(self)).map_err(|error| match error {
             postcard::Error::SerializeBufferFull => CodecError::TooLarge {
@@ -153,14 +142,27 @@ impl Payload {
         })
     }
 
+    /// Its bytes, if there are few, and all of them are here.
     #[inline]
-    pub(crate) fn into_encoded(self) -> Result<Encoded, CodecError> {
+    pub(crate) fn as_short(&self) -> Option<&[u8]> {
+        let Encoded { bytes, pieces } = &self.encoded;
+        let is_short = !self.is_full && pieces.is_empty() && bytes.len() < UNCOPIED_BYTES;
+        is_short.then_some(bytes)
+    }
+
+    /// It was copied to where it is written from: the next message can have its memory.
+    #[inline]
+    pub(crate) fn recycle(&mut self) {
+        recycle(std::mem::take(&mut self.encoded.bytes));
+    }
+
+    pub(crate) fn take_encoded(&mut self) -> Result<Encoded, CodecError> {
         // Whatever its encoder made of the refusal.
         match self.is_full {
             true => Err(CodecError::TooLarge {
                 bytes_max: self.bytes_max,
             }),
-            false => Ok(self.encoded),
+            false => Ok(std::mem::take(&mut self.encoded)),
         }
     }
 }
@@ -194,6 +196,7 @@ fn spare() -> Vec<u8> {
 }
 
 /// Keeps the buffer of a message that was copied to where it is written from.
+#[inline]
 pub(crate) fn recycle(mut bytes: Vec<u8>) {
     if bytes.capacity() <= SPARE_BYTES_MAX {
         bytes.clear();

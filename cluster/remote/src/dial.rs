@@ -2,9 +2,10 @@
 
 use std::{sync::Arc, time::Duration};
 
-use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::{
+    alarm::Alarm,
     config::LinkConfig,
     counters::{LinkCount, LinkCounters, Refused},
     directory::Location,
@@ -98,6 +99,7 @@ async fn receive(
     config: &LinkConfig,
 ) -> Result<std::convert::Infallible, LinkError> {
     let mut patience = Patience::new(config, Instant::now());
+    let mut alarm = Alarm::default();
     loop {
         let mut has_whole = false;
         while let Some(frame) = decoder.next(FRAME_BYTES_MAX)? {
@@ -107,13 +109,16 @@ async fn receive(
         let now = Instant::now();
         patience.heard(now, has_whole, decoder.has_part());
         patience.check(now)?;
-        match timeout_at(patience.ends_at(), decoder.read_from(&mut half)).await {
-            Ok(Ok(0)) => {
+        match alarm
+            .before(|| patience.ends_at(), decoder.read_from(&mut half))
+            .await
+        {
+            Some(Ok(0)) => {
                 return Err(std::io::Error::from(std::io::ErrorKind::UnexpectedEof).into());
             }
-            Ok(Ok(_)) => {}
-            Ok(Err(error)) => return Err(error.into()),
-            Err(_) => return Err(patience.end()),
+            Some(Ok(_)) => {}
+            Some(Err(error)) => return Err(error.into()),
+            None => return Err(patience.end()),
         }
     }
 }

@@ -15,6 +15,7 @@
 //! | `frame`, `auth`, `handshake` | what goes over the wire; `frame` and `auth` are pure |
 //! | `credit` | how much may be on its way; pure |
 //! | `queue`, `outbox`, `large`, `pipe`, `coalescing` | what waits to be written, its frames, long messages in fragments, and the writer |
+//! | `patience`, `alarm` | how long a link waits, and the timer for that |
 //! | `lane` | connections of their own for what must not wait for each other |
 //!
 //! # Rules
@@ -36,6 +37,7 @@
 #![forbid(unsafe_code)]
 
 mod acknowledged;
+mod alarm;
 mod auth;
 mod channel;
 mod coalescing;

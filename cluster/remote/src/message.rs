@@ -21,7 +21,6 @@ use super::{
     codec::{CodecError, Encoded, Payload, from_postcard},
     error::RemoteAskError,
     frame::{NoAnswer, WireContext, WireDelivery},
-    shared_bytes::UNCOPIED_BYTES,
 };
 
 /// A message that can go to an actor on another node.
@@ -189,48 +188,104 @@ fn exported_since(count: usize) -> Vec<Exported> {
     EXPORTED.with_borrow_mut(|exported| exported.split_off(count))
 }
 
-/// Runs `encode`, and returns the replies that have left meanwhile.
-#[inline]
-fn exporting<R>(encode: impl FnOnce() -> R) -> (R, Vec<Exported>) {
-    /// After a panic the askers hear that there will be no answer.
-    struct Since(usize);
-    impl Drop for Since {
-        fn drop(&mut self) {
-            drop(exported_since(self.0));
+/// A message that has been encoded. The replies that have left it meanwhile wait on this thread; if this is dropped, after a panic, their askers hear that there will
+/// be no answer.
+struct Encoding {
+    payload: Payload,
+    /// How many replies of other messages waited before.
+    exported: usize,
+}
+
+impl Encoding {
+    #[inline(always)]
+    fn begin(bytes_max: usize) -> Self {
+        Self {
+            payload: Payload::new(bytes_max),
+            exported: EXPORTED_COUNT.get(),
         }
     }
-    let since = Since(EXPORTED_COUNT.get());
-    let encoded = wire::ship(export, encode);
-    let count = since.0;
-    std::mem::forget(since);
-    let exported = match EXPORTED_COUNT.get() == count {
-        true => Vec::new(),
-        false => exported_since(count),
-    };
-    (encoded, exported)
+
+    #[inline(always)]
+    fn write(&mut self, message: &impl RemoteMessage) -> Result<(), CodecError> {
+        wire::ship(export, || message.encode(&mut self.payload))
+    }
+
+    #[inline(always)]
+    fn has_replies(&self) -> bool {
+        EXPORTED_COUNT.get() != self.exported
+    }
+
+    fn finish(
+        &mut self,
+        written: Result<(), CodecError>,
+        context: Option<MessageContext>,
+        note: Option<Note>,
+    ) -> Result<Outgoing, CodecError> {
+        let replies = match self.has_replies() {
+            true => exported_since(self.exported),
+            false => Vec::new(),
+        };
+        match self
+            .payload
+            .take_encoded()
+            .and_then(|bytes| written.map(|()| bytes))
+        {
+            Ok(payload) => {
+                let is_plain = context.is_none() && replies.is_empty();
+                let cold = (!is_plain).then(|| Cold::new(context, replies, note));
+                Ok(Outgoing { payload, cold })
+            }
+            Err(error) => {
+                replies.into_iter().for_each(|reply| reply.sink.disarm());
+                Err(error)
+            }
+        }
+    }
+}
+
+impl Drop for Encoding {
+    #[inline(always)]
+    fn drop(&mut self) {
+        if self.has_replies() {
+            drop(exported_since(self.exported));
+        }
+    }
 }
 
 /// Encodes `message`, which its sender keeps: it can be handed back as long as it has not been sent. Once it has been, it is
 /// to be dropped with [`hand_over`].
-#[inline]
 pub(crate) fn encode<M: RemoteMessage>(
     message: &M,
     context: Option<MessageContext>,
     note: Option<Note>,
     payload_bytes_max: usize,
 ) -> Result<Outgoing, CodecError> {
-    let (encoded, replies) = exporting(|| to_bytes(message, payload_bytes_max));
-    match encoded {
-        Ok(payload) => {
-            let is_plain = context.is_none() && replies.is_empty();
-            let cold = (!is_plain).then(|| Cold::new(context, replies, note));
-            Ok(Outgoing { payload, cold })
-        }
-        Err(error) => {
-            replies.into_iter().for_each(|reply| reply.sink.disarm());
-            Err(error)
-        }
+    let mut encoding = Encoding::begin(payload_bytes_max);
+    let written = encoding.write(message);
+    encoding.finish(written, context, note)
+}
+
+/// The same without a context, for the most of all messages: those that are short and have no replies. `send` gets their bytes where they lie, and may take them.
+/// Whatever it has not taken goes to `otherwise`.
+#[inline(always)]
+pub(crate) fn encode_plain<M: RemoteMessage, R>(
+    message: M,
+    payload_bytes_max: usize,
+    send: impl FnOnce(&[u8]) -> Option<R>,
+    otherwise: impl FnOnce(M, Result<Outgoing, CodecError>) -> R,
+) -> R {
+    let mut encoding = Encoding::begin(payload_bytes_max);
+    let written = encoding.write(&message);
+    if written.is_ok()
+        && !encoding.has_replies()
+        && let Some(sent) = encoding.payload.as_short().and_then(send)
+    {
+        encoding.payload.recycle();
+        hand_over(message);
+        return sent;
     }
+    let outgoing = encoding.finish(written, None, None);
+    otherwise(message, outgoing)
 }
 
 /// Drops a message that has been sent as bytes. Its replies were taken out of it when it was encoded: the other side answers them.
@@ -245,25 +300,10 @@ impl Outgoing {
         replies.into_iter().for_each(|reply| reply.sink.disarm());
     }
 
-    /// Its bytes, if there are few and nothing else is to be known of it.
-    #[inline]
-    pub(crate) fn as_short(&self) -> Option<&[u8]> {
-        let bytes = self.payload.as_slice()?;
-        (self.cold.is_none() && bytes.len() < UNCOPIED_BYTES).then_some(bytes)
-    }
-
     /// The replies that are in it.
     pub(crate) fn replies(&self) -> &[Exported] {
         self.cold.as_ref().map_or(&[], |cold| &cold.replies)
     }
-}
-
-#[inline]
-fn to_bytes<M: RemoteMessage>(message: &M, bytes_max: usize) -> Result<Encoded, CodecError> {
-    let mut payload = Payload::new(bytes_max);
-    let encoded = message.encode(&mut payload);
-    let bytes = payload.into_encoded()?;
-    encoded.map(|()| bytes)
 }
 
 /// A longer trace parent does not travel. W3C's have 55 bytes.

@@ -38,7 +38,7 @@ impl Batch {
     }
 
     /// A message of less than [`UNCOPIED_BYTES`]. What comes after one for the same channel shares its frame.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn push_short(&mut self, channel: u32, message: &[u8]) {
         let run = match &mut self.run {
             Some(run) if run.takes(&self.bytes, channel, message) => run,
@@ -102,6 +102,11 @@ impl Batch {
         self.piece_bytes = 0;
     }
 
+    /// All of it, if it lies in one place.
+    pub(crate) fn as_slice(&self) -> Option<&[u8]> {
+        self.pieces.is_empty().then_some(&self.bytes)
+    }
+
     /// Everything in the order in which it is to be written.
     pub(crate) fn slices(&self) -> Vec<IoSlice<'_>> {
         let mut slices = Vec::with_capacity(2 * self.pieces.len() + 1);
@@ -134,7 +139,7 @@ impl Outbox {
     }
 
     /// A short message without a context: most are.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn push_short(&mut self, channel: u32, message: &[u8]) {
         self.batch.push_short(channel, message);
         self.messages += 1;
@@ -253,7 +258,7 @@ mod tests {
         let message = (1_u8, first.clone(), short, second.clone(), "end");
         payload.postcard(&message).unwrap();
         let expected = postcard::to_allocvec(&message).unwrap();
-        let encoded = payload.into_encoded().unwrap();
+        let encoded = payload.take_encoded().unwrap();
         assert_eq!(encoded.len(), expected.len());
         let mut batch = Batch::default();
         batch.push_tell(1, encoded);
@@ -272,9 +277,9 @@ mod tests {
 
         let mut payload = Payload::new(3 * UNCOPIED_BYTES);
         payload.postcard(&message).unwrap();
-        assert_eq!(payload.into_encoded().unwrap().into_vec(), expected);
+        assert_eq!(payload.take_encoded().unwrap().into_vec(), expected);
         let mut too_short = Payload::new(2 * UNCOPIED_BYTES);
         assert!(too_short.postcard(&message).is_err());
-        assert!(too_short.into_encoded().is_err());
+        assert!(too_short.take_encoded().is_err());
     }
 }

@@ -16,7 +16,12 @@ use tokio::{
 };
 
 use super::{
-    coalescing::Coalescing, config::LinkConfig, error::LinkError, frame::Frame, outbox::Batch,
+    alarm::{Alarm, after},
+    coalescing::Coalescing,
+    config::LinkConfig,
+    error::LinkError,
+    frame::Frame,
+    outbox::Batch,
     queue::Queue,
 };
 use crate::transport::Writer;
@@ -127,33 +132,37 @@ async fn write(
 ) -> LinkError {
     let mut batch = Batch::default();
     let mut coalescing = Coalescing::default();
+    let (mut alarm, silent) = (Alarm::default(), || after(silence_max));
     loop {
         batch.clear();
         let next = next_batch(&*of, &mut batch, &mut coalescing);
-        let is_last = match timeout(ping_interval, next).await {
-            Ok(is_last) => is_last,
-            Err(_) => {
+        let is_last = match alarm.before(|| after(ping_interval), next).await {
+            Some(is_last) => is_last,
+            None => {
                 batch.push(&Frame::Ping);
                 false
             }
         };
         has_room();
-        let mut slices = batch.slices();
-        let mut rest = slices.as_mut_slice();
+        let mut rest: &mut [IoSlice<'_>] = match batch.as_slice() {
+            Some([]) => &mut [],
+            Some(all) => &mut [IoSlice::new(all)],
+            None => &mut batch.slices(),
+        };
         while !rest.is_empty() {
             let next = &rest[..rest.len().min(SLICES_AT_ONCE)];
-            match timeout(silence_max, half.write_vectored(next)).await {
-                Ok(Ok(0)) => return io::Error::from(io::ErrorKind::WriteZero).into(),
-                Ok(Ok(written)) => IoSlice::advance_slices(&mut rest, written),
-                Ok(Err(error)) => return error.into(),
-                Err(_) => return LinkError::Silent,
+            match alarm.before(silent, half.write_vectored(next)).await {
+                Some(Ok(0)) => return io::Error::from(io::ErrorKind::WriteZero).into(),
+                Some(Ok(written)) => IoSlice::advance_slices(&mut rest, written),
+                Some(Err(error)) => return error.into(),
+                None => return LinkError::Silent,
             }
         }
         // What a transport holds back until it is told, it holds back no longer.
-        match timeout(silence_max, half.flush()).await {
-            Ok(Ok(())) => {}
-            Ok(Err(error)) => return error.into(),
-            Err(_) => return LinkError::Silent,
+        match alarm.before(silent, half.flush()).await {
+            Some(Ok(())) => {}
+            Some(Err(error)) => return error.into(),
+            None => return LinkError::Silent,
         }
         of.with_queue(Queue::batch_is_written);
         of.signals().drained.notify_waiters();

@@ -49,7 +49,7 @@ impl Queue {
         self.push_by(|outbox| outbox.push_tell(channel, payload))
     }
 
-    #[inline]
+    #[inline(always)]
     fn push_by(&mut self, push: impl FnOnce(&mut Outbox)) -> bool {
         if self.phase != Phase::Open {
             return false;

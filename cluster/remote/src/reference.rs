@@ -23,9 +23,10 @@ use treewarden_runtime::{
 
 use super::{
     acknowledged::RemoteDelivery,
+    codec::CodecError,
     error::{RemoteAskError, RemoteTellError},
     lane::Lane,
-    message::{Note, RemoteMessage, encode, hand_over},
+    message::{Note, Outgoing, RemoteMessage, encode, encode_plain, hand_over},
     monitor::RemoteMonitor,
     peer::{Peer, Target},
     ticket::{Ticket, Unsent},
@@ -77,7 +78,9 @@ impl<M: RemoteMessage> RemoteRef<M> {
     /// See [`RemoteTellError`]. That the name is unknown there, or the type, is not known yet when this returns `Ok`; it
     /// is counted as [`MessagesNacked`](super::LinkCount::MessagesNacked) when it is.
     pub fn try_tell(&self, message: M) -> Result<(), RemoteTellError<M>> {
-        self.try_send(message, None)
+        let send = |short: &[u8]| self.target.send_short(short).then_some(Ok(()));
+        let otherwise = |message, outgoing| self.try_send(message, outgoing);
+        encode_plain(message, self.bytes_max(), send, otherwise)
     }
 
     /// [`try_tell`](Self::try_tell) with a context that travels with the message. Its deadline travels as the time that is
@@ -91,16 +94,22 @@ impl<M: RemoteMessage> RemoteRef<M> {
         message: M,
         context: MessageContext,
     ) -> Result<(), RemoteTellError<M>> {
-        self.try_send(message, Some(context))
+        let outgoing = encode(&message, Some(context), None, self.bytes_max());
+        self.try_send(message, outgoing)
     }
 
+    #[inline]
+    fn bytes_max(&self) -> usize {
+        self.target.peer.payload_bytes_max()
+    }
+
+    #[inline(never)]
     fn try_send(
         &self,
         message: M,
-        context: Option<MessageContext>,
+        outgoing: Result<Outgoing, CodecError>,
     ) -> Result<(), RemoteTellError<M>> {
-        let bytes_max = self.target.peer.payload_bytes_max();
-        let outgoing = match encode(&message, context, None, bytes_max) {
+        let outgoing = match outgoing {
             Ok(outgoing) => outgoing,
             Err(error) => return Err(RemoteTellError::from_encode(message, error)),
         };
@@ -126,28 +135,37 @@ impl<M: RemoteMessage> RemoteRef<M> {
     /// use [`RemoteTell::cancel`].
     #[inline]
     pub fn tell(&self, message: M) -> RemoteTell<'_, M> {
-        self.send(message, None)
+        let send = |short: &[u8]| {
+            self.target
+                .send_short(short)
+                .then(|| Stage::sent(short.len()))
+        };
+        let otherwise = |message, outgoing| self.send(message, outgoing);
+        RemoteTell {
+            target: &self.target,
+            stage: encode_plain(message, self.bytes_max(), send, otherwise),
+        }
     }
 
     /// [`tell`](Self::tell) with a context that travels with the message; see [`try_tell_with`](Self::try_tell_with).
     pub fn tell_with(&self, message: M, context: MessageContext) -> RemoteTell<'_, M> {
-        self.send(message, Some(context))
+        let outgoing = encode(&message, Some(context), None, self.bytes_max());
+        RemoteTell {
+            target: &self.target,
+            stage: self.send(message, outgoing),
+        }
     }
 
-    #[inline]
-    fn send(&self, message: M, context: Option<MessageContext>) -> RemoteTell<'_, M> {
-        let bytes_max = self.target.peer.payload_bytes_max();
-        let stage = match encode(&message, context, None, bytes_max) {
+    #[inline(never)]
+    fn send(&self, message: M, outgoing: Result<Outgoing, CodecError>) -> Stage<M> {
+        match outgoing {
             Err(error) => Stage::failed(RemoteTellError::from_encode(message, error)),
             Ok(outgoing) => {
                 let bytes = outgoing.payload.len();
                 match self.target.send(outgoing) {
                     Ok(None) => {
                         hand_over(message);
-                        match is_turn_over(bytes) {
-                            true => Stage::TurnIsOver,
-                            false => Stage::Sent,
-                        }
+                        Stage::sent(bytes)
                     }
                     Ok(Some(ticket)) => Stage::waiting(message, ticket),
                     Err((unsent, outgoing)) => {
@@ -156,10 +174,6 @@ impl<M: RemoteMessage> RemoteRef<M> {
                     }
                 }
             }
-        };
-        RemoteTell {
-            target: &self.target,
-            stage,
         }
     }
 
@@ -314,6 +328,14 @@ enum Stage<M> {
 }
 
 impl<M> Stage<M> {
+    #[inline]
+    fn sent(bytes: usize) -> Self {
+        match is_turn_over(bytes) {
+            true => Self::TurnIsOver,
+            false => Self::Sent,
+        }
+    }
+
     #[cold]
     fn failed(error: RemoteTellError<M>) -> Self {
         Self::Failed(Box::new(error))
@@ -518,14 +540,7 @@ where
                 });
             }
         };
-        let in_flight = InFlight {
-            peer,
-            numbers: outgoing
-                .replies()
-                .iter()
-                .map(|reply| reply.number)
-                .collect(),
-        };
+        let mut in_flight = InFlight::new(peer, &outgoing);
         match target.send(outgoing) {
             Ok(None) => hand_over(message),
             Err((unsent, outgoing)) => {
@@ -552,6 +567,10 @@ where
             }
         }
         let answered = by(self.deadline, answer).await;
+        if in_flight.more.is_empty() && matches!(answered, Some(Ok(Ok(_)))) {
+            // It was forgotten when its answer came.
+            in_flight.first = None;
+        }
         drop(in_flight);
         match answered {
             Some(Ok(Ok(answer))) => Ok(answer),
@@ -573,12 +592,24 @@ async fn by<F: Future>(deadline: Option<Instant>, future: F) -> Option<F::Output
 /// Forgets the asks of a message when nobody waits for their answers any more.
 struct InFlight<'a> {
     peer: &'a Peer,
-    numbers: Vec<u64>,
+    first: Option<u64>,
+    more: Vec<u64>,
+}
+
+impl<'a> InFlight<'a> {
+    fn new(peer: &'a Peer, outgoing: &Outgoing) -> Self {
+        let mut numbers = outgoing.replies().iter().map(|reply| reply.number);
+        Self {
+            peer,
+            first: numbers.next(),
+            more: numbers.collect(),
+        }
+    }
 }
 
 impl Drop for InFlight<'_> {
     fn drop(&mut self) {
-        for &number in &self.numbers {
+        for &number in self.first.iter().chain(&self.more) {
             self.peer.forget_ask(number);
         }
     }

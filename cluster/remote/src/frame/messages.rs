@@ -120,7 +120,7 @@ impl Run {
     }
 
     /// Adds a message to the frame, which is whole again then.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn push(&mut self, out: &mut Vec<u8>, message: &[u8]) {
         let length = u32::try_from(message.len()).expect("messages in a run are short");
         push_varint(out, length);

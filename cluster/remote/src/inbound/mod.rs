@@ -16,11 +16,12 @@ use std::{
 
 use tokio::{
     task::{AbortHandle, JoinSet, yield_now},
-    time::{Instant, timeout_at},
+    time::Instant,
 };
 use treewarden_runtime::wire;
 
 use super::{
+    alarm::Alarm,
     channel::Inbound,
     config::LinkConfig,
     counters::LinkCounters,
@@ -121,6 +122,7 @@ impl InboundLink<'_> {
         // What has come behind the handshake has been read as well.
         let mut has_read = Some(0);
         let mut has_whole = false;
+        let mut alarm = Alarm::default();
         loop {
             // As many as fit a mailbox of the usual size go to it directly, if its actor gets its turn in between.
             let is_more = wire::receive(self.answering.clone(), || {
@@ -155,19 +157,19 @@ impl InboundLink<'_> {
                     yield_now().await;
                 }
             }
-            let pipe = self.answering.pipe.clone();
+            let pipe = &self.answering.pipe;
             if !pipe.is_drained_to(self.config.queue_bytes_max) {
                 let since = Instant::now();
                 pipe.drained_to(self.config.queue_bytes_max).await;
                 patience.looked_away(since.elapsed());
             }
             tokio::select! {
-                read = timeout_at(patience.ends_at(), decoder.read_from(&mut half)) => {
+                read = alarm.before(|| patience.ends_at(), decoder.read_from(&mut half)) => {
                     match read {
-                        Ok(Ok(0)) => return Err(std::io::Error::from(std::io::ErrorKind::UnexpectedEof).into()),
-                        Ok(Ok(read)) => has_read = Some(read),
-                        Ok(Err(error)) => return Err(error.into()),
-                        Err(_) => return Err(patience.end()),
+                        Some(Ok(0)) => return Err(std::io::Error::from(std::io::ErrorKind::UnexpectedEof).into()),
+                        Some(Ok(read)) => has_read = Some(read),
+                        Some(Err(error)) => return Err(error.into()),
+                        None => return Err(patience.end()),
                     }
                 }
                 Some(ended) = self.tasks.join_next() => {

@@ -13,6 +13,7 @@
 //!   lost, everything that depended on it is told, and the next wish dials again, after a pause that grows with failures.
 
 mod locked;
+mod numbered;
 mod state;
 mod target;
 
@@ -150,6 +151,7 @@ impl Peer {
     }
 
     /// How long the encoding of a message may be, in bytes.
+    #[inline]
     pub(crate) fn payload_bytes_max(&self) -> usize {
         self.payload_bytes_max.load(Ordering::Relaxed)
     }

@@ -1,7 +1,7 @@
 //! What the one lock of a peer holds, and how it changes. No foreign code runs here, and nothing waits.
 
 use std::{
-    collections::{BTreeMap, HashMap, VecDeque},
+    collections::{HashMap, VecDeque},
     sync::{Arc, Weak},
     task::Waker,
 };
@@ -9,7 +9,10 @@ use std::{
 use tokio::time::Instant;
 use treewarden_runtime::AskError;
 
-use super::target::{Target, TargetKey};
+use super::{
+    numbered::Numbered,
+    target::{Target, TargetKey},
+};
 use crate::{
     config::LinkConfig,
     credit::SendCredit,
@@ -33,8 +36,8 @@ pub(super) struct State {
     pub(super) queue: Queue,
     /// Attempts in a row that failed, or links that did not live long.
     pub(super) failures: u32,
-    /// There are few, as a rule, and each message looks for one.
-    pub(super) channels: BTreeMap<ChannelId, Channel>,
+    /// Each message looks for one.
+    pub(super) channels: Numbered<Channel>,
     slot_of_key: HashMap<TargetKey, ChannelId>,
     /// Open channels without a reference, in the order in which they lost it.
     idle: VecDeque<ChannelId>,
@@ -43,7 +46,7 @@ pub(super) struct State {
     pub(super) next_channel_number: u32,
     /// Channels that have senders waiting and credit left, and wait for room.
     pub(super) waiting_for_room: VecDeque<ChannelId>,
-    pub(super) asks: HashMap<u64, AskInFlight>,
+    pub(super) asks: Numbered<AskInFlight>,
     /// Long answers that are arriving.
     pub(super) answers: LargeIn<u64, ()>,
     pub(super) monitors: HashMap<u64, Arc<MonitorInbox>>,
@@ -102,14 +105,14 @@ impl State {
             phase: Phase::Idle,
             queue: Queue::default(),
             failures: 0,
-            channels: BTreeMap::new(),
+            channels: Numbered::default(),
             slot_of_key: HashMap::new(),
             idle: VecDeque::new(),
             next_slot: 0,
             slot_of_number: HashMap::new(),
             next_channel_number: 0,
             waiting_for_room: VecDeque::new(),
-            asks: HashMap::new(),
+            asks: Numbered::default(),
             answers: LargeIn::new(),
             monitors: HashMap::new(),
         }
@@ -257,11 +260,10 @@ impl State {
     pub(super) fn send_short(
         &mut self,
         slot: ChannelId,
-        outgoing: &Outgoing,
+        message: &[u8],
         config: &LinkConfig,
     ) -> bool {
-        let (Some(message), Some(channel)) = (outgoing.as_short(), self.channels.get_mut(&slot))
-        else {
+        let Some(channel) = self.channels.get_mut(&slot) else {
             return false;
         };
         // Where a channel has a number there is a link, or one is being dialed.

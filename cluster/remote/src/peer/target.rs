@@ -2,6 +2,8 @@
 
 use std::{fmt, sync::Arc};
 
+use treewarden_base::sync::MutexExt;
+
 use super::{Peer, state::ChannelId};
 use crate::{
     lane::Lane,
@@ -32,15 +34,24 @@ impl Target {
         self.peer.on(lane).target(self.key.clone())
     }
 
+    /// Sends a short message without replies or context, if nothing at all stands in its way.
+    pub(crate) fn send_short(&self, message: &[u8]) -> bool {
+        let peer = &*self.peer;
+        // Not by way of `Locked`, whose drop is a good part of this.
+        let mut state = peer.state.locked();
+        let is_sent = state.send_short(self.slot, message, &peer.config);
+        let has_news = state.queue.take_news();
+        drop(state);
+        if has_news {
+            peer.signals.work.notify_one();
+        }
+        is_sent
+    }
+
     /// Sends if that is possible at once.
     pub(crate) fn try_send(&self, outgoing: Outgoing) -> Result<(), (Unsent, Outgoing)> {
         let peer = &self.peer;
         let mut state = peer.locked();
-        if state.send_short(self.slot, &outgoing, &peer.config) {
-            drop(state);
-            outgoing.payload.recycle();
-            return Ok(());
-        }
         if let Err(unsent) = state.can_send(self.slot, &outgoing, &peer.config) {
             return Err((unsent, outgoing));
         }
@@ -56,11 +67,6 @@ impl Target {
     ) -> Result<Option<Arc<Ticket>>, (Unsent, Outgoing)> {
         let peer = &self.peer;
         let mut state = peer.locked();
-        if state.send_short(self.slot, &outgoing, &peer.config) {
-            drop(state);
-            outgoing.payload.recycle();
-            return Ok(None);
-        }
         let ticket = match state.can_send(self.slot, &outgoing, &peer.config) {
             Ok(()) => {
                 state.send(self.slot, outgoing);

@@ -1,0 +1,28 @@
+//! A map by numbers that this node has counted out itself: nobody can choose them so that they collide.
+
+use std::{
+    collections::HashMap,
+    hash::{BuildHasherDefault, Hasher},
+};
+
+pub(super) type Numbered<V> = HashMap<u64, V, BuildHasherDefault<Fibonacci>>;
+
+#[derive(Default)]
+pub(super) struct Fibonacci(u64);
+
+impl Hasher for Fibonacci {
+    fn write(&mut self, _: &[u8]) {
+        unreachable!("keys are numbers");
+    }
+
+    #[inline]
+    fn write_u64(&mut self, number: u64) {
+        // The upper bits are the mixed ones, and the map goes by the lower ones.
+        self.0 = number.wrapping_mul(0x9E37_79B9_7F4A_7C15).rotate_left(26);
+    }
+
+    #[inline]
+    fn finish(&self) -> u64 {
+        self.0
+    }
+}
