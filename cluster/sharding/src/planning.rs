@@ -43,13 +43,15 @@ pub(crate) async fn run(shared: Arc<Shared>, over: impl Future<Output = ()>) {
     let mut over = pin!(over);
     let space = &shared.space;
     let config = &space.config;
+    // If this node dies, the next planner is at work before the session ends for which callers wait.
+    let office = config.session - config.session / 4;
     let mut number = 0_u64;
     loop {
         number += 1;
         let name = format!("sharding/{}/planner", config.name);
         let owner = format!("{}/{number}", space.node.id());
         let held = tokio::select! {
-            held = hold(config.leases.clone(), name, owner, config.session) => held,
+            held = hold(config.leases.clone(), name, owner, office) => held,
             () = &mut over => return,
         };
         tracing::info!(

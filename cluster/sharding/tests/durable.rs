@@ -244,7 +244,7 @@ async fn a_range_goes_where_its_bytes_are_and_its_store_is_open_before_anybody_a
     // Some go elsewhere if a node is too slow to answer the planner.
     let near = ranges.iter().filter(at_home).count();
     assert!(near > 200, "{near}");
-    let Whereabouts { range, owner, .. } = sharding.locate(&7);
+    let Whereabouts { range, owner, .. } = sharding.locate(&7_u64);
     until(|| async { (claims.lock().unwrap().len() > 1).then_some(()) }).await;
     let owner = owner.unwrap();
     assert_eq!(*claims.lock().unwrap(), [("a", range), (&*owner, range)]);

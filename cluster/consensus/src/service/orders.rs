@@ -10,7 +10,7 @@ use super::message::{Call, NotServed, Served};
 use super::report::{Report, VoterReport, VoterState};
 use super::search::Said;
 use super::voter::{Voter, other_list, voter_names};
-use crate::engine::{VoterChange, VoterId};
+use crate::engine::{Status, VoterChange, VoterId};
 
 #[cfg(unix)]
 use super::control::{Order, OrderAnswer};
@@ -54,7 +54,7 @@ pub(crate) async fn obey(consensus: &Consensus, order: Order) -> OrderAnswer {
 
 /// Whether the node `old` has gone and `new` votes. They may have one name.
 #[cfg(unix)]
-fn shows_change(status: &crate::engine::Status, old: Option<&str>, new: Option<VoterId>) -> bool {
+fn shows_change(status: &Status, old: Option<&str>, new: Option<VoterId>) -> bool {
     let is_old = |(id, name): (&VoterId, &String)| Some(&**name) == old && Some(*id) != new;
     !status.is_changing
         && new.is_none_or(|new| status.voters.contains_key(&new))
@@ -160,7 +160,7 @@ impl Voter {
         let voter = |(id, node): (&VoterId, &String)| VoterReport {
             node: node.clone(),
             id: id.0,
-            state: self.state_of(*id, node, &heard, newest),
+            state: self.state_of(&status, (*id, node), &heard, newest),
         };
         let mut problems: Vec<String> = self.why_not_ready().into_iter().collect();
         if !status.is_changing {
@@ -200,12 +200,11 @@ impl Voter {
 
     fn state_of(
         &self,
-        id: VoterId,
-        node: &str,
+        status: &Status,
+        (id, node): (VoterId, &str),
         heard: &BTreeMap<String, Greeting>,
         newest: u64,
     ) -> VoterState {
-        let status = self.engine.status();
         let follows = |applied: u64| VoterState::Follows {
             behind: newest.saturating_sub(applied),
         };

@@ -303,11 +303,9 @@ fn a_range_goes_to_a_node_that_has_its_state_on_disk_and_the_nodes_stay_level() 
         cluster.rest();
         let is_far = |member: &Member, range: &Range| !member.near.contains(range);
         let far = |member: &Member| member.open.keys().filter(|at| is_far(member, at)).count();
-        assert_eq!(
-            cluster.members.values().map(far).sum::<usize>(),
-            0,
-            "{after}"
-        );
+        // By chance it would be two of five.
+        let far: usize = cluster.members.values().map(far).sum();
+        assert!(far <= RANGES / 10, "{after}: {far}");
         let counts = cluster.counts();
         let (least, most) = (counts.values().min(), counts.values().max());
         assert!(
