@@ -59,7 +59,8 @@
 //! The state changes at once, and the next command is handled while the disk is still busy. But answers and messages that go through
 //! [`Effects`] are held back until every event that they may depend on is durable. So one busy actor is not limited to one command for each sync, and
 //! nobody hears of anything that a crash could take back. If the events can't be written, the incarnation ends, the answers are refused, and
-//! the next incarnation begins with what is durable.
+//! the next incarnation begins with what is durable. A [receipt](treewarden_runtime::Receipt) waits like an answer: so reminders and acknowledged deliveries come
+//! again unless their events are durable.
 //!
 //! What a handler does by itself (`reply.send`, `tell`, a request to another server) happens at once, whether its events become durable or not.
 //!

@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use tokio::runtime::Handle;
+use treewarden_runtime::plumbing::guest::Travelling;
 use treewarden_runtime::{Actor, Context, ExitReason, Failure};
 
 use super::child::PersistentOptions;
@@ -44,6 +45,11 @@ impl<A: EventSourced> Persistent<A> {
             since_snapshot: Since::new(0),
             options,
         }
+    }
+
+    /// The state, with the events that are not durable yet.
+    pub fn state(&self) -> &A::State {
+        &self.state
     }
 
     /// Writes the events of one message, changes the state, and lets the effects happen when it is time.
@@ -177,7 +183,13 @@ impl<A: EventSourced> Actor for Persistent<A> {
         let mut effects = Effects::new(cx);
         let handled = self.actor.handle(msg, &self.state, &mut effects).await;
         handled.map_err(Into::into)?;
-        let wanted = effects.wanted;
+        let mut wanted = effects.wanted;
+        if cx.message().is_some() {
+            // Whoever has a receipt for the message forgets it when that is told, so it waits like an answer.
+            let travelling = Travelling::take(&mut cx.wrapped::<Self>());
+            let told = Effect::then(move || travelling.handled());
+            wanted.effects.insert(0, Later::Ready(told));
+        }
         self.carry_out(wanted, cx).await
     }
 

@@ -99,7 +99,8 @@ impl Log {
 
         let newest = headers.iter().map(|header| header.epoch).max();
         if newest.is_some_and(|newest| newest >= epoch.0) {
-            // Somebody removed the record of epochs.
+            // Somebody removed the record of epochs. A claim may forget what is not durable, such as the token.
+            storage.sync()?;
             epoch = storage.claim(Epoch(newest.unwrap_or_default()))?;
         }
         let position = match (unproven, end) {
@@ -141,6 +142,7 @@ impl Log {
             });
         }
         let segment = segment::begin(&mut *storage, &header)?;
+        storage.barrier()?;
         let Survey {
             reader,
             index,

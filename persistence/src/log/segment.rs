@@ -36,7 +36,7 @@ impl Segment {
     }
 }
 
-/// Creates a segment. Its header is durable before anything that is written to it.
+/// Creates a segment with its header. That has to be durable before anything that is written to it.
 ///
 /// After an error the file may exist with a part of its header: as if it did not.
 pub(super) fn begin(storage: &mut dyn Storage, header: &Header) -> Result<Segment, StorageError> {
@@ -48,7 +48,6 @@ pub(super) fn begin(storage: &mut dyn Storage, header: &Header) -> Result<Segmen
         storage.remove(&file)?;
         return Err(error);
     }
-    storage.barrier()?;
     Ok(Segment {
         number: header.segment,
         file,
@@ -143,6 +142,8 @@ impl Log {
             histories: self.shared.histories.clone(),
         };
         let next = begin(&mut *self.storage, &header)?;
+        // No mere barrier: copies and backups see it from here on, and no later owner may use its number again.
+        self.storage.sync()?;
         self.finish_segment()?;
         let finished = std::mem::replace(&mut self.segment, next);
         let mut index = self.shared.index();
