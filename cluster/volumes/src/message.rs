@@ -1,5 +1,7 @@
 //! What nodes say to each other. New variants go to the end.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::remote::{RemoteMessage, SharedBytes};
 use treewarden_runtime::Reply;
@@ -40,6 +42,8 @@ pub(crate) struct Greeting {
     pub(crate) id: u64,
     pub(crate) zone: String,
     pub(crate) standing: Standing,
+    /// Volumes that its copies lead, with a majority.
+    pub(crate) leads: BTreeSet<u16>,
 }
 
 /// Any copy that has enough answers a read; all else is for the one that leads.

@@ -3,6 +3,7 @@
 //! - Copies of a volume lie in different zones, as far as there are zones, and on the nodes that have least.
 //! - Copies that had to share a zone move when there is another one. That comes before making nodes alike, which never undoes it, so moving ends.
 //! - One copy of a volume changes at a time, and few volumes at once.
+//! - A volume without a majority can't change. It is left as it is, and keeps no other one waiting.
 //! - A node that doesn't answer keeps its copies for a while: most come back.
 
 use std::cmp::Reverse;
@@ -22,6 +23,8 @@ pub(crate) struct Candidate {
     pub(crate) node: String,
     pub(crate) zone: String,
     pub(crate) standing: Standing,
+    /// Volumes that it leads, with a majority.
+    pub(crate) leads: BTreeSet<u16>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
@@ -60,15 +63,18 @@ impl Planner {
         table: &BTreeMap<u16, Assignment>,
         mut fresh: impl FnMut() -> u64,
     ) -> Vec<(u16, Assignment)> {
+        let led: BTreeSet<u16> = nodes.iter().flat_map(|node| &node.leads).copied().collect();
         let mut nodes = Nodes::new(nodes, table);
         let gone = self.gone(now, &nodes, table);
-        let is_changing =
-            |(_, assignment): &(&u16, &Assignment)| assignment.stage == Stage::Changing;
+        let is_changing = |(volume, assignment): &(&u16, &Assignment)| {
+            assignment.stage == Stage::Changing && led.contains(volume)
+        };
         let mut room = CHANGES_MAX.saturating_sub(table.iter().filter(is_changing).count());
         let mut changes = Vec::new();
         for volume in 0..self.volumes {
             let assignment = table.get(&volume);
             match assignment {
+                Some(known) if known.stage != Stage::New && !led.contains(&volume) => {}
                 Some(known) if known.stage != Stage::New => {
                     if let Some(next) = self.repair(known, &gone, &mut nodes, &mut room) {
                         changes.push((volume, next));
@@ -270,6 +276,7 @@ mod tests {
             node: format!("n{id}"),
             zone: zone.into(),
             standing: Standing::Active,
+            leads: (0..8).collect(),
         }
     }
 
@@ -366,6 +373,37 @@ mod tests {
         world.settle(&nodes[1..]);
         assert_eq!(world.load(1), 0);
         assert!(world.table.values().all(|one| one.copies.len() == 3));
+    }
+
+    #[test]
+    fn volumes_that_have_lost_their_majority_keep_no_others_from_being_repaired() {
+        let mut world = World::new();
+        let mut nodes: Vec<_> = (1..=5).map(|id| node(id, "")).collect();
+        world.settle(&nodes);
+        nodes.truncate(3);
+        world.plan(&nodes);
+        world.now += 60 * SECOND;
+        assert_eq!(world.plan(&nodes), CHANGES_MAX);
+        // The two that have begun lose theirs, and stay as they are.
+        let is_changing = |(_, one): &(&u16, &Assignment)| one.stage == Stage::Changing;
+        let stuck = world.table.iter().filter(is_changing);
+        let stuck: BTreeMap<_, _> = stuck.map(|(volume, one)| (*volume, one.clone())).collect();
+        for node in &mut nodes {
+            node.leads.retain(|volume| !stuck.contains_key(volume));
+        }
+        while world.plan(&nodes) > 0 {
+            let others = world
+                .table
+                .iter_mut()
+                .filter(|(at, _)| !stuck.contains_key(at));
+            others.for_each(|(_, one)| *one = one.settled());
+        }
+        for (volume, one) in &world.table {
+            match stuck.get(volume) {
+                Some(before) => assert_eq!(one, before),
+                None => assert!(one.copies.keys().eq(&[1, 2, 3]), "{one:?}"),
+            }
+        }
     }
 
     #[test]

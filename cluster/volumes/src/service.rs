@@ -385,6 +385,7 @@ async fn candidates(shared: Arc<Shared>) -> Vec<Candidate> {
             node,
             zone: greeting.zone,
             standing: greeting.standing,
+            leads: greeting.leads,
         })
     };
     heard.into_iter().filter_map(candidate).collect()

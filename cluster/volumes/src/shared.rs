@@ -123,7 +123,13 @@ impl Shared {
         } else {
             Standing::Active
         };
+        let silent_max = 2 * self.config.timing.election.1;
+        let copies = place.copies.locked();
+        let led = copies
+            .iter()
+            .filter(|(_, copy)| copy.replica.leads_a_majority(silent_max));
         Some(Greeting {
+            leads: led.map(|(volume, _)| *volume).collect(),
             id: place.id,
             zone: metadata.zone,
             standing,

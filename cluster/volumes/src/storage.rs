@@ -535,4 +535,29 @@ mod tests {
         };
         assert_eq!([&old, &new].map(steps_needed), [2, 4]);
     }
+
+    #[test]
+    fn the_next_file_of_a_store_is_on_the_copies_before_anything_is_written_to_it() {
+        use treewarden_persistence::{Expected, NewEvent, StoreOptions};
+
+        let steps = Arc::default();
+        let store = StoreOptions::new().inline().open_blocking(storage(&steps));
+        let (journal, payload) = (store.unwrap().journal("a"), vec![7; 1 << 20]);
+        let opened = steps.locked().len();
+        for _ in 0..5 {
+            let event = [NewEvent::new("scanned", 1, &payload)];
+            journal.append(Expected::Any, &event).wait().unwrap();
+        }
+        let creating = steps
+            .locked()
+            .split_off(opened)
+            .into_iter()
+            .filter_map(|step| match step {
+                Command::Write { changes, .. } if matches!(changes[0], Change::Create { .. }) => {
+                    Some(changes.len())
+                }
+                _ => None,
+            });
+        assert_eq!(creating.collect::<Vec<_>>(), [2], "the file and its header");
+    }
 }

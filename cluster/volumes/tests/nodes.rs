@@ -45,12 +45,14 @@ struct Setup {
     zone: &'static str,
     /// Whether its tree has the child of the volumes.
     has_copies: bool,
+    copies: usize,
 }
 
 const HASTY: Setup = Setup {
     replace_after: Duration::from_secs(2),
     zone: "",
     has_copies: true,
+    copies: 3,
 };
 /// No copy is replaced while a test runs.
 const PATIENT: Setup = Setup {
@@ -96,6 +98,7 @@ impl Part {
             let consensus = Consensus::new(node.clone(), config.timing(timing)).unwrap();
             let config = VolumesConfig::new("test", &consensus, dir.join("volumes"))
                 .volumes(VOLUMES)
+                .copies(setup.copies)
                 .replace_after(setup.replace_after)
                 .timing(timing);
             let volumes = Volumes::new(node.clone(), config);
@@ -453,4 +456,20 @@ fn the_next_writer_reads_its_own_copy() {
     let mut replay = store.journal("a").replay(..);
     let events = replay.next_blocking().unwrap().unwrap();
     assert!(events.iter().map(|event| event.payload).eq([&payload[..]]));
+}
+
+#[test]
+fn with_five_copies_two_nodes_can_be_lost_at_once() {
+    let scratch = Scratch::new("five");
+    let five = Setup {
+        copies: 5,
+        ..PATIENT
+    };
+    let mut parts = start_with(&scratch, &["a", "b", "c", "d", "e"], five);
+    let store = open(&parts[4], "shop");
+    append(&store, 0, 20);
+    parts.drain(3..).for_each(Part::kill);
+    let next = open(&parts[0], "shop");
+    assert_eq!(next.journal("orders").last_sequence(), 20);
+    append(&next, 20, 1);
 }

@@ -243,6 +243,12 @@ impl<R: AsyncRuntime> Replica<R> {
         server.current_leader == Some(self.0.me)
     }
 
+    /// Whether this copy leads, and a majority has answered it within this time.
+    pub(crate) fn leads_a_majority(&self, silent_max: Duration) -> bool {
+        let acked = self.0.raft.metrics().borrow_watched().last_quorum_acked;
+        acked.is_some_and(|at| at.elapsed() <= silent_max)
+    }
+
     /// Whether this copy has failed or follows nobody, or leads and has not heard of another one for so long.
     pub(crate) fn misses_a_copy(&self, silent_max: Duration) -> bool {
         let metrics = self.0.raft.metrics().borrow_watched().clone();

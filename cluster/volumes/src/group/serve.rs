@@ -28,8 +28,9 @@ impl<R: AsyncRuntime> Replica<R> {
             }
             Call::Claim { folder, floor } => self.claim(folder, floor).await.map(Served::Claimed),
             Call::List { folder } => {
-                let seen = self.confirm().await?;
-                let files = self.list(&folder, seen).await;
+                self.0.machine.reached(self.confirm().await?).await;
+                let inner = self.0.machine.lock().await;
+                let (files, seen) = (inner.state.list(&folder), inner.applied());
                 Ok(Served::Files { files, seen })
             }
             Call::Read {
@@ -96,6 +97,7 @@ impl<R: AsyncRuntime> Replica<R> {
     }
 
     /// The files of a folder, once everything before `seen` is here.
+    #[cfg(test)]
     pub(crate) async fn list(&self, folder: &str, seen: u64) -> Vec<(String, u64)> {
         self.0.machine.reached(seen).await;
         self.0.machine.lock().await.state.list(folder)
