@@ -562,5 +562,11 @@ async fn entities_on_several_nodes_are_found_with_their_node() {
     let (text, code) = run(&["entities", "carts", "<b>&7", "--at", &page], "").await;
     assert!(text.ends_with("\n<b>&7 is on b\n"), "{text}");
     assert_eq!(code, Some(0));
+    let operate = Operate::attach(tree.system());
+    let text = operate.act("/", "snapshot", ActionOrder::by("eve")).await;
+    let text = text.expect("it is offered");
+    let of_carts = "\nentities/carts:\n0 awake, 0 of them wait in a handler; 0.0 MB;";
+    assert!(text.contains(of_carts), "{text}");
+    assert!(text.ends_with("\nsharding/shop:\na  256\n"), "{text}");
     tree.shutdown().await;
 }

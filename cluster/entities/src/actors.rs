@@ -43,6 +43,7 @@ pub struct WholeActor<K: Key, A: Actor> {
     make: Make<K, A>,
     /// Not those of a persistent actor, which outlive its sleep.
     timers_keep_awake: bool,
+    memory_of: Option<fn(&A) -> usize>,
     running: Option<Running<A::Msg>>,
 }
 
@@ -98,6 +99,12 @@ impl<K: Key, A: Actor> Kind<WholeActor<K, A>> {
         Self::made_by(name, Arc::new(make), true)
     }
 
+    /// How many bytes an actor holds on the heap, for figures and for [`memory_max`](Self::memory_max): `|cart| cart.state().len() * 32` for a persistent one. Read after each
+    /// message, so it has to be quick. Without it each counts with some hundred bytes, whatever it holds.
+    pub fn memory_of(self, memory_of: fn(&A) -> usize) -> Self {
+        self.adjusted(move |entity| entity.memory_of = Some(memory_of))
+    }
+
     pub(crate) fn made_by(
         name: impl Into<Arc<str>>,
         make: Make<K, A>,
@@ -106,6 +113,7 @@ impl<K: Key, A: Actor> Kind<WholeActor<K, A>> {
         Self::new(name, move |_| WholeActor {
             make: make.clone(),
             timers_keep_awake,
+            memory_of: None,
             running: None,
         })
     }
@@ -127,10 +135,18 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
             phase,
         });
         let activity = Arc::new(Activity::default());
-        let shared = activity.clone();
+        let (shared, memory_of) = (activity.clone(), self.memory_of);
         let factory = move |init| {
             let (making, activity) = (make(key.clone(), token, init), shared.clone());
-            async move { making.await.map(|actor| Some(Watched { actor, activity })) }
+            async move {
+                making.await.map(|actor| {
+                    Some(Watched {
+                        actor,
+                        activity,
+                        memory_of,
+                    })
+                })
+            }
         };
         let spec = HostSpec::new(cx.path());
         let (actor, host) = cx
@@ -159,7 +175,8 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
         // The receipt is told when the actor has handled it.
         let (actor, travelling) = (&running.actor, mem::take(&mut cx.travelling));
         let can_move = cx.entities.inner.elsewhere.is_some();
-        let told = if can_move {
+        // It is weighed when this returns.
+        let told = if can_move || self.memory_of.is_some() {
             running.activity.tell_and_wait(actor, msg, travelling).await
         } else if let Some(context) = travelling.into_context() {
             actor.tell_with(msg, context).await
@@ -200,9 +217,13 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
         })
     }
 
-    /// About what its task, its address and its mailbox take.
+    /// With about what its task, its address and its mailbox take.
     fn memory(&self) -> usize {
-        700 + size_of::<A>()
+        let held = self
+            .running
+            .as_ref()
+            .map(|running| running.activity.memory());
+        (700 + size_of::<A>()).saturating_add(held.unwrap_or(0))
     }
 
     fn label(msg: &A::Msg) -> &'static str {

@@ -132,10 +132,31 @@ impl<K: Key, A: StateStored> Kind<WholeActor<K, Persistent<Whole<A>>>> {
         F: Fn(K, Init<A::Msg>) -> Fut + Send + Sync + 'static,
         Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
     {
-        let options = PersistentOptions::whole();
-        Self::persistent_with(name, store, options, move |key, init| {
-            let making = factory(key, init);
-            async move { making.await.map(Whole) }
-        })
+        let store = store.clone();
+        let stores = move |_, _| std::future::ready(Ok(store.clone()));
+        Self::state_stored_in(name, stores, factory)
+    }
+
+    /// The same with a store for each shard, as [`persistent_in`](Self::persistent_in).
+    pub fn state_stored_in<S, Opening, F, Fut>(
+        name: impl Into<Arc<str>>,
+        stores: S,
+        factory: F,
+    ) -> Self
+    where
+        S: Fn(ShardId, Token) -> Opening + Send + Sync + 'static,
+        Opening: Future<Output = Result<Store, Failure>> + Send + 'static,
+        F: Fn(K, Init<A::Msg>) -> Fut + Send + Sync + 'static,
+        Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
+    {
+        Self::persistent_in(
+            name,
+            stores,
+            PersistentOptions::whole(),
+            move |key, init| {
+                let making = factory(key, init);
+                async move { making.await.map(Whole) }
+            },
+        )
     }
 }

@@ -95,7 +95,7 @@ pub trait Entity: Sized + Send + 'static {
         async {}
     }
 
-    /// How many bytes it takes, for [`Kind::memory_max`](crate::Kind::memory_max). Read after each message, so it has to be quick. Write it out
+    /// How many bytes it takes, for figures and for [`Kind::memory_max`](crate::Kind::memory_max). Read after each message, so it has to be quick. Write it out
     /// if the entity holds much on the heap.
     fn memory(&self) -> usize {
         size_of::<Self>()

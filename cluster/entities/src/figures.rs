@@ -39,7 +39,7 @@ pub(crate) struct Figures {
     pub(crate) waiting: Figure,
     /// Messages in the queues of entities.
     pub(crate) queued: Figure,
-    /// What the entities say that they take, if there is a limit.
+    /// What the entities say that they take.
     pub(crate) memory_bytes: Figure,
     pub(crate) handled: Figure,
     pub(crate) started: Figure,

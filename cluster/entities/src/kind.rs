@@ -105,7 +105,7 @@ impl<E: Entity> Kind<E> {
         self
     }
 
-    /// How many bytes they may take together, as [`Entity::memory`] says. Default: no limit.
+    /// How many bytes they may take together, as [`Entity::memory`] says, or [`memory_of`](Self::memory_of) for actors. Default: no limit.
     pub fn memory_max(mut self, bytes: u64) -> Self {
         self.config.memory_max = Some(bytes);
         self
@@ -158,6 +158,17 @@ impl<E: Entity> Kind<E> {
     /// fails and says which.
     pub fn child(self) -> (Entities<E::Key, E::Msg>, Child) {
         self.build(None)
+    }
+
+    /// Has each entity changed when it was made.
+    pub(crate) fn adjusted(mut self, adjust: impl Fn(&mut E) + Send + Sync + 'static) -> Self {
+        let factory = self.behaviour.factory;
+        self.behaviour.factory = Arc::new(move |key| {
+            let mut entity = factory(key);
+            adjust(&mut entity);
+            entity
+        });
+        self
     }
 
     /// The same for entities that live on several nodes. None of the shards is here before somebody says so.

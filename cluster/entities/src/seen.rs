@@ -62,7 +62,7 @@ fn read<K, M>(inner: &Inner<K, M>) -> Vec<MetricFamily> {
         ),
         gauge(
             "entities_memory_bytes",
-            "What the entities say that they take, if there is a limit.",
+            "What the entities that are awake say that they take.",
             |f| f.memory_bytes.get(),
         ),
         MetricFamily::gauge("entities_shards", "Shards in this process.")
@@ -130,9 +130,10 @@ fn summary<K, M>(inner: &Inner<K, M>) -> String {
     };
     let shards = ShardId::all().filter(|shard| inner.token_here(*shard).is_some());
     format!(
-        "{} awake, {} of them wait in a handler; {} messages queued, {} handled; {} failures, {} take nothing for a time; {} of {SHARDS} shards are here",
+        "{} awake, {} of them wait in a handler; {:.1} MB; {} messages queued, {} handled; {} failures, {} take nothing for a time; {} of {SHARDS} shards are here",
         sum(|figures| figures.awake.get()),
         sum(|figures| figures.waiting.get()),
+        sum(|figures| figures.memory_bytes.get()) as f64 / 1e6,
         sum(|figures| figures.queued.get()),
         sum(|figures| figures.handled.get()),
         sum(|figures| figures.failed.get()),

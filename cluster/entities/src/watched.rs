@@ -2,7 +2,7 @@
 
 use std::pin::pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use futures_util::future::select;
 use tokio::sync::{Notify, oneshot};
@@ -15,8 +15,10 @@ use treewarden_runtime::{
 #[derive(Default)]
 pub(crate) struct Activity {
     is_busy: AtomicBool,
-    /// A handler has ended, and its message may be in the stash.
-    stashed: Notify,
+    /// What it holds on the heap, as far as anybody says.
+    memory: AtomicUsize,
+    /// A handler has ended.
+    returned: Notify,
 }
 
 impl Activity {
@@ -25,7 +27,11 @@ impl Activity {
         self.is_busy.load(Ordering::Relaxed)
     }
 
-    /// Tells the actor something, and returns when it is done with that: it is handled, stashed, or will never be handled.
+    pub(crate) fn memory(&self) -> usize {
+        self.memory.load(Ordering::Relaxed)
+    }
+
+    /// Tells the actor something, and returns when it is done with that: its handler has ended, or it will never be handled.
     pub(crate) async fn tell_and_wait<M: Send + 'static>(
         &self,
         actor: &ActorRef<M>,
@@ -41,11 +47,11 @@ impl Activity {
             }
             drop(settles);
         });
-        // The receipt of a message that is stashed waits with it.
-        let stashed = pin!(self.stashed.notified());
+        // The receipt of a message that is stashed waits with it, and that of a persistent actor for its events.
+        let returned = pin!(self.returned.notified());
         let context = context.unwrap_or_default().with_receipt(receipt);
         actor.tell_with(message, context).await?;
-        select(settled, stashed).await;
+        select(settled, returned).await;
         Ok(())
     }
 
@@ -58,6 +64,16 @@ impl Activity {
 pub(crate) struct Watched<A> {
     pub(crate) actor: A,
     pub(crate) activity: Arc<Activity>,
+    pub(crate) memory_of: Option<fn(&A) -> usize>,
+}
+
+impl<A> Watched<A> {
+    fn weigh(&self) {
+        if let Some(memory_of) = self.memory_of {
+            let bytes = memory_of(&self.actor);
+            self.activity.memory.store(bytes, Ordering::Relaxed);
+        }
+    }
 }
 
 impl<A: Actor> Actor for Watched<A> {
@@ -65,17 +81,19 @@ impl<A: Actor> Actor for Watched<A> {
     type Error = A::Error;
 
     async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), A::Error> {
-        self.actor.started(&mut cx.wrapped()).await
+        self.actor.started(&mut cx.wrapped()).await?;
+        self.weigh();
+        Ok(())
     }
 
     async fn handle(&mut self, msg: A::Msg, cx: &mut Context<Self>) -> Result<(), A::Error> {
         self.activity.set_busy(true);
         let handled = self.actor.handle(msg, &mut cx.wrapped()).await;
-        let has_stashed = cx.stashed() > 0;
-        self.activity.set_busy(has_stashed);
+        self.activity.set_busy(cx.stashed() > 0);
+        self.weigh();
         // What the entity waits for has a context; the messages of timers have none.
-        if has_stashed && cx.message().is_some() {
-            self.activity.stashed.notify_waiters();
+        if handled.is_ok() && cx.message().is_some() {
+            self.activity.returned.notify_waiters();
         }
         handled
     }

@@ -9,9 +9,11 @@ use treewarden_entities::{Entities, Entity, EntityContext, Kind, Reminders};
 use treewarden_persistence::actor::{
     CodecError, Effects, EventSourced, StateEffects, StateStored, Stored,
 };
-use treewarden_persistence::storage::SimulatedDisk;
+use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
 use treewarden_persistence::{Store, StoreOptions};
-use treewarden_runtime::{Actor, AskError, Context, Failure, Reply, System, TellError};
+use treewarden_runtime::{
+    Actor, AskError, Context, Failure, MessageContext, Receipt, Reply, System, TellError,
+};
 use treewarden_supervisor::{Child, Supervisor, Tree};
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -179,6 +181,54 @@ async fn what_an_entity_has_written_is_there_when_it_wakes_also_in_the_next_proc
         tree.shutdown().await;
         store.close().await.unwrap();
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_receipt_is_told_only_when_the_events_of_its_message_are_durable() {
+    let disk = SimulatedDisk::seeded(1);
+    let kind = Kind::persistent("accounts", &open(&disk).await, |_: u32, _| async {
+        Ok(Account)
+    });
+    let (accounts, child) = kind.child();
+    let (_system, _tree) = start([child]).await;
+    let is_handled = async || {
+        let (tell, told) = tokio::sync::oneshot::channel();
+        let receipt = Receipt::new(move |is_handled| tell.send(is_handled).unwrap());
+        let context = MessageContext::new().with_receipt(receipt);
+        let pay = Pay::Pay(5, Reply::from_fn(drop));
+        assert!(accounts.tell_with(&1, pay, context).await.is_ok());
+        told.await.unwrap()
+    };
+    assert!(is_handled().await);
+    disk.inject(Operation::Sync, 0, Fault::Fails);
+    assert!(!is_handled().await);
+}
+
+#[tokio::test(start_paused = true)]
+async fn persistent_entities_take_no_more_memory_than_they_may_and_wake_with_their_state() {
+    let store = open(&SimulatedDisk::seeded(1)).await;
+    let kind = Kind::persistent("accounts", &store, |_: u32, _| async { Ok(Account) });
+    // A byte for each cent.
+    let kind = kind.memory_of(|account| *account.state() as usize);
+    let (accounts, child) = kind.hosts(1).memory_max(3_500_000).child();
+    let (system, _tree) = start([child]).await;
+    for times in 1..=2 {
+        for key in 0..10 {
+            assert_eq!(pay(&accounts, key, 500_000).await, times * 500_000);
+        }
+    }
+    sleep(SECOND).await;
+    let figures = system.metrics().read();
+    let figure = |name| {
+        figures
+            .iter()
+            .find(|family| family.name == name)
+            .unwrap()
+            .samples[0]
+            .value
+    };
+    assert_eq!(figure("entities_awake"), 3.0);
+    assert!((3e6..3.5e6).contains(&figure("entities_memory_bytes")));
 }
 
 /// Writes all that was paid so far.

@@ -11,7 +11,7 @@ mod routes;
 
 use std::fmt;
 
-use treewarden_runtime::{Action, ActionOrder, Failure, Occurrence, Severity};
+use treewarden_runtime::{Action, ActionOrder, Failure, Occurrence, Severity, System};
 
 use crate::Operate;
 
@@ -59,6 +59,29 @@ impl fmt::Display for ActError {
 
 impl std::error::Error for ActError {}
 
+/// What kinds of entities and shardings say of themselves. Those whose hosts are stuck keep nobody waiting.
+async fn entities_of(system: &System) -> String {
+    const ANSWER_MAX: std::time::Duration = std::time::Duration::from_secs(1);
+    let tells_of_entities = |action: &Action| {
+        let subject = action.path.split('/').next().unwrap_or_default();
+        matches!(
+            (subject, action.verb),
+            ("entities", "show") | ("sharding", "report")
+        )
+    };
+    let actions = system.actions().all().into_iter().filter(tells_of_entities);
+    let parts = actions.map(|action| async move {
+        let said = tokio::time::timeout(ANSWER_MAX, action.act(ActionOrder::by("snapshot")));
+        let said = match said.await {
+            Ok(Ok(said)) => said,
+            Ok(Err(error)) => error.to_string(),
+            Err(_) => "it gives no answer".into(),
+        };
+        format!("\n{}:\n{}\n", action.path, said.trim_end())
+    });
+    futures_util::future::join_all(parts).await.concat()
+}
+
 impl Operate {
     /// What people can do at this path now, each with what it will do in words. Empty: to the service as a whole, its node, members, pools and
     /// guards of calls.
@@ -76,12 +99,13 @@ impl Operate {
 
     fn snapshot(&self) -> Action {
         let system = self.system().clone();
-        let effect = "Writes down what all trees do at this moment, one line for each child. Nothing changes.";
+        let effect = "Writes down what all trees do at this moment, one line for each child, and where the entities are. Nothing changes.";
         Action::new("/", "snapshot", effect, move |_| {
             let system = system.clone();
             async move {
-                let text = tokio::task::spawn_blocking(move || system.snapshot().to_string());
-                Ok(text.await?)
+                let entities = entities_of(&system).await;
+                let trees = tokio::task::spawn_blocking(move || system.snapshot().to_string());
+                Ok(trees.await? + &entities)
             }
         })
     }

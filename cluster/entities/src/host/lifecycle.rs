@@ -346,9 +346,7 @@ where
                 travelling.handled();
                 self.figures().handled.add(1);
                 of.note_use(self.now);
-                if self.has_limits {
-                    self.weigh(of, &entity);
-                }
+                self.weigh(of, &entity);
                 of.stage = Stage::Idle(entity);
             }
             DoneTask::Handled(Err(failure)) => {
@@ -361,9 +359,7 @@ where
             }
             DoneTask::Started(Ok(())) => {
                 self.has_started(of);
-                if self.has_limits {
-                    self.weigh(of, &entity);
-                }
+                self.weigh(of, &entity);
                 of.stage = Stage::Idle(entity);
             }
             DoneTask::Started(Err(failure)) => {
@@ -408,11 +404,12 @@ where
         }
     }
 
+    #[inline]
     fn weigh(&mut self, of: &mut Resident<E>, entity: &E) {
-        if self.config.memory_max.is_some() {
-            let bytes = u32::try_from(entity.memory()).unwrap_or(u32::MAX);
+        let bytes = u32::try_from(entity.memory()).unwrap_or(u32::MAX);
+        if bytes != of.memory_bytes {
             let before = mem::replace(&mut of.memory_bytes, bytes);
-            self.has_grown |= bytes > before;
+            self.has_grown |= bytes > before && self.config.memory_max.is_some();
             let memory = &self.figures().memory_bytes;
             memory.add(bytes.into());
             memory.subtract(before.into());

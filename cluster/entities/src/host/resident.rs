@@ -19,7 +19,7 @@ pub(super) struct Resident<E: Entity> {
     pub(super) key: E::Key,
     pub(super) stage: Stage<E>,
     pub(super) extra: Option<Box<Extra<E>>>,
-    /// What it said that it takes, if there is a limit.
+    /// What it said that it takes.
     pub(super) memory_bytes: u32,
     /// The tick at which it was needed last.
     pub(super) used_at: u16,
