@@ -12,14 +12,14 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
-use tokio::sync::{Mutex, oneshot, watch};
+use tokio::sync::{Mutex, OwnedMutexGuard, watch};
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::backoff::grown;
 use treewarden_base::lease::Token;
 use treewarden_base::sync::MutexExt;
 use treewarden_entities::{Key, ShardId};
-use treewarden_persistence::storage::{Storage, StorageErrorKind};
+use treewarden_persistence::storage::{Storage, StorageError, StorageErrorKind};
 use treewarden_persistence::{Journal, OpenError, Store, StoreOptions};
 use treewarden_runtime::Failure;
 
@@ -41,8 +41,8 @@ type Opening = Pin<Box<dyn Future<Output = Result<Store, OpenError>> + Send>>;
 
 /// A store for each of the 256 ranges, for the entities of one kind. Clones are the same.
 ///
-/// A store is opened when the first entity of its range asks for its journal. It is closed before the range goes to another node, which opens it at once. One that has
-/// failed is opened again.
+/// A store is opened when the first entity of its range asks for its journal. It is closed before the range goes to another node, which opens it at once if it was open. One
+/// that has failed is opened again.
 pub struct Stores(Arc<Inner>);
 
 struct Inner {
@@ -57,7 +57,7 @@ struct Inner {
 /// What this node has of one range.
 #[derive(Default)]
 struct Room {
-    store: Mutex<Option<(Token, Store)>>,
+    store: Arc<Mutex<Option<(Token, Store)>>>,
     /// The last attempt to open it has failed, and not because it is somebody else's.
     is_shut: AtomicBool,
     /// The store was closed for another one.
@@ -111,20 +111,33 @@ impl Stores {
     }
 
     async fn of_range(&self, range: Range, token: Token) -> Result<Store, OpenError> {
-        let room = &self.0.rooms[range.index()];
-        let mut open = room.store.lock().await;
+        let open = self.0.rooms[range.index()].store.clone().lock_owned().await;
         match &*open {
             Some((seen, _)) if *seen > token => {
                 return Err(OpenError::Fenced { token, seen: *seen });
             }
             Some((by, store)) if *by == token && !store.has_failed() => return Ok(store.clone()),
-            Some((_, old)) => {
-                room.replaced.send_replace(());
-                close(range, old).await;
-            }
-            None => {}
+            _ => {}
         }
-        *open = None;
+        // The thread that opens it goes on if this future is dropped. Whoever comes next has to wait for that, or it would fence him.
+        let opening = tokio::spawn(self.clone().replace(open, range, token));
+        opening.await.unwrap_or_else(|error| {
+            let attempt = format!("open the store of range {range}: {error}");
+            Err(StorageError::new(StorageErrorKind::Failed, attempt).into())
+        })
+    }
+
+    async fn replace(
+        self,
+        mut open: OwnedMutexGuard<Option<(Token, Store)>>,
+        range: Range,
+        token: Token,
+    ) -> Result<Store, OpenError> {
+        let room = &self.0.rooms[range.index()];
+        if let Some((_, old)) = open.take() {
+            room.replaced.send_replace(());
+            close(range, &old).await;
+        }
         let opened = self.open(range, token).await;
         let is_shut = !matches!(opened, Ok(_) | Err(OpenError::Fenced { .. }));
         room.is_shut.store(is_shut, Ordering::Relaxed);
@@ -158,15 +171,9 @@ impl Stores {
 
     /// Opens a store before anybody asks for it. That goes on if the future is dropped.
     pub(crate) async fn warm(&self, range: Range, token: Token) {
-        let (stores, (done, opened)) = (self.clone(), oneshot::channel::<()>());
-        let opening = async move {
-            if let Err(error) = stores.of_range(range, token).await {
-                tracing::debug!(%range, %error, "whoever needs the store of a range tries again");
-            }
-            drop(done);
-        };
-        self.0.rooms[range.index()].working.locked().spawn(opening);
-        let _ = opened.await;
+        if let Err(error) = self.of_range(range, token).await {
+            tracing::debug!(%range, %error, "whoever needs the store of a range tries again");
+        }
     }
 
     /// How the stores of this node are. One that has failed counts only if it can't be opened again.
@@ -254,8 +261,12 @@ impl Stores {
                 .seal_after(SEAL_AFTER)
                 .scrub_rate(SCRUB_RATE);
             match (self.0.open)(range.0, options).await {
+                // An owner whose time is over may have come in between. If his token is the higher one, the next attempt says so.
                 Err(OpenError::Storage(error))
-                    if error.kind == StorageErrorKind::InUse && Instant::now() < until =>
+                    if matches!(
+                        error.kind,
+                        StorageErrorKind::InUse | StorageErrorKind::Fenced
+                    ) && Instant::now() < until =>
                 {
                     sleep(PAUSE).await;
                 }
@@ -265,17 +276,27 @@ impl Stores {
     }
 
     /// The range goes elsewhere, and nothing of it runs here any more. Returns whether its store was open.
-    pub(crate) async fn close(&self, range: Range) -> bool {
-        let room = &self.0.rooms[range.index()];
-        let mut working = std::mem::take(&mut *room.working.locked());
+    ///
+    /// A storage that doesn't answer within `limit` keeps nobody waiting: the next owner fences what is left.
+    pub(crate) async fn close(&self, range: Range, limit: Duration) -> bool {
+        let mut working = std::mem::take(&mut *self.0.rooms[range.index()].working.locked());
         working.shutdown().await;
-        let mut open = room.store.lock().await;
-        room.is_shut.store(false, Ordering::Relaxed);
-        let Some((_, store)) = open.take() else {
-            return false;
-        };
-        close(range, &store).await;
-        true
+        let stores = self.clone();
+        let mut closing = Box::pin(async move {
+            let room = &stores.0.rooms[range.index()];
+            let mut open = room.store.lock().await;
+            room.is_shut.store(false, Ordering::Relaxed);
+            let Some((_, store)) = open.take() else {
+                return false;
+            };
+            close(range, &store).await;
+            true
+        });
+        timeout(limit, &mut closing).await.unwrap_or_else(|_| {
+            // It has its place before whoever opens the store here again.
+            tokio::spawn(closing);
+            true
+        })
     }
 }
 
@@ -338,6 +359,13 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn a_range_goes_only_when_an_opening_that_nobody_waits_for_has_ended() {
+        let stores = on(&SimulatedDisk::seeded(1));
+        assert!(stores.warm(Range(3), Token(5)).now_or_never().is_none());
+        assert!(stores.close(Range(3), Duration::from_secs(60)).await);
+    }
+
+    #[tokio::test]
     async fn whoever_comes_with_an_old_token_closes_nothing() {
         let stores = on(&SimulatedDisk::seeded(1));
         let journal = stores.journal(&7_u64, Token(5)).await.unwrap();
@@ -360,7 +388,7 @@ mod tests {
         drop(begun.recv().await);
         let second = begun.recv().await.unwrap();
         assert!(!second.is_closed());
-        stores.close(Range(3)).await;
+        stores.close(Range(3), LOCKED_MAX).await;
         assert!(second.is_closed());
     }
 }

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use treewarden_cluster::node::{Key, Preset};
 use treewarden_cluster::remote::RemoteMessage;
 use treewarden_cluster::{Node, NodeConfig};
+use treewarden_consensus::{Consensus, ConsensusConfig};
 use treewarden_entities::{Entities, Kind};
 use treewarden_persistence::actor::{CodecError, Effects, EventSourced, PersistentOptions, Stored};
 use treewarden_persistence::storage::{
@@ -15,6 +16,7 @@ use treewarden_persistence::storage::{
 use treewarden_runtime::{Failure, Reply, System};
 use treewarden_sharding::{Sharding, ShardingConfig, Stores, Whereabouts};
 use treewarden_supervisor::{Supervisor, Tree};
+use treewarden_volumes::{Volumes, VolumesConfig};
 
 use crate::lab::{ALONE, Lab, SAFETY_NET, soon, until};
 
@@ -149,6 +151,26 @@ async fn a_persistent_entity_has_all_that_it_was_told_after_a_move() {
     let _alone = ALONE.lock().await;
     let disks: Arc<Vec<_>> = Arc::new((0..256).map(SimulatedDisk::seeded).collect());
     writes_across_a_move(move |range| disks[usize::from(range)].storage()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn stores_in_volumes_go_from_node_to_node() {
+    let _alone = ALONE.lock().await;
+    let dir = std::env::temp_dir().join(format!("treewarden-ledgers-{}", std::process::id()));
+    let system = System::new("keeper");
+    let config = NodeConfig::new("files", "keeper")
+        .key(Key::from_bytes([8; 32]))
+        .plaintext_links_on_loopback();
+    let node = Arc::new(Node::start(&system, config).await.unwrap());
+    let voters = ConsensusConfig::new(["keeper"], dir.join("voter"));
+    let consensus = Consensus::new(node.clone(), voters).unwrap();
+    let config = VolumesConfig::new("ledgers", &consensus, dir.join("volumes"));
+    let volumes = Volumes::new(node, config.copies(1).volumes(2));
+    let tree = Supervisor::one_for_one("app").children([consensus.child(), volumes.child()]);
+    let tree = tree.start(&system).await.unwrap();
+    writes_across_a_move(move |range| volumes.storage(format!("ledgers/{range}"))).await;
+    soon(tree.shutdown()).await;
+    let _ = std::fs::remove_dir_all(&dir);
 }
 
 #[cfg(unix)]

@@ -67,7 +67,7 @@ impl Record {
             .unwrap_or_default()
     }
 
-    /// Keys that were awake at two nodes at the same time.
+    /// Keys that were awake at two nodes at the same time, or had an effect by an older token than the one before.
     pub(crate) fn awake_twice(&self) -> Vec<u64> {
         self.0.lock().unwrap().twice.clone()
     }
@@ -114,12 +114,9 @@ impl Entity for Counter {
         match message {
             CounterMsg::Count { sender, number } => {
                 let mut inner = self.record.0.lock().unwrap();
-                let last = inner.tokens.entry(self.key).or_default();
-                assert!(
-                    cx.token() >= *last,
-                    "an owner with an older token has an effect"
-                );
-                *last = cx.token();
+                if inner.tokens.insert(self.key, cx.token()) > Some(cx.token()) {
+                    inner.twice.push(self.key);
+                }
                 inner
                     .numbers
                     .entry((self.key, sender))

@@ -194,3 +194,17 @@ async fn a_node_that_has_much_more_to_do_gives_busy_ranges_away() {
     .await;
     until(|| async { owner(&b.counters, moved).await.filter(|owner| owner == "b") }).await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn keys_answer_again_when_the_hosts_of_their_entities_were_started_anew() {
+    let _alone = ALONE.lock().await;
+    let (a, b) = Lab::calm().pair(SAFETY_NET).await;
+    let sharding = a.tree.supervisor("sharding-test").unwrap();
+    for from in [&b, &a] {
+        soon(sharding.terminate_child("counters")).await.unwrap();
+        soon(sharding.restart_child("counters")).await.unwrap();
+        for key in 0..KEYS {
+            assert_eq!(soon(owner(&from.counters, key)).await.as_deref(), Some("a"));
+        }
+    }
+}

@@ -57,9 +57,12 @@ fn no_confirmed_transfer_is_lost_and_no_money_made_whatever_fails_at_once() {
     nodes.wait_for_all().unwrap();
     println!("callers waited {} ms at most", nodes.slowest().unwrap());
     nodes.start("d").unwrap();
+    nodes.start("e").unwrap();
     nodes.wait_for_all().unwrap();
+    nodes.start_transfers(50).unwrap();
+    // Two voters are left, so the node that stands still wakes with ranges that others have by then.
     nodes
-        .storm(["d", "b", "c"], Duration::from_secs(4))
+        .storm(["d", "e", "c"], Duration::from_secs(1))
         .unwrap();
     nodes.wait_for_all().unwrap();
     nodes.wait_for_copies().unwrap();

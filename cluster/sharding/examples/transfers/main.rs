@@ -1,6 +1,6 @@
 //! Money moves between accounts while their nodes are killed, drained and added. In the end the total is exact.
 //!
-//! `cargo run --release -p treewarden-sharding --example transfers -- [--accounts N] [--rounds N] [--rate N] [--storms N] [--dir DIR] [--seed N]`
+//! `cargo run --release -p treewarden-sharding --example transfers -- [--accounts N] [--rounds N] [--rate N] [--storms N] [--dir DIR] [--seed N] [--gate]`
 //!
 //! Five nodes, each a process with the library's default settings, on loopback. Three of them vote on the replicated store. The accounts have their
 //! journals in volumes, each on the disks of three nodes, a store for each range. In each round one node ends, and comes back:
@@ -46,12 +46,18 @@ transfers: money moves between accounts while their nodes are killed, drained an
   --rounds N     how many nodes are killed or drained, one after the other, 0 to 1000 (default 6)
   --storms N     how often everything fails at once after that, 0 to 1000 (default 0)
   --seed N       which ones, and in which order (default: another order each time)
+  --gate         fail if callers have waited more than 5 s after a kill, or more than 100 ms in most drains
   --dir DIR      where the accounts are kept (default: beside this program; removed in the end)";
 
 /// How long all work between two rounds.
 const CALM: Duration = Duration::from_secs(2);
 
+/// How long callers may wait, in milliseconds.
+const AFTER_KILL_MAX: u64 = 5000;
+const IN_DRAIN_MAX: u64 = 100;
+
 struct Plan {
+    has_gate: bool,
     accounts: u64,
     rate: u32,
     storms: u64,
@@ -88,6 +94,7 @@ fn main() -> ExitCode {
 fn parse() -> Outcome<Option<Plan>> {
     let program = std::env::current_exe()?;
     let mut plan = Plan {
+        has_gate: false,
         accounts: 10_000,
         rate: 200,
         storms: 0,
@@ -104,6 +111,7 @@ fn parse() -> Outcome<Option<Plan>> {
             Long("storms") => plan.storms = args.value()?.parse()?,
             Long("rounds") => plan.rounds = args.value()?.parse()?,
             Long("seed") => plan.seed = args.value()?.parse()?,
+            Long("gate") => plan.has_gate = true,
             Long("dir") => plan.parent = args.value()?.into(),
             other => return Err(other.unexpected().into()),
         }
@@ -147,6 +155,7 @@ fn run(plan: &Plan) -> Outcome {
     nodes.start_transfers(plan.rate)?;
     std::thread::sleep(CALM);
     nodes.slowest()?;
+    let mut waits = [Vec::new(), Vec::new()];
     for round in 0..plan.rounds {
         // Until the node that came back has caught up, and for comparison.
         std::thread::sleep(2 * CALM);
@@ -159,10 +168,9 @@ fn run(plan: &Plan) -> Outcome {
         }
         // Long enough for others to have taken over, with every account asked.
         std::thread::sleep(3 * CALM);
-        println!(
-            "{name} {what:<8} callers waited {} ms at most",
-            nodes.slowest()?
-        );
+        let slowest = nodes.slowest()?;
+        println!("{name} {what:<8} callers waited {slowest} ms at most");
+        waits[round % 2].push(slowest);
         nodes.start(name)?;
         nodes.wait_for_all()?;
         nodes.start_transfers(plan.rate)?;
@@ -194,8 +202,28 @@ fn run(plan: &Plan) -> Outcome {
     );
     let expected = plan.accounts * account::BEGIN;
     println!("{transfers} transfers; the total is {total}");
-    match total == expected {
-        true => Ok(()),
-        false => Err(format!("the total should be {expected}").into()),
+    if total != expected {
+        return Err(format!("the total should be {expected}").into());
     }
+    match plan.has_gate {
+        true => judge(&waits),
+        false => Ok(()),
+    }
+}
+
+/// One drain says little: a disk that stands still holds callers up for as long, also when nothing moves.
+fn judge([kills, drains]: &[Vec<u64>; 2]) -> Outcome {
+    if kills.iter().any(|wait| *wait > AFTER_KILL_MAX) {
+        return Err(format!(
+            "after kills callers waited {kills:?} ms; the gate is {AFTER_KILL_MAX}"
+        )
+        .into());
+    }
+    let slow = drains.iter().filter(|wait| **wait > IN_DRAIN_MAX);
+    if 2 * slow.count() > drains.len() {
+        return Err(
+            format!("in drains callers waited {drains:?} ms; the gate is {IN_DRAIN_MAX}").into(),
+        );
+    }
+    Ok(())
 }

@@ -126,12 +126,10 @@ impl Nodes {
         }
     }
 
-    /// For so long, one node stands still, one is cut off, and one is dead, which comes back without its copies.
-    pub(crate) fn storm(
-        &mut self,
-        [paused, cut, lost]: [&'static str; 3],
-        lasts: Duration,
-    ) -> Outcome {
+    /// One node stands still, one is cut off, and one is dead, which comes back without its copies. That lasts for so long, and until the others have taken over, if enough
+    /// voters are left for that.
+    pub(crate) fn storm(&mut self, struck: [&'static str; 3], lasts: Duration) -> Outcome {
+        let [paused, cut, lost] = struck;
         let addrs: Vec<_> = self
             .running
             .values()
@@ -149,11 +147,31 @@ impl Nodes {
         self.kill(lost)?;
         std::fs::remove_dir_all(self.directory.join(format!("{lost}-volumes")))?;
         std::thread::sleep(lasts);
+        let mut voters = NAMES[..3].iter().filter(|name| !struck.contains(name));
+        if let (Some(voter), Some(_)) = (voters.next(), voters.next()) {
+            self.wait_until_replaced(voter, struck)?;
+        }
         self.running[paused].signal("CONT")?;
         for running in self.running.values_mut() {
             running.order("heal")?;
         }
         self.start(lost)
+    }
+
+    /// Until one node knows that these have no ranges any more.
+    fn wait_until_replaced(&mut self, asked: &str, struck: [&str; 3]) -> Outcome {
+        let (begun, asked) = (
+            Instant::now(),
+            self.running.get_mut(asked).ok_or("it doesn't run")?,
+        );
+        let is_struck = |owner: &str| struck.contains(&owner);
+        while asked.ask("owners", "owners")?.split(' ').any(is_struck) {
+            if begun.elapsed() > PATIENCE {
+                return Err(format!("{struck:?} still have ranges after {PATIENCE:?}").into());
+            }
+            std::thread::sleep(PAUSE);
+        }
+        Ok(())
     }
 
     /// Kills all, and starts them again.

@@ -210,7 +210,7 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
         self.unpark(range);
         drop(passing);
         let had_store = match &self.stores {
-            Some(stores) => stores.close(range).await,
+            Some(stores) => stores.close(range, self.space.config.hand_over).await,
             None => false,
         };
         // What had come from old owners goes on to the next.

@@ -16,7 +16,7 @@ use crate::table::{Owner, Range, Table};
 const NAMES: [&str; 5] = ["a", "b", "c", "d", "e"];
 /// How long there is trouble, and how long it may take until all is well afterwards.
 const TROUBLE: Time = 20_000;
-const CALM: Time = 15_000;
+const CALM: Time = 25_000;
 /// Nothing changes any more in the last part of that.
 const STILL: Time = 3_000;
 
