@@ -7,6 +7,7 @@
 //! | [`backoff`] | how delays grow |
 //! | [`duration`] | durations in files of settings |
 //! | [`sync`] | locks that outlive a panic |
+//! | [`local`] | thread-local cells on the paths of messages |
 //! | [`clock`] | the time of day, and clocks that count through the suspension of a machine (feature `clock`; `skewed-clocks` for tests) |
 //! | [`text`] | text files as people save them |
 //! | `page` | asks the page of a running service (feature `tls`) |
@@ -24,6 +25,8 @@ pub mod clock;
 #[doc(hidden)]
 pub mod duration;
 pub mod lease;
+#[doc(hidden)]
+pub mod local;
 #[cfg(feature = "tls")]
 #[doc(hidden)]
 pub mod page;

@@ -3,6 +3,7 @@
 use std::{
     fmt,
     future::Future,
+    mem::ManuallyDrop,
     pin::Pin,
     sync::Arc,
     task::{Context, Poll},
@@ -108,8 +109,14 @@ pub struct Ask<'a, M: Send + 'static, T: Send + 'static, F> {
     target: &'a ActorRef<M>,
     /// Until it is sent.
     question: Option<F>,
-    /// Since then, until the end.
-    answer: Option<Answer<T>>,
+    /// Since then, until the end. This and `more` are dropped by hand, so that the drop of an ask that was answered is no more than a look.
+    answer: ManuallyDrop<Option<Answer<T>>>,
+    more: ManuallyDrop<Option<More>>,
+}
+
+/// What a bare ask that finds room does without.
+#[derive(Default)]
+struct More {
     /// In the wait list of the mailbox.
     wait_key: Option<WaitKey>,
     context: Option<Arc<MessageContext>>,
@@ -118,61 +125,8 @@ pub struct Ask<'a, M: Send + 'static, T: Send + 'static, F> {
     timer: Option<Pin<Box<Sleep>>>,
 }
 
-// The question is moved out, and never pinned.
-impl<M: Send + 'static, T: Send + 'static, F> Unpin for Ask<'_, M, T, F> {}
-
-impl<'a, M, T, F> Ask<'a, M, T, F>
-where
-    M: Send + 'static,
-    T: Send + 'static,
-    F: FnOnce(Reply<T>) -> M,
-{
-    pub(crate) fn new(target: &'a ActorRef<M>, question: F) -> Self {
-        Self {
-            target,
-            question: Some(question),
-            answer: None,
-            wait_key: None,
-            context: None,
-            deadline: None,
-            timer: None,
-        }
-    }
-
-    /// Gives up after `timeout` from now. If the request is still in the mailbox then, it is dropped there too.
-    pub fn timeout(self, timeout: Duration) -> Self {
-        // A sum past the end of time is no deadline.
-        match Instant::now().checked_add(timeout) {
-            Some(deadline) => self.deadline(deadline),
-            None => self,
-        }
-    }
-
-    /// Gives up at `deadline`. If the request is still in the mailbox then, it is dropped there too.
-    pub fn deadline(mut self, deadline: Instant) -> Self {
-        self.deadline = Some(deadline);
-        self
-    }
-
-    /// Sends `context` along. If it has a deadline, that also applies to the ask.
-    ///
-    /// Without this, an ask that is first polled inside a handler inherits the context of the current message:
-    /// deadline, criticality, attempt, request id and trace parent. It then gives up at the inherited deadline, or at
-    /// its own if that is earlier. To inherit nothing, pass an empty context. Asks in separately spawned tasks inherit
-    /// nothing, unless they run in a [`MessageContext::scope`].
-    pub fn context(mut self, context: MessageContext) -> Self {
-        self.deadline = self.deadline.or(context.deadline());
-        self.context = Some(Arc::new(context).of_ask());
-        self
-    }
-
+impl More {
     /// What travels with the request. The ask's own deadline is set to the one that holds.
-    #[inline]
-    fn context_to_send(&mut self) -> Option<Arc<MessageContext>> {
-        let is_bare = self.context.is_none() && self.deadline.is_none() && !scope::inherits();
-        if is_bare { None } else { self.make_context() }
-    }
-
     #[cold]
     fn make_context(&mut self) -> Option<Arc<MessageContext>> {
         let context = match self.context.take() {
@@ -195,6 +149,53 @@ where
             }
         }
     }
+}
+
+// The question is moved out, and never pinned.
+impl<M: Send + 'static, T: Send + 'static, F> Unpin for Ask<'_, M, T, F> {}
+
+impl<'a, M, T, F> Ask<'a, M, T, F>
+where
+    M: Send + 'static,
+    T: Send + 'static,
+    F: FnOnce(Reply<T>) -> M,
+{
+    pub(crate) fn new(target: &'a ActorRef<M>, question: F) -> Self {
+        Self {
+            target,
+            question: Some(question),
+            answer: ManuallyDrop::new(None),
+            more: ManuallyDrop::new(None),
+        }
+    }
+
+    /// Gives up after `timeout` from now. If the request is still in the mailbox then, it is dropped there too.
+    pub fn timeout(self, timeout: Duration) -> Self {
+        // A sum past the end of time is no deadline.
+        match Instant::now().checked_add(timeout) {
+            Some(deadline) => self.deadline(deadline),
+            None => self,
+        }
+    }
+
+    /// Gives up at `deadline`. If the request is still in the mailbox then, it is dropped there too.
+    pub fn deadline(mut self, deadline: Instant) -> Self {
+        self.more.get_or_insert_default().deadline = Some(deadline);
+        self
+    }
+
+    /// Sends `context` along. If it has a deadline, that also applies to the ask.
+    ///
+    /// Without this, an ask that is first polled inside a handler inherits the context of the current message:
+    /// deadline, criticality, attempt, request id and trace parent. It then gives up at the inherited deadline, or at
+    /// its own if that is earlier. To inherit nothing, pass an empty context. Asks in separately spawned tasks inherit
+    /// nothing, unless they run in a [`MessageContext::scope`].
+    pub fn context(mut self, context: MessageContext) -> Self {
+        let more = self.more.get_or_insert_default();
+        more.deadline = more.deadline.or(context.deadline());
+        more.context = Some(Arc::new(context).of_ask());
+        self
+    }
 
     /// Puts the request on its way. The answer wakes the asker, who need not look for it before.
     #[inline]
@@ -204,7 +205,11 @@ where
             return Err(AskError::SelfAsk);
         }
         let (reply, answer) = Reply::channel(cx.waker().clone());
-        let header = match self.context_to_send() {
+        let context = match self.more.is_none() && !scope::inherits() {
+            true => None,
+            false => self.more.get_or_insert_default().make_context(),
+        };
+        let header = match context {
             None => MessageHeader::hint([answer.at(), cx.waker().data()]),
             context => MessageHeader::context(context),
         };
@@ -213,9 +218,10 @@ where
             header,
         };
         if let Err(rejected) = cell.push(envelope) {
-            self.wait_key = wait_for_room(cell, rejected, cx)?;
+            self.more.get_or_insert_default().wait_key = wait_for_room(cell, rejected, cx)?;
         }
-        self.answer = Some(answer);
+        // There was none.
+        self.answer = ManuallyDrop::new(Some(answer));
         Ok(())
     }
 }
@@ -262,11 +268,13 @@ where
         let this = &mut *self;
         if let Some(question) = this.question.take() {
             this.send(question, cx)?;
-        } else if this.wait_key.is_none() || this.poll_wait(cx)?.is_ready() {
+        } else if this.more.is_none() || this.poll_wait(cx)?.is_ready() {
             let answer = this.answer.as_mut();
             let answer = answer.expect("an ask is not polled after it has ended");
             if let Poll::Ready(answer) = answer.poll(cx.waker()) {
-                this.answer = None;
+                if let Some(taken) = this.answer.take() {
+                    taken.end();
+                }
                 // Part by part, because the whole would be copied in pieces and then read at once, which processors are slow at.
                 return Poll::Ready(match answer {
                     Some(Ok(answer)) => Ok(answer),
@@ -276,18 +284,22 @@ where
                 });
             }
         }
-        match this.deadline {
-            Some(deadline) => this.poll_deadline(deadline, cx).map(Err),
+        match *this.more {
+            Some(_) => this.poll_deadline(cx).map(Err),
             None => Poll::Pending,
         }
     }
 }
 
 impl<M: Send + 'static, T: Send + 'static, F> Ask<'_, M, T, F> {
+    fn take_wait_key(&mut self) -> Option<WaitKey> {
+        self.more.as_mut()?.wait_key.take()
+    }
+
     /// Whether the request has been queued.
     #[cold]
     fn poll_wait(&mut self, cx: &mut Context<'_>) -> Result<Poll<()>, AskError> {
-        let Some(wait_key) = self.wait_key.take() else {
+        let Some(wait_key) = self.take_wait_key() else {
             return Ok(Poll::Ready(()));
         };
         let cell = &self.target.cell;
@@ -301,19 +313,25 @@ impl<M: Send + 'static, T: Send + 'static, F> Ask<'_, M, T, F> {
                 }
             }
             Poll::Pending => {
-                self.wait_key = Some(wait_key);
+                self.more.get_or_insert_default().wait_key = Some(wait_key);
                 return Ok(Poll::Pending);
             }
         };
-        self.answer = None;
+        *self.answer = None;
         Err(unsent(unsent_request, error))
     }
 
     #[cold]
-    fn poll_deadline(&mut self, deadline: Instant, cx: &mut Context<'_>) -> Poll<AskError> {
-        let timer = self
-            .timer
-            .get_or_insert_with(|| Box::pin(sleep_until(deadline)));
+    fn poll_deadline(&mut self, cx: &mut Context<'_>) -> Poll<AskError> {
+        let Some(More {
+            deadline: Some(deadline),
+            timer,
+            ..
+        }) = &mut *self.more
+        else {
+            return Poll::Pending;
+        };
+        let timer = timer.get_or_insert_with(|| Box::pin(sleep_until(*deadline)));
         timer.as_mut().poll(cx).map(|()| match self.give_up() {
             // It never got into the mailbox.
             Some(()) => AskError::Expired,
@@ -326,7 +344,7 @@ impl<M: Send + 'static, T: Send + 'static, F> Ask<'_, M, T, F> {
     fn give_up(&mut self) -> Option<()> {
         let answer = self.answer.take()?;
         let cell = &self.target.cell;
-        if let Some(wait_key) = self.wait_key.take()
+        if let Some(wait_key) = self.take_wait_key()
             && let Some(taken_back) = cell.queue.cancel_wait(&wait_key)
         {
             scope::discarding(AskError::Expired, || drop(taken_back));
@@ -335,13 +353,20 @@ impl<M: Send + 'static, T: Send + 'static, F> Ask<'_, M, T, F> {
         cell.discard_reply(answer);
         None
     }
+
+    #[cold]
+    #[inline(never)]
+    fn drop_all(&mut self) {
+        self.give_up();
+        *self.more = None;
+    }
 }
 
 impl<M: Send + 'static, T: Send + 'static, F> Drop for Ask<'_, M, T, F> {
-    #[inline]
+    #[inline(always)]
     fn drop(&mut self) {
-        if self.answer.is_some() {
-            self.give_up();
+        if self.answer.is_some() || self.more.is_some() {
+            self.drop_all();
         }
     }
 }
@@ -350,7 +375,10 @@ impl<M: Send + 'static, T: Send + 'static, F> fmt::Debug for Ask<'_, M, T, F> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Ask")
             .field("target", &self.target.path())
-            .field("deadline", &self.deadline)
+            .field(
+                "deadline",
+                &self.more.as_ref().and_then(|more| more.deadline),
+            )
             .finish_non_exhaustive()
     }
 }

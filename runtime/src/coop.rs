@@ -8,6 +8,7 @@
 use std::cell::Cell;
 
 use tokio::runtime::{Handle, RuntimeFlavor};
+use treewarden_base::local::LocalExt;
 
 /// How many messages may be told in a row on a thread that is alone: any more would only pile up, and leave the caches.
 const BUDGET: usize = 128;
@@ -24,15 +25,15 @@ thread_local! {
 /// Nothing has been told yet.
 #[inline]
 pub(crate) fn reset_budget() {
-    SPENT.set(0);
+    SPENT.store(0);
 }
 
 /// `count` messages were told, or handed back at once. True: the budget is spent, and [`must_yield`] is to be asked.
 #[inline(always)]
 pub(crate) fn spend(count: usize) -> bool {
-    let spent = SPENT.get() + count;
+    let spent = SPENT.load() + count;
     let is_spent = spent >= BUDGET;
-    SPENT.set(if is_spent { 0 } else { spent });
+    SPENT.store(if is_spent { 0 } else { spent });
     is_spent
 }
 
@@ -41,7 +42,7 @@ pub(crate) fn spend(count: usize) -> bool {
 pub(crate) fn must_yield() -> bool {
     let is_alone = Handle::try_current()
         .is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::CurrentThread);
-    let budgets = BUDGETS_SPENT.get() + 1;
+    let budgets = BUDGETS_SPENT.load() + 1;
     let must_yield = is_alone || budgets >= BUDGETS;
     BUDGETS_SPENT.set(if must_yield { 0 } else { budgets });
     must_yield

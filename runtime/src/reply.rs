@@ -1,6 +1,6 @@
 //! [`Reply`]: the right to answer one question, once.
 //!
-//! One small allocation for each ask, see `mailbox/answer`. A reply that is dropped unanswered tells the asker why, as
+//! One small slot for each ask, see `mailbox/answer`. A reply that is dropped unanswered tells the asker why, as
 //! far as the runtime knows (see `scope`).
 
 use std::{fmt, task::Waker};
@@ -48,6 +48,8 @@ impl<T: Send + 'static> Reply<T> {
             return self.refuse(AskError::CrashedWhileHandling);
         }
         self.right.answer(Ok(answer));
+        // It is used up: spares the handler a destructor.
+        std::mem::forget(self);
     }
 
     /// Answers with an error of the runtime, for those who pass asks on to somewhere else.

@@ -14,6 +14,7 @@ use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     sync::Arc,
 };
+use treewarden_base::local::LocalExt;
 
 use crate::{ask::AskError, cell::Core, coop, envelope::MessageContext, watchdog::WatchEntry};
 
@@ -52,7 +53,7 @@ pub(crate) struct Entered {
 pub(crate) fn enter(current: usize) -> Entered {
     coop::reset_budget();
     Entered {
-        outer: CURRENT.replace(current),
+        outer: CURRENT.swap(current),
     }
 }
 
@@ -60,19 +61,19 @@ pub(crate) fn enter(current: usize) -> Entered {
 pub(crate) fn enter_guest(guest: usize, context: Option<&Arc<MessageContext>>) -> Entered {
     match context {
         Some(context) => inherit(context),
-        None if INHERITS.get() => inherit_nothing(),
+        None if INHERITS.load() => inherit_nothing(),
         None => {}
     }
     Entered {
-        outer: CURRENT.replace(guest),
+        outer: CURRENT.swap(guest),
     }
 }
 
 impl Drop for Entered {
     #[inline]
     fn drop(&mut self) {
-        CURRENT.set(self.outer);
-        if INHERITS.get() {
+        CURRENT.store(self.outer);
+        if INHERITS.load() {
             inherit_nothing();
         }
     }
@@ -83,7 +84,7 @@ impl Drop for Entered {
 pub(crate) fn inherit(context: &Arc<MessageContext>) {
     // A monitor's message has a context for its slot's sake alone.
     if context.reservation.is_none() {
-        INHERITS.set(true);
+        INHERITS.store(true);
         INHERITED.set(Some(context.clone()));
     }
 }
@@ -92,7 +93,7 @@ pub(crate) fn inherit(context: &Arc<MessageContext>) {
 /// the handler leaves nothing behind.
 #[cold]
 pub(crate) fn inherit_nothing() {
-    INHERITS.set(false);
+    INHERITS.store(false);
     INHERITED.set(None);
 }
 
@@ -101,14 +102,14 @@ pub(crate) fn inherit_nothing() {
 pub(crate) fn replace_inherited(
     context: Option<Arc<MessageContext>>,
 ) -> Option<Arc<MessageContext>> {
-    INHERITS.set(context.is_some());
+    INHERITS.store(context.is_some());
     INHERITED.replace(context)
 }
 
 /// Whether asks inherit anything here.
 #[inline]
 pub(crate) fn inherits() -> bool {
-    INHERITS.get()
+    INHERITS.load()
 }
 
 /// What an ask inherits here.
@@ -121,14 +122,14 @@ pub(crate) fn inherited() -> Option<Arc<MessageContext>> {
 
 /// For handlers that may be given up, while they are polled.
 pub(crate) fn set_fence(fence: Option<Fence>) {
-    IS_FENCED.set(fence.is_some());
+    IS_FENCED.store(fence.is_some());
     FENCE.set(fence);
 }
 
 /// Whether the handler that runs on this thread was given up: the address belongs to another.
 #[inline]
 pub(crate) fn is_given_up() -> bool {
-    IS_FENCED.get()
+    IS_FENCED.load()
         && FENCE.with_borrow(|fence| {
             fence
                 .as_ref()
@@ -154,7 +155,7 @@ pub(crate) fn is_interrupted() -> bool {
 /// The address of the cell being polled on this thread, 0 if none is.
 #[inline]
 pub(crate) fn current() -> usize {
-    CURRENT.get()
+    CURRENT.load()
 }
 
 /// Whether an actor is being polled on this thread.
@@ -168,7 +169,7 @@ pub(crate) fn is_inside() -> bool {
 pub(crate) fn defer(call: impl FnOnce(&Core) + 'static) -> bool {
     let is_inside = is_inside();
     if is_inside {
-        IS_UNSETTLED.set(true);
+        IS_UNSETTLED.store(true);
         DEFERRED.with_borrow_mut(|deferred| deferred.push(Box::new(call)));
     }
     is_inside
@@ -180,19 +181,19 @@ pub(crate) fn run_deferred(core: &Core) {
     for call in DEFERRED.take() {
         call(core);
     }
-    IS_UNSETTLED.set(UNANSWERED.with_borrow(|unanswered| !unanswered.is_empty()));
+    IS_UNSETTLED.store(UNANSWERED.with_borrow(|unanswered| !unanswered.is_empty()));
 }
 
 #[inline]
 pub(crate) fn is_unsettled() -> bool {
-    IS_UNSETTLED.get()
+    IS_UNSETTLED.load()
 }
 
 /// Tells the askers of all replies that were dropped in this scope, and of those that are dropped because of that: an ask may
 /// have been passed on.
 #[cold]
 pub(crate) fn settle_unanswered(error: AskError) {
-    while IS_UNSETTLED.replace(false) {
+    while IS_UNSETTLED.swap(false) {
         for reply in UNANSWERED.take() {
             // It may call a function of the user's. The run loop is not to end with that.
             if catch_unwind(AssertUnwindSafe(|| reply(error))).is_err() {
@@ -201,7 +202,7 @@ pub(crate) fn settle_unanswered(error: AskError) {
         }
     }
     // For the end of the poll.
-    IS_UNSETTLED.set(DEFERRED.with_borrow(|deferred| !deferred.is_empty()));
+    IS_UNSETTLED.store(DEFERRED.with_borrow(|deferred| !deferred.is_empty()));
 }
 
 /// Runs `discard`, and tells `error` to the askers of what it drops.
@@ -223,7 +224,7 @@ pub(crate) fn abandon(reply: UnansweredReply) {
     match error {
         Some(error) => reply(error),
         None if is_inside() => {
-            IS_UNSETTLED.set(true);
+            IS_UNSETTLED.store(true);
             UNANSWERED.with_borrow_mut(|unanswered| unanswered.push(reply));
         }
         None => reply(AskError::NoReply),

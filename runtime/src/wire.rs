@@ -16,6 +16,7 @@ use serde::{
     Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned, de::Error as _,
     ser::Error as _,
 };
+use treewarden_base::local::LocalExt;
 
 use crate::{ask::AskError, reply::Reply};
 
@@ -52,10 +53,10 @@ pub fn ship<R>(export: Export, encode: impl FnOnce() -> R) -> R {
     impl Drop for Restore {
         #[inline]
         fn drop(&mut self) {
-            EXPORT.set(self.0);
+            EXPORT.store(self.0);
         }
     }
-    let _restore = Restore(EXPORT.replace(Some(export)));
+    let _restore = Restore(EXPORT.swap(Some(export)));
     encode()
 }
 
@@ -80,7 +81,7 @@ pub fn has_reply<R>(decode: impl FnOnce() -> R) -> (R, bool) {
 
 impl<T: DeserializeOwned + Send + 'static> Serialize for Reply<T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let Some(export) = EXPORT.get() else {
+        let Some(export) = EXPORT.load() else {
             return Err(S::Error::custom(
                 "a reply can only be serialized on its way to a remote actor",
             ));

@@ -7,16 +7,22 @@
 //!
 //! A run loop rests only when its signal has the waker of the task, and it has looked for orders and messages since.
 
-use std::{future::Future, sync::Arc};
+use std::{
+    future::Future,
+    marker::PhantomData,
+    pin::Pin,
+    ptr,
+    sync::Arc,
+    task::{Context as TaskContext, Poll},
+};
 
 use super::{
     Cell,
-    park::Suspend,
     run::{drop_actor, run},
     serve_guard::ServeGuard,
     starter::Starter,
 };
-use crate::{actor::Actor, exit::ExitReason, watchdog::Watch};
+use crate::{actor::Actor, exit::ExitReason, mailbox::prefetch_all, watchdog::Watch};
 
 /// What outlasts a rest. Its drop ends the address, also when the task is dropped with its runtime.
 pub(super) struct Address<A: Actor, S, W: Watch> {
@@ -63,13 +69,51 @@ where
     });
     async move {
         loop {
-            Box::pin(run(&mut address)).await;
+            run_in_box(&mut address).await;
             if address.phase == Phase::Over {
                 return;
             }
-            Suspend::default().await;
+            Rest::of(&address.cell).await;
         }
     }
+}
+
+/// Sleeps until the task is woken. By then the address and its cell lie far away, so the cell is fetched beside the address, and not after it.
+struct Rest<M> {
+    /// Where the cell is, which is even; one more once it has slept. The smallest task has room for one word.
+    cell_at: usize,
+    _cell: PhantomData<fn(M)>,
+}
+
+impl<M> Rest<M> {
+    fn of(cell: &Cell<M>) -> Self {
+        Self {
+            cell_at: cell.address(),
+            _cell: PhantomData,
+        }
+    }
+}
+
+impl<M> Future for Rest<M> {
+    type Output = ();
+
+    #[inline]
+    fn poll(mut self: Pin<&mut Self>, _: &mut TaskContext<'_>) -> Poll<()> {
+        if self.cell_at & 1 == 0 {
+            self.cell_at += 1;
+            return Poll::Pending;
+        }
+        prefetch_all(ptr::without_provenance::<Cell<M>>(self.cell_at - 1));
+        Poll::Ready(())
+    }
+}
+
+/// Not inlined, so that no poll but the first has a frame as large as the run loop.
+#[inline(never)]
+fn run_in_box<A: Actor, S: Starter<A>, W: Watch>(
+    address: &mut Address<A, S, W>,
+) -> Pin<Box<impl Future<Output = ()> + Send>> {
+    Box::pin(run(address))
 }
 
 impl<A: Actor, S, W: Watch> Drop for Address<A, S, W> {

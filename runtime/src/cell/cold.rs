@@ -43,6 +43,8 @@ pub(super) mod mark {
     pub(super) const ENDED_BY_SHUTDOWN: u8 = 1 << 3;
     /// It has had tasks.
     pub(super) const HAS_TASKS: u8 = 1 << 4;
+    /// It has had a stash.
+    pub(super) const HAS_STASH: u8 = 1 << 5;
 }
 
 /// See the [module](self). Each address in a tree has it, so what few of those need lies in a box of its own.
@@ -302,16 +304,20 @@ impl Core {
     }
 
     pub(crate) fn has_stash(&self) -> bool {
-        self.cold().is_some_and(|cold| {
-            let colder = cold.colder.as_ref();
-            colder.is_some_and(|colder| colder.stash.is_some())
-        })
+        self.is_marked(mark::HAS_STASH)
+            && self.cold().is_some_and(|cold| {
+                let colder = cold.colder.as_ref();
+                colder.is_some_and(|colder| colder.stash.is_some())
+            })
     }
 
     /// The lock of what few addresses have, at the stash.
     pub(crate) fn stash(&self) -> impl DerefMut<Target = Option<Box<dyn Any + Send>>> {
         let mut cold = self.make_cold();
         cold.colder();
+        if !self.is_marked(mark::HAS_STASH) {
+            self.marks.fetch_or(mark::HAS_STASH, Ordering::SeqCst);
+        }
         StashGuard(cold)
     }
 

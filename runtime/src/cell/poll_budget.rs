@@ -15,8 +15,10 @@ pub(super) const POLL_MESSAGES_MAX: u8 = 128;
 const POLL_MESSAGES_PER_LOOK: u8 = 32;
 /// How long one poll goes on, at the granularity of the looks.
 pub(super) const POLL_TIME_MAX_US: u32 = 1000;
-/// After how many polls an actor tries whether there are more messages, if it is new or had several of late. Else it takes 255.
-const POLLS_TO_TRY_SOON: u8 = 16;
+/// After how many polls an actor tries whether there are more messages, if it is new or had several of late.
+const POLLS_TO_TRY_SOON: u16 = 16;
+/// After each try in vain it takes four times as many, up to so many: a try calls a sleeping worker, which takes as long as a hundred messages.
+const POLLS_TO_TRY_MAX: u16 = 4096;
 /// How often in a row others go first before the actor sleeps all the same.
 const YIELDS_MAX: u8 = 16;
 
@@ -31,7 +33,9 @@ pub(super) struct PollBudget {
     /// A power of two.
     messages_per_look: u8,
     /// How many polls with a single message are left until it [tries](PollBudget::expects_more) whether there are more.
-    polls_to_try: u8,
+    polls_to_try: u16,
+    /// How many it were after the last try.
+    polls_between_tries: u16,
     /// How often in a row others may still go first.
     yields_left: u8,
     /// When its first message was begun, or the clock was looked at first; see [`micros_now`].
@@ -46,6 +50,7 @@ impl PollBudget {
             messages_max,
             messages_per_look: 1,
             polls_to_try: POLLS_TO_TRY_SOON,
+            polls_between_tries: POLLS_TO_TRY_SOON,
             yields_left: YIELDS_MAX,
             began_us: None,
         }
@@ -102,6 +107,7 @@ impl PollBudget {
     pub(super) fn expects_more(&mut self) -> bool {
         if self.messages > 1 {
             self.polls_to_try = POLLS_TO_TRY_SOON;
+            self.polls_between_tries = POLLS_TO_TRY_SOON;
             let expects = self.yields_left > 0;
             self.yields_left = match expects {
                 true => self.yields_left - 1,
@@ -113,7 +119,8 @@ impl PollBudget {
         self.polls_to_try -= 1;
         let tries = self.polls_to_try == 0;
         if tries {
-            self.polls_to_try = u8::MAX;
+            self.polls_between_tries = (4 * self.polls_between_tries).min(POLLS_TO_TRY_MAX);
+            self.polls_to_try = self.polls_between_tries;
         }
         tries
     }
@@ -210,10 +217,11 @@ mod tests {
     #[test]
     fn who_has_one_message_at_a_time_tries_it_now_and_then() {
         let mut budget = PollBudget::first(POLL_MESSAGES_MAX);
-        assert_eq!(polls_to_try(&mut budget), 16);
-        assert_eq!(polls_to_try(&mut budget), 255, "it was in vain");
-        assert_eq!(polls_to_try(&mut budget), 255);
+        for polls in [16, 64, 256, 1024, 4096, 4096] {
+            assert_eq!(polls_to_try(&mut budget), polls, "it was in vain");
+        }
         assert!(poll_with(&mut budget, 64));
         assert_eq!(polls_to_try(&mut budget), 16, "there were more");
+        assert_eq!(polls_to_try(&mut budget), 64);
     }
 }

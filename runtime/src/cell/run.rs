@@ -50,7 +50,7 @@ where
         phase,
     } = address;
     let cell = &*cell;
-    prefetch_all(&**cell);
+    prefetch_all(Arc::as_ptr(cell));
     let mut serving = ServeGuard::begin(cell, watch);
     let mut restarts_since_us = None;
     loop {
@@ -152,7 +152,12 @@ where
             }
             serving.report_start();
         }
-        let mut reason = match Guarded::new(cell, serve(serving, &mut instance)).await {
+        // Whoever is woken from a rest only to stop needs no loop over messages.
+        let ended = match serving.plain_stop() {
+            Some(reason) => Ended::Returned(Ok(Some(reason))),
+            None => Guarded::new(cell, serve(serving, &mut instance)).await,
+        };
+        let mut reason = match ended {
             Ended::Returned(Ok(None)) => return Outcome::Rests,
             Ended::Returned(Ok(Some(reason))) => reason,
             Ended::Returned(Err(Interrupted::Failed(error))) => failed::<A>(error),

@@ -268,6 +268,16 @@ impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
         Next::PassOver
     }
 
+    /// Why it ends, if a stop is ordered and nothing that would come before it.
+    #[inline]
+    pub(super) fn plain_stop(&self) -> Option<ExitReason> {
+        match self.cell.core.orders() {
+            order::STOP => Some(ExitReason::Normal),
+            order::SHUTDOWN => Some(ExitReason::Shutdown),
+            _ => None,
+        }
+    }
+
     fn ordered_exit(&self) -> ExitReason {
         if let Some(failure) = self.cell.core.take_failure() {
             ExitReason::Failed(failure)

@@ -32,10 +32,12 @@
 #![allow(unsafe_code)]
 
 use std::marker::PhantomData;
+use std::mem::ManuallyDrop;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::ptr::{self, NonNull};
 use std::task::{Poll, Waker};
 
+use super::spare_box;
 use super::sync::atomic::{AtomicPtr, AtomicU8, Ordering::*};
 use super::sync::{Backoff, UnsafeCell};
 
@@ -66,13 +68,15 @@ type Call<V> = Box<dyn FnOnce(V) + Send>;
 /// A right, and where its answer comes out. `asker` is woken by the answer, unless the asker [polls](Answer::poll) with another waker.
 #[inline]
 pub(crate) fn channel<V>(asker: Waker) -> (Right<V>, Answer<V>) {
-    let slot = NonNull::from(Box::leak(Box::new(AnswerCell {
+    let memory = spare_box::take();
+    let cell = AnswerCell {
         state: AtomicU8::new(WAKER),
         value: UnsafeCell::new(None),
         waker: UnsafeCell::new(Some(asker)),
         #[cfg(treewarden_loom)]
         _allocation: loom::alloc::Track::new(()),
-    })));
+    };
+    let slot = NonNull::from(Box::leak(Box::write(memory, cell)));
     (Right::of(slot.as_ptr()), Answer { slot })
 }
 
@@ -292,12 +296,19 @@ impl<V> Answer<V> {
     }
 
     /// The answer; `None`: there is none, or it has been taken.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn poll(&mut self, waker: &Waker) -> Poll<Option<V>> {
         match self.slot().state.load(Acquire) {
-            FILLED => Poll::Ready(self.take_filled()),
+            // SAFETY: in FILLED the value is ours, and the acquiring load made it visible.
+            FILLED => Poll::Ready(self.slot().value.with_mut(|cell| unsafe { (*cell).take() })),
             state => self.poll_unfilled(state, waker),
         }
+    }
+
+    /// The same as its drop, in place: for who has got the answer.
+    #[inline(always)]
+    pub(crate) fn end(self) {
+        ManuallyDrop::new(self).let_go();
     }
 
     #[cold]
@@ -383,10 +394,20 @@ impl<V> Answer<V> {
     /// # Safety
     ///
     /// FILLED was seen, with acquire, and the answer is not used again.
-    #[inline]
+    #[inline(always)]
     unsafe fn free(&mut self) {
         // SAFETY: FILLED was the replier's last access, and the slot came from a box.
-        drop(unsafe { Box::from_raw(self.slot.as_ptr()) });
+        spare_box::give_back(unsafe { Box::from_raw(self.slot.as_ptr()) });
+    }
+
+    /// Only as the last that is done with it.
+    #[inline(always)]
+    fn let_go(&mut self) {
+        match self.slot().state.load(Acquire) {
+            // SAFETY: just seen, and this is the end.
+            FILLED => unsafe { self.free() },
+            _ => self.abandon(),
+        }
     }
 
     /// The drop of an asker that does not wait for its answer.
@@ -427,10 +448,6 @@ impl<V> Answer<V> {
 impl<V> Drop for Answer<V> {
     #[inline]
     fn drop(&mut self) {
-        match self.slot().state.load(Acquire) {
-            // SAFETY: just seen, and this is the end.
-            FILLED => unsafe { self.free() },
-            _ => self.abandon(),
-        }
+        self.let_go();
     }
 }

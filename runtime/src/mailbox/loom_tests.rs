@@ -525,6 +525,22 @@ fn loom_an_answer_reaches_a_sleeping_asker() {
 }
 
 #[test]
+fn loom_the_memory_of_an_answer_serves_the_next_while_its_replier_still_runs() {
+    check_answer(|mut right, mut answer, value| {
+        let replier = thread::spawn(move || right.answer(value));
+        assert_eq!(wait_for(&mut answer), Some(7));
+        let at = answer.at();
+        answer.end();
+        let (right, mut answer) = channel::<Counted>(Waker::noop().clone());
+        assert_eq!(answer.at(), at);
+        join_all([replier]);
+        assert!(answer.poll(Waker::noop()).is_pending());
+        drop(right);
+        assert_eq!(wait_for(&mut answer), None);
+    });
+}
+
+#[test]
 fn loom_a_dropped_right_reaches_a_sleeping_asker() {
     check_answer(|right, mut answer, value| {
         let replier = thread::spawn(move || drop((right, value)));

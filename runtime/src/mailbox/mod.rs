@@ -3,6 +3,7 @@
 //! | file | subject |
 //! |---|---|
 //! | `answer` | the slot that the answer of an ask goes through; unsafe code |
+//! | `spare_box` | the memory of the last such slot, for the next; unsafe code |
 //! | `message_header` | what lies beside a message: its context, or a hint; unsafe code |
 //! | `config` | [`Mailbox`]: capacity, weight and policy, as the user says them |
 //! | `policy` | [`Overflow`], [`OverflowPolicy`]: what a full mailbox does |
@@ -59,6 +60,7 @@ mod prefetch;
 mod queue;
 mod signal;
 mod sojourn;
+mod spare_box;
 mod sync;
 mod wait;
 

@@ -15,11 +15,11 @@ pub(super) fn prefetch<T>(at: *const T) {
     let _ = at;
 }
 
-/// Fetches all cache lines of a value side by side: where atomic operations lie between their uses, one would wait for the other.
+/// Fetches all cache lines of a value, which need not be there, side by side: where atomic operations lie between their uses, one would wait for the other.
 #[inline(always)]
-pub(crate) fn prefetch_all<T>(value: &T) {
+pub(crate) fn prefetch_all<T>(value: *const T) {
     const LINE: usize = 64;
-    let first = std::ptr::from_ref(value).cast::<u8>();
+    let first = value.cast::<u8>();
     for line in 0..=size_of::<T>().div_ceil(LINE) {
         prefetch(first.wrapping_add((line * LINE).min(size_of::<T>())));
     }

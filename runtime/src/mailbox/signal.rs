@@ -30,6 +30,7 @@
 use std::cell::Cell;
 use std::mem::MaybeUninit;
 use std::task::Waker;
+use treewarden_base::local::LocalExt;
 
 use super::sync::atomic::{AtomicU8, Ordering::Acquire, Ordering::Relaxed, Ordering::SeqCst};
 use super::sync::{Mutex, UnsafeCell, dekker, lock};
@@ -45,7 +46,7 @@ thread_local! {
 /// Whether this thread has woken a consumer since it was asked last. It may decide who runs first, and nothing else.
 #[inline]
 pub(crate) fn take_has_woken() -> bool {
-    HAS_WOKEN.replace(false)
+    HAS_WOKEN.swap(false)
 }
 
 /// See the [module](self).
@@ -101,7 +102,7 @@ impl Signal {
     /// Wakes the consumer's task, whatever it is doing.
     #[inline]
     pub(crate) fn wake(&self) {
-        HAS_WOKEN.set(true);
+        HAS_WOKEN.store(true);
         dekker();
         match self.state.load(SeqCst) {
             NOBODY => {}

@@ -30,6 +30,7 @@ use tokio::{
     runtime::{Handle, RuntimeFlavor, RuntimeMetrics},
     task::coop::{RestoreOnPending, has_budget_remaining, poll_proceed},
 };
+use treewarden_base::local::LocalExt;
 
 use crate::mailbox::take_has_woken;
 
@@ -87,15 +88,15 @@ impl<F: Future> Future for SpendsCoopBudget<F> {
 /// Nothing else is polled in this poll of the task.
 #[inline]
 fn end_poll() {
-    if IS_ALONE.get() {
+    if IS_ALONE.load() {
         return;
     }
     let wakes_an_actor = take_has_woken();
-    let place = PLACE.get();
+    let place = PLACE.load();
     if wakes_an_actor && place < POLLS_IN_A_ROW_MAX {
-        return PLACE.set(place + 1);
+        return PLACE.store(place + 1);
     }
-    PLACE.set(if wakes_an_actor { 1 } else { UNKNOWN });
+    PLACE.store(if wakes_an_actor { 1 } else { UNKNOWN });
     end_row();
 }
 
@@ -118,7 +119,7 @@ impl Worker {
         let runtime = runtime.filter(|it| it.runtime_flavor() != RuntimeFlavor::CurrentThread);
         let metrics = runtime.map(|runtime| runtime.metrics());
         let metrics = metrics.filter(|metrics| metrics.num_workers() > 1);
-        IS_ALONE.set(metrics.is_none());
+        IS_ALONE.store(metrics.is_none());
         Some(Self {
             metrics: metrics?,
             sleeper: 0,
@@ -143,7 +144,10 @@ impl Worker {
             self.polls_as_asleep -= 1;
             return true;
         }
-        self.sleeper = (self.sleeper + 1) % self.metrics.num_workers();
+        self.sleeper += 1;
+        if self.sleeper == self.metrics.num_workers() {
+            self.sleeper = 0;
+        }
         false
     }
 
@@ -155,8 +159,9 @@ impl Worker {
             let Poll::Ready(unit) = poll_proceed(&mut cx) else {
                 return;
             };
+            // At once: by way of the stack it is written in two parts and read as one, which processors are slow at.
+            let unit = self.last_unit.insert(unit);
             if !has_budget_remaining() {
-                self.last_unit = Some(unit);
                 return;
             }
             unit.made_progress();
@@ -222,7 +227,7 @@ mod tests {
             loop {
                 let woken = actor.clone();
                 let row = tokio::spawn(async move {
-                    PLACE.set(1);
+                    PLACE.store(1);
                     [(); 3].map(|()| {
                         woken.cell.queue.signal().wake();
                         end_poll();
