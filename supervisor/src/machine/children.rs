@@ -394,7 +394,9 @@ impl<H, R> Children<H, R> {
             NONE => self.last = earlier,
             later => self.slots[later as usize].earlier = earlier,
         }
-        self.by_id.remove(&child.spec.id);
+        if self.ids_are_unique {
+            self.by_id.remove(&child.spec.id);
+        }
         self.len -= 1;
         self.supervisors -= usize::from(child.spec.role == ChildRole::Supervisor);
         Some(child)

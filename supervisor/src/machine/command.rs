@@ -145,6 +145,7 @@ pub enum Command<H, R> {
 
 impl<H, R> Command<H, R> {
     /// The same command with another handle; `None` if there is none.
+    #[inline(always)]
     pub(super) fn try_map_handle<G>(
         self,
         other: impl FnOnce(H) -> Option<G>,

@@ -374,6 +374,7 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     /// The next thing to do; `None` when all has been said until the next event.
+    #[inline(always)]
     pub fn poll_command(&mut self) -> Option<Command<H, R>> {
         let command = self.commands.pop_front()?;
         command.try_map_handle(|Removed| Some(self.removed.pop_front()?.1.handle))
