@@ -63,14 +63,24 @@ pub struct Payload {
 }
 
 impl Payload {
-    #[inline]
-    pub(crate) fn new(bytes_max: usize) -> Self {
-        Self {
-            encoded: spare().into(),
-            left: bytes_max,
-            bytes_max,
+    /// An empty one: the last that this thread has [given back](Self::give_back), as a rule.
+    #[inline(always)]
+    pub(crate) fn new(bytes_max: usize) -> Box<Self> {
+        // A thread that ends has none.
+        let spare = SPARE.try_with(Cell::take).unwrap_or_default();
+        let mut payload = spare.unwrap_or_else(Self::fresh);
+        (payload.left, payload.bytes_max) = (bytes_max, bytes_max);
+        payload
+    }
+
+    #[cold]
+    fn fresh() -> Box<Self> {
+        Box::new(Self {
+            encoded: Encoded::default(),
+            left: 0,
+            bytes_max: 0,
             is_full: false,
-        }
+        })
     }
 
     /// Appends bytes.
@@ -101,6 +111,7 @@ impl Payload {
     }
 
     /// Appends bytes which may lie where they can stay.
+    #[inline(never)]
     fn extend_long(&mut self, bytes: &[u8]) -> Result<(), CodecError> {
         match leaving(bytes) {
             Some(shared) => self.extend_shared(shared),
@@ -150,10 +161,14 @@ impl Payload {
         is_short.then_some(bytes)
     }
 
-    /// It was copied to where it is written from: the next message can have its memory.
-    #[inline]
-    pub(crate) fn recycle(&mut self) {
-        recycle(std::mem::take(&mut self.encoded.bytes));
+    /// Its bytes were copied or taken, if they are needed: the next message can have its memory.
+    #[inline(always)]
+    pub(crate) fn give_back(mut self: Box<Self>) {
+        let Encoded { bytes, pieces } = &mut self.encoded;
+        if !self.is_full && pieces.is_empty() && bytes.capacity() <= SPARE_BYTES_MAX {
+            bytes.clear();
+            let _ = SPARE.try_with(|spare| spare.set(Some(self)));
+        }
     }
 
     pub(crate) fn take_encoded(&mut self) -> Result<Encoded, CodecError> {
@@ -185,23 +200,15 @@ impl io::Write for Payload {
 const SPARE_BYTES_MAX: usize = 16 * 1024;
 
 thread_local! {
-    /// The buffer of the last message that was sent from this thread: most messages need none of their own.
-    static SPARE: Cell<Vec<u8>> = const { Cell::new(Vec::new()) };
-}
-
-#[inline]
-fn spare() -> Vec<u8> {
-    // A thread that ends has none.
-    SPARE.try_with(Cell::take).unwrap_or_default()
+    /// That of the last message that was sent from this thread, empty: most messages need no memory of their own.
+    static SPARE: Cell<Option<Box<Payload>>> = const { Cell::new(None) };
 }
 
 /// Keeps the buffer of a message that was copied to where it is written from.
-#[inline]
-pub(crate) fn recycle(mut bytes: Vec<u8>) {
-    if bytes.capacity() <= SPARE_BYTES_MAX {
-        bytes.clear();
-        let _ = SPARE.try_with(|spare| spare.set(bytes));
-    }
+pub(crate) fn recycle(bytes: Vec<u8>) {
+    let mut payload = Payload::new(0);
+    payload.encoded.bytes = bytes;
+    payload.give_back();
 }
 
 /// Reads a value in postcard's encoding, which has to be all of `bytes`.
@@ -209,6 +216,7 @@ pub(crate) fn recycle(mut bytes: Vec<u8>) {
 /// # Errors
 ///
 /// [`CodecError::Failed`].
+#[inline]
 pub fn from_postcard<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
     match postcard::take_from_bytes(bytes) {
         Ok((value, [])) => Ok(value),
@@ -255,11 +263,13 @@ impl postcard::ser_flavors::Flavor for Appending<'_> {
         extended.map_err(|_| postcard::Error::SerializeBufferFull)
     }
 
-    #[inline]
+    #[inline(always)]
     fn try_extend(&mut self, bytes: &[u8]) -> postcard::Result<()> {
-        let extended = match bytes.len() < UNCOPIED_BYTES {
-            true => self.0.extend(bytes),
-            false => self.0.extend_long(bytes),
+        let extended = match *bytes {
+            // Most numbers and lengths, without a call to copy them.
+            [byte] => self.0.extend(&[byte]),
+            _ if bytes.len() < UNCOPIED_BYTES => self.0.extend(bytes),
+            _ => self.0.extend_long(bytes),
         };
         extended.map_err(|_| postcard::Error::SerializeBufferFull)
     }

@@ -2,7 +2,7 @@
 //!
 //! Both sides begin with [`Window::INITIAL`], so that nothing has to be asked before the first message. The receiver adds
 //! to it what its window is larger. The sender spends; the receiver gives back what the mailbox has taken, in portions of
-//! a quarter of a window. A message may be sent while at least one message *and* at least one byte of credit is left: the last
+//! a quarter of a window or 256 messages. A message may be sent while at least one message *and* at least one byte of credit is left: the last
 //! one may bring the bytes below zero, so that a message longer than the window is not stuck.
 //!
 //! Two give back at the receiver, the reader and the forwarder, each with an account of its own, so that they need no lock for
@@ -27,6 +27,9 @@ impl Window {
         bytes: 64 * 1024,
     };
 }
+
+/// Credit that is held back is missing from the window, and a fast sender of short messages uses all of that.
+const PORTION_MESSAGES_MAX: u32 = 256;
 
 /// More arrived than was granted: the other side does not keep the rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -87,7 +90,7 @@ impl ReceiveCredit {
         let is_any = extra.messages > 0 || extra.bytes > 0;
         let returns = Returns {
             portion: Window {
-                messages: window.messages / 4,
+                messages: (window.messages / 4).min(PORTION_MESSAGES_MAX),
                 bytes: window.bytes / 4,
             },
             taken: Window {
@@ -197,6 +200,17 @@ mod tests {
         assert_eq!((messages, bytes), (1, 1_000_000));
         let (messages, bytes) = check(window, (0..1000).map(|i| i * 7919 % 5000));
         assert!(messages <= 100 && bytes <= 105_000, "{messages} {bytes}");
+    }
+
+    #[test]
+    fn credit_comes_back_by_quarters_and_no_later_than_after_256_messages() {
+        for (messages, portion) in [(100, 25), (1024, 256), (4096, 256)] {
+            let bytes = 1 << 20;
+            let (_, mut returns, _) = ReceiveCredit::new(Window { messages, bytes });
+            let grants = (0..1000).filter_map(|_| returns.take(1, 1));
+            let grants: Vec<_> = grants.map(|grant| grant.messages).collect();
+            assert_eq!(grants, vec![portion; 1000 / portion as usize]);
+        }
     }
 
     #[test]

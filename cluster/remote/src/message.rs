@@ -12,6 +12,7 @@ use std::{
 
 use serde::{Serialize, de::DeserializeOwned};
 use tokio::time::Instant;
+use treewarden_base::local::LocalExt;
 use treewarden_runtime::{
     AskError, Criticality, MessageContext,
     wire::{self, ReplySink},
@@ -57,6 +58,7 @@ pub trait RemoteMessage: Serialize + DeserializeOwned + Send + 'static {
     /// # Errors
     ///
     /// [`CodecError`]; the message is handed back to its sender.
+    #[inline]
     fn encode(&self, out: &mut Payload) -> Result<(), CodecError> {
         out.postcard(self)
     }
@@ -66,6 +68,7 @@ pub trait RemoteMessage: Serialize + DeserializeOwned + Send + 'static {
     /// # Errors
     ///
     /// [`CodecError`]; the message is counted, and its sender is told.
+    #[inline]
     fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         from_postcard(bytes)
     }
@@ -177,23 +180,42 @@ fn export(sink: ReplySink) -> u64 {
         note: None,
     };
     EXPORTED.with_borrow_mut(|exported| exported.push(Exported { number, sink }));
-    EXPORTED_COUNT.set(EXPORTED_COUNT.get() + 1);
+    EXPORTED_COUNT.store(EXPORTED_COUNT.load() + 1);
     number
 }
 
 /// Takes the replies that have left since there were `count`.
 #[cold]
 fn exported_since(count: usize) -> Vec<Exported> {
-    EXPORTED_COUNT.set(count);
+    EXPORTED_COUNT.store(count);
     EXPORTED.with_borrow_mut(|exported| exported.split_off(count))
 }
 
-/// A message that has been encoded. The replies that have left it meanwhile wait on this thread; if this is dropped, after a panic, their askers hear that there will
-/// be no answer.
+/// A message that is being encoded.
 struct Encoding {
-    payload: Payload,
+    payload: Box<Payload>,
+    replies: Leaving,
+}
+
+/// The replies that have left a message wait on this thread. If this is dropped with them, after a panic, their askers hear that there will be no answer.
+struct Leaving {
     /// How many replies of other messages waited before.
-    exported: usize,
+    before: usize,
+}
+
+impl Leaving {
+    #[inline(always)]
+    fn are_any(&self) -> bool {
+        EXPORTED_COUNT.load() != self.before
+    }
+
+    #[inline(always)]
+    fn take(&self) -> Vec<Exported> {
+        match self.are_any() {
+            true => exported_since(self.before),
+            false => Vec::new(),
+        }
+    }
 }
 
 impl Encoding {
@@ -201,7 +223,9 @@ impl Encoding {
     fn begin(bytes_max: usize) -> Self {
         Self {
             payload: Payload::new(bytes_max),
-            exported: EXPORTED_COUNT.get(),
+            replies: Leaving {
+                before: EXPORTED_COUNT.load(),
+            },
         }
     }
 
@@ -210,26 +234,15 @@ impl Encoding {
         wire::ship(export, || message.encode(&mut self.payload))
     }
 
-    #[inline(always)]
-    fn has_replies(&self) -> bool {
-        EXPORTED_COUNT.get() != self.exported
-    }
-
     fn finish(
-        &mut self,
+        mut self,
         written: Result<(), CodecError>,
         context: Option<MessageContext>,
         note: Option<Note>,
     ) -> Result<Outgoing, CodecError> {
-        let replies = match self.has_replies() {
-            true => exported_since(self.exported),
-            false => Vec::new(),
-        };
-        match self
-            .payload
-            .take_encoded()
-            .and_then(|bytes| written.map(|()| bytes))
-        {
+        let (replies, encoded) = (self.replies.take(), self.payload.take_encoded());
+        self.payload.give_back();
+        match encoded.and_then(|bytes| written.map(|()| bytes)) {
             Ok(payload) => {
                 let is_plain = context.is_none() && replies.is_empty();
                 let cold = (!is_plain).then(|| Cold::new(context, replies, note));
@@ -243,11 +256,11 @@ impl Encoding {
     }
 }
 
-impl Drop for Encoding {
+impl Drop for Leaving {
     #[inline(always)]
     fn drop(&mut self) {
-        if self.has_replies() {
-            drop(exported_since(self.exported));
+        if self.are_any() {
+            drop(self.take());
         }
     }
 }
@@ -277,10 +290,12 @@ pub(crate) fn encode_plain<M: RemoteMessage, R>(
     let mut encoding = Encoding::begin(payload_bytes_max);
     let written = encoding.write(&message);
     if written.is_ok()
-        && !encoding.has_replies()
+        && !encoding.replies.are_any()
         && let Some(sent) = encoding.payload.as_short().and_then(send)
     {
-        encoding.payload.recycle();
+        encoding.payload.give_back();
+        // There are none to drop.
+        std::mem::forget(encoding.replies);
         hand_over(message);
         return sent;
     }
@@ -424,6 +439,25 @@ mod tests {
         };
         assert_eq!(encoded(99), Ok(100));
         assert_eq!(encoded(100), Err(CodecError::TooLarge { bytes_max: 100 }));
+    }
+
+    #[test]
+    fn nothing_of_a_message_is_left_for_the_next_however_it_ended() {
+        let text = |length| Text("x".repeat(length));
+        let sent = |length, bytes_max, is_taken: bool| {
+            let send = |short: &[u8]| is_taken.then_some(Ok(short.len()));
+            let otherwise = |_, outgoing: Result<Outgoing, _>| Ok(outgoing?.payload.len());
+            encode_plain(text(length), bytes_max, send, otherwise)
+        };
+        for (length, bytes_max, is_taken, expected) in [
+            (9, 100, true, Ok(10)),
+            (9, 100, false, Ok(10)),
+            (9, 5, true, Err(CodecError::TooLarge { bytes_max: 5 })),
+            (20_000, 30_000, true, Ok(20_003)),
+        ] {
+            assert_eq!(sent(length, bytes_max, is_taken), expected);
+            assert_eq!(sent(50, 51, true), Ok(51));
+        }
     }
 
     #[derive(Serialize, serde::Deserialize)]

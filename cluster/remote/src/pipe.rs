@@ -4,13 +4,15 @@
 //! the lock of its [peer](super::peer), so that a message is charged and queued in one step.
 
 use std::{
+    future::poll_fn,
     io::{self, IoSlice},
+    pin::Pin,
     sync::{Arc, Mutex},
     time::Duration,
 };
 
 use tokio::{
-    io::AsyncWriteExt,
+    io::{AsyncWrite, AsyncWriteExt},
     sync::{Notify, watch},
     time::timeout,
 };
@@ -151,7 +153,12 @@ async fn write(
         };
         while !rest.is_empty() {
             let next = &rest[..rest.len().min(SLICES_AT_ONCE)];
-            match alarm.before(silent, half.write_vectored(next)).await {
+            let written = poll_fn(|cx| match next {
+                // The operating system has a shorter way for that.
+                [only] => Pin::new(&mut half).poll_write(cx, only),
+                _ => Pin::new(&mut half).poll_write_vectored(cx, next),
+            });
+            match alarm.before(silent, written).await {
                 Some(Ok(0)) => return io::Error::from(io::ErrorKind::WriteZero).into(),
                 Some(Ok(written)) => IoSlice::advance_slices(&mut rest, written),
                 Some(Err(error)) => return error.into(),

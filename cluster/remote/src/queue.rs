@@ -39,9 +39,12 @@ impl Queue {
     }
 
     /// Queues a short message without a context. False: the queue has ended.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn push_short(&mut self, channel: u32, message: &[u8]) -> bool {
-        self.push_by(|outbox| outbox.push_short(channel, message))
+        self.push_by(
+            #[inline(always)]
+            |outbox| outbox.push_short(channel, message),
+        )
     }
 
     /// Queues a message without a context that is no longer than a fragment. False: the queue has ended.

@@ -17,6 +17,7 @@ use tokio::{
     task::coop,
     time::{Instant, timeout_at},
 };
+use treewarden_base::local::LocalExt;
 use treewarden_runtime::{
     AskError, Deliver, MessageContext, Recipient, RecipientTell, Reply, TellError,
 };
@@ -221,7 +222,7 @@ thread_local! {
 }
 
 /// So many small messages are as much work as whatever else takes one unit of a task's turn.
-const MESSAGES_A_UNIT: usize = 8;
+const MESSAGES_A_UNIT: usize = 4;
 /// So many bytes weigh as much as one more message.
 const BYTES_A_MESSAGE: usize = 256;
 
@@ -229,12 +230,10 @@ const BYTES_A_MESSAGE: usize = 256;
 /// deal when it comes.
 #[inline]
 fn is_turn_over(bytes: usize) -> bool {
-    SENT.with(|sent| {
-        let now = sent.get() + 1 + bytes / BYTES_A_MESSAGE;
-        let is_over = now >= MESSAGES_A_UNIT;
-        sent.set(if is_over { 0 } else { now });
-        is_over
-    })
+    let now = SENT.load() + 1 + bytes / BYTES_A_MESSAGE;
+    let is_over = now >= MESSAGES_A_UNIT;
+    SENT.store(if is_over { 0 } else { now });
+    is_over
 }
 
 fn tell_error<M>(unsent: Unsent, message: M) -> RemoteTellError<M> {
@@ -415,7 +414,8 @@ impl<M> Future for RemoteTell<'_, M> {
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         match self.stage {
             Stage::Sent => {
-                self.stage = Stage::Taken;
+                // There is nothing to drop.
+                std::mem::forget(std::mem::replace(&mut self.stage, Stage::Taken));
                 Poll::Ready(Ok(()))
             }
             _ => self.poll_slow(cx),

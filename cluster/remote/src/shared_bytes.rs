@@ -84,7 +84,11 @@ impl<'de> Deserialize<'de> for SharedBytes {
                 f.write_str("bytes")
             }
 
+            #[inline]
             fn visit_bytes<E: Error>(self, bytes: &[u8]) -> Result<Bytes, E> {
+                if bytes.len() < UNCOPIED_BYTES {
+                    return Ok(Box::<[u8]>::from(bytes).into());
+                }
                 let kept = owner_of(bytes, &ARRIVED, 2);
                 Ok(kept.unwrap_or_else(|| Bytes::copy_from_slice(bytes)))
             }

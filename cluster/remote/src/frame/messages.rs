@@ -100,6 +100,7 @@ pub(crate) struct Run {
 
 impl Run {
     /// Begins a frame at the end of `out`. It is one when a message was [pushed](Self::push).
+    #[inline(never)]
     pub(crate) fn begin(out: &mut Vec<u8>, channel: u32) -> Self {
         let begin = out.len();
         out.extend_from_slice(&[0, 0, 0, 0, FRAMING, TELLS, 0, 0]);

@@ -14,6 +14,7 @@
 
 mod locked;
 mod numbered;
+mod places;
 mod state;
 mod target;
 
@@ -376,7 +377,7 @@ impl Peer {
                 let mut aftermath = Aftermath::default();
                 let mut state = self.locked();
                 if let Some(&slot) = state.slot_of_number.get(&channel) {
-                    if let Some(open) = state.channels.get_mut(&slot) {
+                    if let Some(open) = state.channels.get_mut(slot) {
                         open.credit.add(messages, bytes);
                     }
                     state.serve_channel(slot, &self.config, &mut aftermath);

@@ -11,6 +11,7 @@ use treewarden_runtime::AskError;
 
 use super::{
     numbered::Numbered,
+    places::{Place, Places},
     target::{Target, TargetKey},
 };
 use crate::{
@@ -37,11 +38,10 @@ pub(super) struct State {
     /// Attempts in a row that failed, or links that did not live long.
     pub(super) failures: u32,
     /// Each message looks for one.
-    pub(super) channels: Numbered<Channel>,
+    pub(super) channels: Places<Channel>,
     slot_of_key: HashMap<TargetKey, ChannelId>,
     /// Open channels without a reference, in the order in which they lost it.
     idle: VecDeque<ChannelId>,
-    pub(super) next_slot: ChannelId,
     pub(super) slot_of_number: HashMap<u32, ChannelId>,
     pub(super) next_channel_number: u32,
     /// Channels that have senders waiting and credit left, and wait for room.
@@ -63,7 +63,7 @@ pub(super) enum Phase {
 }
 
 /// Names a channel of one peer, over all links.
-pub(crate) type ChannelId = u64;
+pub(crate) type ChannelId = Place;
 
 /// The way to one remote actor. It stays open for a while after its last reference has gone, so that references can be
 /// made for a single message; and when it is closed, none is opened for the same actor before the other side has said
@@ -105,10 +105,9 @@ impl State {
             phase: Phase::Idle,
             queue: Queue::default(),
             failures: 0,
-            channels: Numbered::default(),
+            channels: Places::new(),
             slot_of_key: HashMap::new(),
             idle: VecDeque::new(),
-            next_slot: 0,
             slot_of_number: HashMap::new(),
             next_channel_number: 0,
             waiting_for_room: VecDeque::new(),
@@ -119,11 +118,8 @@ impl State {
     }
 
     pub(super) fn add_channel(&mut self, key: TargetKey) -> ChannelId {
-        let slot = self.next_slot;
-        self.next_slot += 1;
-        self.slot_of_key.insert(key.clone(), slot);
         let channel = Channel {
-            key,
+            key: key.clone(),
             target: Weak::new(),
             number: None,
             is_closing: false,
@@ -133,12 +129,13 @@ impl State {
             is_waiting_for_room: false,
             is_sending_large: false,
         };
-        self.channels.insert(slot, channel);
+        let slot = self.channels.insert(channel);
+        self.slot_of_key.insert(key, slot);
         slot
     }
 
     pub(super) fn channel(&mut self, slot: ChannelId) -> &mut Channel {
-        self.channels.get_mut(&slot).expect(CHANNEL_LIVES)
+        self.channels.get_mut(slot).expect(CHANNEL_LIVES)
     }
 
     pub(super) fn slot_of_key(&self, key: &TargetKey) -> Option<ChannelId> {
@@ -153,7 +150,7 @@ impl State {
 
     /// The references of a channel have gone, unless it has got others in the meantime.
     pub(super) fn detach(&mut self, slot: ChannelId, target: *const Target) {
-        let Some(channel) = self.channels.get(&slot) else {
+        let Some(channel) = self.channels.get(slot) else {
             return;
         };
         if !std::ptr::eq(channel.target.as_ptr(), target) {
@@ -174,7 +171,7 @@ impl State {
     /// One whose last message is still being written stays.
     fn close_longest_idle(&mut self) {
         let is_quiet = |slot: &ChannelId| {
-            let channel = self.channels.get(slot);
+            let channel = self.channels.get(*slot);
             channel.is_none_or(|channel| !channel.is_sending_large)
         };
         if let Some(position) = self.idle.iter().position(is_quiet)
@@ -185,7 +182,7 @@ impl State {
     }
 
     fn close(&mut self, slot: ChannelId) {
-        if let Some(channel) = self.channels.get_mut(&slot)
+        if let Some(channel) = self.channels.get_mut(slot)
             && let Some(number) = channel.number
         {
             channel.is_closing = true;
@@ -218,7 +215,7 @@ impl State {
     }
 
     fn remove_channel(&mut self, slot: ChannelId) {
-        if let Some(channel) = self.channels.remove(&slot) {
+        if let Some(channel) = self.channels.remove(slot) {
             self.slot_of_key.remove(&channel.key);
         }
     }
@@ -263,7 +260,7 @@ impl State {
         message: &[u8],
         config: &LinkConfig,
     ) -> bool {
-        let Some(channel) = self.channels.get_mut(&slot) else {
+        let Some(channel) = self.channels.get_mut(slot) else {
             return false;
         };
         // Where a channel has a number there is a link, or one is being dialed.
@@ -284,7 +281,7 @@ impl State {
 
     pub(super) fn send(&mut self, slot: ChannelId, outgoing: Outgoing) {
         let Outgoing { payload, cold } = outgoing;
-        let channel = self.channels.get_mut(&slot).expect(CHANNEL_LIVES);
+        let channel = self.channels.get_mut(slot).expect(CHANNEL_LIVES);
         let number = *channel.number.get_or_insert_with(|| {
             let number = self.next_channel_number;
             self.next_channel_number += 1;
@@ -349,7 +346,7 @@ impl State {
 
     /// Sends the first of a channel's line, if there is one and it has credit.
     pub(super) fn serve_one(&mut self, slot: ChannelId, aftermath: &mut Aftermath) -> bool {
-        let Some(channel) = self.channels.get_mut(&slot) else {
+        let Some(channel) = self.channels.get_mut(slot) else {
             return false;
         };
         if !channel.can_take() {
@@ -377,7 +374,7 @@ impl State {
         }
         if self
             .channels
-            .get(&slot)
+            .get(slot)
             .is_some_and(|channel| !channel.line.is_empty())
         {
             self.note_waiting(slot);
@@ -396,7 +393,7 @@ impl State {
             let Some(slot) = self.waiting_for_room.pop_front() else {
                 return;
             };
-            if let Some(channel) = self.channels.get_mut(&slot) {
+            if let Some(channel) = self.channels.get_mut(slot) {
                 channel.is_waiting_for_room = false;
             }
             if !self.has_room_for_first(slot, config) {
@@ -413,7 +410,7 @@ impl State {
 
     /// Whether there is room for the first in a channel's line. True if nobody is there.
     fn has_room_for_first(&self, slot: ChannelId, config: &LinkConfig) -> bool {
-        let channel = self.channels.get(&slot);
+        let channel = self.channels.get(slot);
         let first = channel.and_then(|channel| channel.line.front());
         first.is_none_or(|waiting| self.has_room(waiting.outgoing.payload.len(), config))
     }
@@ -477,9 +474,9 @@ impl State {
         self.idle.clear();
         self.answers.clear();
         self.channels
-            .retain(|_, channel| channel.target.strong_count() > 0);
+            .retain(|channel| channel.target.strong_count() > 0);
         self.slot_of_key
-            .retain(|_, slot| self.channels.contains_key(slot));
+            .retain(|_, slot| self.channels.get(*slot).is_some());
         let asks = std::mem::take(&mut self.asks);
         let failed = asks
             .into_values()
