@@ -20,7 +20,8 @@ Usage: peers [--quick] [--rounds N] [--only WORKLOAD]... [--system SYSTEM]... [-
   --only WORKLOAD    tell-1, tell-4, tell-1-64b, tell-4-64b, ask-1, ask-64, ping-pong, ring, fan-out, spawn, stop,
                      bytes, crash-p50, crash-p99, restart, child-start, child-stop, child-bytes or peak-memory; can be repeated
   --system SYSTEM    treewarden, ractor, kameo, actix, actix-one, xtra, tokio, least (what tasks of tokio cost without
-                     anything else), erlang or erlang-gen; can be repeated
+                     anything else), wakes (tasks that only wake each other), no-supervisor (children without one),
+                     erlang or erlang-gen; can be repeated
   --runtime KIND     multi (tokio multi_thread, 2 workers) or current (current_thread); default both. Also multi-4 and multi-16
   --json FILE        writes the figures as JSON, too
 ";

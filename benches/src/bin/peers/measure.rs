@@ -54,7 +54,7 @@ pub(crate) fn measure<P: Peer>(
         Measurement::Lives => Some(P::run(kind, lives::<P>(scale.idle_actors))),
         Measurement::Crash => P::run(kind, crashes::<P>(scale.crashes)),
         Measurement::Restart => P::run(kind, restarts::<P>(scale.crashes)),
-        Measurement::Family => P::run(kind, family::<P>(scale.children)),
+        Measurement::Family => P::run(kind, family_of(scale.children, P::family, P::disband)),
         Measurement::PeakMemory => one(
             Workload::PeakMemory,
             P::run(kind, peak_memory::<P>(scale.slow_messages)),
@@ -68,7 +68,7 @@ fn one(workload: Workload, figure: f64) -> Option<Vec<(Workload, f64)>> {
 
 /// Nanoseconds for each operation: `run(n)` does about `n` of them and returns how many and how long. The first,
 /// growing runs warm up and tell how many fill the budget; only the last one counts.
-async fn repeated<R, F>(budget: Duration, run: R) -> f64
+pub(crate) async fn repeated<R, F>(budget: Duration, run: R) -> f64
 where
     R: Fn(u64) -> F,
     F: Future<Output = (u64, Duration)>,
@@ -221,7 +221,11 @@ async fn restarts<P: Peer>(count: usize) -> Option<Vec<(Workload, f64)>> {
     one(Workload::Restart, elapsed.as_nanos() as f64 / count as f64)
 }
 
-async fn family<P: Peer>(count: usize) -> Option<Vec<(Workload, f64)>> {
+pub(crate) async fn family_of<K, Begun: Future<Output = Option<K>>, Ended: Future>(
+    count: usize,
+    begin: impl FnOnce(Vec<Life>) -> Begun,
+    disband: impl FnOnce(K) -> Ended,
+) -> Option<Vec<(Workload, f64)>> {
     let (started, all_started) = Goal::grouped(count);
     let (stopped, all_stopped) = Goal::grouped(count);
     let lives: Vec<Life> = started
@@ -231,12 +235,12 @@ async fn family<P: Peer>(count: usize) -> Option<Vec<(Workload, f64)>> {
         .collect();
     let before = resident_bytes();
     let start = Instant::now();
-    let family = P::family(lives).await?;
+    let family = begin(lives).await?;
     all_started.reached().await;
     let up = start.elapsed();
     let bytes = resident_bytes().saturating_sub(before);
     let start = Instant::now();
-    P::disband(family).await;
+    disband(family).await;
     all_stopped.reached().await;
     let down = start.elapsed();
     let count = count as f64;

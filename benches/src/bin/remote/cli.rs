@@ -14,7 +14,7 @@ remote: messages between two processes on loopback
   --quick            3 rounds, shorter ones
   --only WORKLOAD    tell, ask-1, ask-64, ask-beside-large or slow-actor
   --bytes N          tells of this size alone: 16, 100, 1024 or 65536
-  --system SYSTEM    treewarden, treewarden-tls, least, tcp, erlang, tonic, tonic-tls, ractor or ractor-tls;
+  --system SYSTEM    treewarden, treewarden-tls, least, least-window, tcp, erlang, tonic, tonic-tls, ractor or ractor-tls;
                      more than once for several (default: all)
   --json FILE        writes the figures there as well";
 

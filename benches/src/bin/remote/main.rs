@@ -17,7 +17,8 @@
 //! cargo) is named and left out.
 //!
 //! The systems take turns in each workload, so that a machine that becomes slower does so for all. `tcp` is the limit: the same frames over the same kind of
-//! socket, batched in the same way, with nothing behind them that would be an actor. `least` has an actor there and nothing else, and takes part in `tell` alone.
+//! socket, batched in the same way, with nothing behind them that would be an actor. `least` has an actor there and nothing else, and takes part in `tell` alone;
+//! `least-window` also keeps to the window of links.
 
 mod cli;
 mod load;

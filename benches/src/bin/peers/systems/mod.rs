@@ -1,7 +1,7 @@
 //! The systems that are compared, and how a measuring process of each is started.
 //!
 //! Every Rust system has one file of the same shape: its actors (counter, relay, idle, fragile), then its [`Peer`]
-//! implementation. Who has read one has read all.
+//! implementation. Who has read one has read all. `wakes` and `no_supervisor` are no systems, but limits for one workload each.
 //!
 //! [`Peer`]: crate::peer::Peer
 
@@ -15,10 +15,12 @@ mod actix;
 pub(crate) mod erlang;
 mod kameo;
 mod least;
+mod no_supervisor;
 mod ractor;
 mod ractor_supervisor;
 mod tokio_channel;
 mod treewarden;
+mod wakes;
 mod xtra;
 
 /// A system under measurement.
@@ -39,6 +41,10 @@ pub(crate) enum System {
     Tokio,
     /// What tasks of tokio cost without anything else.
     Least,
+    /// Treewarden's children, started and ended by hand.
+    NoSupervisor,
+    /// Tasks of tokio that only wake each other.
+    Wakes,
     /// Bare Erlang processes.
     Erlang,
     /// Erlang's `gen_server`.
@@ -47,7 +53,7 @@ pub(crate) enum System {
 
 impl System {
     /// In the order in which they are measured.
-    pub(crate) const ALL: [System; 12] = [
+    pub(crate) const ALL: [System; 14] = [
         System::Treewarden,
         System::TreewardenObserved,
         System::Ractor,
@@ -58,6 +64,8 @@ impl System {
         System::Xtra,
         System::Tokio,
         System::Least,
+        System::NoSupervisor,
+        System::Wakes,
         System::Erlang,
         System::ErlangGen,
     ];
@@ -74,6 +82,8 @@ impl System {
             System::Xtra => "xtra",
             System::Tokio => "tokio",
             System::Least => "least",
+            System::NoSupervisor => "no-supervisor",
+            System::Wakes => "wakes",
             System::Erlang => "erlang",
             System::ErlangGen => "erlang-gen",
         }
@@ -107,6 +117,8 @@ impl System {
                 !matches!(measurement, Measurement::Restart | Measurement::Family)
             }
             System::RactorSupervisor => measurement.is_of_supervision(),
+            System::NoSupervisor => measurement == Measurement::Family,
+            System::Wakes => measurement == Measurement::Ask1,
             System::Least => matches!(
                 measurement,
                 Measurement::Ask1
@@ -173,6 +185,8 @@ impl System {
             System::Xtra => measure::<xtra::Xtra>(measurement, kind, scale),
             System::Tokio => measure::<tokio_channel::TokioChannel>(measurement, kind, scale),
             System::Least => measure::<least::Least>(measurement, kind, scale),
+            System::NoSupervisor => no_supervisor::measure(kind, scale.children),
+            System::Wakes => Some(wakes::measure(kind, scale.budget)),
             System::Erlang | System::ErlangGen => None,
         }
     }

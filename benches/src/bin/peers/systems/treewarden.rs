@@ -26,7 +26,7 @@ pub(crate) fn observe() {
     metrics::set_global_recorder(recorder).expect("the first one here");
 }
 
-fn system() -> &'static System {
+pub(super) fn system() -> &'static System {
     static SYSTEM: OnceLock<System> = OnceLock::new();
     SYSTEM.get_or_init(|| System::new("peers"))
 }
@@ -144,7 +144,7 @@ impl Actor for Doomed {
     }
 }
 
-struct Member(#[expect(dead_code, reason = "for its drop")] Alive);
+pub(super) struct Member(#[expect(dead_code, reason = "for its drop")] pub(super) Alive);
 
 impl Actor for Member {
     type Msg = u64;

@@ -20,6 +20,8 @@ pub(crate) enum System {
     TreewardenTls,
     /// What an actor behind a socket costs at least.
     Least,
+    /// The same, with no more on its way than links have.
+    LeastWindow,
     RawTcp,
     Erlang,
     Tonic,
@@ -29,10 +31,11 @@ pub(crate) enum System {
 }
 
 impl System {
-    pub(crate) const ALL: [Self; 9] = [
+    pub(crate) const ALL: [Self; 10] = [
         Self::Treewarden,
         Self::TreewardenTls,
         Self::Least,
+        Self::LeastWindow,
         Self::RawTcp,
         Self::Erlang,
         Self::Tonic,
@@ -45,6 +48,7 @@ impl System {
         match self {
             Self::Treewarden | Self::TreewardenTls => "treewarden",
             Self::Least => "least",
+            Self::LeastWindow => "least-window",
             Self::RawTcp => "tcp",
             Self::Erlang => "erlang",
             Self::Tonic | Self::TonicTls => "tonic",
@@ -61,7 +65,7 @@ impl System {
         match workload {
             "slow-actor" => matches!(self, Self::Treewarden | Self::TreewardenTls),
             "tell" => true,
-            _ => self != Self::Least,
+            _ => !matches!(self, Self::Least | Self::LeastWindow),
         }
     }
 
@@ -71,6 +75,7 @@ impl System {
             Self::Treewarden => "treewarden",
             Self::TreewardenTls => "treewarden-tls",
             Self::Least => "least",
+            Self::LeastWindow => "least-window",
             Self::RawTcp => "tcp",
             Self::Erlang => "erlang",
             Self::Tonic => "tonic",
@@ -91,7 +96,11 @@ impl System {
     /// What is missing.
     pub(crate) fn prepare(self) -> Result<(), String> {
         match self {
-            Self::Treewarden | Self::TreewardenTls | Self::Least | Self::RawTcp => Ok(()),
+            Self::Treewarden
+            | Self::TreewardenTls
+            | Self::Least
+            | Self::LeastWindow
+            | Self::RawTcp => Ok(()),
             Self::Erlang => erlang::prepare(),
             Self::Tonic | Self::TonicTls | Self::Ractor | Self::RactorTls => rust_peers::prepare(),
         }
@@ -109,12 +118,17 @@ impl System {
             Self::Tonic | Self::TonicTls | Self::Ractor | Self::RactorTls => {
                 return rust_peers::measure(self.flag(), workload, bytes, time);
             }
-            Self::Treewarden | Self::TreewardenTls | Self::Least | Self::RawTcp => {}
+            Self::Treewarden
+            | Self::TreewardenTls
+            | Self::Least
+            | Self::LeastWindow
+            | Self::RawTcp => {}
         }
         let server = Server::start(&["--serve", self.flag()])?;
         server::runtime()?.block_on(async {
             let client: Arc<dyn Client> = match self {
-                Self::Least => least::connect(&server.hello).await?,
+                Self::Least => least::connect(&server.hello, false).await?,
+                Self::LeastWindow => least::connect(&server.hello, true).await?,
                 Self::RawTcp => raw_tcp::connect(&server.hello).await?,
                 _ => treewarden::connect(&server.hello, self.tls()).await?,
             };
@@ -129,7 +143,7 @@ impl System {
 pub(crate) fn serve(system: System) -> Result<(), Box<dyn Error>> {
     server::runtime()?.block_on(async {
         match system {
-            System::Least => least::serve().await,
+            System::Least | System::LeastWindow => least::serve().await,
             System::RawTcp => raw_tcp::serve().await,
             _ => treewarden::serve(system.tls()).await,
         }
