@@ -273,12 +273,19 @@ impl<K, M> Inner<K, M> {
 impl<K: Key, M: Send + 'static> Inner<K, M> {
     /// Sends a message on whichever way there is, and waits if need be.
     pub(crate) async fn send(&self, hash: u64, letter: Letter<K, M>) -> Result<(), TellError<M>> {
+        if self.is_here(hash)
+            && let Err(closed) = self.pass_gates(hash).await
+        {
+            return Err(closed.hand_back(letter.message));
+        }
+        // Also after a wait at a gate. If its shard has left meanwhile and is about to return, the host would get this message behind the order to open,
+        // and with that order the next one of the same sender, which was kept elsewhere.
         if !self.is_here(hash)
             && let Some(elsewhere) = &self.elsewhere
         {
             return elsewhere.tell(letter).await;
         }
-        self.send_here(hash, letter).await
+        self.post(hash, letter).await
     }
 
     /// The same to the host of this process.
@@ -287,24 +294,29 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
         hash: u64,
         letter: Letter<K, M>,
     ) -> Result<(), TellError<M>> {
-        let station = self.station(hash);
-        if station.gates.any() {
-            let passing = station.gates.pass(hash);
-            // Two that wait for room at each other would wait for ever. Addresses of actors are even.
-            let passed = match guest::current() & 1 == 1 {
-                true => tokio::time::timeout(circle::PATIENCE, passing)
-                    .await
-                    .unwrap_or(Err(Closed::Full)),
-                false => passing.await,
-            };
-            if let Err(closed) = passed {
-                return Err(closed.hand_back(letter.message));
-            }
+        match self.pass_gates(hash).await {
+            Ok(()) => self.post(hash, letter).await,
+            Err(closed) => Err(closed.hand_back(letter.message)),
         }
-        self.post(hash, letter).await
     }
 
-    /// The same past the gates. It waits for the mailbox of the host alone, which never waits for an entity.
+    /// Waits until the entity has room.
+    async fn pass_gates(&self, hash: u64) -> Result<(), Closed> {
+        let gates = &self.station(hash).gates;
+        if !gates.any() {
+            return Ok(());
+        }
+        let passing = gates.pass(hash);
+        // Two that wait for room at each other would wait for ever. Addresses of actors are even.
+        match guest::current() & 1 == 1 {
+            true => tokio::time::timeout(circle::PATIENCE, passing)
+                .await
+                .unwrap_or(Err(Closed::Full)),
+            false => passing.await,
+        }
+    }
+
+    /// Sends to the host, past the gates. It waits for the mailbox of the host alone, which never waits for an entity.
     pub(crate) async fn post(&self, hash: u64, letter: Letter<K, M>) -> Result<(), TellError<M>> {
         let Some(host) = self.station(hash).host.get() else {
             return Err(TellError::Stopped(letter.message));
