@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use treewarden_consensus::control::{self, ControlError, Order};
-use treewarden_consensus::{Report, VoterState};
+use treewarden_consensus::{ConsensusError, Report, VoterState};
 
 use crate::lab::{ABC, Part, Scratch, soon, start, until};
 
@@ -133,26 +133,35 @@ async fn another_node_takes_the_place_of_a_voter_and_old_settings_are_named() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_voter_whose_disk_fails_leaves_its_tree_alone_and_comes_back() {
-    let scratch = Scratch::new("fails");
-    let parts = start(&scratch, &ABC).await;
-    is_well(&scratch.of("a")).await;
-    // Somebody else has taken the files over, as far as the disk of b says.
     let find = |dir: &Path, start: &str| {
         let mut files = std::fs::read_dir(dir).unwrap().flatten();
         let found = files.find(|file| file.file_name().to_string_lossy().starts_with(start));
         found.map(|file| file.path())
     };
-    let log = find(&scratch.of("b"), "log-").unwrap();
-    std::fs::remove_file(find(&log, "EPOCH.").unwrap()).unwrap();
-    soon(parts[0].consensus.put("k", "v")).await.unwrap();
-    // It opens them again.
-    until(|| async { find(&log, "EPOCH.") }).await;
-    is_well(&scratch.of("a")).await;
-    let tree = parts[1].tree.inspect();
-    assert_eq!(
-        tree.children[0].restarts, 0,
-        "its supervisor had nothing to do"
-    );
+    let scratch = Scratch::new("fails");
+    let parts = start(&scratch, &ABC).await;
+    for leads in [false, true] {
+        let leader = is_well(&scratch.of("a")).await.leader.unwrap();
+        let failing = ABC.iter().position(|name| (*name == leader) == leads);
+        let failing = failing.unwrap();
+        // Somebody else has taken the files over, as far as its disk says.
+        let log = find(&scratch.of(ABC[failing]), "log-").unwrap();
+        std::fs::remove_file(find(&log, "EPOCH.").unwrap()).unwrap();
+        // A leader that fails while it writes cannot say whether the others have it.
+        if let Err(error) = soon(parts[(failing + 1) % 3].consensus.put("k", "v")).await {
+            let is_in_doubt = matches!(error, ConsensusError::Unknown { .. });
+            assert!(is_in_doubt, "{error}");
+        }
+        // It opens them again.
+        until(|| async { find(&log, "EPOCH.") }).await;
+        until(|| async { parts[failing].consensus.put("k", "w").await.ok() }).await;
+        is_well(&scratch.of("a")).await;
+        let tree = parts[failing].tree.inspect();
+        assert_eq!(
+            tree.children[0].restarts, 0,
+            "its supervisor had nothing to do"
+        );
+    }
 }
 
 #[test]
