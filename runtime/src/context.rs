@@ -37,6 +37,7 @@ impl<A: Actor> Context<A> {
     #[inline]
     pub(crate) fn settle_message(&self) {
         if let Some(context) = &self.message {
+            std::hint::cold_path();
             context.settle(true);
         }
     }

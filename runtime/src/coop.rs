@@ -33,7 +33,11 @@ pub(crate) fn reset_budget() {
 pub(crate) fn spend(count: usize) -> bool {
     let spent = SPENT.load() + count;
     let is_spent = spent >= BUDGET;
-    SPENT.store(if is_spent { 0 } else { spent });
+    SPENT.store(spent);
+    if is_spent {
+        std::hint::cold_path();
+        reset_budget();
+    }
     is_spent
 }
 

@@ -6,6 +6,7 @@
 use std::{
     any::Any,
     future::Future,
+    hint::cold_path,
     panic::{AssertUnwindSafe, catch_unwind},
     pin::Pin,
     task::{Context, Poll},
@@ -68,6 +69,7 @@ impl<M, F: Future> Future for Guarded<'_, M, F> {
         let _scope = scope::enter(this.cell.address());
 
         if this.cell.core.orders() & order::KILL != 0 {
+            cold_path();
             let ended = end(future, Ended::Killed);
             settle(this.cell, AskError::CrashedWhileHandling);
             return Poll::Ready(ended);

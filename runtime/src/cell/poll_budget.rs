@@ -2,6 +2,7 @@
 
 use std::{
     future::Future,
+    hint::cold_path,
     num::NonZeroU32,
     pin::Pin,
     sync::OnceLock,
@@ -15,10 +16,9 @@ pub(super) const POLL_MESSAGES_MAX: u8 = 128;
 const POLL_MESSAGES_PER_LOOK: u8 = 32;
 /// How long one poll goes on, at the granularity of the looks.
 pub(super) const POLL_TIME_MAX_US: u32 = 1000;
-/// After how many polls an actor tries whether there are more messages, if it is new or had several of late.
+/// After how many polls an actor tries whether there are more messages, if it is new or had several of late. After each try in vain it takes four times as
+/// many, as far as the type goes: a try calls a sleeping worker, which may take the conversation to a core with cold caches.
 const POLLS_TO_TRY_SOON: u16 = 16;
-/// After each try in vain it takes four times as many, up to so many: a try calls a sleeping worker, which takes as long as a hundred messages.
-const POLLS_TO_TRY_MAX: u16 = 4096;
 /// How often in a row others go first before the actor sleeps all the same.
 const YIELDS_MAX: u8 = 16;
 
@@ -78,7 +78,8 @@ impl PollBudget {
     /// A message is about to be handled. Whoever is looked at after each is looked at before the first as well.
     #[inline]
     pub(super) fn begin_message(&mut self) {
-        if self.messages == 0 && self.messages_per_look == 1 {
+        if self.messages_per_look == 1 && self.messages == 0 {
+            cold_path();
             self.began_us.get_or_insert_with(micros_now);
         }
     }
@@ -119,10 +120,23 @@ impl PollBudget {
         self.polls_to_try -= 1;
         let tries = self.polls_to_try == 0;
         if tries {
-            self.polls_between_tries = (4 * self.polls_between_tries).min(POLLS_TO_TRY_MAX);
+            cold_path();
+            self.polls_between_tries = self.polls_between_tries.saturating_mul(4);
             self.polls_to_try = self.polls_between_tries;
         }
         tries
+    }
+
+    /// A message has been handled, and is not counted yet: whether it is the only one of this poll, as it has been for long. Then the actor may
+    /// sleep without asking anything else here.
+    #[inline]
+    pub(super) fn expects_no_more(&mut self) -> bool {
+        let expects =
+            self.messages == 0 && self.polls_to_try > POLLS_TO_TRY_SOON && !self.was_slow();
+        if expects {
+            self.polls_to_try -= 1;
+        }
+        expects
     }
 
     #[cold]
@@ -217,7 +231,7 @@ mod tests {
     #[test]
     fn who_has_one_message_at_a_time_tries_it_now_and_then() {
         let mut budget = PollBudget::first(POLL_MESSAGES_MAX);
-        for polls in [16, 64, 256, 1024, 4096, 4096] {
+        for polls in [16, 64, 256, 1024, 4096, 16_384, 65_535, 65_535] {
             assert_eq!(polls_to_try(&mut budget), polls, "it was in vain");
         }
         assert!(poll_with(&mut budget, 64));

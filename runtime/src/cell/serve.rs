@@ -2,7 +2,7 @@
 //!
 //! How long a poll goes on is the business of its `poll_budget`, so that a busy actor does not starve the others of its worker.
 
-use std::{future::Future, sync::Arc};
+use std::{future::Future, hint::cold_path, sync::Arc};
 
 use super::{
     Cell,
@@ -40,55 +40,72 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
     async move {
         let mut budget = PollBudget::first(serving.messages_per_poll_max());
         loop {
-            match take_next(serving, &mut instance.cx) {
+            let parked = match take_next(serving, &mut instance.cx) {
                 Next::Handle => {
                     budget.begin_message();
                     handle(serving, instance).await?;
                     instance.cx.settle_message();
+                    instance.cx.in_handler = None;
+                    // Whoever has one message at a time does not look for a second one first.
+                    match budget.expects_no_more() && serving.cell.core.orders() == 0 {
+                        true => serving.park(),
+                        false => Parked::No,
+                    }
                 }
                 // In a box, because it is rare, and whatever is awaited here is room in every actor at work.
                 Next::Replay => {
                     budget.begin_message();
                     Box::pin(replay(serving, instance)).await?;
                     instance.cx.settle_message();
+                    instance.cx.in_handler = None;
+                    Parked::No
                 }
                 Next::Inject => {
                     budget.begin_message();
                     Box::pin(injected::handle(serving, instance)).await?;
                     instance.cx.settle_message();
+                    instance.cx.in_handler = None;
+                    Parked::No
                 }
                 // Discarding takes time as well, so it counts.
-                Next::PassOver => budget.begin_message(),
-                Next::Park => {
-                    if budget.expects_more() {
-                        serving.consumer.publish();
-                        YieldNow::default().await;
-                    } else {
-                        match serving.park() {
-                            Parked::No => {}
-                            Parked::WithMemory => {
-                                Suspend::default().await;
-                                serving.unpark();
-                            }
-                            Parked::WithoutMemory => {
-                                // Here, under guard: a context can hold what is the user's.
-                                (instance.cx.message, serving.inherited) = (None, None);
-                                return Ok(None);
-                            }
-                        }
-                    }
+                Next::PassOver => {
+                    budget.begin_message();
+                    Parked::No
+                }
+                Next::Park if budget.expects_more() => {
+                    serving.consumer.publish();
+                    YieldNow::default().await;
                     budget = budget.next();
                     continue;
                 }
+                Next::Park => match serving.park() {
+                    Parked::No => {
+                        budget = budget.next();
+                        continue;
+                    }
+                    parked => parked,
+                },
                 Next::End => return Ok(Some(serving.ordered_exit())),
-            }
-            instance.cx.in_handler = None;
-            if budget.is_spent() {
-                if budget.was_slow() {
-                    serving.consumer.publish();
+            };
+            match parked {
+                Parked::No if budget.is_spent() => {
+                    if budget.was_slow() {
+                        serving.consumer.publish();
+                    }
+                    YieldNow::default().await;
+                    budget = budget.next_of_many();
                 }
-                YieldNow::default().await;
-                budget = budget.next_of_many();
+                Parked::No => {}
+                Parked::WithMemory => {
+                    Suspend::default().await;
+                    serving.unpark();
+                    budget = budget.next();
+                }
+                Parked::WithoutMemory => {
+                    // Here, under guard: a context can hold what is the user's.
+                    (instance.cx.message, serving.inherited) = (None, None);
+                    return Ok(None);
+                }
             }
         }
     }
@@ -134,6 +151,7 @@ fn take_next<A: Actor, W: Watch>(
         if !envelope.header.is_empty() && !is_question {
             admit(cell, cx, inherited, &mut envelope.header)?;
         } else if cx.message.is_some() {
+            cold_path();
             // Most messages have none, and nor had the one before: then nothing is to be stored.
             cx.message = None;
             *inherited = None;

@@ -136,7 +136,7 @@ impl<T> Queue<T> {
                 Ok(()) => Ok(Pushed::Queued),
                 Err((denied, value)) => Err(Stop::of(denied, *overflow).with(value)),
             },
-            Kind::Locked(locked) => locked.try_push(apart(value)),
+            Kind::Locked(locked) => rarely(locked).try_push(apart(value)),
         }
     }
 
@@ -274,7 +274,7 @@ impl<T> Queue<T> {
     pub(crate) fn signal(&self) -> &Signal {
         match &self.kind {
             Kind::Fifo { fifo, .. } => fifo.signal(),
-            Kind::Locked(locked) => locked.signal(),
+            Kind::Locked(locked) => rarely(locked).signal(),
         }
     }
 
@@ -327,8 +327,8 @@ impl<T> Consumer<'_, T> {
     pub(crate) fn look<R>(&mut self, look: impl FnOnce(&mut T) -> R) -> Option<R> {
         match &mut self.kind {
             ConsumerKind::Fifo(consumer) => consumer.look(look),
-            ConsumerKind::Locked(consumer) => consumer.look(apart(look)),
-            ConsumerKind::Vacant => None,
+            ConsumerKind::Locked(consumer) => rarely(consumer).look(apart(look)),
+            ConsumerKind::Vacant => rarely(None),
         }
     }
 
@@ -356,8 +356,8 @@ impl<T> Consumer<'_, T> {
     pub(crate) fn take(&mut self) -> T {
         let at = match &mut self.kind {
             ConsumerKind::Fifo(consumer) => consumer.pass(),
-            ConsumerKind::Locked(consumer) => consumer.pass(),
-            ConsumerKind::Vacant => None,
+            ConsumerKind::Locked(consumer) => rarely(consumer).pass(),
+            ConsumerKind::Vacant => rarely(None),
         };
         match at {
             // SAFETY: it is ours, and read once, before there is another look.
@@ -381,8 +381,8 @@ impl<T> Consumer<'_, T> {
     pub(crate) fn park(&mut self) -> bool {
         match &mut self.kind {
             ConsumerKind::Fifo(consumer) => consumer.park(),
-            ConsumerKind::Locked(consumer) => consumer.park(),
-            ConsumerKind::Vacant => false,
+            ConsumerKind::Locked(consumer) => rarely(consumer).park(),
+            ConsumerKind::Vacant => rarely(false),
         }
     }
 
@@ -390,7 +390,7 @@ impl<T> Consumer<'_, T> {
     #[inline]
     pub(crate) fn unpark(&mut self) {
         match &mut self.kind {
-            ConsumerKind::Locked(consumer) => consumer.unpark(),
+            ConsumerKind::Locked(consumer) => rarely(consumer).unpark(),
             ConsumerKind::Fifo(_) | ConsumerKind::Vacant => {}
         }
     }
@@ -414,6 +414,13 @@ impl<T> Consumer<'_, T> {
 pub(super) fn apart<T>(value: T) -> T {
     let mut held = Some(value);
     held.take().expect("just put there")
+}
+
+/// The value, on a path that few take: that of most is laid out without a jump.
+#[inline(always)]
+fn rarely<T>(value: T) -> T {
+    std::hint::cold_path();
+    value
 }
 
 pub(super) fn wake_all(wakers: impl IntoIterator<Item = Waker>) {

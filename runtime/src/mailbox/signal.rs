@@ -105,17 +105,18 @@ impl Signal {
         HAS_WOKEN.store(true);
         dekker();
         match self.state.load(SeqCst) {
-            NOBODY => {}
             // SAFETY: ONE was seen.
             ONE => unsafe { self.first(Waker::wake_by_ref) },
-            _ => self.wake_later(),
+            state => self.wake_later(state),
         }
     }
 
     /// Under the lock, which spares a clone and its drop. The task is tokio's or a parked thread's, and neither is polled by its waker.
     #[cold]
-    fn wake_later(&self) {
-        if let Some(waker) = &*lock(&self.later) {
+    fn wake_later(&self, state: u8) {
+        if state == MANY
+            && let Some(waker) = &*lock(&self.later)
+        {
             waker.wake_by_ref();
         }
     }
