@@ -18,7 +18,7 @@ use crate::figures::{Figure, Figures};
 use crate::gate::{Closed, Gates};
 use crate::host::{Order, Own};
 use crate::key::{self, Key, SHARDS, ShardId};
-use crate::plumbing::{Elsewhere, Letter};
+use crate::plumbing::{Elsewhere, Letter, Undelivered};
 use crate::tell::Tell;
 
 /// All entities of one kind, whether they are awake or not. Clones are the same.
@@ -273,30 +273,30 @@ impl<K, M> Inner<K, M> {
 impl<K: Key, M: Send + 'static> Inner<K, M> {
     /// Sends a message on whichever way there is, and waits if need be.
     pub(crate) async fn send(&self, hash: u64, letter: Letter<K, M>) -> Result<(), TellError<M>> {
-        if self.is_here(hash)
-            && let Err(closed) = self.pass_gates(hash).await
-        {
-            return Err(closed.hand_back(letter.message));
+        match (self.send_here(hash, letter).await, &self.elsewhere) {
+            (Ok(()), _) => Ok(()),
+            (Err(Undelivered::Refused(error)), _) => Err(error),
+            (Err(Undelivered::NotHere(letter)), Some(elsewhere)) => elsewhere.tell(letter).await,
+            (Err(Undelivered::NotHere(letter)), None) => Err(TellError::Stopped(letter.message)),
         }
-        // Also after a wait at a gate. If its shard has left meanwhile and is about to return, the host would get this message behind the order to open,
-        // and with that order the next one of the same sender, which was kept elsewhere.
-        if !self.is_here(hash)
-            && let Some(elsewhere) = &self.elsewhere
-        {
-            return elsewhere.tell(letter).await;
-        }
-        self.post(hash, letter).await
     }
 
-    /// The same to the host of this process.
+    /// The same to the host of this process, if that has the shard.
     pub(crate) async fn send_here(
         &self,
         hash: u64,
         letter: Letter<K, M>,
-    ) -> Result<(), TellError<M>> {
-        match self.pass_gates(hash).await {
-            Ok(()) => self.post(hash, letter).await,
-            Err(closed) => Err(closed.hand_back(letter.message)),
+    ) -> Result<(), Undelivered<K, M>> {
+        if self.is_here(hash)
+            && let Err(closed) = self.pass_gates(hash).await
+        {
+            return Err(Undelivered::Refused(closed.hand_back(letter.message)));
+        }
+        // Also after a wait at a gate. If its shard has left meanwhile and is about to return, the host would get this message behind the order to open,
+        // and with that order the next one of the same sender, which was kept elsewhere.
+        match self.is_here(hash) {
+            true => self.post(hash, letter).await.map_err(Undelivered::Refused),
+            false => Err(Undelivered::NotHere(letter)),
         }
     }
 

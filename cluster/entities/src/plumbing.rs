@@ -226,13 +226,7 @@ impl<K: Key, M: Send + 'static> Shards<K, M> {
     /// See [`Undelivered`].
     pub async fn deliver(&self, letter: Letter<K, M>) -> Result<(), Undelivered<K, M>> {
         let hash = key::hash(&letter.key);
-        match self.0.inner.is_here(hash) {
-            false => Err(Undelivered::NotHere(letter)),
-            true => {
-                let sent = self.0.inner.send_here(hash, letter).await;
-                sent.map_err(Undelivered::Refused)
-            }
-        }
+        self.0.inner.send_here(hash, letter).await
     }
 
     /// The same without waiting.

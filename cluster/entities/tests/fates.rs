@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use treewarden_base::lease::Token;
 use treewarden_base::random::Random;
-use treewarden_entities::plumbing::{Elsewhere, Letter, Shards, Telling};
+use treewarden_entities::plumbing::{Elsewhere, Letter, Shards, Telling, Undelivered};
 use treewarden_entities::{Entity, EntityContext, Kind, ShardId};
 use treewarden_runtime::{Failure, MessageContext, Receipt, TellError};
 use treewarden_supervisor::Supervisor;
@@ -89,8 +89,11 @@ impl Elsewhere<u32, Msg> for Away {
             }
             None => Box::pin(async {
                 let shards = self.shards.get().expect("they are known");
-                assert!(shards.deliver(letter).await.is_ok());
-                Ok(())
+                match shards.deliver(letter).await {
+                    Ok(()) => Ok(()),
+                    Err(Undelivered::NotHere(letter)) => self.tell(letter).await,
+                    Err(Undelivered::Refused(error)) => panic!("{error}"),
+                }
             }),
         }
     }

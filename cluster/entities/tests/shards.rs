@@ -157,6 +157,29 @@ async fn a_shard_that_is_given_up_hands_over_what_waits_and_ends_when_its_handle
     assert!(matches!(delivered, Err(Undelivered::NotHere(_))));
 }
 
+/// Through the host it could come back behind the next message of its sender.
+#[tokio::test(start_paused = true)]
+async fn who_waits_for_room_while_the_shard_leaves_keeps_its_message() {
+    let (log, others) = (Log::default(), Others::default());
+    let (entities, child) = kind(&log, 0).queue(2).child_with(Arc::new(others.clone()));
+    let puppets = start(log, entities, child).await;
+    let (shards, shard) = (puppets.entities.shards(), ShardId::of(&1u32));
+    shards.open(shard, TOKEN, Vec::new()).await.unwrap();
+    let _release = puppets.hold(1).await;
+    for number in 0..2 {
+        puppets.note(1, number).await;
+    }
+    tokio::time::sleep(SECOND).await;
+    let delivering = shards.deliver(Letter::new(1, Msg::Note(2), None));
+    let closing = async {
+        tokio::time::sleep(SECOND).await;
+        shards.close(shard, Instant::now() + SECOND).await
+    };
+    let (delivered, closed) = tokio::join!(delivering, closing);
+    assert!(matches!(delivered, Err(Undelivered::NotHere(_))));
+    assert_eq!((closed.handed_over, others.notes()), (2, vec![0, 1]));
+}
+
 #[tokio::test(start_paused = true)]
 async fn a_handler_that_has_not_ended_at_the_deadline_is_cut_off_and_its_asker_told() {
     let (puppets, _, shards, _) = shared().await;
