@@ -143,8 +143,8 @@ impl ChildObserver {
     }
 }
 
-/// `{supervisor}/{id}#{number}`, made with little more than its own memory, because children may be started by the million.
-fn path_of_dynamic(supervisor: &str, id: &str, number: u64) -> Arc<str> {
+/// `{supervisor}/{id}#{number}`, made in `path` and copied from there, because children may be started by the million.
+fn path_of_dynamic(path: &mut String, supervisor: &str, id: &str, number: u64) -> Arc<str> {
     let mut digits = [0; 20];
     let mut first = digits.len();
     let mut left = number;
@@ -154,13 +154,13 @@ fn path_of_dynamic(supervisor: &str, id: &str, number: u64) -> Arc<str> {
         left /= 10;
     }
     let digits = digits[first..].iter().map(|digit| char::from(*digit));
-    let mut path = String::with_capacity(supervisor.len() + id.len() + 22);
+    path.clear();
     path.push_str(supervisor);
     path.push('/');
     path.push_str(id);
     path.push('#');
     path.extend(digits);
-    path.into()
+    path.as_str().into()
 }
 
 impl Core {
@@ -220,7 +220,9 @@ impl Core {
             self.dynamic_children_made
         });
         let path = match number {
-            Some(number) => path_of_dynamic(&cell.path, &child.spec.id, number),
+            Some(number) => {
+                path_of_dynamic(&mut self.last_path, &cell.path, &child.spec.id, number)
+            }
             None => cell.path_of(&child.spec.id),
         };
         let observer = Arc::new(ChildObserver {
@@ -258,8 +260,9 @@ mod tests {
 
     #[test]
     fn the_path_of_a_dynamic_child_ends_with_its_number() {
-        for number in [0, 7, 10, 1_000_000, u64::MAX] {
-            let path = path_of_dynamic("/app/workers", "w", number);
+        let mut last = String::new();
+        for number in [0, 7, 10, u64::MAX, 1_000_000] {
+            let path = path_of_dynamic(&mut last, "/app/workers", "w", number);
             assert_eq!(*path, *format!("/app/workers/w#{number}"));
         }
     }

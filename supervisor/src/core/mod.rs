@@ -114,6 +114,8 @@ pub(crate) struct Core {
     changes: VecDeque<(Box<Supervisor>, ChangeReply)>,
     calls_made: u64,
     dynamic_children_made: u64,
+    /// Where the path of a dynamic child is put together.
+    last_path: String,
     timers: BTreeMap<(std::time::Duration, u64), Timer>,
     epoch: Instant,
     /// Until when the supervisor's task sleeps, unless somebody wakes it.
@@ -137,6 +139,7 @@ impl Core {
             changes: VecDeque::new(),
             calls_made: 0,
             dynamic_children_made: 0,
+            last_path: String::new(),
             timers: BTreeMap::new(),
             epoch: Instant::now(),
             sleeps_until: None,
