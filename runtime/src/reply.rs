@@ -3,7 +3,7 @@
 //! One small slot for each ask, see `mailbox/answer`. A reply that is dropped unanswered tells the asker why, as
 //! far as the runtime knows (see `scope`).
 
-use std::{fmt, task::Waker};
+use std::{fmt, mem::ManuallyDrop, task::Waker};
 
 use crate::{
     ask::AskError,
@@ -43,13 +43,25 @@ impl<T: Send + 'static> Reply<T> {
 
     /// Sends the answer. If the asker has gone away, the answer is dropped; that is not an error.
     #[inline(always)]
-    pub fn send(mut self, answer: T) {
-        if scope::is_given_up() {
-            return self.refuse(AskError::CrashedWhileHandling);
+    pub fn send(self, answer: T) {
+        // It is used up whatever happens: spares the handler a destructor.
+        let mut reply = ManuallyDrop::new(self);
+        let unsent = match scope::is_fenced() {
+            true => Some(answer),
+            false => reply.right.answer_asker(answer, Ok),
+        };
+        if let Some(answer) = unsent {
+            ManuallyDrop::into_inner(reply).send_otherwise(answer);
         }
-        self.right.answer(Ok(answer));
-        // It is used up: spares the handler a destructor.
-        std::mem::forget(self);
+    }
+
+    /// All but the usual case in one call, so that a short handler stays short enough to be inlined.
+    #[inline(never)]
+    fn send_otherwise(mut self, answer: T) {
+        match scope::is_given_up() {
+            true => self.refuse(AskError::CrashedWhileHandling),
+            false => self.right.answer(Ok(answer)),
+        }
     }
 
     /// Answers with an error of the runtime, for those who pass asks on to somewhere else.

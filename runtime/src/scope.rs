@@ -126,10 +126,16 @@ pub(crate) fn set_fence(fence: Option<Fence>) {
     FENCE.set(fence);
 }
 
+/// Whether the handler that runs on this thread may be given up.
+#[inline]
+pub(crate) fn is_fenced() -> bool {
+    IS_FENCED.load()
+}
+
 /// Whether the handler that runs on this thread was given up: the address belongs to another.
 #[inline]
 pub(crate) fn is_given_up() -> bool {
-    IS_FENCED.load()
+    is_fenced()
         && FENCE.with_borrow(|fence| {
             fence
                 .as_ref()

@@ -113,7 +113,8 @@ impl<M> Future for Rest<M> {
 fn run_in_box<A: Actor, S: Starter<A>, W: Watch>(
     address: &mut Address<A, S, W>,
 ) -> Pin<Box<impl Future<Output = ()> + Send>> {
-    Box::pin(run(address))
+    // The memory first, so that the run loop is made in it and not copied there.
+    Box::into_pin(Box::write(Box::new_uninit(), run(address)))
 }
 
 impl<A: Actor, S, W: Watch> Drop for Address<A, S, W> {

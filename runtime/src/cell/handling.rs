@@ -65,7 +65,10 @@ where
         if let Some(context) = &this.serving.inherited {
             scope::inherit(context);
         }
-        let polled = this.handler.poll(cx);
+        let polled = match W::IS_WATCHED {
+            true => poll_apart(this.handler, cx),
+            false => this.handler.poll(cx),
+        };
         if this.serving.inherited.is_some() {
             scope::inherit_nothing();
         }
@@ -86,6 +89,13 @@ where
         }
         polled.map_err(Interrupted::Failed)
     }
+}
+
+/// Each supervised actor is compiled with two run loops, and the compiler inlines a handler of some size only where nobody else nearby calls it. So the
+/// watched one calls it from here.
+#[inline(never)]
+fn poll_apart<F: Future>(handler: Pin<&mut F>, cx: &mut TaskContext<'_>) -> Poll<F::Output> {
+    handler.poll(cx)
 }
 
 #[cfg(test)]

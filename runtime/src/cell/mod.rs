@@ -67,6 +67,7 @@ pub(crate) mod watched;
 use std::{
     any::type_name,
     collections::VecDeque,
+    mem::ManuallyDrop,
     panic::{AssertUnwindSafe, catch_unwind},
     sync::{
         Arc, Mutex,
@@ -307,9 +308,11 @@ impl<M> Cell<M> {
     /// Queues a message; what the policy displaces or drops becomes a dead letter.
     #[inline(always)]
     pub(crate) fn push(&self, envelope: Envelope<M>) -> Result<(), Rejected<Envelope<M>>> {
-        match self.queue.try_push(envelope) {
+        // What was queued leaves nothing to drop, but the compiler does not always see that.
+        let pushed = ManuallyDrop::new(self.queue.try_push(envelope));
+        match *pushed {
             Ok(Pushed::Queued) => Ok(()),
-            otherwise => self.pushed_otherwise(otherwise),
+            _ => self.pushed_otherwise(ManuallyDrop::into_inner(pushed)),
         }
     }
 

@@ -229,6 +229,23 @@ mod tests {
     }
 
     #[test]
+    fn only_a_fast_actor_that_has_long_had_one_message_at_a_time_sleeps_without_looking() {
+        let mut budget = PollBudget::first(POLL_MESSAGES_MAX);
+        budget.messages_per_look = 2;
+        assert!(!budget.expects_no_more(), "it is new");
+        polls_to_try(&mut budget);
+        budget.messages_per_look = 1;
+        budget = budget.next();
+        assert!(!budget.expects_no_more(), "its clock is to be looked at");
+        budget.messages_per_look = 2;
+        let unlooked = (0..).take_while(|_| budget.expects_no_more()).count();
+        assert_eq!(unlooked + polls_to_try(&mut budget), 64, "it still tries");
+        assert!(!budget.expects_no_more(), "this is its second message");
+        assert!(poll_with(&mut budget, 2));
+        assert!(!budget.next().expects_no_more(), "it has had several");
+    }
+
+    #[test]
     fn who_has_one_message_at_a_time_tries_it_now_and_then() {
         let mut budget = PollBudget::first(POLL_MESSAGES_MAX);
         for polls in [16, 64, 256, 1024, 4096, 16_384, 65_535, 65_535] {

@@ -156,6 +156,20 @@ impl<V> Right<V> {
         }
     }
 
+    /// [`answer`](Self::answer) with `wrap(value)`, if it leads to an [`Answer`]. Else the value comes back.
+    #[inline(always)]
+    pub(crate) fn answer_asker<T>(&mut self, value: T, wrap: impl FnOnce(T) -> V) -> Option<T> {
+        let word = NonNull::new(self.word.load(Relaxed));
+        let Some(slot) = word.filter(|word| word.addr().get() & CALL == 0) else {
+            return Some(value);
+        };
+        let value = wrap(value);
+        self.word.store(ptr::null_mut(), Relaxed);
+        // SAFETY: without the mark the word is a slot, and it has come out of this right.
+        unsafe { fill(slot, Some(value), Note::Call) };
+        None
+    }
+
     /// Whether it has been used or taken.
     #[inline]
     pub(crate) fn is_used(&mut self) -> bool {
@@ -258,14 +272,17 @@ unsafe fn fill<V>(slot: NonNull<AnswerCell<V>>, value: Option<V>, note: Note) {
                     waker.wake();
                 }
             }
-            ABANDONED => drop_unseen(Box::from_raw(to), note),
-            state => unreachable!("a slot is filled once; it was in state {state}"),
+            state => {
+                debug_assert_eq!(state, ABANDONED, "a slot is filled once");
+                drop_unseen(Box::from_raw(to), note);
+            }
         }
     }
 }
 
 /// Drops a slot whose asker has given up.
 #[cold]
+#[inline(never)]
 fn drop_unseen<V>(slot: Box<AnswerCell<V>>, note: Note) {
     // SAFETY: the slot is ours alone.
     let left = slot.waker.with_mut(|cell| unsafe { (*cell).take() });

@@ -525,6 +525,23 @@ fn loom_an_answer_reaches_a_sleeping_asker() {
 }
 
 #[test]
+fn loom_the_short_way_reaches_an_asker_or_finds_it_gone() {
+    for waits in [true, false] {
+        check_answer(move |mut right, mut answer, value| {
+            let replier = thread::spawn(move || {
+                assert!(right.answer_asker(value, |value| value).is_none());
+                assert!(right.is_used());
+            });
+            if waits {
+                assert_eq!(wait_for(&mut answer), Some(7));
+            }
+            drop(answer);
+            join_all([replier]);
+        });
+    }
+}
+
+#[test]
 fn loom_the_memory_of_an_answer_serves_the_next_while_its_replier_still_runs() {
     check_answer(|mut right, mut answer, value| {
         let replier = thread::spawn(move || right.answer(value));

@@ -135,6 +135,9 @@ pub(crate) enum HandlerControl {
 
 /// What a run loop says about its handlers, and learns. [`Unwatched`] says nothing, at no cost.
 pub(crate) trait Watch: Send {
+    /// Whether it says anything.
+    const IS_WATCHED: bool = true;
+
     /// Whether it is to let go of the queue while a handler is polled.
     fn lets_go(&self) -> bool;
     /// Before a handler.
@@ -157,6 +160,8 @@ pub(crate) trait Watch: Send {
 pub(crate) struct Unwatched;
 
 impl Watch for Unwatched {
+    const IS_WATCHED: bool = false;
+
     #[inline]
     fn lets_go(&self) -> bool {
         false
