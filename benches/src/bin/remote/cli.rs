@@ -16,7 +16,9 @@ remote: messages between two processes on loopback
   --bytes N          tells of this size alone: 16, 100, 1024 or 65536
   --system SYSTEM    treewarden, treewarden-tls, least, least-window, tcp, erlang, tonic, tonic-tls, ractor or ractor-tls;
                      more than once for several (default: all)
-  --json FILE        writes the figures there as well";
+  --json FILE        writes the figures there as well
+
+Each process has two workers of tokio, or as many as TOKIO_WORKER_THREADS says.";
 
 pub(crate) enum Request {
     Help,

@@ -36,12 +36,13 @@ impl Drop for Server {
     }
 }
 
-/// Where both sides run: two workers each, whatever the machine has.
+/// Where both sides run: two workers each, whatever the machine has, unless tokio's own variable says otherwise.
 pub(crate) fn runtime() -> std::io::Result<tokio::runtime::Runtime> {
-    tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(2)
-        .enable_all()
-        .build()
+    let mut builder = tokio::runtime::Builder::new_multi_thread();
+    if std::env::var_os("TOKIO_WORKER_THREADS").is_none() {
+        builder.worker_threads(2);
+    }
+    builder.enable_all().build()
 }
 
 /// Resolves when the standard input has ended: the one who started this process is gone.
