@@ -9,6 +9,7 @@
 
 mod builder;
 mod coop_budget;
+mod heap;
 mod root;
 mod spawn;
 

@@ -324,6 +324,7 @@ impl System {
         queue: Queue<Envelope<M>>,
         orders: u32,
     ) -> Arc<Cell<M>> {
+        super::heap::grow_ahead(id.0);
         Arc::new(Cell {
             queue,
             core: Core::new(id, path, self.clone(), orders),
