@@ -9,11 +9,11 @@
 
 use std::{
     future::Future,
-    marker::PhantomData,
+    mem::offset_of,
     pin::Pin,
     ptr,
     sync::Arc,
-    task::{Context as TaskContext, Poll},
+    task::{Context as TaskContext, Poll, ready},
 };
 
 use super::{
@@ -22,7 +22,12 @@ use super::{
     serve_guard::ServeGuard,
     starter::Starter,
 };
-use crate::{actor::Actor, exit::ExitReason, mailbox::prefetch_all, watchdog::Watch};
+use crate::{
+    actor::Actor,
+    exit::ExitReason,
+    mailbox::{prefetch, prefetch_all},
+    watchdog::Watch,
+};
 
 /// What outlasts a rest. Its drop ends the address, also when the task is dropped with its runtime.
 pub(super) struct Address<A: Actor, S, W: Watch> {
@@ -60,59 +65,87 @@ where
     S: Starter<A>,
     W: Watch,
 {
-    let mut address = Box::new(Address {
+    let cell_at = cell.address();
+    let address = Box::new(Address {
         cell,
         actor,
         starter,
         watch,
         phase: Phase::Between,
     });
-    async move {
-        loop {
-            run_in_box(&mut address).await;
-            if address.phase == Phase::Over {
-                return;
-            }
-            Rest::of(&address.cell).await;
-        }
+    Host {
+        stage: Stage::Resting(Some(address)),
+        cell_at,
+        run: run_in_box::<A, S, W>,
     }
 }
 
-/// Sleeps until the task is woken. By then the address and its cell lie far away, so the cell is fetched beside the address, and not after it.
-struct Rest<M> {
-    /// Where the cell is, which is even; one more once it has slept. The smallest task has room for one word.
+/// The task. The smallest has room for three words.
+///
+/// Among thousands of actors all that it points to lies far away when it is woken. So it knows where the cell and the instance are, and has them fetched
+/// beside the run loop, and not after it.
+struct Host<T, F, R> {
+    stage: Stage<T, F>,
     cell_at: usize,
-    _cell: PhantomData<fn(M)>,
+    /// Takes no room.
+    run: R,
 }
 
-impl<M> Rest<M> {
-    fn of(cell: &Cell<M>) -> Self {
-        Self {
-            cell_at: cell.address(),
-            _cell: PhantomData,
-        }
-    }
+enum Stage<T, F> {
+    /// `None`: it is over.
+    Resting(Option<Box<T>>),
+    /// The run loop has the address, and gives it back at its end.
+    Running { run: Pin<Box<F>>, address_at: usize },
 }
 
-impl<M> Future for Rest<M> {
+// All that must not move is in a box.
+impl<T, F, R> Unpin for Host<T, F, R> {}
+
+impl<A, S, W, F, R> Future for Host<Address<A, S, W>, F, R>
+where
+    A: Actor,
+    W: Watch,
+    F: Future<Output = Box<Address<A, S, W>>>,
+    R: Fn(Box<Address<A, S, W>>) -> Pin<Box<F>>,
+{
     type Output = ();
 
     #[inline]
-    fn poll(mut self: Pin<&mut Self>, _: &mut TaskContext<'_>) -> Poll<()> {
-        if self.cell_at & 1 == 0 {
-            self.cell_at += 1;
-            return Poll::Pending;
+    fn poll(self: Pin<&mut Self>, cx: &mut TaskContext<'_>) -> Poll<()> {
+        let this = self.get_mut();
+        prefetch_all(ptr::without_provenance::<Cell<A::Msg>>(this.cell_at));
+        loop {
+            match &mut this.stage {
+                Stage::Running { run, address_at } => {
+                    let actor_at = *address_at + offset_of!(Address<A, S, W>, actor);
+                    for offset in [0, size_of::<A>().min(64)] {
+                        prefetch(ptr::without_provenance::<u8>(actor_at + offset));
+                    }
+                    let address = ready!(run.as_mut().poll(cx));
+                    let rests = address.phase != Phase::Over;
+                    this.stage = Stage::Resting(rests.then_some(address));
+                    return match rests {
+                        true => Poll::Pending,
+                        false => Poll::Ready(()),
+                    };
+                }
+                Stage::Resting(address) => {
+                    let address = address.take().expect("a task is not polled after its end");
+                    this.stage = Stage::Running {
+                        address_at: ptr::from_ref(&*address).addr(),
+                        run: (this.run)(address),
+                    };
+                }
+            }
         }
-        prefetch_all(ptr::without_provenance::<Cell<M>>(self.cell_at - 1));
-        Poll::Ready(())
     }
 }
 
 /// Not inlined, so that no poll but the first has a frame as large as the run loop.
 #[inline(never)]
 fn run_in_box<A: Actor, S: Starter<A>, W: Watch>(
-    address: &mut Address<A, S, W>,
-) -> Pin<Box<impl Future<Output = ()> + Send>> {
+    address: Box<Address<A, S, W>>,
+) -> Pin<Box<impl Future<Output = Box<Address<A, S, W>>> + Send>> {
     // The memory first, so that the run loop is made in it and not copied there.
     Box::into_pin(Box::write(Box::new_uninit(), run(address)))
 }

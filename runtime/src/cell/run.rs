@@ -27,7 +27,6 @@ use crate::{
     exit::{ExitReason, Suspect},
     failure::Failure,
     host::Life,
-    mailbox::prefetch_all,
     panics,
     reference::ActorRef,
     scope,
@@ -36,7 +35,9 @@ use crate::{
 };
 
 /// Serves an address until it is over, or [rests](super::address); its [`Phase`] says which. The next call goes on from there.
-pub(super) async fn run<A, S, W>(address: &mut Address<A, S, W>)
+///
+/// It owns the address meanwhile, so that its task need not refer to itself.
+pub(super) async fn run<A, S, W>(mut address: Box<Address<A, S, W>>) -> Box<Address<A, S, W>>
 where
     A: Actor,
     S: Starter<A>,
@@ -48,53 +49,56 @@ where
         starter,
         watch,
         phase,
-    } = address;
+    } = &mut *address;
     let cell = &*cell;
-    prefetch_all(Arc::as_ptr(cell));
-    let mut serving = ServeGuard::begin(cell, watch);
-    let mut restarts_since_us = None;
-    loop {
-        let has_rested = *phase == Phase::Running;
-        if has_rested {
-            serving.unpark();
-        } else {
-            match poll_fn(|cx| Poll::Ready(serving.next_order(cx.waker()))).await {
-                Some(Order::Start) => {}
-                Some(Order::Retire) => break,
-                None => return,
+    'serving: {
+        let mut serving = ServeGuard::begin(cell, watch);
+        let mut restarts_since_us = None;
+        'lives: loop {
+            let has_rested = *phase == Phase::Running;
+            if has_rested {
+                serving.unpark();
+            } else {
+                match poll_fn(|cx| Poll::Ready(serving.next_order(cx.waker()))).await {
+                    Some(Order::Start) => {}
+                    Some(Order::Retire) => break 'lives,
+                    None => break 'serving,
+                }
+            }
+            *phase = Phase::Running;
+            let life = match incarnation(&mut serving, actor, starter, has_rested).await {
+                Outcome::Ended(life) => life,
+                Outcome::Rests => break 'serving,
+                Outcome::GivenUp => {
+                    *phase = Phase::Over;
+                    serving.watch.returned();
+                    break 'serving;
+                }
+            };
+            *phase = Phase::Between;
+            if let Some(tasks) = cell.core.running_tasks() {
+                // They were dropped with the incarnation, and end where they wait next.
+                Box::pin(async move { tasks.wait(|running| running == 0).await }).await;
+            }
+            if !cell.core.report_at_rest(life) {
+                break 'lives;
+            }
+            // The next incarnation may begin in the same poll, and end in it like this one: not for ever, and not at all if somebody
+            // chooses whose turn it is.
+            let now_us = micros_now();
+            let since_us = *restarts_since_us.get_or_insert(now_us);
+            let is_spent = micros_between(since_us, now_us) >= POLL_TIME_MAX_US;
+            if is_spent || cell.core.system.has_task_scheduler() {
+                restarts_since_us = None;
+                tokio::task::yield_now().await;
             }
         }
-        *phase = Phase::Running;
-        let life = match incarnation(&mut serving, actor, starter, has_rested).await {
-            Outcome::Ended(life) => life,
-            Outcome::Rests => return,
-            Outcome::GivenUp => {
-                *phase = Phase::Over;
-                return serving.watch.returned();
-            }
-        };
-        *phase = Phase::Between;
-        if let Some(tasks) = cell.core.running_tasks() {
-            // They were dropped with the incarnation, and end where they wait next.
-            Box::pin(async move { tasks.wait(|running| running == 0).await }).await;
-        }
-        if !cell.core.report_at_rest(life) {
-            break;
-        }
-        // The next incarnation may begin in the same poll, and end in it like this one: not for ever, and not at all if somebody
-        // chooses whose turn it is.
-        let now_us = micros_now();
-        let since_us = *restarts_since_us.get_or_insert(now_us);
-        let is_spent = micros_between(since_us, now_us) >= POLL_TIME_MAX_US;
-        if is_spent || cell.core.system.has_task_scheduler() {
-            restarts_since_us = None;
-            tokio::task::yield_now().await;
-        }
+        *phase = Phase::Over;
+        // One that was made beforehand, and never started.
+        drop_actor(actor.take(), ExitReason::Killed);
+        serving.end(false);
     }
-    *phase = Phase::Over;
-    // One that was made beforehand, and never started.
-    drop_actor(actor.take(), ExitReason::Killed);
-    serving.end(false);
+    address
 }
 
 /// Why an incarnation is not served any more.
