@@ -1,5 +1,6 @@
 //! One node: it has its share of the accounts, and customers who pay each other.
 
+use std::fs::File;
 use std::io::BufRead;
 use std::path::Path;
 use std::sync::Arc;
@@ -10,6 +11,9 @@ use futures_util::{StreamExt, stream};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
+use tracing::Level;
+use tracing_subscriber::filter::Targets;
+use tracing_subscriber::prelude::*;
 use treewarden_base::random::{Random, fresh_seed};
 use treewarden_cluster::node::Key;
 use treewarden_cluster::transport::Gate;
@@ -34,9 +38,20 @@ pub(crate) fn run(args: &[String]) -> Outcome {
     let [name, directory, accounts, seeds @ ..] = args else {
         return Err("a node is: NAME DIRECTORY ACCOUNTS [SEED]...".into());
     };
+    log_to(&Path::new(directory).join(format!("{name}.log")))?;
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
     let serving = serve(name, directory.as_ref(), accounts.parse()?, seeds);
     runtime.enable_all().build()?.block_on(serving)
+}
+
+fn log_to(path: &Path) -> Outcome {
+    let file = File::options().create(true).append(true).open(path)?;
+    let lines = tracing_subscriber::fmt::layer().with_writer(file);
+    let wanted = Targets::new().with_target("treewarden", Level::INFO);
+    Ok(tracing_subscriber::registry()
+        .with(wanted)
+        .with(lines)
+        .try_init()?)
 }
 
 async fn serve(name: &str, directory: &Path, accounts: u64, seeds: &[String]) -> Outcome {
@@ -108,6 +123,7 @@ async fn serve(name: &str, directory: &Path, accounts: u64, seeds: &[String]) ->
                 let is_still = report.nodes.values().all(|node| node.arriving == 0);
                 println!("nodes {}", if is_still { report.nodes.len() } else { 0 });
             }
+            "state" => println!("state {}", state(&node, &sharding)),
             "slowest" => println!("slowest {}", slowest.swap(0, Ordering::Relaxed)),
             "stop" => {
                 ends.store(true, Ordering::Relaxed);
@@ -134,6 +150,27 @@ async fn serve(name: &str, directory: &Path, accounts: u64, seeds: &[String]) ->
         }
     }
     Ok(())
+}
+
+/// What this node knows of the others and of the ranges, in one line.
+fn state(node: &Node, sharding: &Sharding) -> String {
+    let members = node.members().into_iter();
+    let members: Vec<_> = members
+        .map(|member| format!("{} {:?}", member.id, member.state))
+        .collect();
+    let report = sharding.report();
+    let ranges: Vec<_> = (report.nodes.iter())
+        .map(|(name, node)| format!("{name} {} ({} arriving)", node.ranges, node.arriving))
+        .collect();
+    format!(
+        "{} is {:?}; session: {}; members: {}; assignment {}: {}",
+        node.id(),
+        node.agent().state(),
+        report.has_session,
+        members.join(", "),
+        report.version,
+        ranges.join(", "),
+    )
 }
 
 /// Customers come at this rate, whether those before them still wait or not.

@@ -16,6 +16,8 @@ use super::Outcome;
 pub(crate) const NAMES: [&str; 5] = ["a", "b", "c", "d", "e"];
 /// How long anything is waited for.
 const PATIENCE: Duration = Duration::from_secs(300);
+/// So much of the log of each node is shown when patience is over.
+const LOG_LINES: usize = 12;
 const PAUSE: Duration = Duration::from_millis(100);
 
 struct Running {
@@ -84,10 +86,11 @@ impl Nodes {
     /// Until every node knows that all of them have accounts, and nothing moves.
     pub(crate) fn wait_for_all(&mut self) -> Outcome {
         let (begun, all) = (Instant::now(), self.running.len().to_string());
-        for running in self.running.values_mut() {
-            while running.ask("report", "nodes")? != all {
+        let names: Vec<_> = self.running.keys().copied().collect();
+        for name in names {
+            while self.node(name)?.ask("report", "nodes")? != all {
                 if begun.elapsed() > PATIENCE {
-                    return Err(format!("not all nodes have accounts after {PATIENCE:?}").into());
+                    return self.give_up("not all nodes have accounts");
                 }
                 std::thread::sleep(PAUSE);
             }
@@ -95,15 +98,29 @@ impl Nodes {
         Ok(())
     }
 
+    fn node(&mut self, name: &str) -> Outcome<&mut Running> {
+        Ok(self.running.get_mut(name).ok_or("it doesn't run")?)
+    }
+
+    /// Prints what each node knows and has logged last, which is all that will be left of them.
+    fn give_up<T>(&mut self, what: &str) -> Outcome<T> {
+        for (name, running) in &mut self.running {
+            let log = std::fs::read_to_string(self.directory.join(format!("{name}.log")))?;
+            let lines: Vec<_> = log.lines().collect();
+            let last = lines[lines.len().saturating_sub(LOG_LINES)..].join("\n");
+            eprintln!("{name} has logged last:\n{last}");
+            eprintln!("{}\n", running.ask("state", "state")?);
+        }
+        Err(format!("{what} after {PATIENCE:?}").into())
+    }
+
     /// Until every volume has all its copies.
     pub(crate) fn wait_for_copies(&mut self) -> Outcome {
-        let (begun, running) = (
-            Instant::now(),
-            self.running.values_mut().next().ok_or("no node runs")?,
-        );
-        while running.ask("degraded", "degraded")? != "0" {
+        let begun = Instant::now();
+        let first = *self.running.keys().next().ok_or("no node runs")?;
+        while self.node(first)?.ask("degraded", "degraded")? != "0" {
             if begun.elapsed() > PATIENCE {
-                return Err(format!("copies are missing after {PATIENCE:?}").into());
+                return self.give_up("copies are missing");
             }
             std::thread::sleep(PAUSE);
         }
@@ -160,10 +177,7 @@ impl Nodes {
 
     /// Until one node knows that these have no ranges any more.
     fn wait_until_replaced(&mut self, asked: &str, struck: [&str; 3]) -> Outcome {
-        let (begun, asked) = (
-            Instant::now(),
-            self.running.get_mut(asked).ok_or("it doesn't run")?,
-        );
+        let (begun, asked) = (Instant::now(), self.node(asked)?);
         let is_struck = |owner: &str| struck.contains(&owner);
         while asked.ask("owners", "owners")?.split(' ').any(is_struck) {
             if begun.elapsed() > PATIENCE {
@@ -242,7 +256,7 @@ impl Nodes {
                 return Ok((has, paid));
             }
             if begun.elapsed() > PATIENCE {
-                return Err(format!("{under_way} is still under way after {PATIENCE:?}").into());
+                return self.give_up(&format!("{under_way} is still under way"));
             }
             before = Some(sums);
             std::thread::sleep(PAUSE);
