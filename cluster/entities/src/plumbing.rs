@@ -82,7 +82,7 @@ pub trait Elsewhere<K, M>: Send + Sync + 'static {
     fn try_tell(&self, letter: Letter<K, M>) -> Result<(), TellError<M>>;
 
     /// Takes messages that had been accepted here before their shard was given up, in order; those of a later call came later. They come before all that
-    /// is told after [`Shards::close`] was called. It must neither wait nor refuse, and runs in the host.
+    /// is told after [`Shards::close`] was called. It must neither wait nor refuse: mostly it runs in the host.
     fn hand_over(&self, shard: ShardId, letters: Vec<Letter<K, M>>);
 
     /// The shard is here, and senders of this process go straight to it from this moment on. Returns what they had told before and is still kept here:
@@ -183,7 +183,8 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
 impl<K: Key, M: Send + 'static> Shards<K, M> {
     /// This process has the shard from now on. With the token that it has already, only the messages count.
     ///
-    /// `first` comes before everything that senders here tell from now on, also beyond the bounds of queues: it had been accepted once.
+    /// `first` comes before everything that senders here tell from now on, also beyond the bounds of queues: it had been accepted once. If the future is dropped
+    /// before a host has them, they are [handed over](Elsewhere::hand_over).
     ///
     /// # Errors
     ///
@@ -198,11 +199,15 @@ impl<K: Key, M: Send + 'static> Shards<K, M> {
             return Err((OpenShardError::Stopped, first));
         };
         // The messages must not be lost with an ask that fails.
-        let first = std::sync::Arc::new(std::sync::Mutex::new(first));
-        let letters = first.clone();
+        let letters = std::sync::Arc::new(std::sync::Mutex::new(first));
+        let first = Undecided {
+            shards: self,
+            shard,
+            letters: letters.clone(),
+        };
         let asking = host.ask(move |reply| Order::own(Own::Open(shard, token, letters, reply)));
         let opened = asking.await.unwrap_or(Err(OpenShardError::Stopped));
-        opened.map_err(|error| (error, take(&first)))
+        opened.map_err(|error| (error, take(&first.letters)))
     }
 
     /// Gives the shard up. Messages for it go [elsewhere](Elsewhere) from this call on. Returns when nothing of it runs here any more: handlers have until
@@ -317,6 +322,24 @@ impl<K: Key, M: Send + 'static> Shards<K, M> {
 pub(crate) fn take<T>(shared: &std::sync::Mutex<Vec<T>>) -> Vec<T> {
     use treewarden_base::sync::MutexExt;
     std::mem::take(&mut *shared.locked())
+}
+
+/// The first messages of a shard, until its host has taken them or they were given back.
+struct Undecided<'s, K: 'static, M: 'static> {
+    shards: &'s Shards<K, M>,
+    shard: ShardId,
+    letters: std::sync::Arc<std::sync::Mutex<Vec<Letter<K, M>>>>,
+}
+
+impl<K: 'static, M: 'static> Drop for Undecided<'_, K, M> {
+    fn drop(&mut self) {
+        let letters = take(&self.letters);
+        if let Some(elsewhere) = &self.shards.0.inner.elsewhere
+            && !letters.is_empty()
+        {
+            elsewhere.hand_over(self.shard, letters);
+        }
+    }
 }
 
 impl<K, M> Clone for Shards<K, M> {

@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
+use futures_util::FutureExt;
 use tokio::time::Instant;
 use treewarden_base::lease::Token;
 use treewarden_entities::plumbing::{
@@ -121,6 +122,15 @@ async fn what_comes_with_a_shard_is_handled_before_everything_else() {
             .iter()
             .eq(&expected.collect::<Vec<_>>())
     );
+}
+
+#[tokio::test(start_paused = true)]
+async fn what_comes_with_a_shard_is_handed_over_if_its_opening_is_given_up() {
+    let (_puppets, others, shards, _) = shared().await;
+    let first = (0..3).map(|number| Letter::new(1, Msg::Note(number), None));
+    let opening = shards.open(ShardId::of(&1u32), TOKEN, first.collect());
+    assert!(opening.now_or_never().is_none());
+    assert_eq!(others.notes(), [0, 1, 2]);
 }
 
 #[tokio::test(start_paused = true)]

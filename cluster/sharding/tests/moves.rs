@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use tokio::task::JoinHandle;
 use treewarden_entities::Entities;
 
-use crate::lab::{ALONE, CounterMsg, Lab, SAFETY_NET, soon, until};
+use crate::lab::{ALONE, CounterMsg, Lab, Part, SAFETY_NET, soon, until};
 
 const KEYS: u64 = 40;
 
@@ -28,6 +29,27 @@ fn count(
             }
             number += 1;
             tokio::task::yield_now().await;
+        }
+        number
+    })
+}
+
+/// The same behind messages that take their time, so that some always wait at the entities.
+fn count_with_pauses(
+    counters: &Entities<u64, CounterMsg>,
+    ends: &Arc<AtomicBool>,
+) -> JoinHandle<u64> {
+    let (counters, ends) = (counters.clone(), ends.clone());
+    tokio::spawn(async move {
+        let mut number = 0;
+        while !ends.load(Ordering::Relaxed) {
+            for key in 0..KEYS {
+                for message in [CounterMsg::Nap, CounterMsg::Count { sender: 0, number }] {
+                    counters.tell(&key, message).await.unwrap();
+                }
+            }
+            number += 1;
+            tokio::time::sleep(Duration::from_millis(1)).await;
         }
         number
     })
@@ -86,6 +108,51 @@ async fn no_message_is_lost_or_overtaken_while_nodes_join_and_leave_in_order() {
                 "key {key}, sender {sender}"
             );
         }
+    }
+    assert_eq!(lab.record.awake_twice(), Vec::<u64>::new());
+}
+
+/// The messages that `b` was sent go on to `c`, and `c` waits for `a`, which waits to hear that they have arrived.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn what_a_node_can_not_open_goes_to_the_next_one_with_all_its_messages() {
+    let _alone = ALONE.lock().await;
+    let lab = Lab::calm();
+    let config = lab.config(&Arc::default()).balance_after(100 * SAFETY_NET);
+    let config = config
+        .hand_over_within(Duration::from_millis(500))
+        .moves_max(256);
+    let start = async |name, seeds: &[&Part]| {
+        let started = lab.start_with(name, seeds, config.clone(), Arc::default());
+        let part = started.await;
+        part.sees(&["a"]).await;
+        until(|| async { part.sharding.report().has_session.then_some(()) }).await;
+        part
+    };
+    let a = start("a", &[]).await;
+    let (b, c) = (start("b", &[&a]).await, start("c", &[&a]).await);
+    let d = start("d", &[&a]).await;
+    soon(d.node.cordon("it only sends")).await.unwrap();
+    let sharding = b.tree.supervisor("sharding-test").unwrap();
+    soon(sharding.terminate_child("counters")).await.unwrap();
+    let ends = Arc::new(AtomicBool::new(false));
+    let counting = count_with_pauses(&d.counters, &ends);
+    assert_eq!(soon(a.sharding.drain(SAFETY_NET)).await, 0);
+    c.sees(&["c"]).await;
+    ends.store(true, Ordering::Relaxed);
+    let numbers: Vec<u64> = (0..soon(counting).await.unwrap()).collect();
+    for key in 0..KEYS {
+        let has_all = || async {
+            let mut counted = lab.record.numbers(key, 0);
+            counted.sort_unstable();
+            (counted.len() >= numbers.len()).then_some(counted)
+        };
+        let counted = until(has_all).await;
+        let first_wrong = counted.iter().zip(0..).find(|(is, due)| *is != due);
+        assert_eq!(
+            (first_wrong, counted.len()),
+            (None, numbers.len()),
+            "key {key}"
+        );
     }
     assert_eq!(lab.record.awake_twice(), Vec::<u64>::new());
 }

@@ -3,7 +3,7 @@
 //! | a message for a key whose line | is |
 //! |---|---|
 //! | has room | parked |
-//! | is full, while its range is about to move | parked, up to a wider bound: the request for the range may be behind it |
+//! | is full, while its range is on the move | parked, up to a wider bound: the request for the range may be behind it |
 //! | is full, while its entity takes messages | kept at the door, which makes senders wait |
 //! | is full, and whose entity has stalled | refused |
 //! | has waited for as long as is allowed | refused, as those in the line were, until the entity goes on |

@@ -3,6 +3,7 @@
 //! Rules:
 //!
 //! - Only the door parks. Each line has a task that lets its messages in, in turn with the senders of this node.
+//! - It also parks what comes early for a range that was rerouted to this node, rather than wait for it.
 //! - A parked message is in the parking, or in the hand of whoever has [`Lot::passing`]. So whoever closes a range finds them all.
 //! - What is refused is counted, and whoever asks hears of it.
 
@@ -20,6 +21,7 @@ use treewarden_runtime::plumbing::guest;
 use treewarden_runtime::{DeadLetterReason, TellError};
 
 use super::parking::{Admission, Limits, Parking};
+use super::send::{Forwarded, Sender};
 use super::{Part, RemoteKey};
 use crate::config::ShardingConfig;
 use crate::holdings::Stage;
@@ -79,7 +81,9 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
             let again = match offered {
                 Ok(()) => return,
                 Err(NotTaken::Refused(error)) => return self.note_refused(range, &error),
-                Err(NotTaken::NotHere(letter)) => Box::pin(self.pass_on(range, letter, seen)).await,
+                Err(NotTaken::NotHere(letter)) => {
+                    Box::pin(self.pass_on(range, letter, seen, has_parked)).await
+                }
                 Err(NotTaken::NoRoom(letter)) => {
                     *has_parked = true;
                     Box::pin(self.park(range, letter)).await
@@ -93,10 +97,20 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
     }
 
     /// Hands the message back if its range is here by now.
-    async fn pass_on(&self, range: Range, letter: Letter<K, M>, seen: u64) -> Option<Letter<K, M>> {
-        match self.forward(range, letter, seen).await {
-            Ok(Some(letter)) => return Some(letter),
-            Ok(None) => {
+    async fn pass_on(
+        &self,
+        range: Range,
+        letter: Letter<K, M>,
+        seen: u64,
+        has_parked: &mut bool,
+    ) -> Option<Letter<K, M>> {
+        match self.forward(range, letter, Sender::Door { seen }).await {
+            Ok(Forwarded::Here(letter)) => return Some(letter),
+            Ok(Forwarded::Early(letter)) => {
+                *has_parked = true;
+                return self.park(range, letter).await;
+            }
+            Ok(Forwarded::Sent) => {
                 self.counts.passed_on.fetch_add(1, Ordering::Relaxed);
             }
             Err(error) => self.note_refused(range, &error),
@@ -109,7 +123,8 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
         let (lot, hash) = (self.lot(range), KeyHash::of(&letter.key));
         // Before the look at the table.
         let mut news = self.news.subscribe();
-        let is_moving = self.space.table().place(range).owner != self.space.session();
+        let is_moving = self.space.table().place(range).owner != self.space.session()
+            || self.must_not_wait(range);
         let admission = {
             let mut parking = lot.parking.locked();
             let admission = parking.judge(&hash, is_moving);
@@ -149,10 +164,10 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
                 Err(Undelivered::Refused(error)) => self.note_refused(range, &error),
                 Err(Undelivered::NotHere(letter)) => {
                     lot.parking.locked().put_back(hash, letter);
-                    if !matches!(self.stage(range), Stage::Open(_) | Stage::Closing(_)) {
+                    if self.stage(range) == Stage::Away {
                         return self.unpark_late(range, hash);
                     }
-                    // Whoever closes the range takes them along.
+                    // The range is about to be open, or whoever closes it takes them along.
                     drop(passing);
                     sleep(LOOK).await;
                     continue;

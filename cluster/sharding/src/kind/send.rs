@@ -71,6 +71,24 @@ enum Attempt<K, M> {
     Later(Letter<K, M>),
 }
 
+/// Who has a message to [forward](Part::forward).
+#[derive(Clone, Copy)]
+pub(super) enum Sender {
+    /// Somebody of this node.
+    Local,
+    /// The door of its range. Whoever sent it here knew the table of this version.
+    Door { seen: u64 },
+}
+
+/// What became of a message that was to be forwarded.
+pub(super) enum Forwarded<K, M> {
+    Sent,
+    /// Its range is open here.
+    Here(Letter<K, M>),
+    /// The door [must not wait](Part::must_not_wait) with it.
+    Early(Letter<K, M>),
+}
+
 /// How the entities of this node reach the others. Weak, because the entities are what the part has.
 pub(crate) struct Way<K, M>(pub(crate) Weak<Part<K, M>>);
 
@@ -115,7 +133,7 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
     /// Sends a message to the owner of its range, who may be this node by now.
     async fn send(&self, mut letter: Letter<K, M>) -> Result<(), TellError<M>> {
         let range = Range::of(ShardId::of(&letter.key));
-        while let Some(for_here) = self.forward(range, letter, 0).await? {
+        while let Forwarded::Here(for_here) = self.forward(range, letter, Sender::Local).await? {
             match self.shards().deliver(for_here).await {
                 Ok(()) => break,
                 Err(Undelivered::Refused(error)) => return Err(error),
@@ -125,13 +143,17 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
         Ok(())
     }
 
-    /// The same, but hands the message back if that is this node. `seen`: whoever sent it here knew the table of this version.
+    /// The same, but hands the message back if that is this node.
     pub(super) async fn forward(
         &self,
         range: Range,
         mut letter: Letter<K, M>,
-        seen: u64,
-    ) -> Result<Option<Letter<K, M>>, TellError<M>> {
+        sender: Sender,
+    ) -> Result<Forwarded<K, M>, TellError<M>> {
+        let (is_door, seen) = match sender {
+            Sender::Local => (false, 0),
+            Sender::Door { seen } => (true, seen),
+        };
         let patience = Instant::now() + self.space.config.patience;
         let own = letter.travelling.get().and_then(MessageContext::deadline);
         let deadline = own.map_or(patience, |own| own.min(patience));
@@ -142,12 +164,15 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
             };
             if self.send_left(range, &mut turn).await {
                 match self.attempt(range, &mut turn, letter, seen).await {
-                    Attempt::Done(result) => return result.map(|()| None),
-                    Attempt::Here(letter) => return Ok(Some(letter)),
+                    Attempt::Done(result) => return result.map(|()| Forwarded::Sent),
+                    Attempt::Here(letter) => return Ok(Forwarded::Here(letter)),
                     Attempt::Later(back) => letter = back,
                 }
             }
             drop(turn);
+            if is_door && self.must_not_wait(range) {
+                return Ok(Forwarded::Early(letter));
+            }
             // From now on no change is missed; the one that came just now neither.
             let Some(news) = &mut news else {
                 news = Some(self.news.subscribe());
@@ -161,6 +186,13 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
             // Whether something has changed or not, it's tried again.
             let _ = timeout_at(deadline.min(now + PAUSE), news.changed()).await;
         }
+    }
+
+    /// Whether a door that waited for this range could keep it from coming: this node's request for it is behind messages at another door, which wait for
+    /// room at this one, or for the word that those before them have arrived.
+    pub(super) fn must_not_wait(&self, range: Range) -> bool {
+        matches!(self.stage(range), Stage::Taken(_))
+            && self.space.table().place(range).is_rerouted()
     }
 
     /// Sends what entities of this node had accepted. False: nobody can take it now.
@@ -354,6 +386,8 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
     /// The same for all that went to somebody, who may be this one's old owner. For doors, and for whoever takes the range.
     pub(super) async fn settle_line(&self, range: Range, but: &[Owner], asker: &NodeName) {
         let mut turn = self.line(range).turn.lock().await;
+        // What can't go now has no place in any order.
+        self.send_left(range, &mut turn).await;
         // What was passed on to the asker itself it has to see to: it may wait for this answer before it takes anything.
         let is_asked = |told: &&Owner| !but.contains(told) && told.node.name != *asker;
         if let Some(told) = turn.route.told().filter(is_asked).cloned() {

@@ -156,10 +156,14 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
     /// With what is left for them. Until they are open: whoever gave this node the range has patience, or gives it to another one.
     async fn open_shards(&self, range: Range, token: u64) {
         for shard in shards_of(range) {
-            let mut letters = self.left_for(shard, range);
             let mut pause = OPEN_AGAIN.0;
-            while let Err((error, back)) = self.shards().open(shard, Token(token), letters).await {
-                letters = back;
+            let open = || {
+                self.shards()
+                    .open(shard, Token(token), self.left_for(shard, range))
+            };
+            while let Err((error, back)) = open().await {
+                // Where the next owner gets them from, if this is given up.
+                self.put_back(range, back);
                 if pause == OPEN_AGAIN.1 {
                     tracing::warn!(kind = self.name(), %range, %error, "a shard can't be opened here; it is tried again");
                 }
@@ -176,6 +180,13 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
         let (first, others): (Vec<_>, Vec<_>) = left.drain(..).partition(is_for_it);
         left.extend(others);
         first
+    }
+
+    fn put_back(&self, range: Range, letters: Vec<Letter<K, M>>) {
+        let mut left = self.line(range).left.locked();
+        for letter in letters.into_iter().rev() {
+            left.push_front(letter);
+        }
     }
 
     /// The entities were started anew, and know nothing of what is theirs.

@@ -10,7 +10,8 @@
 //! In this order:
 //!
 //! 1. **What nobody has** is given away at once, all of it: its owner's session is over.
-//! 2. **A move that is done** is noted. One whose next owner didn't take the range in time goes to another one.
+//! 2. **A move that is done** is noted. One whose next owner didn't take the range in time goes to one that has not tried yet, or else to each in turn. Each
+//!    has twice the time of the one before, so a move that is merely slow is not begun anew for ever.
 //! 3. **What a draining node has** goes to others.
 //! 4. **Balance**: a node that has to do much more than another gives something away, until they are nearly equal.
 //!
@@ -27,10 +28,12 @@ use std::time::Duration;
 
 use self::scales::{Scales, Weights};
 pub(crate) use self::view::{Member, Standing, View};
-use crate::table::{Change, Owner, Range, Table, To, Why};
+use crate::table::{Change, Owner, Ownership, Range, Table, To, Why};
 
-/// How many owners may not have taken a range, one after the other, before the last one is given all the time that it needs.
+/// When so many may have a range, it only goes round among them: its next owner has to ask each.
 const FROM_MAX: usize = 3;
+/// How often the time for a step is doubled.
+const DOUBLINGS_MAX: u32 = 4;
 /// With so many planned moves at a time it begins, because each takes longer beside others. They double each second, so that a drain ends in time.
 const MOVES_FIRST: usize = 2;
 
@@ -39,18 +42,25 @@ const MOVES_FIRST: usize = 2;
 pub(crate) struct Pace {
     /// How many ranges are on the move at a time, beside those that were lost.
     pub(crate) moves_max: usize,
-    /// How long a next owner may take.
+    /// How long the first next owner may take.
     pub(crate) step_max: Duration,
     /// How long the nodes have to be the same ones before anything is balanced.
     pub(crate) calm: Duration,
+}
+
+/// Somebody is to take a range.
+#[derive(Clone, Copy, Debug)]
+struct Step {
+    token: u64,
+    due: Duration,
+    doublings: u32,
 }
 
 /// What a planner remembers from one look to the next. Nothing of it matters when another node takes over.
 #[derive(Debug)]
 pub(crate) struct Planner {
     pace: Pace,
-    /// Since when somebody is to take a range, by its token.
-    since: HashMap<(Range, u64), Duration>,
+    steps: HashMap<Range, Step>,
     /// Who is there, and since when.
     members: (Vec<Owner>, Duration),
     is_balancing: bool,
@@ -63,7 +73,7 @@ impl Planner {
     pub(crate) fn new(pace: Pace) -> Self {
         Self {
             pace,
-            since: HashMap::new(),
+            steps: HashMap::new(),
             members: (Vec::new(), Duration::ZERO),
             is_balancing: false,
             weights: Weights::default(),
@@ -79,7 +89,7 @@ impl Planner {
         let mut changes = Vec::new();
         let mut moving = 0;
         let mut free = Vec::new();
-        let mut since = HashMap::new();
+        let mut steps = HashMap::new();
         for (range, place) in table.places() {
             let may_have_it = |owner: &&Owner| !view.is_over(owner);
             let from: Vec<Owner> = place.from.iter().filter(may_have_it).cloned().collect();
@@ -98,12 +108,10 @@ impl Planner {
                 continue;
             }
             moving += 1;
-            let began = *self.since.get(&(range, place.token)).unwrap_or(&now);
-            since.insert((range, place.token), began);
-            let is_overdue = now.saturating_sub(began) >= self.pace.step_max;
-            if is_overdue
-                && from.len() < FROM_MAX
-                && let Some(next) = scales.give(range, Some(owner))
+            let step = self.step(now, range, place);
+            steps.insert(range, step);
+            if now >= step.due
+                && let Some(next) = next_to_try(&mut scales, range, owner, &from)
             {
                 let mut from = from;
                 from.retain(|other| *other != next);
@@ -115,7 +123,7 @@ impl Planner {
                 changes.push(same(range, from));
             }
         }
-        self.since = since;
+        self.steps = steps;
         for (range, from, why) in free {
             if let Some(next) = scales.give(range, None) {
                 changes.push(give(range, next, from, why));
@@ -132,8 +140,23 @@ impl Planner {
 
     /// When to look again if nothing happens before: a step may be overdue then.
     pub(crate) fn poll_timeout(&self, now: Duration) -> Option<Duration> {
-        let first = self.since.values().min()?;
-        Some((*first + self.pace.step_max).saturating_sub(now))
+        let first = self.steps.values().map(|step| step.due).min()?;
+        Some(first.saturating_sub(now))
+    }
+
+    /// The step that the table asks for; it begins now if it is new.
+    fn step(&self, now: Duration, range: Range, place: &Ownership) -> Step {
+        let doublings = match (self.steps.get(&range), place.why) {
+            (Some(step), _) if step.token == place.token => return *step,
+            (Some(before), Why::Overdue) => (before.doublings + 1).min(DOUBLINGS_MAX),
+            (None, Why::Overdue) => 1,
+            _ => 0,
+        };
+        Step {
+            token: place.token,
+            due: now.saturating_add(self.pace.step_max.saturating_mul(1 << doublings)),
+            doublings,
+        }
     }
 
     fn note_members(&mut self, now: Duration, view: &View) {
@@ -186,6 +209,20 @@ impl Planner {
         }
         changes
     }
+}
+
+/// Who gets a range that `late` did not take in time.
+fn next_to_try(
+    scales: &mut Scales<'_>,
+    range: Range,
+    late: &Owner,
+    from: &[Owner],
+) -> Option<Owner> {
+    let is_new = |other: &Owner| from.len() < FROM_MAX && !from.contains(other);
+    scales.give_among(range, Some(late), is_new).or_else(|| {
+        let mut in_turn = from.iter();
+        in_turn.find_map(|next| scales.give_among(range, Some(late), |other| other == next))
+    })
 }
 
 fn same(range: Range, from: Vec<Owner>) -> Change {

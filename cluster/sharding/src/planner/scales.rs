@@ -105,12 +105,25 @@ impl<'v> Scales<'v> {
 
     /// The node that is the least full with this range; among equals one in a zone that has less. `None`: there is none beside `not`.
     pub(super) fn give(&mut self, range: Range, not: Option<&Owner>) -> Option<Owner> {
+        self.give_among(range, not, |_| true)
+    }
+
+    /// The same among some of the nodes.
+    pub(super) fn give_among(
+        &mut self,
+        range: Range,
+        not: Option<&Owner>,
+        is_wanted: impl Fn(&Owner) -> bool,
+    ) -> Option<Owner> {
         let weight = self.weights[range.index()];
         let mut zones: BTreeMap<&str, f32> = BTreeMap::new();
         for pan in self.pans.values() {
             *zones.entry(&pan.member.zone).or_default() += pan.weight;
         }
-        let others = self.pans.iter().filter(|(owner, _)| Some(**owner) != not);
+        let others = self
+            .pans
+            .iter()
+            .filter(|(owner, _)| Some(**owner) != not && is_wanted(owner));
         let bonus = NEAR * self.weights.iter().sum::<f32>() / self.pans.len() as f32;
         let key = |pan: &Pan<'_>| {
             let is_near = pan.member.near.contains(&range);

@@ -261,6 +261,44 @@ fn a_step_that_takes_too_long_goes_to_another_node() {
     assert!(place.from.contains(&slow), "it may have it all the same");
 }
 
+/// Drains `a`, of which nobody takes anything, and says when one range went to whom.
+fn attempts(others: &[&'static str], count: usize) -> Vec<(u64, String)> {
+    let mut cluster = Cluster::new();
+    cluster.join("a", "1");
+    cluster.rest();
+    for name in others {
+        cluster.join(name, "1");
+    }
+    cluster.member("a").standing = Standing::Draining;
+    let (begun, mut token, mut attempts) = (cluster.now, cluster.table.version(), Vec::new());
+    while attempts.len() < count {
+        cluster.step();
+        let place = cluster.table.place(Range(0));
+        assert!(place.from.len() <= FROM_MAX);
+        let at = (cluster.now - begun).as_secs();
+        assert!(at < 1000, "nobody tries after {attempts:?}");
+        match std::mem::replace(&mut token, place.token) == place.token {
+            true => cluster.now += Duration::from_secs(1),
+            false => attempts.push((at, place.owner.as_ref().unwrap().to_string())),
+        }
+    }
+    attempts
+}
+
+#[test]
+fn each_attempt_at_a_move_has_twice_the_time_of_the_one_before_up_to_a_limit() {
+    let times: Vec<u64> = attempts(&["b", "c"], 7).iter().map(|(at, _)| *at).collect();
+    assert_eq!(times, [0, 5, 15, 35, 75, 155, 235]);
+}
+
+#[test]
+fn a_move_that_fails_is_tried_by_others_first_and_then_by_each_in_turn() {
+    let attempts = attempts(&["b", "c", "d", "e"], 9);
+    let names: Vec<&str> = attempts.iter().map(|(_, name)| &**name).collect();
+    assert_eq!(BTreeSet::from_iter(&names[..3]).len(), 3, "{names:?}");
+    assert_eq!(names[3..], names[..6]);
+}
+
 #[test]
 fn busy_ranges_are_spread_and_small_differences_move_nothing() {
     let mut cluster = Cluster::new();

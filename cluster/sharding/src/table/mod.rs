@@ -88,6 +88,11 @@ impl Ownership {
     pub(crate) fn was_lost(&self) -> bool {
         self.why == Why::Lost
     }
+
+    /// It moves on before it had arrived. Those who had it pass messages on already, while its owner has yet to ask them for it.
+    pub(crate) fn is_rerouted(&self) -> bool {
+        matches!(self.why, Why::Overdue | Why::Lost) && !self.from.is_empty()
+    }
 }
 
 /// Who has which range, as of one version.
