@@ -16,9 +16,9 @@ use treewarden_sharding::Stores;
 /// What each account has in the beginning.
 pub(crate) const BEGIN: u64 = 1000;
 
-/// Before a transfer is offered again.
-const PAUSE: Duration = Duration::from_millis(50);
 const ANSWER_MAX: Duration = Duration::from_secs(2);
+/// From one offer of a transfer to the next.
+const OFFER_AGAIN: Duration = Duration::from_secs(3);
 
 #[derive(Serialize, Deserialize)]
 pub(crate) enum AccountMsg {
@@ -38,6 +38,8 @@ pub(crate) enum AccountMsg {
     /// This transfer has arrived.
     Arrived(u64),
     Look(Reply<Balance>),
+    /// It is time to offer this transfer again, unless it has arrived.
+    Overdue(u64),
 }
 
 impl RemoteMessage for AccountMsg {
@@ -166,29 +168,25 @@ impl Account {
         Ok(())
     }
 
-    /// Offers a transfer until it has arrived. The account goes on meanwhile.
-    fn offer(&self, number: u64, (to, amount): (u64, u64), cx: &EntityContext<Self>) {
+    /// Offers a transfer, if it is under way. The account goes on meanwhile.
+    ///
+    /// A timer repeats that, and ends with the account. A task that did would outlive it: each move would add another one, when the nodes can bear it least.
+    fn offer(&self, number: u64, cx: &mut EntityContext<Self>) {
+        let Some(&(to, amount)) = self.state.under_way.get(&number) else {
+            return;
+        };
+        cx.send_after(OFFER_AGAIN, AccountMsg::Overdue(number));
         let (accounts, from) = (cx.entities().clone(), *cx.key());
         tokio::spawn(async move {
-            loop {
-                let receive = |reply| AccountMsg::Receive {
-                    from,
-                    number,
-                    amount,
-                    reply,
-                };
-                if accounts.ask(&to, receive).timeout(ANSWER_MAX).await.is_ok() {
-                    break;
-                }
-                tokio::time::sleep(PAUSE).await;
-            }
-            // If it is lost with the account's node, it's offered again when the account starts anew.
-            while accounts
-                .tell(&from, AccountMsg::Arrived(number))
-                .await
-                .is_err()
-            {
-                tokio::time::sleep(PAUSE).await;
+            let receive = |reply| AccountMsg::Receive {
+                from,
+                number,
+                amount,
+                reply,
+            };
+            if accounts.ask(&to, receive).timeout(ANSWER_MAX).await.is_ok() {
+                // If that fails, the next offer is answered too.
+                let _ = accounts.tell(&from, AccountMsg::Arrived(number)).await;
             }
         });
     }
@@ -209,10 +207,10 @@ impl Entity for Account {
                 state.apply(event.ok_or_else(|| Failure::msg("an event makes no sense"))?);
             }
         }
-        for (number, transfer) in &state.under_way {
-            self.offer(*number, *transfer, cx);
-        }
         (self.journal, self.state) = (Some(journal), state);
+        for number in self.state.under_way.keys() {
+            self.offer(*number, cx);
+        }
         Ok(())
     }
 
@@ -226,7 +224,7 @@ impl Entity for Account {
                 let is_covered = self.state.has() >= amount;
                 if is_covered {
                     self.write(Event::Paid { to, amount }).await?;
-                    self.offer(self.state.transfers, (to, amount), cx);
+                    self.offer(self.state.transfers, cx);
                 }
                 reply.send(is_covered.then_some(self.state.transfers));
             }
@@ -251,6 +249,7 @@ impl Entity for Account {
                     self.write(Event::Arrived { number }).await?;
                 }
             }
+            AccountMsg::Overdue(number) => self.offer(number, cx),
             AccountMsg::Look(reply) => reply.send(Balance {
                 has: self.state.has(),
                 under_way: self
