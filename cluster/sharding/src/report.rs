@@ -171,10 +171,6 @@ pub(crate) fn report(shared: &Shared) -> Report {
         };
         (kind.name().to_owned(), report)
     });
-    let first_of = |range: Range| {
-        let mut shards = ShardId::all();
-        shards.find(|shard| Range::of(*shard) == range)
-    };
     let ranges = table.places();
     Report {
         name: space.config.name.clone(),
@@ -185,7 +181,7 @@ pub(crate) fn report(shared: &Shared) -> Report {
         unowned,
         kinds: kinds.collect(),
         ranges: ranges
-            .filter_map(|(range, place)| Some(Whereabouts::new(first_of(range)?, place)))
+            .filter_map(|(range, place)| Some(Whereabouts::new(range.shards().next()?, place)))
             .collect(),
     }
 }

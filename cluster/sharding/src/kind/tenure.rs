@@ -18,7 +18,7 @@ use treewarden_runtime::MessageContext;
 use super::letter::{HandedOver, Left, Order, Parcel, ToDoor};
 use super::{Part, RemoteKey};
 use crate::holdings::{self, Asked, Stage};
-use crate::table::{Owner, Range, SHARDS_EACH};
+use crate::table::{Owner, Range};
 
 /// Before somebody who gave no answer is asked again.
 const PAUSE: Duration = Duration::from_millis(50);
@@ -30,12 +30,6 @@ const PARCELS_MAX: Duration = Duration::from_secs(5);
 const WARM_MAX: Duration = Duration::from_millis(500);
 /// Between two attempts to open a shard.
 const OPEN_AGAIN: (Duration, Duration) = (Duration::from_millis(20), Duration::from_secs(1));
-
-fn shards_of(range: Range) -> impl Iterator<Item = ShardId> {
-    ShardId::all()
-        .skip(range.index() * SHARDS_EACH)
-        .take(SHARDS_EACH)
-}
 
 impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
     /// Does what the table says, as far as it wasn't done yet.
@@ -155,7 +149,7 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
 
     /// With what is left for them. Until they are open: whoever gave this node the range has patience, or gives it to another one.
     async fn open_shards(&self, range: Range, token: u64) {
-        for shard in shards_of(range) {
+        for shard in range.shards() {
             let mut pause = OPEN_AGAIN.0;
             let open = || {
                 self.shards()
@@ -192,7 +186,7 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
     /// The entities were started anew, and know nothing of what is theirs.
     pub(super) async fn open_again(&self, range: Range) {
         if let Stage::Open(token) = self.stage(range) {
-            for shard in shards_of(range) {
+            for shard in range.shards() {
                 let opened = self.shards().open(shard, Token(token), Vec::new()).await;
                 if let Err((error, _)) = opened {
                     tracing::debug!(kind = self.name(), %range, %error, "a shard can't be opened again yet");
@@ -212,8 +206,13 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
         }
         let limit = Instant::now() + self.space.config.hand_over;
         let deadline = self.space.closes_by().map_or(limit, |by| by.min(limit));
-        let close_all =
-            || join_all(shards_of(range).map(|shard| self.shards().close(shard, deadline)));
+        let close_all = || {
+            join_all(
+                range
+                    .shards()
+                    .map(|shard| self.shards().close(shard, deadline)),
+            )
+        };
         close_all().await;
         let passing = self.lot(range).passing.lock().await;
         // Twice: what was on its way to them when they were closed is handed back by the second time.

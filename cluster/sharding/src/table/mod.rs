@@ -43,6 +43,12 @@ impl Range {
         usize::from(self.0)
     }
 
+    /// Its shards, in order.
+    pub(crate) fn shards(self) -> impl Iterator<Item = ShardId> {
+        let first = self.0 * SHARDS_EACH as u16;
+        (first..first + SHARDS_EACH as u16).filter_map(ShardId::new)
+    }
+
     /// All of them.
     pub(crate) fn all() -> impl Iterator<Item = Self> {
         (0..RANGES as u16).map(Self)

@@ -20,6 +20,7 @@ fn a_range_is_sixteen_neighbouring_shards() {
     let ranges: Vec<u16> = ShardId::all().map(|shard| Range::of(shard).0).collect();
     assert_eq!((ranges[0], ranges[15], ranges[16]), (0, 0, 1));
     assert_eq!(ranges.last(), Some(&(RANGES as u16 - 1)));
+    assert!(Range::all().flat_map(Range::shards).eq(ShardId::all()));
 }
 
 #[test]
