@@ -303,12 +303,17 @@ impl Core {
         tasks.filter(|tasks| tasks.running() > 0)
     }
 
+    #[inline]
     pub(crate) fn has_stash(&self) -> bool {
-        self.is_marked(mark::HAS_STASH)
-            && self.cold().is_some_and(|cold| {
-                let colder = cold.colder.as_ref();
-                colder.is_some_and(|colder| colder.stash.is_some())
-            })
+        self.is_marked(mark::HAS_STASH) && self.look_for_stash()
+    }
+
+    #[cold]
+    fn look_for_stash(&self) -> bool {
+        self.cold().is_some_and(|cold| {
+            let colder = cold.colder.as_ref();
+            colder.is_some_and(|colder| colder.stash.is_some())
+        })
     }
 
     /// The lock of what few addresses have, at the stash.

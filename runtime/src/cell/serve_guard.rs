@@ -98,7 +98,9 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
                 None => std::thread::yield_now(),
             }
         }
-        self.consumer.trim();
+        if cell.queue.holds_memory() {
+            self.consumer.trim();
+        }
         cell.core.system.forget(cell);
         // Whoever starts incarnations here can see by now that there will be none.
         if runs {

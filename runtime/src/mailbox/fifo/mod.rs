@@ -279,6 +279,10 @@ impl<T> Fifo<T> {
 
 impl<T> Drop for Fifo<T> {
     fn drop(&mut self) {
+        // Most have given their memory back, or never had any.
+        if self.tail_block.load(Relaxed).is_null() && !self.holds_memory() {
+            return self.spares.clear();
+        }
         // `consume` fails only if a consumer was forgotten. Then it can do nothing any more.
         self.claim = Claim::new();
         if let Some(mut consumer) = self.consume() {
