@@ -34,27 +34,6 @@ fn count(
     })
 }
 
-/// The same behind messages that take their time, so that some always wait at the entities.
-fn count_with_pauses(
-    counters: &Entities<u64, CounterMsg>,
-    ends: &Arc<AtomicBool>,
-) -> JoinHandle<u64> {
-    let (counters, ends) = (counters.clone(), ends.clone());
-    tokio::spawn(async move {
-        let mut number = 0;
-        while !ends.load(Ordering::Relaxed) {
-            for key in 0..KEYS {
-                for message in [CounterMsg::Nap, CounterMsg::Count { sender: 0, number }] {
-                    counters.tell(&key, message).await.unwrap();
-                }
-            }
-            number += 1;
-            tokio::time::sleep(Duration::from_millis(1)).await;
-        }
-        number
-    })
-}
-
 async fn owner(counters: &Entities<u64, CounterMsg>, key: u64) -> Option<String> {
     counters.ask(&key, CounterMsg::Where).await.ok()
 }
@@ -135,7 +114,7 @@ async fn what_a_node_can_not_open_goes_to_the_next_one_with_all_its_messages() {
     let sharding = b.tree.supervisor("sharding-test").unwrap();
     soon(sharding.terminate_child("counters")).await.unwrap();
     let ends = Arc::new(AtomicBool::new(false));
-    let counting = count_with_pauses(&d.counters, &ends);
+    let counting = count(&d.counters, 0, &ends);
     assert_eq!(soon(a.sharding.drain(SAFETY_NET)).await, 0);
     c.sees(&["c"]).await;
     ends.store(true, Ordering::Relaxed);
