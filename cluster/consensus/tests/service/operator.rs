@@ -9,14 +9,19 @@ use treewarden_consensus::{ConsensusError, Report, VoterState};
 use crate::lab::{ABC, Part, Scratch, soon, start, until};
 
 async fn order(dir: &Path, order: Order) -> Result<Report, String> {
+    try_order(dir, order).await.expect("a voter listens")
+}
+
+async fn try_order(dir: &Path, order: Order) -> Result<Result<Report, String>, ControlError> {
     let dir = dir.to_owned();
     let asked = tokio::task::spawn_blocking(move || control::order(&dir, &order));
-    soon(asked).await.unwrap().expect("a voter listens")
+    soon(asked).await.unwrap()
 }
 
 async fn is_well(dir: &Path) -> Report {
     until(|| async {
-        let report = order(dir, Order::Status).await.ok()?;
+        // A voter does not listen while it opens its files again.
+        let report = try_order(dir, Order::Status).await.ok()?.ok()?;
         report.is_well().then_some(report)
     })
     .await
