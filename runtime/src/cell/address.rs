@@ -25,7 +25,7 @@ use super::{
 use crate::{
     actor::Actor,
     exit::ExitReason,
-    mailbox::{prefetch, prefetch_all},
+    mailbox::{prefetch, prefetch_all, prefetch_all_to_write},
     watchdog::Watch,
 };
 
@@ -113,10 +113,11 @@ where
     #[inline]
     fn poll(self: Pin<&mut Self>, cx: &mut TaskContext<'_>) -> Poll<()> {
         let this = self.get_mut();
-        prefetch_all(ptr::without_provenance::<Cell<A::Msg>>(this.cell_at));
+        let cell = ptr::without_provenance::<Cell<A::Msg>>(this.cell_at);
         loop {
             match &mut this.stage {
                 Stage::Running { run, address_at } => {
+                    prefetch_all(cell);
                     let actor_at = *address_at + offset_of!(Address<A, S, W>, actor);
                     for offset in [0, size_of::<A>().min(64)] {
                         prefetch(ptr::without_provenance::<u8>(actor_at + offset));
@@ -130,6 +131,8 @@ where
                     };
                 }
                 Stage::Resting(address) => {
+                    // A new run loop takes the queue and a reference, and whoever woke it has just written there.
+                    prefetch_all_to_write(cell);
                     let address = address.take().expect("a task is not polled after its end");
                     this.stage = Stage::Running {
                         address_at: ptr::from_ref(&*address).addr(),

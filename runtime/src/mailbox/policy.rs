@@ -6,6 +6,7 @@
 //! Policies that also act when a message is taken out are in `sojourn/`; fairness by key is in `fair`.
 
 use std::fmt;
+use std::ops::AddAssign;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -107,6 +108,15 @@ pub struct ByClass {
     pub default: u64,
     /// Of those that are the last to be given up.
     pub critical: u64,
+}
+
+impl AddAssign for ByClass {
+    #[inline]
+    fn add_assign(&mut self, other: Self) {
+        self.sheddable += other.sheddable;
+        self.default += other.default;
+        self.critical += other.critical;
+    }
 }
 
 impl ByClass {

@@ -18,11 +18,22 @@ pub(crate) fn prefetch<T>(at: *const T) {
 /// Fetches all cache lines of a value, which need not be there, side by side: where atomic operations lie between their uses, one would wait for the other.
 #[inline(always)]
 pub(crate) fn prefetch_all<T>(value: *const T) {
+    lines_of(value).for_each(prefetch);
+}
+
+/// [`prefetch_all`] for a value that is going to be written to.
+#[inline(always)]
+pub(crate) fn prefetch_all_to_write<T>(value: *const T) {
+    lines_of(value).for_each(prefetch_to_write);
+}
+
+/// An address in each cache line of a value.
+#[inline(always)]
+fn lines_of<T>(value: *const T) -> impl Iterator<Item = *const u8> {
     const LINE: usize = 64;
     let first = value.cast::<u8>();
-    for line in 0..=size_of::<T>().div_ceil(LINE) {
-        prefetch(first.wrapping_add((line * LINE).min(size_of::<T>())));
-    }
+    let lines = 0..size_of::<T>().div_ceil(LINE) + 1;
+    lines.map(move |line| first.wrapping_add((line * LINE).min(size_of::<T>())))
 }
 
 /// [`prefetch`] for an address that is going to be written to.

@@ -29,6 +29,7 @@ use treewarden_base::sync::MutexExt;
 use self::index::{Index, Wanted};
 use crate::{
     idle::MemoryHolder,
+    mailbox::ByClass,
     snapshot::{Totals, TotalsByGroup},
     system::Root,
 };
@@ -68,7 +69,14 @@ struct RootTable {
     empty: Vec<u32>,
     index: Option<Box<Index>>,
     /// What single actors have counted that have ended.
-    ended: Totals,
+    ended: Counted,
+}
+
+/// What an actor outside a tree counts. Each end adds to it under the lock of a shard, so it is no more than that.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Counted {
+    pub(crate) handled: u64,
+    pub(crate) shed: ByClass,
 }
 
 struct RootEntry {
@@ -105,7 +113,7 @@ impl Roots {
     pub(crate) fn remove_tree(&self, key: usize, totals: TotalsByGroup) -> bool {
         let mut ended = self.ended_trees.locked();
         ended.add_all(totals);
-        self.remove(key, Totals::default())
+        self.remove(key, Counted::default())
     }
 
     /// The root with this key, if it is in memory.
@@ -116,9 +124,9 @@ impl Roots {
 
     /// It has ended, and has counted this. True: the sweeper is to be told that there is memory to give back.
     #[must_use]
-    pub(crate) fn remove(&self, key: usize, totals: Totals) -> bool {
+    pub(crate) fn remove(&self, key: usize, counted: Counted) -> bool {
         let entry = (key / SHARDS) as u32;
-        self.shards[key % SHARDS].0.locked().leave(entry, totals);
+        self.shards[key % SHARDS].0.locked().leave(entry, counted);
         !self.is_listed.load(Ordering::Relaxed) && !self.is_listed.swap(true, Ordering::SeqCst)
     }
 
@@ -138,7 +146,8 @@ impl Roots {
         let mut numbered = Vec::new();
         for shard in &self.shards {
             let table = shard.0.locked();
-            ended += table.ended;
+            ended.handled += table.ended.handled;
+            ended.shed += table.ended.shed;
             numbered.extend(table.living());
         }
         (in_order(numbered), ended, ended_trees.clone())
@@ -219,11 +228,12 @@ impl RootTable {
         living.filter_map(|entry| Some((entry.number, entry.root.as_ref()?.upgrade()?)))
     }
 
-    fn leave(&mut self, entry: u32, totals: Totals) {
+    fn leave(&mut self, entry: u32, counted: Counted) {
         let number = mem::replace(&mut self.all[entry as usize].number, ENDED);
         // It may be told twice that an address has ended. An entry that was there twice would be given to two roots.
         if number != ENDED {
-            self.ended += totals;
+            self.ended.handled += counted.handled;
+            self.ended.shed += counted.shed;
             self.left.push_back(entry);
             if let Some(index) = &mut self.index {
                 index.remove(number, entry);
@@ -345,8 +355,8 @@ mod tests {
         for index in 0..3 {
             assert_eq!(table.take(entry(index)).0, index as u32);
         }
-        table.leave(0, Totals::default());
-        table.leave(1, Totals::default());
+        table.leave(0, Counted::default());
+        table.leave(1, Counted::default());
         let (taken, left) = table.take(entry(3));
         assert_eq!(taken, 1);
         assert!(left.is_some_and(|left| left.ptr_eq(&scene.root(1))));
@@ -357,7 +367,7 @@ mod tests {
         let (taken, left) = table.take(entry(0));
         assert_eq!((taken, left.is_some()), (0, false));
         for entry in [0, 1, 1, 2] {
-            table.leave(entry, Totals::default());
+            table.leave(entry, Counted::default());
         }
         assert_eq!(table.clear_some().len(), 3);
         assert_eq!(table.all.capacity(), 0);

@@ -90,9 +90,7 @@ impl AddAssign for Totals {
         self.overruns += other.overruns;
         self.handled += other.handled;
         self.restarts += other.restarts;
-        self.shed.sheddable += other.shed.sheddable;
-        self.shed.default += other.shed.default;
-        self.shed.critical += other.shed.critical;
+        self.shed += other.shed;
     }
 }
 

@@ -2,10 +2,7 @@
 
 use std::{
     collections::HashMap,
-    sync::{
-        Arc, OnceLock,
-        atomic::{AtomicBool, AtomicU64},
-    },
+    sync::{Arc, OnceLock, atomic::AtomicBool},
 };
 
 use tokio::runtime::Handle;
@@ -91,7 +88,7 @@ impl SystemBuilder {
         System {
             inner: Arc::new(Inner {
                 name: self.name,
-                next_id: AtomicU64::new(1),
+                ids: super::Ids::new(),
                 dead_letters: DeadLetters::new(),
                 registry: Registry::default(),
                 groups: Groups::default(),

@@ -61,7 +61,7 @@ pub struct System {
 
 pub(crate) struct Inner {
     name: Arc<str>,
-    next_id: AtomicU64,
+    ids: Ids,
     dead_letters: DeadLetters,
     registry: Registry,
     groups: Groups,
@@ -81,6 +81,21 @@ pub(crate) struct Inner {
     seed: u64,
     task_scheduler: Option<Arc<dyn TaskScheduler>>,
     closed: AtomicBool,
+}
+
+/// Numbers addresses and roots. On a cache line of its own: each spawn writes it, while other workers read what would lie beside it.
+#[repr(align(64))]
+struct Ids(AtomicU64);
+
+impl Ids {
+    fn new() -> Self {
+        Self(AtomicU64::new(1))
+    }
+
+    #[inline]
+    fn next(&self) -> u64 {
+        self.0.fetch_add(1, Ordering::Relaxed)
+    }
 }
 
 impl System {

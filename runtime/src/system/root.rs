@@ -4,7 +4,7 @@ use std::{
     any::Any,
     future::Future,
     pin::Pin,
-    sync::{Arc, Weak, atomic::Ordering},
+    sync::{Arc, Weak},
     time::Duration,
 };
 
@@ -14,6 +14,7 @@ use crate::{
     cell::{Cell, order},
     host::{HostHandle, Hosted},
     reference::{ActorRef, AddressState},
+    roots::Counted,
     setup::Setup,
     snapshot::{Inspect, Reader, Slice, Totals, TotalsByGroup, TreeSnapshot},
 };
@@ -89,7 +90,7 @@ impl System {
     /// For those who build supervisors.
     #[doc(hidden)]
     pub fn attach_root(&self, root: Weak<dyn Root>) -> RootAttachment {
-        let number = self.inner.next_id.fetch_add(1, Ordering::Relaxed);
+        let number = self.inner.ids.next();
         let path = root.upgrade().and_then(|root| root.found_at());
         RootAttachment {
             system: self.clone(),
@@ -118,8 +119,8 @@ impl System {
         }
     }
 
-    fn detach(&self, key: usize, totals: Totals) {
-        if self.inner.roots.remove(key, totals) {
+    fn detach(&self, key: usize, counted: Counted) {
+        if self.inner.roots.remove(key, counted) {
             self.inner.idle.add(&self.inner.roots);
         }
     }
@@ -128,12 +129,11 @@ impl System {
     pub(crate) fn forget<M: Send + 'static>(&self, cell: &Cell<M>) {
         let core = &cell.core;
         if let Some(key) = core.root_key() {
-            let totals = Totals {
+            let counted = Counted {
                 handled: core.handled(),
                 shed: cell.queue.load().given_up(),
-                ..Totals::default()
             };
-            self.detach(key, totals);
+            self.detach(key, counted);
         }
         if core.is_registered() {
             self.inner.registry.forget(core.id);

@@ -3,7 +3,7 @@
 use std::{
     fmt,
     future::Future,
-    sync::{Arc, atomic::Ordering},
+    sync::Arc,
 };
 
 use tokio::runtime::Handle;
@@ -182,11 +182,8 @@ impl System {
                 .map_err(SpawnError::NameTaken)?;
         }
         let reference = self.attach_cell(&cell);
-        self.run_at(
-            dispatcher,
-            &cell,
-            host::<A, _, _>(cell.clone(), Some(actor), Once, Unwatched),
-        )?;
+        let host = host::<A, _, _>(cell, Some(actor), Once, Unwatched);
+        self.run_at(dispatcher, &reference.cell, host)?;
         Ok(reference)
     }
 
@@ -314,7 +311,7 @@ impl System {
     }
 
     fn next_id(&self) -> ActorId {
-        ActorId(self.inner.next_id.fetch_add(1, Ordering::Relaxed))
+        ActorId(self.inner.ids.next())
     }
 
     fn cell<M>(
