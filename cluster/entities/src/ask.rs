@@ -40,7 +40,12 @@ pub struct Ask<'a, K: Send + 'static, M: Send + 'static, T: Send + 'static, F> {
 }
 
 enum Way<'a, K: Send + 'static, M: Send + 'static, T: Send + 'static, F> {
-    Direct(treewarden_runtime::Ask<'a, Order<K, M>, T, F>),
+    /// With the hash of its key.
+    Direct(
+        treewarden_runtime::Ask<'a, Order<K, M>, T, F>,
+        &'a Inner<K, M>,
+        u64,
+    ),
     Later(Box<Later<'a, K, M, T, F>>),
 }
 
@@ -69,7 +74,7 @@ where
     pub(crate) fn new(entities: &'a Entities<K, M>, hash: u64, question: F) -> Self {
         let inner = &*entities.inner;
         let way = match inner.direct(hash) {
-            Some(host) => Way::Direct(host.ask(question)),
+            Some(host) => Way::Direct(host.ask(question), inner, hash),
             None => Way::Later(Box::new(Later {
                 entities: inner,
                 hash,
@@ -100,7 +105,7 @@ where
     /// Gives up at `deadline`. If the request still waits then, it is not handled any more.
     pub fn deadline(mut self, deadline: Instant) -> Self {
         self.way = match self.way {
-            Way::Direct(ask) => Way::Direct(ask.deadline(deadline)),
+            Way::Direct(ask, entities, hash) => Way::Direct(ask.deadline(deadline), entities, hash),
             Way::Later(mut later) => {
                 later.deadline = Some(deadline);
                 Way::Later(later)
@@ -114,7 +119,7 @@ where
     /// Without this, an ask that is first polled inside a handler inherits the context of the current message, as asks of actors do.
     pub fn context(mut self, context: MessageContext) -> Self {
         self.way = match self.way {
-            Way::Direct(ask) => Way::Direct(ask.context(context)),
+            Way::Direct(ask, entities, hash) => Way::Direct(ask.context(context), entities, hash),
             Way::Later(mut later) => {
                 later.deadline = later.deadline.or(context.deadline());
                 later.context = Some(context);
@@ -146,7 +151,13 @@ where
             this.note_wait(asked);
         }
         let polled = match &mut this.way {
-            Way::Direct(ask) => Pin::new(ask).poll(cx),
+            Way::Direct(ask, entities, hash) => {
+                let polled = Pin::new(ask).poll(cx);
+                if asked != 0 {
+                    entities.look_again(*hash);
+                }
+                polled
+            }
             Way::Later(later) => later.poll(cx),
         };
         if polled.is_ready() {

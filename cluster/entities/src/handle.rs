@@ -19,6 +19,7 @@ use crate::gate::{Closed, Gates};
 use crate::host::{Order, Own};
 use crate::key::{self, Key, SHARDS, ShardId};
 use crate::plumbing::{Elsewhere, Letter, Undelivered};
+use crate::stragglers::Stragglers;
 use crate::tell::Tell;
 
 /// All entities of one kind, whether they are awake or not. Clones are the same.
@@ -47,6 +48,7 @@ pub(crate) struct Inner<K, M> {
 pub(crate) struct Station<K, M> {
     pub(crate) host: OnceLock<ActorRef<Order<K, M>>>,
     pub(crate) gates: Gates,
+    pub(crate) stragglers: Stragglers,
     pub(crate) figures: Figures,
 }
 
@@ -61,6 +63,7 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
         let station = || Station {
             host: OnceLock::new(),
             gates: Gates::default(),
+            stragglers: Stragglers::default(),
             figures: Figures::default(),
         };
         let balanced = if elsewhere.is_some() { SHARDS } else { 0 };
@@ -94,7 +97,10 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
     pub fn tell(&self, key: &K, message: M) -> Tell<'_, K, M> {
         let hash = key::hash(key);
         match self.inner.direct(hash) {
-            Some(host) => Tell::direct(host.tell(Order::letter(hash, key.clone(), message))),
+            Some(host) => {
+                let order = Order::letter(hash, key.clone(), message);
+                Tell::direct(host.tell(order), &self.inner, hash)
+            }
             None => self.send_later(hash, key, message, None),
         }
     }
@@ -104,7 +110,8 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
         let hash = key::hash(key);
         match self.inner.direct(hash) {
             Some(host) => {
-                Tell::direct(host.tell_with(Order::letter(hash, key.clone(), message), context))
+                let order = Order::letter(hash, key.clone(), message);
+                Tell::direct(host.tell_with(order, context), &self.inner, hash)
             }
             None => self.send_later(hash, key, message, Some(context)),
         }
@@ -117,6 +124,7 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
         match self.inner.direct(hash) {
             Some(host) => {
                 let told = host.try_tell(Order::letter(hash, key.clone(), message));
+                self.inner.look_again(hash);
                 told.map_err(|error| error.map(Order::into_message))
             }
             None => self.inner.try_send(hash, letter(key, message, None)),
@@ -165,6 +173,7 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
         let mut letter = letter(key, message, context);
         if !self.inner.is_here(hash)
             && let Some(elsewhere) = &self.inner.elsewhere
+            && self.inner.station(hash).stragglers.pending().is_none()
         {
             match elsewhere.tell_at_once(ShardId::of_hash(hash), letter) {
                 Ok(()) => return Tell::sent(),
@@ -268,6 +277,14 @@ impl<K, M> Inner<K, M> {
             false => station.host.get(),
         }
     }
+
+    /// A message for this hash has been given to its host: notes if it is a [straggler](crate::stragglers).
+    #[inline]
+    pub(crate) fn look_again(&self, hash: u64) {
+        if !self.is_here(hash) {
+            self.station(hash).stragglers.note();
+        }
+    }
 }
 
 impl<K: Key, M: Send + 'static> Inner<K, M> {
@@ -296,8 +313,31 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
         // and with that order the next one of the same sender, which was kept elsewhere.
         match self.is_here(hash) {
             true => self.post(hash, letter).await.map_err(Undelivered::Refused),
-            false => Err(Undelivered::NotHere(letter)),
+            false => {
+                self.let_stragglers_pass(hash).await;
+                Err(Undelivered::NotHere(letter))
+            }
         }
+    }
+
+    /// Before a message goes elsewhere. It waits for the mailbox of the host alone.
+    pub(crate) async fn let_stragglers_pass(&self, hash: u64) {
+        let station = self.station(hash);
+        if let (Some(mark), Some(host)) = (station.stragglers.pending(), station.host.get()) {
+            let asking = host.ask(|reply| Order::own(Own::Mark(hash, mark, Some(reply))));
+            // Not in the time of the message that happens to be handled. A host that is gone passes nothing on.
+            let _ = Box::pin(asking.context(MessageContext::new())).await;
+        }
+    }
+
+    /// The same without waiting. False: they will have passed soon.
+    fn have_stragglers_passed(&self, hash: u64) -> bool {
+        let station = self.station(hash);
+        let (Some(mark), Some(host)) = (station.stragglers.pending(), station.host.get()) else {
+            return true;
+        };
+        let told = host.try_tell(Order::own(Own::Mark(hash, mark, None)));
+        matches!(told, Err(TellError::Stopped(_) | TellError::Gone(_)))
     }
 
     /// Waits until the entity has room.
@@ -326,6 +366,7 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
             Some(context) => host.tell_with(order, context).await,
             None => host.tell(order).await,
         };
+        self.look_again(hash);
         told.map_err(|error| error.map(Order::into_message))
     }
 
@@ -335,7 +376,10 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
         if !self.is_here(hash)
             && let Some(elsewhere) = &self.elsewhere
         {
-            return elsewhere.try_tell(letter);
+            return match self.have_stragglers_passed(hash) {
+                true => elsewhere.try_tell(letter),
+                false => Err(TellError::Full(letter.message)),
+            };
         }
         self.try_send_here(hash, letter)
     }
@@ -359,6 +403,7 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
             Some(context) => host.try_tell_with(order, context),
             None => host.try_tell(order),
         };
+        self.look_again(hash);
         told.map_err(|error| error.map(Order::into_message))
     }
 

@@ -37,6 +37,7 @@
 //! | `key` | from a key to its shard |
 //! | `host` | the actors in which they live |
 //! | `gate` | where senders wait whose entity has no room |
+//! | `stragglers` | messages that come just when their shard has left, and must not be overtaken |
 //! | `circle` | entities that ask each other in a circle |
 //! | `failures`, `eviction` | decisions without a clock or a task: what follows a failure, and who goes to sleep |
 //! | `figures`, `busiest`, `seen`, `locate` | what is seen from outside |
@@ -68,6 +69,7 @@ mod recipient;
 #[cfg(feature = "persistence")]
 mod reminders;
 mod seen;
+mod stragglers;
 mod tell;
 mod watched;
 

@@ -3,10 +3,12 @@
 use std::fmt;
 use std::sync::{Arc, Mutex};
 
+use treewarden_base::sync::MutexExt;
+
 use crate::handle::Entities;
 use crate::host::Own;
 use crate::key::{self, Key, SHARDS, ShardId};
-use crate::plumbing::{Order, take};
+use crate::plumbing::Order;
 
 /// Where the messages for a key go, and how its entity is. Print it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -95,7 +97,8 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
             let asking = host.ask(|reply| Order::own(Own::Busiest(counts, reply)));
             all += asking.await.unwrap_or(0);
         }
-        let busy = take(&counted).into_iter().map(|(key, count)| BusyKey {
+        let counted = std::mem::take(&mut *counted.locked());
+        let busy = counted.into_iter().map(|(key, count)| BusyKey {
             key,
             share: count as f64 / all as f64,
         });

@@ -85,8 +85,8 @@ pub trait Elsewhere<K, M>: Send + Sync + 'static {
     /// is told after [`Shards::close`] was called. It must neither wait nor refuse: mostly it runs in the host.
     fn hand_over(&self, shard: ShardId, letters: Vec<Letter<K, M>>);
 
-    /// The shard is here, and senders of this process go straight to it from this moment on. Returns what they had told before and is still kept here:
-    /// it is handled next. Whoever comes late with a message for the shard [delivers](Shards::deliver) it. Runs in the host, as above.
+    /// The shard is here, and senders of this process go straight to it from this moment on. Returns what had been accepted for it and is still kept here:
+    /// it is handled next, also beyond the bounds of queues. Whoever comes late with a message for the shard [delivers](Shards::deliver) it. Runs in the host, as above.
     fn opened(&self, shard: ShardId) -> Vec<Letter<K, M>> {
         let _ = shard;
         Vec::new()
@@ -181,33 +181,15 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
 }
 
 impl<K: Key, M: Send + 'static> Shards<K, M> {
-    /// This process has the shard from now on. With the token that it has already, only the messages count.
-    ///
-    /// `first` comes before everything that senders here tell from now on, also beyond the bounds of queues: it had been accepted once. If the future is dropped
-    /// before a host has them, they are [handed over](Elsewhere::hand_over).
+    /// This process has the shard from now on. What was kept for it is [asked for](Elsewhere::opened), also if it has this token already.
     ///
     /// # Errors
     ///
-    /// See [`OpenShardError`]; the messages come back with it.
-    pub async fn open(
-        &self,
-        shard: ShardId,
-        token: Token,
-        first: Vec<Letter<K, M>>,
-    ) -> Result<(), (OpenShardError, Vec<Letter<K, M>>)> {
-        let Some(host) = self.0.inner.host_of(shard) else {
-            return Err((OpenShardError::Stopped, first));
-        };
-        // The messages must not be lost with an ask that fails.
-        let letters = std::sync::Arc::new(std::sync::Mutex::new(first));
-        let first = Undecided {
-            shards: self,
-            shard,
-            letters: letters.clone(),
-        };
-        let asking = host.ask(move |reply| Order::own(Own::Open(shard, token, letters, reply)));
-        let opened = asking.await.unwrap_or(Err(OpenShardError::Stopped));
-        opened.map_err(|error| (error, take(&first.letters)))
+    /// See [`OpenShardError`].
+    pub async fn open(&self, shard: ShardId, token: Token) -> Result<(), OpenShardError> {
+        let host = self.0.inner.host_of(shard).ok_or(OpenShardError::Stopped)?;
+        let asking = host.ask(|reply| Order::own(Own::Open(shard, token, reply)));
+        asking.await.unwrap_or(Err(OpenShardError::Stopped))
     }
 
     /// Gives the shard up. Messages for it go [elsewhere](Elsewhere) from this call on. Returns when nothing of it runs here any more: handlers have until
@@ -258,6 +240,7 @@ impl<K: Key, M: Send + 'static> Shards<K, M> {
     pub async fn offer(&self, letter: Letter<K, M>) -> Result<(), NotTaken<K, M>> {
         let (inner, hash) = (&self.0.inner, key::hash(&letter.key));
         if !inner.is_here(hash) {
+            inner.let_stragglers_pass(hash).await;
             return Err(NotTaken::NotHere(letter));
         }
         let gates = &inner.station(hash).gates;
@@ -316,29 +299,6 @@ impl<K: Key, M: Send + 'static> Shards<K, M> {
             .into_iter()
             .filter_map(|(shard, _)| load(shard))
             .collect()
-    }
-}
-
-pub(crate) fn take<T>(shared: &std::sync::Mutex<Vec<T>>) -> Vec<T> {
-    use treewarden_base::sync::MutexExt;
-    std::mem::take(&mut *shared.locked())
-}
-
-/// The first messages of a shard, until its host has taken them or they were given back.
-struct Undecided<'s, K: 'static, M: 'static> {
-    shards: &'s Shards<K, M>,
-    shard: ShardId,
-    letters: std::sync::Arc<std::sync::Mutex<Vec<Letter<K, M>>>>,
-}
-
-impl<K: 'static, M: 'static> Drop for Undecided<'_, K, M> {
-    fn drop(&mut self) {
-        let letters = take(&self.letters);
-        if let Some(elsewhere) = &self.shards.0.inner.elsewhere
-            && !letters.is_empty()
-        {
-            elsewhere.hand_over(self.shard, letters);
-        }
     }
 }
 

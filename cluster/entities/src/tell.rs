@@ -9,6 +9,7 @@ use std::task::{Context, Poll, ready};
 use tokio::task::coop;
 use treewarden_runtime::TellError;
 
+use crate::handle::Inner;
 use crate::host::Order;
 
 /// The future of [`Entities::tell`](crate::Entities::tell).
@@ -16,7 +17,12 @@ use crate::host::Order;
 pub struct Tell<'a, K, M>(Way<'a, K, M>);
 
 enum Way<'a, K, M> {
-    Direct(treewarden_runtime::Tell<'a, Order<K, M>>),
+    /// With the hash of its key.
+    Direct(
+        treewarden_runtime::Tell<'a, Order<K, M>>,
+        &'a Inner<K, M>,
+        u64,
+    ),
     Later(Sending<'a, M>),
     /// It has gone elsewhere. Whoever never waits has to give others a turn now and then: the writer of the link first.
     Sent {
@@ -37,8 +43,14 @@ pub(crate) type Sending<'a, M> =
 
 impl<'a, K, M> Tell<'a, K, M> {
     #[inline(always)]
-    pub(crate) fn direct(tell: treewarden_runtime::Tell<'a, Order<K, M>>) -> Self {
-        Self(Way::Direct(tell))
+    pub(crate) fn direct(
+        tell: treewarden_runtime::Tell<'a, Order<K, M>>,
+        entities: &'a Inner<K, M>,
+        hash: u64,
+    ) -> Self {
+        // It is queued already if there was room.
+        entities.look_again(hash);
+        Self(Way::Direct(tell, entities, hash))
     }
 
     pub(crate) fn sent() -> Self {
@@ -60,9 +72,11 @@ impl<K: Send + 'static, M: Send + 'static> Future for Tell<'_, K, M> {
     #[inline(always)]
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         match &mut self.0 {
-            Way::Direct(tell) => Pin::new(tell)
-                .poll(cx)
-                .map_err(|error| error.map(Order::into_message)),
+            Way::Direct(tell, entities, hash) => {
+                let polled = Pin::new(tell).poll(cx);
+                entities.look_again(*hash);
+                polled.map_err(|error| error.map(Order::into_message))
+            }
             Way::Later(sending) => sending.as_mut().poll(cx),
             Way::Sent { is_charged } => {
                 if *is_charged {
@@ -77,7 +91,7 @@ impl<K: Send + 'static, M: Send + 'static> Future for Tell<'_, K, M> {
 impl<K, M> fmt::Debug for Tell<'_, K, M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.0 {
-            Way::Direct(tell) => tell.fmt(f),
+            Way::Direct(tell, ..) => tell.fmt(f),
             Way::Later(_) | Way::Sent { .. } => f.write_str("Tell(on its way)"),
         }
     }

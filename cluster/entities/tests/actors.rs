@@ -48,7 +48,7 @@ async fn movable() -> (Puppets, Others) {
     let (entities, child) = players(&log).child_with(Arc::new(others.clone()));
     let players = start(log, entities, child).await;
     let shards = players.entities.shards();
-    let opening = shards.open(ShardId::of(&1u32), Token(7), Vec::new());
+    let opening = shards.open(ShardId::of(&1u32), Token(7));
     assert!(opening.await.is_ok());
     (players, others)
 }

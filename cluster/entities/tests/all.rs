@@ -12,3 +12,4 @@ mod messages;
 mod seen;
 mod shards;
 mod sleep;
+mod stragglers;

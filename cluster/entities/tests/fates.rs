@@ -150,7 +150,7 @@ async fn run(env: Env) {
     drop(away.shards.set(shards.clone()));
     let all: Vec<_> = (0..KEYS as u32).map(|key| ShardId::of(&key)).collect();
     for shard in &all {
-        shards.open(*shard, Token(1), Vec::new()).await.unwrap();
+        shards.open(*shard, Token(1)).await.unwrap();
     }
 
     // What the receipts said: handled, or not.
@@ -185,7 +185,7 @@ async fn run(env: Env) {
         assert_eq!(closed.cut_off, 0);
         sleep(Duration::from_millis(random.up_to(10))).await;
         token += 1;
-        shards.open(shard, Token(token), Vec::new()).await.unwrap();
+        shards.open(shard, Token(token)).await.unwrap();
     }
     for sender in senders {
         sender.await.unwrap();

@@ -34,6 +34,12 @@ impl Elsewhere<u32, Msg> for Others {
         }
         self.0.lock().unwrap().extend(letters);
     }
+
+    fn opened(&self, shard: ShardId) -> Vec<Letter<u32, Msg>> {
+        let mut kept = self.0.lock().unwrap();
+        let is_for_it = |letter: &mut Letter<u32, Msg>| ShardId::of(&letter.key) == shard;
+        kept.extract_if(.., is_for_it).collect()
+    }
 }
 
 impl Others {
@@ -75,7 +81,7 @@ async fn messages_go_elsewhere_until_their_shard_is_here() {
     let shard = ShardId::of(&1u32);
     puppets.note(1, 5).await;
     assert_eq!(others.notes(), [5]);
-    let opened = shards.open(shard, TOKEN, Vec::new()).await;
+    let opened = shards.open(shard, TOKEN).await;
     assert!(opened.is_ok());
     let token = puppets.entities.ask(&1, Msg::Token).await;
     assert_eq!((token, shards.here()), (Ok(7), vec![(shard, TOKEN)]));
@@ -90,30 +96,29 @@ async fn messages_go_elsewhere_until_their_shard_is_here() {
 
 #[tokio::test(start_paused = true)]
 async fn who_shows_a_lower_token_than_before_does_not_get_the_shard() {
-    let (_puppets, _, shards, _) = shared().await;
+    let (puppets, others, shards, _) = shared().await;
     let shard = ShardId::of(&1u32);
-    shards.open(shard, TOKEN, Vec::new()).await.unwrap();
+    shards.open(shard, TOKEN).await.unwrap();
     let close = shards.close(shard, Instant::now() + SECOND).await;
     assert_eq!((close.entities, close.cut_off), (0, 0));
-    let letter = Letter::new(1, Msg::Note(1), None);
-    let (error, letters) = shards
-        .open(shard, Token(6), vec![letter])
-        .await
-        .expect_err("somebody else came after it");
+    puppets.note(1, 1).await;
+    let opened = shards.open(shard, Token(6)).await;
     let stale = OpenShardError::Stale {
         token: Token(6),
         seen: TOKEN,
     };
-    assert_eq!((error, letters.len()), (stale, 1), "the messages come back");
+    assert_eq!(opened, Err(stale));
+    assert_eq!(others.notes(), [1], "what was kept for it stays");
     assert!(!shards.is_open(shard));
 }
 
 #[tokio::test(start_paused = true)]
 async fn what_comes_with_a_shard_is_handled_before_everything_else() {
     let (puppets, _, shards, _) = shared().await;
-    let first = (0..600).map(|number| Letter::new(1, Msg::Note(number), None));
-    let opening = shards.open(ShardId::of(&1u32), TOKEN, first.collect());
-    opening.await.unwrap();
+    for number in 0..600 {
+        puppets.note(1, number).await;
+    }
+    shards.open(ShardId::of(&1u32), TOKEN).await.unwrap();
     puppets.note(1, 600).await;
     assert_eq!(puppets.count(1).await, 601);
     let expected = (0..=600).map(|number| format!("1 notes {number}"));
@@ -125,19 +130,22 @@ async fn what_comes_with_a_shard_is_handled_before_everything_else() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_comes_with_a_shard_is_handed_over_if_its_opening_is_given_up() {
-    let (_puppets, others, shards, _) = shared().await;
-    let first = (0..3).map(|number| Letter::new(1, Msg::Note(number), None));
-    let opening = shards.open(ShardId::of(&1u32), TOKEN, first.collect());
+async fn what_comes_with_a_shard_is_not_lost_if_its_opening_is_given_up() {
+    let (puppets, _, shards, _) = shared().await;
+    for number in 0..3 {
+        puppets.note(1, number).await;
+    }
+    let opening = shards.open(ShardId::of(&1u32), TOKEN);
     assert!(opening.now_or_never().is_none());
-    assert_eq!(others.notes(), [0, 1, 2]);
+    tokio::time::sleep(SECOND).await;
+    assert_eq!(puppets.count(1).await, 3);
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_shard_that_is_given_up_hands_over_what_waits_and_ends_when_its_handlers_have() {
     let (puppets, others, shards, changes) = shared().await;
     let shard = ShardId::of(&1u32);
-    shards.open(shard, TOKEN, Vec::new()).await.unwrap();
+    shards.open(shard, TOKEN).await.unwrap();
     let release = puppets.hold(1).await;
     for number in 0..3 {
         puppets.note(1, number).await;
@@ -150,8 +158,8 @@ async fn a_shard_that_is_given_up_hands_over_what_waits_and_ends_when_its_handle
     puppets.note(1, 3).await;
     assert_eq!(others.notes(), [0, 1, 2, 3]);
     assert!(!closing.is_finished());
-    let again = shards.open(shard, TOKEN, Vec::new()).await;
-    assert_eq!(again.unwrap_err().0, OpenShardError::StillClosing);
+    let again = shards.open(shard, TOKEN).await;
+    assert_eq!(again, Err(OpenShardError::StillClosing));
     release.notify_one();
     let closed = closing.await.unwrap();
     assert_eq!(
@@ -174,7 +182,7 @@ async fn who_waits_for_room_while_the_shard_leaves_keeps_its_message() {
     let (entities, child) = kind(&log, 0).queue(2).child_with(Arc::new(others.clone()));
     let puppets = start(log, entities, child).await;
     let (shards, shard) = (puppets.entities.shards(), ShardId::of(&1u32));
-    shards.open(shard, TOKEN, Vec::new()).await.unwrap();
+    shards.open(shard, TOKEN).await.unwrap();
     let _release = puppets.hold(1).await;
     for number in 0..2 {
         puppets.note(1, number).await;
@@ -194,7 +202,7 @@ async fn who_waits_for_room_while_the_shard_leaves_keeps_its_message() {
 async fn a_handler_that_has_not_ended_at_the_deadline_is_cut_off_and_its_asker_told() {
     let (puppets, _, shards, _) = shared().await;
     let shard = ShardId::of(&1u32);
-    shards.open(shard, TOKEN, Vec::new()).await.unwrap();
+    shards.open(shard, TOKEN).await.unwrap();
     let (other, entities) = (4_000, puppets.entities.clone());
     // Nobody answers there.
     let ask = puppets
@@ -208,6 +216,6 @@ async fn a_handler_that_has_not_ended_at_the_deadline_is_cut_off_and_its_asker_t
     assert_eq!(answer, Err(AskError::CrashedWhileHandling));
     assert_eq!((closed.entities, closed.cut_off), (1, 1));
     assert_eq!(puppets.figure("entities_awake"), 0.0);
-    shards.open(shard, TOKEN, Vec::new()).await.unwrap();
+    shards.open(shard, TOKEN).await.unwrap();
     assert_eq!(puppets.count(1).await, 0, "it is free again");
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use tokio::task::JoinHandle;
 use treewarden_entities::Entities;
 
@@ -253,4 +254,24 @@ async fn keys_answer_again_when_the_hosts_of_their_entities_were_started_anew() 
             assert_eq!(soon(owner(&from.counters, key)).await.as_deref(), Some("a"));
         }
     }
+}
+
+/// An ask looks where its entity is when it is made, and is queued when it is first polled: as a tell whose thread is held up in between.
+#[tokio::test]
+async fn a_sender_that_is_held_up_for_a_whole_move_keeps_its_order() {
+    let _alone = ALONE.lock().await;
+    let lab = Lab::calm();
+    let a = lab.start("a", &[]).await;
+    a.sees(&["a"]).await;
+    let (key, count) = (0, |number| CounterMsg::Count { sender: 0, number });
+    assert_eq!(soon(owner(&a.counters, key)).await.as_deref(), Some("a"));
+    let held_up = a.counters.ask::<(), _>(&key, |_| count(0));
+    let b = lab.start("b", &[&a]).await;
+    b.sees(&["a", "b"]).await;
+    assert_eq!(soon(a.sharding.drain(SAFETY_NET)).await, 0);
+    assert_eq!(soon(owner(&a.counters, key)).await.as_deref(), Some("b"));
+    let _ = held_up.now_or_never();
+    soon(a.counters.tell(&key, count(1))).await.unwrap();
+    let both = until(|| async { Some(lab.record.numbers(key, 0)).filter(|all| all.len() == 2) });
+    assert_eq!(both.await, [0, 1]);
 }

@@ -1,10 +1,6 @@
 //! How actors come into a system: where they run, with which mailbox, under which name.
 
-use std::{
-    fmt,
-    future::Future,
-    sync::Arc,
-};
+use std::{fmt, future::Future, sync::Arc};
 
 use tokio::runtime::Handle;
 

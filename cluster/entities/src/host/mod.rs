@@ -58,7 +58,7 @@ use crate::handle::Entities;
 use crate::key::ShardId;
 use crate::kind::Behaviour;
 use crate::locate::EntityState;
-use crate::plumbing::{Letter, take};
+use crate::plumbing::Letter;
 
 pub(crate) use self::handlers::run;
 pub use self::order::{Order, Own};
@@ -209,11 +209,16 @@ where
                 reply.send(messages);
             }
             Own::Inspect(hash, key, reply) => reply.send(self.inspect(hash, &key)),
-            Own::Open(shard, token, first, reply) => {
-                reply.send(self.open(shard, token, || take(&first)));
-            }
+            Own::Open(shard, token, reply) => reply.send(self.open(shard, token)),
             Own::Close(shard, deadline, reply) => self.close(shard, deadline, reply, cx),
             Own::CutOff(shard) => self.cut_off(shard),
+            Own::Mark(hash, mark, reply) => {
+                let station = self.lifecycle.entities().inner.station(hash);
+                station.stragglers.pass(mark);
+                if let Some(reply) = reply {
+                    reply.send(());
+                }
+            }
         }
     }
 

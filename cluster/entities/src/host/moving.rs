@@ -42,13 +42,7 @@ where
     F: Future<Output = Done<E>> + Send + 'static,
     R: Fn(E, EntityContext<E>, Task<E::Msg>) -> F + Send + 'static,
 {
-    /// `first` gives the messages that come before all others.
-    pub(super) fn open(
-        &mut self,
-        id: ShardId,
-        token: Token,
-        first: impl FnOnce() -> Vec<Letter<E::Key, E::Msg>>,
-    ) -> Result<(), OpenShardError> {
+    pub(super) fn open(&mut self, id: ShardId, token: Token) -> Result<(), OpenShardError> {
         let entities = self.lifecycle.entities().inner.clone();
         let seen = entities.token_seen(id);
         if token < seen {
@@ -64,7 +58,6 @@ where
             self.lifecycle
                 .tell_of_shard(ShardChange::Opened { shard: id, token });
         }
-        self.receive_first(first());
         // From here on senders of this process come through the mailbox, and so after this.
         entities.set_token(id, token);
         if let Some(elsewhere) = &entities.elsewhere {

@@ -56,17 +56,14 @@ pub enum Own<K, M> {
     Inspect(u64, K, Reply<EntityState>),
     /// Adds the keys that have most messages, and how many each had; answers with how many there were.
     Busiest(Arc<Mutex<Vec<(K, u64)>>>, Reply<u64>),
-    /// Takes a shard over, with messages that come first.
-    Open(
-        ShardId,
-        Token,
-        Arc<Mutex<Vec<Letter<K, M>>>>,
-        Reply<Result<(), OpenShardError>>,
-    ),
+    /// Takes a shard over.
+    Open(ShardId, Token, Reply<Result<(), OpenShardError>>),
     /// Gives a shard up.
     Close(ShardId, Instant, Reply<ShardClosed>),
     /// What has not ended of a shard is to end now.
     CutOff(ShardId),
+    /// So many stragglers are in front of this, at the host of this hash. Whoever waits for that is told.
+    Mark(u64, u64, Option<Reply<()>>),
 }
 
 impl<K, M> Order<K, M> {

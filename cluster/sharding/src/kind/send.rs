@@ -121,6 +121,11 @@ impl<K: RemoteKey, M: RemoteMessage> Elsewhere<K, M> for Way<K, M> {
             part.keep_for_next(Range::of(shard), letters);
         }
     }
+
+    fn opened(&self, shard: ShardId) -> Vec<Letter<K, M>> {
+        let part = self.0.upgrade();
+        part.map_or_else(Vec::new, |part| part.left_for(shard))
+    }
 }
 
 impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {

@@ -151,13 +151,7 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
     async fn open_shards(&self, range: Range, token: u64) {
         for shard in range.shards() {
             let mut pause = OPEN_AGAIN.0;
-            let open = || {
-                self.shards()
-                    .open(shard, Token(token), self.left_for(shard, range))
-            };
-            while let Err((error, back)) = open().await {
-                // Where the next owner gets them from, if this is given up.
-                self.put_back(range, back);
+            while let Err(error) = self.shards().open(shard, Token(token)).await {
                 if pause == OPEN_AGAIN.1 {
                     tracing::warn!(kind = self.name(), %range, %error, "a shard can't be opened here; it is tried again");
                 }
@@ -167,8 +161,13 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
         }
     }
 
-    /// Takes out what was accepted for one shard and not handled, in order.
-    fn left_for(&self, shard: ShardId, range: Range) -> Vec<Letter<K, M>> {
+    /// Takes out what was accepted for a shard that is being opened, in order. Its host calls this, since it can add to that until then.
+    pub(super) fn left_for(&self, shard: ShardId) -> Vec<Letter<K, M>> {
+        let range = Range::of(shard);
+        // It is opened again, by somebody who sends these one after the other and may have the first in hand.
+        if matches!(self.stage(range), Stage::Open(_)) {
+            return Vec::new();
+        }
         let mut left = self.line(range).left.locked();
         let is_for_it = |letter: &Letter<K, M>| ShardId::of(&letter.key) == shard;
         let (first, others): (Vec<_>, Vec<_>) = left.drain(..).partition(is_for_it);
@@ -176,19 +175,11 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
         first
     }
 
-    fn put_back(&self, range: Range, letters: Vec<Letter<K, M>>) {
-        let mut left = self.line(range).left.locked();
-        for letter in letters.into_iter().rev() {
-            left.push_front(letter);
-        }
-    }
-
     /// The entities were started anew, and know nothing of what is theirs.
     pub(super) async fn open_again(&self, range: Range) {
         if let Stage::Open(token) = self.stage(range) {
             for shard in range.shards() {
-                let opened = self.shards().open(shard, Token(token), Vec::new()).await;
-                if let Err((error, _)) = opened {
+                if let Err(error) = self.shards().open(shard, Token(token)).await {
                     tracing::debug!(kind = self.name(), %range, %error, "a shard can't be opened again yet");
                     return;
                 }
