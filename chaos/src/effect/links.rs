@@ -8,7 +8,7 @@ use crate::{
 /// Without the feature `cluster` there are no links.
 #[cfg(not(feature = "cluster"))]
 #[derive(Default)]
-pub(crate) struct Links;
+pub(crate) struct Links(());
 
 #[cfg(not(feature = "cluster"))]
 impl Links {

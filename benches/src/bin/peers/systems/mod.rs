@@ -1,7 +1,7 @@
 //! The systems that are compared, and how a measuring process of each is started.
 //!
 //! Every Rust system has one file of the same shape: its actors (counter, relay, idle, fragile), then its [`Peer`]
-//! implementation. Who has read one has read all. `wakes` and `no_supervisor` are no systems, but limits for one workload each.
+//! implementation. Who has read one has read all. `wakes` and `no_supervisor` are no systems, but limits for a few workloads.
 //!
 //! [`Peer`]: crate::peer::Peer
 
@@ -118,7 +118,7 @@ impl System {
             }
             System::RactorSupervisor => measurement.is_of_supervision(),
             System::NoSupervisor => measurement == Measurement::Family,
-            System::Wakes => measurement == Measurement::Ask1,
+            System::Wakes => matches!(measurement, Measurement::Ask1 | Measurement::Ask64),
             System::Least => matches!(
                 measurement,
                 Measurement::Ask1
@@ -186,7 +186,7 @@ impl System {
             System::Tokio => measure::<tokio_channel::TokioChannel>(measurement, kind, scale),
             System::Least => measure::<least::Least>(measurement, kind, scale),
             System::NoSupervisor => no_supervisor::measure(kind, scale.children),
-            System::Wakes => Some(wakes::measure(kind, scale.budget)),
+            System::Wakes => Some(wakes::measure(measurement, kind, scale.budget)),
             System::Erlang | System::ErlangGen => None,
         }
     }

@@ -1,10 +1,11 @@
 //! Tasks of tokio that wake each other, and hand over nothing at all: what an ask costs that goes from a task to another one and back, before
 //! there is a question, a mailbox or an answer.
 //!
-//! The task that stands for the actor ends its polls as Treewarden's do, so that no sleeping worker is called in vain.
+//! The task that stands for the actor ends its polls as Treewarden's do, so that no sleeping worker is called in vain. Among many askers it
+//! stays awake and lets them go first, as actors do.
 
 use std::future::poll_fn;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::task::{Poll, Waker};
 use std::time::{Duration, Instant};
@@ -15,10 +16,20 @@ use super::least::Least;
 use super::treewarden::system;
 use crate::measure::repeated;
 use crate::peer::Peer;
-use crate::workload::{RuntimeKind, Workload};
+use crate::workload::{CLIENTS, Measurement, RuntimeKind, Workload};
 
-pub(super) fn measure(kind: RuntimeKind, budget: Duration) -> Vec<(Workload, f64)> {
-    vec![(Workload::Ask1, Least::run(kind, repeated(budget, asks)))]
+pub(super) fn measure(
+    measurement: Measurement,
+    kind: RuntimeKind,
+    budget: Duration,
+) -> Vec<(Workload, f64)> {
+    vec![match measurement {
+        Measurement::Ask64 => (
+            Workload::Ask64,
+            Least::run(kind, repeated(budget, asks_of_many)),
+        ),
+        _ => (Workload::Ask1, Least::run(kind, repeated(budget, asks))),
+    }]
 }
 
 #[derive(Default)]
@@ -60,4 +71,65 @@ async fn asks(count: u64) -> (u64, Duration) {
     let start = Instant::now();
     tokio::spawn(asker).await.expect("it does not panic");
     (count, start.elapsed())
+}
+
+/// On a cache line of its own.
+#[derive(Default)]
+#[repr(align(64))]
+struct Asker {
+    waker: OnceLock<Waker>,
+    is_answered: AtomicBool,
+}
+
+struct Crowd {
+    /// A bit for each asker.
+    asking: AtomicU64,
+    askers: Vec<Asker>,
+}
+
+async fn asks_of_many(count: u64) -> (u64, Duration) {
+    const { assert!(CLIENTS <= u64::BITS as u64) };
+    let crowd = Arc::new(Crowd {
+        asking: AtomicU64::new(0),
+        askers: (0..CLIENTS).map(|_| Asker::default()).collect(),
+    });
+    let theirs = crowd.clone();
+    let asked = poll_fn(move |cx| {
+        let mut asking = theirs.asking.swap(0, Ordering::Acquire);
+        while asking != 0 {
+            let asker = &theirs.askers[asking.trailing_zeros() as usize];
+            asking &= asking - 1;
+            asker.is_answered.store(true, Ordering::Release);
+            asker.waker.get().expect("it has asked").wake_by_ref();
+        }
+        // Until all askers are done.
+        if Arc::strong_count(&theirs) == 1 {
+            return Poll::Ready(());
+        }
+        cx.waker().wake_by_ref();
+        Poll::Pending
+    });
+    system().spawn_task(&Handle::current(), asked);
+    let each = count.div_ceil(CLIENTS);
+    let start = Instant::now();
+    let ask = |number| tokio::spawn(ask_in_a_crowd(crowd.clone(), number, each));
+    let askers: Vec<_> = (0..CLIENTS as usize).map(ask).collect();
+    for asker in askers {
+        asker.await.expect("it does not panic");
+    }
+    (each * CLIENTS, start.elapsed())
+}
+
+async fn ask_in_a_crowd(crowd: Arc<Crowd>, number: usize, count: u64) {
+    let me = &crowd.askers[number];
+    poll_fn(|cx| Poll::Ready(me.waker.get_or_init(|| cx.waker().clone()))).await;
+    for _ in 0..count {
+        me.is_answered.store(false, Ordering::Relaxed);
+        crowd.asking.fetch_or(1 << number, Ordering::Release);
+        poll_fn(|_| match me.is_answered.load(Ordering::Acquire) {
+            true => Poll::Ready(()),
+            false => Poll::Pending,
+        })
+        .await;
+    }
 }
