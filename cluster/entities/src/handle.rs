@@ -277,13 +277,43 @@ impl<K, M> Inner<K, M> {
             false => station.host.get(),
         }
     }
+}
 
+// What senders do about stragglers.
+impl<K: Send + 'static, M: Send + 'static> Inner<K, M> {
     /// A message for this hash has been given to its host: notes if it is a [straggler](crate::stragglers).
     #[inline]
     pub(crate) fn look_again(&self, hash: u64) {
         if !self.is_here(hash) {
-            self.station(hash).stragglers.note();
+            self.note_straggler(hash);
         }
+    }
+
+    #[cold]
+    fn note_straggler(&self, hash: u64) {
+        self.station(hash).stragglers.note();
+        // Queues the mark at once, or a `try_tell` that comes hours later would be refused for it.
+        self.have_stragglers_passed(hash);
+    }
+
+    /// Before a message goes elsewhere. It waits for the mailbox of the host alone.
+    pub(crate) async fn let_stragglers_pass(&self, hash: u64) {
+        let station = self.station(hash);
+        if let (Some(mark), Some(host)) = (station.stragglers.pending(), station.host.get()) {
+            let asking = host.ask(|reply| Order::own(Own::Mark(hash, mark, Some(reply))));
+            // Not in the time of the message that happens to be handled. A host that is gone passes nothing on.
+            let _ = Box::pin(asking.context(MessageContext::new())).await;
+        }
+    }
+
+    /// The same without waiting. False: a mark is queued if there was room for it.
+    fn have_stragglers_passed(&self, hash: u64) -> bool {
+        let station = self.station(hash);
+        let (Some(mark), Some(host)) = (station.stragglers.pending(), station.host.get()) else {
+            return true;
+        };
+        let told = host.try_tell(Order::own(Own::Mark(hash, mark, None)));
+        matches!(told, Err(TellError::Stopped(_) | TellError::Gone(_)))
     }
 }
 
@@ -318,26 +348,6 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
                 Err(Undelivered::NotHere(letter))
             }
         }
-    }
-
-    /// Before a message goes elsewhere. It waits for the mailbox of the host alone.
-    pub(crate) async fn let_stragglers_pass(&self, hash: u64) {
-        let station = self.station(hash);
-        if let (Some(mark), Some(host)) = (station.stragglers.pending(), station.host.get()) {
-            let asking = host.ask(|reply| Order::own(Own::Mark(hash, mark, Some(reply))));
-            // Not in the time of the message that happens to be handled. A host that is gone passes nothing on.
-            let _ = Box::pin(asking.context(MessageContext::new())).await;
-        }
-    }
-
-    /// The same without waiting. False: they will have passed soon.
-    fn have_stragglers_passed(&self, hash: u64) -> bool {
-        let station = self.station(hash);
-        let (Some(mark), Some(host)) = (station.stragglers.pending(), station.host.get()) else {
-            return true;
-        };
-        let told = host.try_tell(Order::own(Own::Mark(hash, mark, None)));
-        matches!(told, Err(TellError::Stopped(_) | TellError::Gone(_)))
     }
 
     /// Waits until the entity has room.

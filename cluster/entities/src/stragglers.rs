@@ -20,7 +20,6 @@ pub(crate) struct Stragglers {
 }
 
 impl Stragglers {
-    #[cold]
     pub(crate) fn note(&self) {
         self.noted.fetch_add(1, Ordering::Release);
     }

@@ -41,7 +41,7 @@ thread_local! {
 pub(crate) type Sending<'a, M> =
     Pin<Box<dyn Future<Output = Result<(), TellError<M>>> + Send + 'a>>;
 
-impl<'a, K, M> Tell<'a, K, M> {
+impl<'a, K: Send + 'static, M: Send + 'static> Tell<'a, K, M> {
     #[inline(always)]
     pub(crate) fn direct(
         tell: treewarden_runtime::Tell<'a, Order<K, M>>,

@@ -163,12 +163,17 @@ async fn a_message_that_is_queued_just_after_its_shard_has_left_is_not_overtaken
             if *scene.next_owner.0.lock().unwrap() != [1, 2] {
                 overtaken.push((first, second));
             }
-            let after = scene.entities.try_tell(&KEY, 3);
-            assert!(
-                after.is_ok(),
-                "nobody waits any more: {first:?}, {second:?}"
-            );
         }
     }
     assert!(overtaken.is_empty(), "{overtaken:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn nobody_is_refused_for_such_a_message_once_it_was_passed_on() {
+    let scene = Scene::with_the_shard_here().await;
+    let leaves = OnlyKey(Some(scene.entities.clone()));
+    scene.send(How::Tell, &leaves, 1).await;
+    sleep(SECOND).await;
+    scene.entities.try_tell(&KEY, 2).unwrap();
+    assert_eq!(*scene.next_owner.0.lock().unwrap(), [1, 2]);
 }
