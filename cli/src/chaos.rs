@@ -20,7 +20,7 @@ use crate::{
 
 /// What `treewarden chaos --help` says.
 pub const HELP: &str = "\
-treewarden chaos: breaks a running service on purpose, and reports whether it took it well. docs/CHAOS.md says how to write experiments.
+treewarden chaos: breaks a running service on purpose, and reports whether it took it well. docs/operations/chaos.md says how to write experiments.
 
 The service has to be started with TREEWARDEN_CHAOS=on. Every fault ends by itself, also if this command is killed.
 

@@ -17,7 +17,7 @@ use crate::words;
 
 /// What `treewarden voters --help` says.
 pub const HELP: &str = "\
-treewarden voters: the nodes that agree on leases and the map of a cluster. docs/CONSENSUS.md says what to do when.
+treewarden voters: the nodes that agree on leases and the map of a cluster. docs/concepts/consensus.md says what to do when.
 
 Run it on the machine of a voter, as the user that the voter runs as: it reaches the voter through a socket in its folder, which
 nobody else can use. That needs no certificate, adds no member to the cluster, and works while the network does not.

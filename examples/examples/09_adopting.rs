@@ -1,4 +1,4 @@
-//! A service before and after its background loops became children of a tree. `docs/ADOPTING.md` goes through the steps.
+//! A service before and after its background loops became children of a tree. `docs/guides/embedding.md` goes through the steps.
 //!
 //! ```sh
 //! cargo run --example adopting            # with a tree

@@ -9,7 +9,7 @@
 //! | `cargo run --example overload` | a service under ten times its load |
 //! | `cargo run --release --example service` | an order service behind HTTP, with all parts together |
 //! | `cargo run -p treewarden-bank -- kill` | a bank whose process is killed again and again, and whose books balance |
-//! | `cargo run --example node` | a cluster node, and the command that starts the next one; `docs/CLUSTER.md` goes through it |
+//! | `cargo run --example node` | a cluster node, and the command that starts the next one; `docs/guides/cluster.md` goes through it |
 //! | `cargo run --example placement` | actors that keep running while nodes die and leave |
 //! | `cargo run --release --example cluster` | three processes that count words together while parts of them are killed |
 //!

@@ -1,4 +1,4 @@
-//! What a program gains when its loops become children of a tree, and what docs/ADOPTING.md says of it.
+//! What a program gains when its loops become children of a tree, and what docs/guides/embedding.md says of it.
 
 use std::fs;
 use std::time::Duration;
@@ -45,7 +45,7 @@ async fn loops_in_a_tree_outlive_an_outage_that_ends_those_on_tokio_alone() {
 fn the_page_shows_both_programs_as_they_are() {
     let root = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
     let read = |file: &str| fs::read_to_string(format!("{root}/{file}")).expect("it is there");
-    let page = read("docs/ADOPTING.md");
+    let page = read("docs/guides/embedding.md");
     for program in ["before", "after"] {
         let source = read(&format!("examples/src/adopting/{program}.rs"));
         let lines = source.lines().skip_while(|line| !line.contains(") -> "));

@@ -31,6 +31,20 @@ fn crates() -> Vec<String> {
         .collect()
 }
 
+/// Returns the Markdown files in `directory` and its subdirectories.
+fn markdown_files(directory: &Path) -> Vec<PathBuf> {
+    let mut files = Vec::new();
+    for entry in fs::read_dir(directory).unwrap() {
+        let path = entry.unwrap().path();
+        if path.is_dir() {
+            files.extend(markdown_files(&path));
+        } else if path.extension().is_some_and(|is| is == "md") {
+            files.push(path);
+        }
+    }
+    files
+}
+
 /// Text outside of code blocks.
 fn prose(page: &str) -> String {
     let mut is_code = false;
@@ -70,12 +84,7 @@ fn every_link_leads_to_a_file_and_a_heading_that_exist() {
             .iter()
             .map(|folder| root().join(folder).join("README.md")),
     );
-    pages.extend(
-        fs::read_dir(root().join("docs"))
-            .unwrap()
-            .map(|entry| entry.unwrap().path()),
-    );
-    pages.retain(|page| page.extension().is_some_and(|is| is == "md"));
+    pages.extend(markdown_files(&root().join("docs")));
     let mut dead = Vec::new();
     for page in &pages {
         for link in prose(&read(page)).split("](").skip(1) {
@@ -100,7 +109,7 @@ fn every_link_leads_to_a_file_and_a_heading_that_exist() {
 
 #[test]
 fn the_map_has_every_module_of_every_crate() {
-    let map = read(root().join("docs/ARCHITECTURE.md"));
+    let map = read(root().join("docs/internals/architecture.md"));
     let mut wrong = Vec::new();
     for folder in crates() {
         let heading = format!("\n## {folder}\n");
@@ -132,7 +141,10 @@ fn the_map_has_every_module_of_every_crate() {
     }
     wrong.sort();
     wrong.dedup();
-    assert!(wrong.is_empty(), "docs/ARCHITECTURE.md: {wrong:#?}");
+    assert!(
+        wrong.is_empty(),
+        "docs/internals/architecture.md: {wrong:#?}"
+    );
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Every promise in docs/SEMANTICS.md names a test, and every test that it names exists.
+//! Every promise in docs/internals/guarantees.md names a test, and every test that it names exists.
 
 use std::{fs, path::Path};
 
@@ -51,7 +51,7 @@ fn read_all(folder: &Path, into: &mut String) {
 
 #[test]
 fn every_promise_names_a_test_that_exists() {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/SEMANTICS.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/internals/guarantees.md");
     let promised = promised_tests(&fs::read_to_string(page).unwrap());
     assert!(promised.len() > 20, "the page was read: {}", promised.len());
     let missing: Vec<_> = promised

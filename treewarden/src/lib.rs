@@ -76,12 +76,12 @@
 //! | keep state across restarts? | [`Child::keeping`](supervisor::Child::keeping), in a sibling, or in a store: [see below](#keeping-state) |
 //! | reach an actor from its sibling? | [`Child::using`](supervisor::Child::using): [see below](#reaching-a-sibling) |
 //! | run a plain future or a blocking function under supervision? | [`Child::task`](supervisor::Child::task), [`Child::blocking`](supervisor::Child::blocking) |
-//! | replace `tokio::spawn` in a program that exists? | [`Tree::spawn`](supervisor::Tree::spawn); `docs/ADOPTING.md` goes through it |
+//! | replace `tokio::spawn` in a program that exists? | [`Tree::spawn`](supervisor::Tree::spawn); `docs/guides/embedding.md` goes through it |
 //! | have a child wait while its database is away? | [`Child::waits_for`](supervisor::Child::waits_for) |
 //! | handle several reads at a time? | [`Shared`](runtime::Shared) |
 //! | run an actor without a supervisor? | [`System::spawn`](runtime::System::spawn); it is not restarted |
 //! | send a message later, or periodically? | [`Context::send_after`](runtime::Context::send_after), [`send_every`](runtime::Context::send_every) |
-//! | have an actor for each user or order? | [entities](https://github.com/treewarden/treewarden/blob/main/docs/ENTITIES.md) (feature `entities`) |
+//! | have an actor for each user or order? | [entities](https://github.com/treewarden/treewarden/blob/main/docs/concepts/entities.md) (feature `entities`) |
 //! | spread work over several workers? | [`Pool`](supervisor::Pool), [`Router`](runtime::Router), [`WorkQueue`](runtime::WorkQueue) |
 //! | stop on Ctrl-C or `SIGTERM`? | start the tree in `supervisor::run` (feature `signal`), which runs a program to its exit code; or await `supervisor::terminated()` |
 //! | not leave an order half done when the client hangs up? | [`steps`] |
@@ -163,7 +163,7 @@
 //! }
 //! ```
 //!
-//! `docs/SUPERVISION.md` says where else it can lie, and what not to carry over.
+//! `docs/concepts/supervision.md` says where else it can lie, and what not to carry over.
 //!
 //! # With the macro
 //!

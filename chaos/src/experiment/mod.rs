@@ -1,4 +1,4 @@
-//! Experiments as files: what is normal, what is broken, and what is expected. `docs/CHAOS.md` has all fields.
+//! Experiments as files: what is normal, what is broken, and what is expected. `docs/operations/chaos.md` has all fields.
 //!
 //! | file | subject |
 //! |---|---|

@@ -15,7 +15,7 @@ use std::{sync::Arc, time::Duration};
 
 use crate::pattern::Pattern;
 
-/// A fault to begin. Read it from a line, as `"slow path=/app/mail by=200ms for=60s".parse()`; `docs/CHAOS.md` has all kinds with their fields.
+/// A fault to begin. Read it from a line, as `"slow path=/app/mail by=200ms for=60s".parse()`; `docs/operations/chaos.md` has all kinds with their fields.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Order {
     pub(crate) fault: Fault,

@@ -62,7 +62,7 @@ pub(super) fn findings(reading: &Reading, now: SystemTime) -> Vec<Finding> {
                 "a mailbox is {percent} % full; {} messages wait in all",
                 group.queued
             ),
-            "more workers, or shed what matters less: docs/OVERLOAD.md",
+            "more workers, or shed what matters less: docs/concepts/overload.md",
         )
     }));
     findings

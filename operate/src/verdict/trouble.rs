@@ -189,7 +189,7 @@ fn in_words(course: &Course<'_>, latest: &Event) -> (String, &'static str) {
         ),
         "self.down" => (
             "the others go on without this node".into(),
-            "it rejoins by itself unless it was told not to; see docs/PARTITION.md",
+            "it rejoins by itself unless it was told not to; see docs/concepts/partitions.md",
         ),
         _ if course.is_down => (
             format!("is down: {crashes}"),

@@ -11,7 +11,7 @@
 //! # }
 //! ```
 //!
-//! The command `treewarden store` does all of this from a shell; `docs/BACKUP.md` says how often, and what to do when.
+//! The command `treewarden store` does all of this from a shell; `docs/operations/backup.md` says how often, and what to do when.
 //!
 //! | file | subject |
 //! |---|---|

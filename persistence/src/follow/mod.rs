@@ -27,7 +27,7 @@
 //!
 //! # As a child
 //!
-//! With the feature `actors`, a [`Projection`] is a child of a supervisor, and gets typed events. `docs/READ_MODELS.md` shows it.
+//! With the feature `actors`, a [`Projection`] is a child of a supervisor, and gets typed events. `docs/concepts/read-models.md` shows it.
 //!
 //! # Order, and what is promised
 //!

@@ -66,7 +66,7 @@ const PATIENCE: Duration = Duration::from_secs(120);
 ///
 /// The tables are made at the first start. Whoever opens the store last writes; the one before is fenced, also if it still lives.
 ///
-/// While the server is away, appends wait, and go on by themselves. `docs/POSTGRES.md` has the rights that the role needs, limits, and what
+/// While the server is away, appends wait, and go on by themselves. `docs/guides/postgresql.md` has the rights that the role needs, limits, and what
 /// a failover means.
 pub struct Postgres {
     url: String,

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 /// How a mailbox gives messages up when more comes in than its actor handles; for [`Mailbox::shed`](crate::Mailbox::shed).
 ///
-/// `docs/OVERLOAD.md` says when not to use each, and `benches/README.md` has the figures.
+/// `docs/concepts/overload.md` says when not to use each, and `benches/README.md` has the figures.
 ///
 /// ```
 /// use std::time::Duration;

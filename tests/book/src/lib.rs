@@ -1,0 +1,16 @@
+//! Runs the Rust blocks of the book as doctests: `cargo test -p treewarden-book`.
+//!
+//! Rustdoc merges all blocks into one test program. `CONTRIBUTING.md` explains how to write them.
+#![cfg(doctest)]
+
+macro_rules! pages {
+    ($($name:ident: $path:literal,)*) => {$(
+        #[doc = include_str!(concat!("../../../docs/", $path))]
+        mod $name {}
+    )*};
+}
+
+// One line per page, in alphabetical order.
+pages! {
+    introduction: "README.md",
+}
