@@ -35,6 +35,7 @@
 //! | `cell` | the state shared by references, and the run loop |
 //! | `system`, `registry`, `groups`, `topic`, `snapshot`, `dead_letter` | what actors share |
 //! | `event`, `metric`, `action`, `setup` | what happens, figures of parts, what can be done to them, and how they are set up, for those who look |
+//! | `health` | health checks that components register |
 //! | `exit`, `failure`, `panics`, `monitor` | how actors end, and who is notified |
 //! | `stash` | messages set aside for later |
 //! | `observed` | tracing spans and metrics (feature) for handlers |
@@ -63,6 +64,7 @@ mod failure;
 mod failure_handle;
 mod groups;
 mod guest;
+mod health;
 #[doc(hidden)]
 pub mod host;
 #[cfg(feature = "http")]
@@ -121,6 +123,7 @@ pub use exit::{ExitReason, Panic, Suspect};
 pub use failure::Failure;
 pub use failure_handle::FailureHandle;
 pub use groups::{GroupChange, GroupEvent, Groups};
+pub use health::{HealthChecks, HealthProblem};
 pub use id::ActorId;
 pub use mailbox::{
     ByClass, Mailbox, MailboxLoad, OnFull, Overflow, OverflowPolicy, Shedding, WeighsOtherMessages,

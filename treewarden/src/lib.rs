@@ -305,6 +305,8 @@ pub use treewarden_resilience as resilience;
 pub use treewarden_runtime as runtime;
 #[cfg(feature = "http")]
 pub use treewarden_runtime::http;
+#[doc(no_inline)]
+pub use treewarden_runtime::{HealthChecks, HealthProblem};
 #[cfg(feature = "sharding")]
 #[doc(inline)]
 pub use treewarden_sharding as sharding;

@@ -9,9 +9,9 @@ use tokio::runtime::Handle;
 
 use super::{Inner, System};
 use crate::{
-    action::Actions, coop, dead_letter::DeadLetters, groups::Groups, metric::Metrics,
-    protection::Protections, registry::Registry, setup::Setups, task_scheduler::TaskScheduler,
-    timer::Wheels, topic::Topics, watchdog::Watchdog,
+    action::Actions, coop, dead_letter::DeadLetters, groups::Groups, health::HealthChecks,
+    metric::Metrics, protection::Protections, registry::Registry, setup::Setups,
+    task_scheduler::TaskScheduler, timer::Wheels, topic::Topics, watchdog::Watchdog,
 };
 
 /// How many handlers may be given up at a time, unless said otherwise.
@@ -95,6 +95,7 @@ impl SystemBuilder {
                 topics: Topics::default(),
                 protections: Protections::default(),
                 metrics: Metrics::default(),
+                health: HealthChecks::default(),
                 actions: Actions::default(),
                 setups: Setups::default(),
                 event_sink: OnceLock::new(),

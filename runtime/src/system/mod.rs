@@ -31,6 +31,7 @@ use crate::{
     deadlock::DeadlockDetector,
     event::EventSink,
     groups::Groups,
+    health::HealthChecks,
     idle::IdleList,
     injection::Injector,
     metric::Metrics,
@@ -68,6 +69,7 @@ pub(crate) struct Inner {
     topics: Topics,
     protections: Protections,
     metrics: Metrics,
+    health: HealthChecks,
     actions: Actions,
     setups: Setups,
     event_sink: OnceLock<Arc<dyn EventSink>>,
@@ -155,6 +157,11 @@ impl System {
     /// Figures that parts of this system show.
     pub fn metrics(&self) -> &Metrics {
         &self.inner.metrics
+    }
+
+    /// Returns the health checks that the components of this system have registered.
+    pub fn health(&self) -> &HealthChecks {
+        &self.inner.health
     }
 
     /// What parts of this system offer to people.
