@@ -14,179 +14,179 @@ groups:
         keep_firing_for: 5m
         labels: {severity: page}
         annotations:
-          summary: 'More than 5 % of the requests of a service fail.'
+          summary: 'More than 5% of the requests to a service are failing.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#errorrate
       - alert: BurnFast
         expr: '((sum by (service) (rate(treewarden_requests_total{outcome=~"error|refused"}[1h])) / sum by (service) (rate(treewarden_requests_total[1h]))) > 0.0144) and ((sum by (service) (rate(treewarden_requests_total{outcome=~"error|refused"}[5m])) / sum by (service) (rate(treewarden_requests_total[5m]))) > 0.0144)'
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: '2 % of the month''s budget of failed requests were used up within an hour.'
+          summary: 'A service used 2% of its monthly error budget (99.9% SLO) in the last hour.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#burnfast
       - alert: BurnSlow
         expr: '((sum by (service) (rate(treewarden_requests_total{outcome=~"error|refused"}[6h])) / sum by (service) (rate(treewarden_requests_total[6h]))) > 0.006) and ((sum by (service) (rate(treewarden_requests_total{outcome=~"error|refused"}[30m])) / sum by (service) (rate(treewarden_requests_total[30m]))) > 0.006)'
         for: 15m
         labels: {severity: page}
         annotations:
-          summary: '5 % of the month''s budget of failed requests were used up within six hours.'
+          summary: 'A service used 5% of its monthly error budget (99.9% SLO) in the last six hours.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#burnslow
       - alert: NodeGone
         expr: 'up{job="treewarden"} == 0'
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: 'A node does not answer to Prometheus.'
+          summary: 'Prometheus cannot scrape a node.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#nodegone
       - alert: FewReady
         expr: '(sum(treewarden_ready) / count(treewarden_ready)) < 0.6'
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: 'Fewer than 60 % of the nodes want requests.'
+          summary: 'Fewer than 60% of the nodes are ready.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#fewready
       - alert: GaveUp
         expr: 'increase(treewarden_escalations_total[5m]) > 0'
         labels: {severity: page}
         annotations:
-          summary: 'A supervisor gave up, because its children failed too often.'
+          summary: 'A supervisor exceeded its restart intensity and stopped.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#gaveup
       - alert: Stuck
         expr: '(treewarden_queued > 0) and (rate(treewarden_handled_total[5m]) == 0)'
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: 'Messages wait, and none of the actors of a group handles any.'
+          summary: 'A group of actors has queued messages but is not handling any.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#stuck
       - alert: CriticalLost
         expr: 'sum by (reason) (rate(treewarden_dead_letters_total{class="critical", reason=~"dropped_newest|dropped_oldest|expired|over_share|shed"}[5m])) > 0'
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: 'Critical messages are dropped, because there is too much to do.'
+          summary: 'Critical messages are being dropped because of overload.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#criticallost
       - alert: ThreadsHeld
         expr: 'treewarden_handlers_hung >= 4'
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: 'Handlers that were given up hold half of the threads that may be lost.'
+          summary: 'At least four abandoned handlers are still blocking threads.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#threadsheld
       - alert: RuntimeLag
         expr: 'treewarden_runtime_lag_seconds > 0.1'
         for: 3m
         labels: {severity: page}
         annotations:
-          summary: 'Tasks wait for a thread: all are blocked, or far too busy.'
+          summary: 'Tasks wait more than 100 ms to run because worker threads are blocked or overloaded.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#runtimelag
       - alert: Unreachable
         expr: 'max(treewarden_members{state="unreachable"}) > 0'
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: 'A node does not answer to others of its cluster.'
+          summary: 'A cluster member is unreachable.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#unreachable
       - alert: ViewsDiffer
         expr: 'max(treewarden_members{state="alive"}) != min(treewarden_members{state="alive"})'
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: 'The nodes do not agree on who is there: the cluster may be split.'
+          summary: 'Nodes disagree on the number of live members; the cluster may be partitioned.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#viewsdiffer
       - alert: RouterEmpty
         expr: 'treewarden_router_workers{state="ready"} == 0'
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: 'Messages for a pool are handed back: none of its workers takes any.'
+          summary: 'A router has no ready workers and is returning messages to their senders.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#routerempty
       - alert: SingletonCount
         expr: 'sum by (name) (treewarden_singleton_held) != 1'
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: 'Work that one node has to do is done by none, or by several.'
+          summary: 'A cluster singleton is running on no node or on more than one.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#singletoncount
       - alert: NotVoting
         expr: 'treewarden_consensus_voting == 0'
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: 'A voter of the replicated store has no majority, or can''t take part.'
+          summary: 'A Raft voter has no quorum or cannot participate.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#notvoting
       - alert: StoreNotWriting
         expr: 'treewarden_store_writable == 0'
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: 'A store refuses all appends: its disk is full or has failed, or somebody else has opened it.'
+          summary: 'A store rejects all appends: its disk is full or failed, or another process opened it.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#storenotwriting
       - alert: StoreDamaged
         expr: 'treewarden_store_damaged_files > 0'
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: 'A file of a store is damaged.'
+          summary: 'A store has a corrupt file.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#storedamaged
       - alert: CopyMissing
         expr: 'treewarden_volumes_degraded > 0'
         for: 10m
         labels: {severity: page}
         annotations:
-          summary: 'A volume has fewer copies than it should, and that has not mended itself.'
+          summary: 'A volume is under-replicated and has not been repaired automatically.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#copymissing
       - alert: RegionBehind
         expr: 'treewarden_regions_lag_seconds > 60'
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: 'Changes have not reached another region for minutes.'
+          summary: 'Replication to another region is more than a minute behind.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#regionbehind
       - alert: Slow
         expr: 'histogram_quantile(0.99, sum by (service, le) (rate(treewarden_request_seconds_bucket[5m]))) > 1'
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: 'One of a hundred requests takes longer than a second.'
+          summary: 'The 99th percentile of request latency is above one second.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#slow
       - alert: CrashLoop
         expr: 'increase(treewarden_restarts_total[10m]) > 5'
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: 'Children of a group are restarted again and again.'
+          summary: 'The children of a group were restarted more than five times in ten minutes.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#crashloop
       - alert: QueueFull
         expr: 'treewarden_queue_fullness_ratio > 0.9'
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: 'A mailbox is nearly full.'
+          summary: 'A mailbox is more than 90% full.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#queuefull
       - alert: BreakerOpen
         expr: 'treewarden_breaker_state == 2'
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: 'Calls to a dependency fail at once, because too many have failed.'
+          summary: 'A circuit breaker is open, so calls to its dependency fail immediately.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#breakeropen
       - alert: CertificateEnds
         expr: '(treewarden_certificate_not_after_seconds - time()) < 1209600'
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: 'The certificate of a node ends within two weeks.'
+          summary: 'A node certificate expires within two weeks.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#certificateends
       - alert: FaultLeft
         expr: 'max by (fault) (treewarden_faults_active) > 0'
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: 'A fault that was ordered on purpose is under way for longer than any may last.'
+          summary: 'Injected faults have been active for longer than a single fault can last.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#faultleft
       - alert: BurnLong
         expr: '((sum by (service) (rate(treewarden_requests_total{outcome=~"error|refused"}[3d])) / sum by (service) (rate(treewarden_requests_total[3d]))) > 0.001) and ((sum by (service) (rate(treewarden_requests_total{outcome=~"error|refused"}[6h])) / sum by (service) (rate(treewarden_requests_total[6h]))) > 0.001)'
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: '10 % of the month''s budget of failed requests were used up within three days.'
+          summary: 'A service used 10% of its monthly error budget (99.9% SLO) in the last three days.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#burnlong

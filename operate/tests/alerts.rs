@@ -59,7 +59,7 @@ fn each_alert_has_a_section_in_the_runbook_that_says_what_to_do_and_whom_to_wake
     let runbook = read("docs/RUNBOOK.md");
     let sections = sections(&runbook);
     for rule in rules() {
-        let parts = ["**Means**", "**Look**", "**Do**", "**Wake**"];
+        let parts = ["**Diagnose:**", "**Fix:**", "**Escalate:**"];
         check_section(&sections, rule.name, &parts);
     }
 }
@@ -69,7 +69,7 @@ fn each_finding_of_the_audit_has_a_section_and_no_section_is_about_nothing() {
     let runbook = read("docs/RUNBOOK.md");
     let mut sections = sections(&runbook);
     for rule in audit::rules() {
-        check_section(&sections, rule.name, &["**Means**", "**Look**", "**Do**"]);
+        check_section(&sections, rule.name, &["**Diagnose:**", "**Fix:**"]);
         let anchor = format!("#{}", rule.name.to_lowercase());
         assert!(rule.runbook().ends_with(&anchor), "{}", rule.runbook());
     }

@@ -131,7 +131,7 @@ pub fn rules() -> Vec<Rule> {
             5 * MINUTE,
             // Without the second part, one failed request at night would wake somebody.
             failed(&["error"], MINUTE).above(0.05).and(busy.above(1.0)),
-            "More than 5 % of the requests of a service fail.",
+            "More than 5% of the requests to a service are failing.",
         )
         .stays(5 * MINUTE),
         rule(
@@ -139,7 +139,7 @@ pub fn rules() -> Vec<Rule> {
             Page,
             2 * MINUTE,
             burns(HOUR, 5 * MINUTE, 0.0144),
-            "2 % of the month's budget of failed requests were used up within an hour.",
+            "A service used 2% of its monthly error budget (99.9% SLO) in the last hour.",
         )
         .needs(Needs::Prometheus),
         rule(
@@ -147,7 +147,7 @@ pub fn rules() -> Vec<Rule> {
             Page,
             15 * MINUTE,
             burns(6 * HOUR, 30 * MINUTE, 0.006),
-            "5 % of the month's budget of failed requests were used up within six hours.",
+            "A service used 5% of its monthly error budget (99.9% SLO) in the last six hours.",
         )
         .needs(Needs::Prometheus),
         rule(
@@ -155,7 +155,7 @@ pub fn rules() -> Vec<Rule> {
             Page,
             2 * MINUTE,
             is("up", "job", "treewarden").pair(Operator::Equals, 0.0),
-            "A node does not answer to Prometheus.",
+            "Prometheus cannot scrape a node.",
         )
         .needs(Needs::Prometheus),
         rule(
@@ -170,7 +170,7 @@ pub fn rules() -> Vec<Rule> {
                     series("ready").last().by(Fold::Count, &[]),
                 )
                 .below(0.6),
-            "Fewer than 60 % of the nodes want requests.",
+            "Fewer than 60% of the nodes are ready.",
         )
         .needs(Needs::Cluster),
         rule(
@@ -178,7 +178,7 @@ pub fn rules() -> Vec<Rule> {
             Page,
             Duration::ZERO,
             series("escalations_total").increase(5 * MINUTE).above(0.0),
-            "A supervisor gave up, because its children failed too often.",
+            "A supervisor exceeded its restart intensity and stopped.",
         ),
         rule(
             "Stuck",
@@ -189,7 +189,7 @@ pub fn rules() -> Vec<Rule> {
                     .rate(5 * MINUTE)
                     .pair(Operator::Equals, 0.0),
             ),
-            "Messages wait, and none of the actors of a group handles any.",
+            "A group of actors has queued messages but is not handling any.",
         ),
         rule(
             "CriticalLost",
@@ -201,21 +201,21 @@ pub fn rules() -> Vec<Rule> {
                 .rate(5 * MINUTE)
                 .by(Fold::Sum, &["reason"])
                 .above(0.0),
-            "Critical messages are dropped, because there is too much to do.",
+            "Critical messages are being dropped because of overload.",
         ),
         rule(
             "ThreadsHeld",
             Page,
             MINUTE,
             series("handlers_hung").last().pair(Operator::AtLeast, 4.0),
-            "Handlers that were given up hold half of the threads that may be lost.",
+            "At least four abandoned handlers are still blocking threads.",
         ),
         rule(
             "RuntimeLag",
             Page,
             3 * MINUTE,
             series("runtime_lag_seconds").last().above(0.1),
-            "Tasks wait for a thread: all are blocked, or far too busy.",
+            "Tasks wait more than 100 ms to run because worker threads are blocked or overloaded.",
         ),
         rule(
             "Unreachable",
@@ -224,7 +224,7 @@ pub fn rules() -> Vec<Rule> {
             is("members", "state", "unreachable")
                 .by(Fold::Max, &[])
                 .above(0.0),
-            "A node does not answer to others of its cluster.",
+            "A cluster member is unreachable.",
         ),
         rule(
             "ViewsDiffer",
@@ -234,7 +234,7 @@ pub fn rules() -> Vec<Rule> {
                 Operator::Differs,
                 is("members", "state", "alive").by(Fold::Min, &[]),
             ),
-            "The nodes do not agree on who is there: the cluster may be split.",
+            "Nodes disagree on the number of live members; the cluster may be partitioned.",
         )
         .needs(Needs::Cluster),
         rule(
@@ -242,7 +242,7 @@ pub fn rules() -> Vec<Rule> {
             Page,
             2 * MINUTE,
             is("router_workers", "state", "ready").pair(Operator::Equals, 0.0),
-            "Messages for a pool are handed back: none of its workers takes any.",
+            "A router has no ready workers and is returning messages to their senders.",
         ),
         rule(
             "SingletonCount",
@@ -252,7 +252,7 @@ pub fn rules() -> Vec<Rule> {
                 .last()
                 .by(Fold::Sum, &["name"])
                 .pair(Operator::Differs, 1.0),
-            "Work that one node has to do is done by none, or by several.",
+            "A cluster singleton is running on no node or on more than one.",
         )
         .needs(Needs::Cluster),
         rule(
@@ -262,35 +262,35 @@ pub fn rules() -> Vec<Rule> {
             series("consensus_voting")
                 .last()
                 .pair(Operator::Equals, 0.0),
-            "A voter of the replicated store has no majority, or can't take part.",
+            "A Raft voter has no quorum or cannot participate.",
         ),
         rule(
             "StoreNotWriting",
             Page,
             MINUTE,
             series("store_writable").last().pair(Operator::Equals, 0.0),
-            "A store refuses all appends: its disk is full or has failed, or somebody else has opened it.",
+            "A store rejects all appends: its disk is full or failed, or another process opened it.",
         ),
         rule(
             "StoreDamaged",
             Page,
             MINUTE,
             series("store_damaged_files").last().above(0.0),
-            "A file of a store is damaged.",
+            "A store has a corrupt file.",
         ),
         rule(
             "CopyMissing",
             Page,
             10 * MINUTE,
             series("volumes_degraded").last().above(0.0),
-            "A volume has fewer copies than it should, and that has not mended itself.",
+            "A volume is under-replicated and has not been repaired automatically.",
         ),
         rule(
             "RegionBehind",
             Page,
             5 * MINUTE,
             series("regions_lag_seconds").last().above(60.0),
-            "Changes have not reached another region for minutes.",
+            "Replication to another region is more than a minute behind.",
         ),
         rule(
             "Slow",
@@ -301,28 +301,28 @@ pub fn rules() -> Vec<Rule> {
                 .by(Fold::Sum, &["service", "le"])
                 .quantile(0.99)
                 .above(1.0),
-            "One of a hundred requests takes longer than a second.",
+            "The 99th percentile of request latency is above one second.",
         ),
         rule(
             "CrashLoop",
             Ticket,
             5 * MINUTE,
             series("restarts_total").increase(10 * MINUTE).above(5.0),
-            "Children of a group are restarted again and again.",
+            "The children of a group were restarted more than five times in ten minutes.",
         ),
         rule(
             "QueueFull",
             Ticket,
             5 * MINUTE,
             series("queue_fullness_ratio").last().above(0.9),
-            "A mailbox is nearly full.",
+            "A mailbox is more than 90% full.",
         ),
         rule(
             "BreakerOpen",
             Ticket,
             5 * MINUTE,
             series("breaker_state").last().pair(Operator::Equals, 2.0),
-            "Calls to a dependency fail at once, because too many have failed.",
+            "A circuit breaker is open, so calls to its dependency fail immediately.",
         ),
         rule(
             "CertificateEnds",
@@ -332,7 +332,7 @@ pub fn rules() -> Vec<Rule> {
                 .last()
                 .pair(Operator::Minus, Expr::Time)
                 .below(14.0 * DAY.as_secs_f64()),
-            "The certificate of a node ends within two weeks.",
+            "A node certificate expires within two weeks.",
         ),
         rule(
             "FaultLeft",
@@ -342,14 +342,14 @@ pub fn rules() -> Vec<Rule> {
                 .last()
                 .by(Fold::Max, &["fault"])
                 .above(0.0),
-            "A fault that was ordered on purpose is under way for longer than any may last.",
+            "Injected faults have been active for longer than a single fault can last.",
         ),
         rule(
             "BurnLong",
             Ticket,
             HOUR,
             burns(3 * DAY, 6 * HOUR, 0.001),
-            "10 % of the month's budget of failed requests were used up within three days.",
+            "A service used 10% of its monthly error budget (99.9% SLO) in the last three days.",
         )
         .needs(Needs::Prometheus),
     ]
