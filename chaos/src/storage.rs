@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use treewarden_persistence::storage::{
-    Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind,
+    DurableEnd, Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind,
 };
 
 use crate::{
@@ -88,6 +88,22 @@ impl<S: Storage> Storage for FaultyStorage<S> {
 
     fn settle(&mut self) -> Result<(), StorageError> {
         self.inner.settle()
+    }
+
+    fn was_settled(&self) -> bool {
+        self.inner.was_settled()
+    }
+
+    fn record_end(&mut self, end: &DurableEnd) -> Result<(), StorageError> {
+        self.inner.record_end(end)
+    }
+
+    fn recorded_end(&mut self) -> Result<Option<DurableEnd>, StorageError> {
+        self.inner.recorded_end()
+    }
+
+    fn is_replicated(&self) -> bool {
+        self.inner.is_replicated()
     }
 
     fn reader(&self) -> Arc<dyn Reader> {

@@ -58,7 +58,7 @@ mod store;
 #[cfg(feature = "actors")]
 pub mod timers;
 
-pub use log::{AppendError, Damage, History, Hold, OpenError, ReadError, StoreId};
+pub use log::{AppendError, Damage, DamageKind, History, Hold, OpenError, ReadError, StoreId};
 pub use store::{
     Appended, Appending, Event, Events, Expected, Journal, KeptFor, NewEvent, Replay, Snapshot,
     SnapshotError, Stats, Store, StoreOptions, Transaction,

@@ -19,11 +19,9 @@ impl Backup {
         let found = place::find(&mut *self.storage)?;
         let manifest = found.manifest.ok_or(BackupError::NoBackup)?;
         let mut checked = Checked::default();
-        checked.damages.extend(found.broken.map(|file| Damage {
-            file,
-            offset: 0,
-            position: None,
-            what: "it was never finished, or is damaged; the backup before it counts, and the next one mends it".into(),
+        checked.damages.extend(found.broken.map(|file| {
+            let what = "it was never finished, or is damaged; the backup before it counts, and the next one mends it";
+            Damage::in_file(file, 0, what)
         }));
         let reading = Reading {
             reader: self.storage.reader(),

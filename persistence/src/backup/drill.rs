@@ -126,12 +126,7 @@ impl Backup {
         if let Some(file) = restored.broken.clone() {
             let what =
                 "it was never finished, or is damaged; the backup before it could be restored";
-            return Err(BackupError::Damaged(Damage {
-                file,
-                offset: 0,
-                position: None,
-                what: what.into(),
-            }));
+            return Err(BackupError::Damaged(Damage::in_file(file, 0, what)));
         }
         // Earlier moments need the others.
         if let Some(damage) = self.check_before(first)?.damages.into_iter().next() {

@@ -93,8 +93,7 @@ impl StoreFiles {
     ///
     /// [`NoStore`](BackupError::NoStore), or that the files cannot be read at all. Damage is part of the [`Look`].
     pub fn look(&mut self) -> Result<Look, BackupError> {
-        let reader = self.storage.reader();
-        let view = View::new(&reader, &mut || list(&mut *self.storage))?;
+        let view = View::new(&mut *self.storage)?;
         let view = view.ok_or(BackupError::NoStore)?;
         Ok(Look { view })
     }
@@ -133,12 +132,10 @@ impl StoreFiles {
                 {
                     continue;
                 }
-                Err(VerifyError::Storage(error)) => checked.damages.push(Damage {
-                    file: file.clone(),
-                    offset: 0,
-                    position: None,
-                    what: format!("it cannot be read: {error}"),
-                }),
+                Err(VerifyError::Storage(error)) => {
+                    let what = format!("it cannot be read: {error}");
+                    checked.damages.push(Damage::new(header.segment, 0, &what));
+                }
             }
             checked.files += 1;
             tell(Progress {

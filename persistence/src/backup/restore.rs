@@ -110,6 +110,7 @@ fn finish(storage: Box<dyn Storage>) -> Result<(), BackupError> {
         reads_all: false,
         begins_history: true,
         is_restoring: true,
+        is_internal: false,
         token: None,
     };
     let (mut log, _) = Log::open(storage, opening)?;

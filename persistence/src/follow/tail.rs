@@ -149,12 +149,8 @@ impl Tail {
 
     /// What is at or before this place is not what was written.
     pub(super) fn damaged(&self, position: u64, what: &str) -> ReadError {
-        ReadError::Damaged(Damage {
-            file: file_of(self.segment.into()),
-            offset: self.offset,
-            position: Some(position),
-            what: what.into(),
-        })
+        let damage = Damage::new(self.segment.into(), self.offset, what);
+        ReadError::Damaged(damage.at_position(Some(position)))
     }
 }
 

@@ -276,6 +276,9 @@ impl Log {
             return Err(error);
         }
         self.segment.end = end + bytes.len() as u64;
+        let (writer, segment) = ((self.shared.store, self.epoch), &self.segment);
+        self.recorder
+            .record(&mut *self.storage, writer, &segment.file, segment.end);
         self.segment.previous = checksum;
         self.segment.has_entries |= count > 0;
         self.position += u64::from(count);

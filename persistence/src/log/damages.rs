@@ -1,5 +1,6 @@
 //! Damage that was found while the log is open, by whoever read it: one place for each file.
 
+use super::error::REPLICA_REMEDY;
 use super::{Damage, ReadError, Shared, file_of, segment_of};
 use treewarden_base::sync::MutexExt;
 
@@ -7,7 +8,7 @@ impl Shared {
     /// Keeps it for [`damages`](Self::damages), and tells people unless the file is known to be damaged.
     pub(crate) fn found(&self, damage: &Damage) {
         if self.keep(damage) {
-            report(damage);
+            self.report(damage);
         }
     }
 
@@ -39,13 +40,22 @@ impl Shared {
         });
         known
     }
-}
 
-pub(super) fn report(damage: &Damage) {
-    tracing::error!(
-        file = %damage.file,
-        offset = damage.offset,
-        "a file of the store is damaged: {}. Make a backup now, and restore it: treewarden store check says more",
-        damage.what
-    );
+    pub(super) fn report(&self, damage: &Damage) {
+        tracing::error!(
+            file = %damage.file,
+            offset = damage.offset,
+            "a file of the store is damaged: {}. {}",
+            damage.what,
+            self.remedy()
+        );
+    }
+
+    /// Returns what an operator can do about damage in a store that is open.
+    pub(super) fn remedy(&self) -> &'static str {
+        match self.is_replicated {
+            true => REPLICA_REMEDY,
+            false => "Make a backup now, and restore it: treewarden store check says more",
+        }
+    }
 }

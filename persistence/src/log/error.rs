@@ -95,7 +95,7 @@ impl std::error::Error for AppendError {}
 pub enum OpenError {
     /// The storage failed, is full, or in use by another process.
     Storage(StorageError),
-    /// Something that had been durable is no longer what was written.
+    /// Data that had been durable is corrupt, truncated or missing. [`Damage::kind`] says which.
     Damaged(Damage),
     /// A later version has written this file, and earlier ones would misread it.
     Newer {
@@ -142,15 +142,72 @@ pub struct Damage {
     pub position: Option<u64>,
     /// What is wrong.
     pub what: String,
+    /// Whether the file is corrupt, truncated or missing.
+    pub kind: DamageKind,
+    /// Whether a replica served the bytes. The remedy depends on it.
+    pub(crate) is_replicated: bool,
 }
+
+/// How a file differs from what was written to it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum DamageKind {
+    /// Bytes of the file are invalid or unreadable.
+    Corrupt,
+    /// The valid data of the newest file ends before the point up to which it was synced.
+    Truncated,
+    /// The file does not exist.
+    Missing,
+}
+
+/// The remedy for damage on a [replicated](crate::storage::Storage::is_replicated) storage.
+pub(super) const REPLICA_REMEDY: &str = "The replica that served these bytes is damaged, and the other replicas may be intact. Do not \
+     truncate the store; see the Volumes guide on how to replace a replica";
 
 impl Damage {
     pub(crate) fn new(segment: u64, offset: u64, what: &str) -> Self {
+        Self::in_file(file_of(segment), offset, what)
+    }
+
+    pub(crate) fn in_file(file: FileName, offset: u64, what: &str) -> Self {
         Self {
-            file: file_of(segment),
+            file,
             offset,
             position: None,
             what: what.into(),
+            kind: DamageKind::Corrupt,
+            is_replicated: false,
+        }
+    }
+
+    pub(crate) fn of_kind(self, kind: DamageKind) -> Self {
+        Self { kind, ..self }
+    }
+
+    pub(crate) fn at_position(self, position: Option<u64>) -> Self {
+        Self { position, ..self }
+    }
+
+    /// Writes what an operator can do about a store with this damage.
+    fn write_remedy(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.is_replicated {
+            return f.write_str(REPLICA_REMEDY);
+        }
+        f.write_str("Restore a backup")?;
+        if self.kind == DamageKind::Missing {
+            f.write_str(", or put the file back")?;
+        }
+        match self.position {
+            None => Ok(()),
+            Some(0) => f.write_str(
+                ". Nothing before the damage can be kept: StoreOptions::give_up_from(0) deletes everything and starts an empty store, \
+                 so copy the files first",
+            ),
+            Some(position) => write!(
+                f,
+                ". To accept the loss, copy the files and open the store with StoreOptions::give_up_from({position}), which keeps what \
+                 is before that position and deletes the rest"
+            ),
         }
     }
 }
@@ -160,7 +217,10 @@ impl fmt::Display for Damage {
         let Self {
             file, offset, what, ..
         } = self;
-        write!(f, "{file} is damaged at offset {offset}: {what}")
+        match self.kind {
+            DamageKind::Missing => write!(f, "{file} is missing: {what}"),
+            _ => write!(f, "{file} is damaged at offset {offset}: {what}"),
+        }
     }
 }
 
@@ -170,14 +230,7 @@ impl fmt::Display for OpenError {
             Self::Storage(error) => write!(f, "the store was not opened: {error}"),
             Self::Damaged(damage) => {
                 write!(f, "the store was not opened, and not changed: {damage}. ")?;
-                match damage.position {
-                    Some(position) => write!(
-                        f,
-                        "Restore a backup; or copy the files, and open the copy with StoreOptions::give_up_from({position}), which keeps what is \
-                         before that position and deletes the rest"
-                    ),
-                    None => f.write_str("Restore a backup"),
-                }
+                damage.write_remedy(f)
             }
             Self::Newer {
                 file,
@@ -268,10 +321,6 @@ impl From<StorageError> for ReadError {
 
 /// Two files that belong to different stores.
 pub(crate) fn other_store(file: &FileName, expected: StoreId, found: StoreId) -> Damage {
-    Damage {
-        file: file.clone(),
-        offset: 0,
-        position: None,
-        what: format!("it belongs to the store {found}, and the others to {expected}"),
-    }
+    let what = format!("it belongs to the store {found}, and the others to {expected}");
+    Damage::in_file(file.clone(), 0, &what)
 }

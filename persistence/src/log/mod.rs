@@ -5,6 +5,7 @@
 //! | `format/` | what is in the files |
 //! | `scan` | which bytes of a segment are valid, torn or damaged (pure) |
 //! | `chain` | which segments belong to the log (pure) |
+//! | `end` | whether the log has lost its end |
 //! | `survey` | what is in the files: reads, and changes nothing |
 //! | `opening` | what happens when a log is opened for writing |
 //! | `batch` | many frames that a copy writes with one sync |
@@ -32,6 +33,7 @@ pub(crate) mod batch;
 mod chain;
 mod commit;
 mod damages;
+pub(crate) mod end;
 mod error;
 pub(crate) mod format;
 pub(crate) mod gap;
@@ -61,14 +63,14 @@ use std::sync::{
 #[cfg(any(test, feature = "actors"))]
 pub(crate) use self::commit::Series;
 pub(crate) use self::commit::{Outcome, TRANSACTION_MAX, Transaction, Write};
-pub use self::error::{AppendError, Damage, OpenError, ReadError};
+pub use self::error::{AppendError, Damage, DamageKind, OpenError, ReadError};
 pub use self::format::StoreId;
 use self::format::frame::FrameBuilder;
 pub use self::format::header::History;
 pub use self::hold::Hold;
 use self::index::Index;
 pub(crate) use self::opening::{
-    MANIFEST, Opening, RESTORING, STANDBY, check, new_store_id, random,
+    INTERNAL, MANIFEST, Opening, RESTORING, STANDBY, check, new_store_id, random,
 };
 use self::segment::Segment;
 pub(crate) use self::survey::OnDamage;
@@ -87,6 +89,10 @@ pub(crate) struct Shared {
     damaged: Mutex<BTreeMap<FileName, Damage>>,
     /// Oldest first; the last one is the current.
     pub(crate) histories: Vec<History>,
+    /// See [`Storage::is_replicated`].
+    pub(crate) is_replicated: bool,
+    /// Whether the store is labeled as [internal](crate::StoreOptions::internal).
+    pub(crate) is_internal: bool,
 }
 
 impl Shared {
@@ -100,6 +106,8 @@ impl Shared {
             holds: Mutex::default(),
             damaged: Mutex::default(),
             histories: Vec::new(),
+            is_replicated: false,
+            is_internal: false,
         }
     }
 
@@ -142,6 +150,7 @@ pub(crate) struct Log {
     /// Whether a segment was finished of late.
     has_finished: bool,
     ended: Option<Ended>,
+    recorder: end::Recorder,
     /// Unix time in milliseconds, for the frames.
     now_ms: fn() -> u64,
 }

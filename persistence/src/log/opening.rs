@@ -13,6 +13,7 @@ use std::sync::{Arc, Mutex, RwLock};
 
 use treewarden_base::lease::Token;
 
+use super::end::Recorder;
 use super::format::StoreId;
 use super::format::entry::Entry;
 use super::format::frame::FrameBuilder;
@@ -22,7 +23,7 @@ use super::segment::Finished;
 use super::survey::{OnDamage, Opened, Survey, Untabled, take_over};
 use super::{Log, OpenError, Shared, batch, gap, now_ms, segment, token};
 use crate::storage::closing::claim;
-use crate::storage::{Epoch, FileInfo, Storage, StorageError, StorageErrorKind};
+use crate::storage::{Epoch, FileInfo, FileName, Storage, StorageError, StorageErrorKind};
 
 /// How a log is opened.
 #[derive(Clone, Copy, Debug)]
@@ -34,6 +35,8 @@ pub(crate) struct Opening {
     pub(crate) begins_history: bool,
     /// Whether it was restored just now, and the marker is ours.
     pub(crate) is_restoring: bool,
+    /// Whether to label the store as [internal](crate::StoreOptions::internal).
+    pub(crate) is_internal: bool,
     /// By which right it is opened, if that can be told.
     pub(crate) token: Option<Token>,
 }
@@ -42,6 +45,8 @@ pub(crate) struct Opening {
 pub(crate) const RESTORING: &str = "restoring";
 /// The name of a file that says that these are the files of a copy of a store, which has not taken its place yet.
 pub(crate) const STANDBY: &str = "standby";
+/// The name of an empty file that labels a store as [internal](crate::StoreOptions::internal).
+pub(crate) const INTERNAL: &str = "internal";
 /// The names of the manifests of a backup begin with this.
 pub(crate) const MANIFEST: &str = "backup-";
 
@@ -91,7 +96,8 @@ impl Log {
             token::check(&files, token)?;
             token::leave(&mut *storage, &files, token)?;
         }
-        let mut survey = Survey::new(storage.reader(), opening.on_damage);
+        let mut survey = Survey::of(&mut *storage, opening.on_damage)?;
+        survey.expects_log = storage.was_settled();
         survey.reads_all = opening.reads_all;
         let segments = survey.run(&files)?;
         let (headers, end) = (&segments.headers, &segments.end);
@@ -141,6 +147,12 @@ impl Log {
                 first: position + kept,
             });
         }
+        let is_labeled = files.iter().any(|file| file.name.as_str() == INTERNAL);
+        if opening.is_internal && !is_labeled {
+            let label = FileName::new(INTERNAL).expect("a valid name");
+            storage.create(&label)?;
+            storage.truncate(&label, 0)?;
+        }
         let segment = segment::begin(&mut *storage, &header)?;
         storage.barrier()?;
         let Survey {
@@ -149,6 +161,7 @@ impl Log {
             types,
             untabled,
             opened,
+            is_replicated,
             ..
         } = survey;
         let mut log = Self {
@@ -161,6 +174,8 @@ impl Log {
                 holds: Mutex::default(),
                 damaged: Mutex::default(),
                 histories: header.histories.clone(),
+                is_replicated,
+                is_internal: opening.is_internal || is_labeled,
             }),
             epoch,
             frame: FrameBuilder::new(segment.place),
@@ -169,6 +184,7 @@ impl Log {
             is_unproven: false,
             has_finished: true,
             ended: None,
+            recorder: Recorder::default(),
             now_ms,
         };
         log.write_first_frame(unproven)?;

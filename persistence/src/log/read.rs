@@ -402,10 +402,5 @@ fn read_offsets(shared: &Shared, segment: u32, at: u32) -> Result<Vec<u32>, Read
 }
 
 fn damaged(segment: u32, offset: u32, what: &str) -> ReadError {
-    ReadError::Damaged(Damage {
-        file: file_of(segment.into()),
-        offset: offset.into(),
-        position: None,
-        what: what.into(),
-    })
+    ReadError::Damaged(Damage::new(segment.into(), offset.into(), what))
 }

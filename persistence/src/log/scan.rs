@@ -172,6 +172,51 @@ pub(crate) fn frame_at(
     }))
 }
 
+/// Like [`scan`], for a file to which an interrupted append adds only a prefix of its bytes, and
+/// which is known to have at least `length` bytes. Any other invalid tail is damage.
+pub(crate) fn scan_untorn(
+    place: ChecksumSeed,
+    source: &mut impl Source,
+    start: Expected,
+    bound: Option<u64>,
+    length: u64,
+    mut visit: impl FnMut(&Found),
+) -> Result<End, ScanError> {
+    let end = scan(place, source, start, bound, &mut visit)?;
+    let expected = end.expected;
+    if bound.is_some() || ends_in_a_prefix(place, source, expected, length)? {
+        return Ok(end);
+    }
+    end.unproven.iter().for_each(visit);
+    Err(ScanError::Damaged {
+        expected,
+        next: None,
+    })
+}
+
+/// Returns whether the bytes at `expected` are absent, a table, or the beginning of the next frame.
+fn ends_in_a_prefix(
+    place: ChecksumSeed,
+    source: &mut impl Source,
+    expected: Expected,
+    length: u64,
+) -> Result<bool, StorageError> {
+    let offset = expected.offset;
+    if length > offset && source.at(length - 1, 1)?.is_empty() {
+        // The reader has fewer bytes than the file.
+        return Ok(false);
+    }
+    if let Some(found) = frame_at(place, source, offset)? {
+        return Ok(expected.is_before(&found.head));
+    }
+    let claimed = FrameHead::length_claimed(source.at(offset, HEADER)?);
+    let bytes = source.at(offset, claimed.unwrap_or(HEADER))?;
+    let (position, previous) = (expected.position, expected.previous);
+    Ok(FrameHead::is_cut_short(
+        place, offset, bytes, position, previous,
+    ))
+}
+
 struct Behind {
     frame: Option<u64>,
     last_byte: Option<u64>,

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use super::survey::{OnDamage, Survey};
 use super::verify::{VerifyError, verify};
-use super::{Damage, Shared, damages};
+use super::{Damage, Shared};
 use crate::storage::StorageErrorKind;
 
 /// A pass begins at most so often.
@@ -57,7 +57,7 @@ fn is_over(ended: &Receiver<()>, wait: Duration) -> bool {
 fn pass(shared: &Shared, scrubbed: &Scrubbed, pace: &mut dyn FnMut(usize), ended: &Receiver<()>) {
     // In each pass again, as long as nobody mends it.
     let report = |damage: &Damage| {
-        damages::report(damage);
+        shared.report(damage);
         shared.keep(damage);
     };
     let (survey, members) = loop {
@@ -70,7 +70,7 @@ fn pass(shared: &Shared, scrubbed: &Scrubbed, pace: &mut dyn FnMut(usize), ended
                 if shared.files().first().map(|first| &first.name)
                     != files.first().map(|first| &first.name) => {}
             Err(error) => {
-                tracing::error!(%error, "the files of the store cannot be checked; treewarden store check says more");
+                tracing::error!(%error, "the files of the store cannot be checked. {}", shared.remedy());
                 return;
             }
         }

@@ -1,6 +1,7 @@
 //! Finds out what is in the files of a log: its segments, and where the entries of each journal are. Changes nothing.
 
 use std::collections::BTreeMap;
+use std::mem::take;
 use std::sync::Arc;
 
 use super::chain::{self, Candidate};
@@ -10,11 +11,11 @@ use super::format::frame::{HEADER, Holds};
 use super::format::header::{self, Header, Unreadable};
 use super::format::{ChecksumSeed, VERSION, table};
 use super::index::Index;
-use super::scan::{End, Expected, Found, ScanError, frame_at, scan};
+use super::scan::{End, Expected, Found, ScanError, frame_at, scan, scan_untorn};
 use super::source::{Buffered, Source};
 use super::types::Types;
-use super::{Damage, OpenError, file_of, segment_of};
-use crate::storage::{FileInfo, Reader, StorageError};
+use super::{Damage, DamageKind, OpenError, end, file_of, segment_of};
+use crate::storage::{DurableEnd, FileInfo, Reader, Storage, StorageError};
 
 /// Bytes that a scan reads at a time.
 pub(crate) const PIECE: usize = 256 << 10;
@@ -62,6 +63,14 @@ pub(crate) struct Survey {
     pub(crate) has_given_up: bool,
     /// What was passed over, with [`OnDamage::EndThere`].
     pub(crate) damages: Vec<Damage>,
+    /// See [`Storage::is_replicated`].
+    pub(crate) is_replicated: bool,
+    /// The high-water mark that the log has to reach.
+    pub(crate) mark: Option<DurableEnd>,
+    /// Whether a log is known to have existed, even without a mark.
+    pub(crate) expects_log: bool,
+    /// The listed length of each segment.
+    lengths: BTreeMap<u64, u64>,
 }
 
 /// The segments that belong to a log, and the others.
@@ -100,7 +109,20 @@ impl Survey {
             reads_all: false,
             has_given_up: false,
             damages: Vec::new(),
+            is_replicated: false,
+            mark: None,
+            expects_log: false,
+            lengths: BTreeMap::new(),
         }
+    }
+
+    /// Creates a survey that also uses what the storage knows about its files.
+    pub(crate) fn of(storage: &mut dyn Storage, on_damage: OnDamage) -> Result<Self, StorageError> {
+        Ok(Self {
+            is_replicated: storage.is_replicated(),
+            mark: storage.recorded_end()?,
+            ..Self::new(storage.reader(), on_damage)
+        })
     }
 
     /// Finds the segments, and fills the index.
@@ -111,15 +133,18 @@ impl Survey {
             missing,
             highest,
         } = self.members(files)?;
-        let (end, used) = self.take_over(files, &headers)?;
+        let (end, used) = self.take_over(&headers)?;
         let given_up = headers.split_off(used);
         self.take_over_retired(end.as_ref().and_then(|end| end.unproven.as_ref()));
-        if let Some(missing) = missing
-            && missing >= self.index.oldest
-        {
-            let what = "the file is missing, and later ones build on it";
-            self.note(damaged(missing, 0, None, what))?;
+        let missing = missing.filter(|missing| *missing >= self.index.oldest);
+        self.check_end(files, headers.last().zip(end.as_ref()), missing.is_none())?;
+        if let Some(missing) = missing {
+            let damage = Damage::new(missing, 0, "later log files build on it");
+            self.note(damage.of_kind(DamageKind::Missing))?;
         }
+        // The number of a lost segment is not used again.
+        let marked = self.mark.as_ref().and_then(|mark| segment_of(&mark.file));
+        let highest = highest.max(marked.filter(|_| self.has_given_up).unwrap_or(0));
         Ok(Segments {
             headers,
             given_up: given_up.iter().map(|header| header.segment).collect(),
@@ -127,6 +152,35 @@ impl Survey {
             highest,
             end,
         })
+    }
+
+    /// Checks that the log has not lost its end. If `is_usable`, the remainder is a complete log,
+    /// and the loss can be accepted.
+    fn check_end(
+        &mut self,
+        files: &[FileInfo],
+        newest: Option<(&Header, &End)>,
+        is_usable: bool,
+    ) -> Result<(), OpenError> {
+        if self.has_given_up || !self.damages.is_empty() {
+            // The log ends at damage that is already known.
+            return Ok(());
+        }
+        let reached = newest.map(|(header, end)| (header, end.expected.offset));
+        let loss = match &self.mark {
+            Some(mark) => end::loss(mark, files, reached),
+            None => (self.expects_log && newest.is_none()).then(|| end::total_loss(files)),
+        };
+        let Some(loss) = loss else {
+            return Ok(());
+        };
+        let position = newest.map_or(0, |(_, end)| end.expected.position);
+        if is_usable && self.on_damage == OnDamage::GiveUpFrom(position) {
+            tracing::warn!(%loss, position, "accepted the loss of the end of the log, as requested");
+            self.has_given_up = true;
+            return Ok(());
+        }
+        self.note(loss.at_position(is_usable.then_some(position)))
     }
 
     /// The segments that belong to the log, without a look at their entries.
@@ -137,7 +191,7 @@ impl Survey {
             match chain::follow(&found) {
                 Ok(chain) => break chain,
                 Err(chain::HeaderDamaged(number)) => {
-                    self.note(damaged(number, 0, None, "its header is unreadable"))?;
+                    self.note(Damage::new(number, 0, "its header is unreadable"))?;
                     // What is before it may be whole.
                     found.split_off(&number);
                 }
@@ -153,14 +207,41 @@ impl Survey {
     }
 
     /// Passes over damage, if that was ordered.
-    fn note(&mut self, error: OpenError) -> Result<(), OpenError> {
-        match error {
-            OpenError::Damaged(damage) if self.on_damage == OnDamage::EndThere => {
-                self.damages.push(damage);
-                Ok(())
-            }
-            error => Err(error),
+    fn note(&mut self, damage: Damage) -> Result<(), OpenError> {
+        if self.on_damage != OnDamage::EndThere {
+            return Err(self.refusal(damage));
         }
+        self.damages.push(damage);
+        Ok(())
+    }
+
+    pub(crate) fn refusal(&self, damage: Damage) -> OpenError {
+        OpenError::Damaged(Damage {
+            is_replicated: self.is_replicated,
+            ..damage
+        })
+    }
+
+    /// Scans a segment from `start` on, with the rules for torn writes that fit the storage.
+    pub(crate) fn scan(
+        &self,
+        header: &Header,
+        start: Expected,
+        bound: Option<u64>,
+        visit: impl FnMut(&Found),
+    ) -> Result<End, ScanError> {
+        let (place, mut source) = (header.place(), self.source(header.segment));
+        match self.is_replicated {
+            true => {
+                let length = self.length(header.segment);
+                scan_untorn(place, &mut source, start, bound, length, visit)
+            }
+            false => scan(place, &mut source, start, bound, visit),
+        }
+    }
+
+    fn length(&self, segment: u64) -> u64 {
+        self.lengths.get(&segment).copied().unwrap_or_default()
     }
 
     /// Reads the header of each segment.
@@ -171,6 +252,7 @@ impl Survey {
             let Some(number) = segment_of(&file.name) else {
                 continue;
             };
+            self.lengths.insert(number, file.length);
             let mut source = Buffered::new(self.reader.clone(), file_of(number), FRONT);
             let header = Header::decode(source.at(0, header::LENGTH as usize)?);
             let is_used = match &header {
@@ -183,7 +265,7 @@ impl Survey {
                     };
                     if is_used && (store != header.store || header.segment != number) {
                         let damage = other_store(&file.name, store, header.store);
-                        self.note(OpenError::Damaged(damage))?;
+                        self.note(damage)?;
                         continue;
                     }
                     is_used
@@ -197,7 +279,11 @@ impl Survey {
                 }
                 Err(Unreadable::Damaged) => false,
             };
-            let is_blank = !is_used && is_blank(&mut source)?;
+            let is_blank = match self.is_replicated {
+                // Nothing is preallocated, and a header of full length was not torn.
+                true => file.length < header::LENGTH,
+                false => !is_used && is_blank(&mut source)?,
+            };
             let candidate = Candidate {
                 header,
                 is_used,
@@ -210,8 +296,7 @@ impl Survey {
 
     /// Whether there are valid frames behind a first one that is not.
     fn is_damaged_at_the_front(&self, header: &Header) -> Result<bool, OpenError> {
-        let mut source = self.source(header.segment);
-        match scan(header.place(), &mut source, start_of(header), None, |_| {}) {
+        match self.scan(header, start_of(header), None, |_| {}) {
             Ok(end) => Ok(end.has_frames),
             Err(ScanError::Damaged { .. }) => Ok(true),
             Err(ScanError::Storage(error)) => Err(error.into()),
@@ -219,19 +304,13 @@ impl Survey {
     }
 
     /// Fills the index from all segments. Returns how the last one ends, and how many there are before the log was given up.
-    fn take_over(
-        &mut self,
-        files: &[FileInfo],
-        headers: &[Header],
-    ) -> Result<(Option<End>, usize), OpenError> {
+    fn take_over(&mut self, headers: &[Header]) -> Result<(Option<End>, usize), OpenError> {
         let mut end = None;
         for (at, header) in headers.iter().enumerate() {
             self.index.oldest = self.index.oldest.max(header.oldest);
             self.index.begin(header.segment as u32, header.position);
             let bound = headers.get(at + 1).map(|next| next.position);
-            let file = file_of(header.segment);
-            let length = files.iter().find(|info| info.name == file);
-            let length = length.map_or(0, |info| info.length);
+            let length = self.length(header.segment);
             let table = match self.is_found_damaged(header, bound)? {
                 true => None,
                 false => self.read_table(header, length, bound)?,
@@ -258,8 +337,7 @@ impl Survey {
         if !self.reads_all && !is_named {
             return Ok(false);
         }
-        let mut source = self.source(header.segment);
-        match scan(header.place(), &mut source, start_of(header), bound, |_| {}) {
+        match self.scan(header, start_of(header), bound, |_| {}) {
             Ok(_) => Ok(false),
             Err(ScanError::Damaged { .. }) => Ok(true),
             Err(ScanError::Storage(error)) => Err(error.into()),
@@ -302,7 +380,7 @@ impl Survey {
         let (index, types) = (&mut self.index, &mut self.types);
         if table::decode(index, types, segment, start, found.body()).is_none() {
             let what = "its table is whole, and makes no sense";
-            return Err(damaged(header.segment, offset, None, what));
+            return Err(self.refusal(Damage::new(header.segment, offset, what)));
         }
         Ok(Some(End {
             expected: Expected {
@@ -318,30 +396,24 @@ impl Survey {
 
     fn read_entries(&mut self, header: &Header, bound: Option<u64>) -> Result<End, OpenError> {
         let number = header.segment;
-        let mut source = self.source(number);
-        let (index, types) = (&mut self.index, &mut self.types);
+        let (mut index, mut types) = (take(&mut self.index), take(&mut self.types));
         let mut nonsense = None;
-        let scanned = scan(
-            header.place(),
-            &mut source,
-            start_of(header),
-            bound,
-            |found| {
-                let mut offset = found.offset + HEADER as u64;
-                let mut body = found.body();
-                for _ in 0..found.head.count {
-                    let taken = Entry::take(&mut body).and_then(|(entry, length)| {
-                        take_over(index, types, &entry, number as u32, offset)?;
-                        offset += length as u64;
-                        Some(())
-                    });
-                    if taken.is_none() {
-                        nonsense.get_or_insert((offset, found.head.position));
-                        return;
-                    }
+        let scanned = self.scan(header, start_of(header), bound, |found| {
+            let mut offset = found.offset + HEADER as u64;
+            let mut body = found.body();
+            for _ in 0..found.head.count {
+                let taken = Entry::take(&mut body).and_then(|(entry, length)| {
+                    take_over(&mut index, &mut types, &entry, number as u32, offset)?;
+                    offset += length as u64;
+                    Some(())
+                });
+                if taken.is_none() {
+                    nonsense.get_or_insert((offset, found.head.position));
+                    return;
                 }
-            },
-        );
+            }
+        });
+        (self.index, self.types) = (index, types);
         let end = match scanned {
             Ok(end) => end,
             Err(ScanError::Storage(error)) => return Err(error.into()),
@@ -361,14 +433,15 @@ impl Survey {
                     None => "what was written there had been durable".into(),
                 };
                 let position = Some(expected.position);
-                self.note(damaged(number, expected.offset, position, &what))?;
+                self.note(Damage::new(number, expected.offset, &what).at_position(position))?;
                 self.has_given_up = true;
                 End::given_up(expected)
             }
         };
         if let Some((offset, position)) = nonsense {
             let what = "an entry is whole, and makes no sense";
-            return Err(damaged(number, offset, Some(position), what));
+            let damage = Damage::new(number, offset, what).at_position(Some(position));
+            return Err(self.refusal(damage));
         }
         self.opened.scanned += 1;
         self.opened.torn += end.torn;
@@ -442,10 +515,5 @@ pub(crate) fn take_over(
 }
 
 pub(crate) fn damaged(segment: u64, offset: u64, position: Option<u64>, what: &str) -> OpenError {
-    OpenError::Damaged(Damage {
-        file: file_of(segment),
-        offset,
-        position,
-        what: what.into(),
-    })
+    OpenError::Damaged(Damage::new(segment, offset, what).at_position(position))
 }

@@ -32,6 +32,7 @@ fn open(disk: &SimulatedDisk) -> Log {
         reads_all: false,
         begins_history: false,
         is_restoring: false,
+        is_internal: false,
         token: None,
     };
     Log::open(Box::new(disk.storage()), opening).unwrap().0

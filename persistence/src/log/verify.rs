@@ -113,12 +113,7 @@ fn has_trailer(source: &mut impl Source, header: &Header) -> Result<bool, Storag
 }
 
 fn damage(file: &FileName, offset: u64, position: Option<u64>, what: &str) -> VerifyError {
-    VerifyError::Damaged(Damage {
-        file: file.clone(),
-        offset,
-        position,
-        what: what.into(),
-    })
+    VerifyError::Damaged(Damage::in_file(file.clone(), offset, what).at_position(position))
 }
 
 /// Tells how much is read.

@@ -7,10 +7,10 @@ use super::format::header::Header;
 use super::scan::Found;
 use super::survey::{OnDamage, Segments, Survey, take_over};
 use super::verify::verify;
-use super::{Damage, OpenError, Shared};
+use super::{Damage, INTERNAL, OpenError, Shared};
 use crate::log::format::entry::Entry;
 use crate::log::format::frame::HEADER;
-use crate::storage::{FileInfo, Reader, StorageError, StorageErrorKind};
+use crate::storage::{Storage, StorageErrorKind};
 
 /// How often a log is looked at that changes all the time.
 const LOOKS_MAX: usize = 20;
@@ -30,16 +30,17 @@ pub(crate) struct View {
 
 impl View {
     /// Looks at a log. `None` if there is none.
-    pub(crate) fn new(
-        reader: &Arc<dyn Reader>,
-        list: &mut dyn FnMut() -> Result<Vec<FileInfo>, StorageError>,
-    ) -> Result<Option<Self>, OpenError> {
+    pub(crate) fn new(storage: &mut dyn Storage) -> Result<Option<Self>, OpenError> {
         let mut before = None;
         let mut looks = 0;
         loop {
             looks += 1;
-            let files = list()?;
-            let mut survey = Survey::new(reader.clone(), OnDamage::EndThere);
+            // The mark is read first, so that a running writer cannot move it past the files.
+            let mut survey = Survey::of(storage, OnDamage::EndThere)?;
+            let files = match storage.list() {
+                Err(error) if error.kind == StorageErrorKind::NotFound => return Ok(None),
+                files => files?,
+            };
             let segments = match survey.run(&files) {
                 // It was removed while we looked.
                 Err(OpenError::Storage(error))
@@ -52,19 +53,21 @@ impl View {
             // A frame that is being written can look damaged. What is the same twice is.
             let text = format!("{:?}", survey.damages);
             if survey.damages.is_empty() || before.as_ref() == Some(&text) || looks == LOOKS_MAX {
-                return Ok(Self::of(survey, segments));
+                let is_internal = files.iter().any(|file| file.name.as_str() == INTERNAL);
+                return Ok(Self::of(survey, segments, is_internal));
             }
             before = Some(text);
         }
     }
 
-    fn of(survey: Survey, segments: Segments) -> Option<Self> {
+    fn of(survey: Survey, segments: Segments, is_internal: bool) -> Option<Self> {
         let Survey {
             reader,
             mut index,
             mut types,
             opened,
             damages,
+            is_replicated,
             ..
         } = survey;
         let Some(last) = segments.headers.last() else {
@@ -92,6 +95,8 @@ impl View {
             index: Mutex::new(index),
             types: RwLock::new(types),
             histories: last.histories.clone(),
+            is_replicated,
+            is_internal,
             ..Shared::new(last.store, reader)
         };
         Some(Self {

@@ -11,6 +11,7 @@ use tokio::time::Instant;
 use super::StandbyError;
 use super::message::{Answer, Ask, At, Next};
 use super::source::{damaged, history};
+use crate::log::end::{self, Recorder};
 use crate::log::format::entry::{Entry, Kind};
 use crate::log::format::frame::{FrameHead, HEADER, Holds};
 use crate::log::format::header::{self, Header, Unreadable};
@@ -20,7 +21,7 @@ use crate::log::source::Buffered;
 use crate::log::survey::{PIECE, Survey, start_of};
 use crate::log::{self, OnDamage, OpenError, STANDBY, batch, file_of, gap, segment_of};
 use crate::storage::closing::claim;
-use crate::storage::{Epoch, FileName, Storage};
+use crate::storage::{DurableEnd, Epoch, FileName, Storage};
 
 /// A copy of a store, which follows it.
 ///
@@ -40,6 +41,10 @@ pub struct Copy {
     source: Option<SourceSeen>,
     /// When it last had everything, or was opened.
     level_at: Instant,
+    /// The high-water mark that was found on opening. A copy that lost files fetches them again.
+    /// It keeps this mark until then, so that it cannot take over without them.
+    mark: Option<DurableEnd>,
+    recorder: Recorder,
 }
 
 /// The segment that is being copied.
@@ -103,7 +108,8 @@ impl Copy {
             storage.truncate(&marker, 0)?;
         }
         let whole = if is_incomplete { &[] } else { &files[..] };
-        let members = Survey::new(storage.reader(), OnDamage::Refuse).members(whole)?;
+        let mut survey = Survey::of(&mut *storage, OnDamage::Refuse)?;
+        let members = survey.members(whole)?;
         let segments = files.iter().filter_map(|file| segment_of(&file.name));
         let mut copy = Self {
             id: log::random()?,
@@ -117,29 +123,34 @@ impl Copy {
             }),
             source: None,
             level_at: Instant::now(),
+            mark: survey.mark.clone(),
+            recorder: Recorder::default(),
             storage,
         };
         // A segment that was begun and never used would stand in the way.
         let last = members.headers.last().map_or(0, |last| last.segment);
         copy.remove(|segment| segment > last)?;
         if let Some(header) = members.headers.into_iter().next_back() {
-            copy.at = Some(copy.go_on(header)?);
+            copy.at = Some(copy.go_on(&survey, header)?);
         }
         copy.storage.sync()?;
         Ok(copy)
     }
 
     /// Where the last segment ends. What a crash may have left in the cache alone is written again.
-    fn go_on(&mut self, header: Header) -> Result<Current, StandbyError> {
+    fn go_on(&mut self, survey: &Survey, header: Header) -> Result<Current, StandbyError> {
         let (place, file) = (header.place(), file_of(header.segment));
         let mut source = Buffered::new(self.storage.reader(), file.clone(), PIECE);
-        let end = scan(place, &mut source, start_of(&header), None, |_| {});
+        let end = survey.scan(&header, start_of(&header), None, |_| {});
         let end = end.map_err(|_| damaged(header.segment, 0))?;
         let expected = end.expected;
         let behind = frame_at(place, &mut source, expected.offset)?;
         let is_finished = behind.is_some_and(|frame| frame.head.holds == Holds::Table);
         if !is_finished {
-            let last = end.unproven.as_ref();
+            // A frame that the mark covers is durable, and a crash while rewriting it would lose it.
+            let marked = self.mark.as_ref().filter(|mark| mark.file == file);
+            let synced = marked.map_or(0, |mark| mark.length);
+            let last = end.unproven.as_ref().filter(|_| synced != expected.offset);
             let from = last.map_or(expected.offset, |last| last.offset);
             self.storage.truncate(&file, from)?;
             if let Some(last) = last {
@@ -240,6 +251,7 @@ impl Copy {
         let asked_at = Instant::now();
         let answer = Answer::decode(answer)?;
         let mut oldest = None;
+        let has_frames = matches!(&answer.next, Next::Frames { bytes, .. } if !bytes.is_empty());
         match answer.next {
             Next::Nothing => {}
             Next::Segment(header) => self.begin(&header)?,
@@ -251,6 +263,9 @@ impl Copy {
         if let Some(oldest) = oldest {
             self.count(oldest, answer.oldest)?;
         }
+        if has_frames {
+            self.record_end();
+        }
         self.source = Some(SourceSeen {
             position: answer.position,
         });
@@ -258,6 +273,20 @@ impl Copy {
             self.level_at = asked_at;
         }
         Ok(())
+    }
+
+    /// Records the end of the current segment, once that segment counts.
+    fn record_end(&mut self) {
+        let Some(at) = self.at.as_ref().filter(|_| self.had.is_none()) else {
+            return;
+        };
+        let (header, length) = (&at.header, at.expected.offset);
+        let is_reached = |mark: &DurableEnd| end::reaches(mark, header, length);
+        if self.mark.as_ref().is_none_or(is_reached) {
+            let writer = (header.store, Epoch(header.epoch));
+            self.recorder
+                .record(&mut *self.storage, writer, &at.file, length);
+        }
     }
 
     /// The current segment has durable frames, and the log needs no segment before `oldest`. It counts now, unless a gap is still open.

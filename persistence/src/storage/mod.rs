@@ -10,6 +10,7 @@
 //! run the suite in `conformance` (a feature) on it.
 
 pub(crate) mod closing;
+mod end;
 mod error;
 mod files;
 mod name;
@@ -20,6 +21,7 @@ mod simulated;
 use std::fmt;
 use std::sync::Arc;
 
+pub use self::end::DurableEnd;
 pub use self::error::{StorageError, StorageErrorKind};
 pub use self::files::Files;
 pub use self::name::FileName;
@@ -141,6 +143,49 @@ pub trait Storage: Send + 'static {
         Ok(())
     }
 
+    /// Returns whether any handle has ever [settled](Self::settle) these files. A store settles its
+    /// files once its log exists, so settled files without a log have lost it. Call this after
+    /// [`claim`](Self::claim). The default is `false`.
+    fn was_settled(&self) -> bool {
+        false
+    }
+
+    /// Records a high-water mark outside the files of the log. The default does nothing.
+    ///
+    /// A log calls this after a successful [`sync`](Self::sync) and before it acknowledges the
+    /// write, so the call must be cheap. The mark does not have to be durable: after a crash,
+    /// [`recorded_end`](Self::recorded_end) may return an earlier mark, or none. A mark that names
+    /// another file than the previous one is durable when the call returns.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the mark could not be written. The files of the log are not affected.
+    fn record_end(&mut self, end: &DurableEnd) -> Result<(), StorageError> {
+        let _ = end;
+        Ok(())
+    }
+
+    /// Returns the mark that was recorded last, or `None` if there is none or it is torn or
+    /// damaged. It needs no claim. The default is `None`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the storage cannot be read.
+    fn recorded_end(&mut self) -> Result<Option<DurableEnd>, StorageError> {
+        Ok(None)
+    }
+
+    /// Returns whether the files are replicated, and a read is served by one of the replicas. The
+    /// default is `false`.
+    ///
+    /// Such a storage never tears a write: an interrupted append leaves a prefix of its bytes, and
+    /// files have no preallocated space. A store therefore drops only a frame that is cut short by
+    /// the end of its file. It reports any other invalid frame as damage, because truncating the
+    /// file would also delete the intact bytes of the other replicas.
+    fn is_replicated(&self) -> bool {
+        false
+    }
+
     /// Reads the same files, from any thread and beside the writer.
     fn reader(&self) -> Arc<dyn Reader>;
 }
@@ -199,6 +244,22 @@ impl Storage for Box<dyn Storage> {
 
     fn settle(&mut self) -> Result<(), StorageError> {
         (**self).settle()
+    }
+
+    fn was_settled(&self) -> bool {
+        (**self).was_settled()
+    }
+
+    fn record_end(&mut self, end: &DurableEnd) -> Result<(), StorageError> {
+        (**self).record_end(end)
+    }
+
+    fn recorded_end(&mut self) -> Result<Option<DurableEnd>, StorageError> {
+        (**self).recorded_end()
+    }
+
+    fn is_replicated(&self) -> bool {
+        (**self).is_replicated()
     }
 
     fn reader(&self) -> Arc<dyn Reader> {

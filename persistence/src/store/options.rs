@@ -28,6 +28,7 @@ pub struct StoreOptions {
     checks_all: bool,
     scrub_rate: u64,
     is_inline: bool,
+    is_internal: bool,
     copies: Waiting,
     token: Option<Token>,
 }
@@ -42,6 +43,7 @@ impl Default for StoreOptions {
             checks_all: false,
             scrub_rate: 4 << 20,
             is_inline: false,
+            is_internal: false,
             copies: Waiting::No,
             token: None,
         }
@@ -73,9 +75,15 @@ impl StoreOptions {
         self
     }
 
-    /// Opens a damaged store without what is damaged. The position has to be the one that [`OpenError::Damaged`] named, so that nothing is given up
-    /// that nobody has seen. Everything before it is kept; **everything from there on is deleted**, so copy the files before. The store begins a new
-    /// history then, since its positions will be used again.
+    /// Accepts a loss of data, and opens a store that is damaged or has lost the end of its log.
+    ///
+    /// The position must be the one that [`OpenError::Damaged`] reported, so the option has no
+    /// effect on other damage. Everything before the position is kept. **Everything from the
+    /// position on is deleted**, which for position 0 is the whole store, so copy the files first.
+    /// The store starts a new history, because its positions will be used again.
+    ///
+    /// Do not use this on a [replicated](Storage::is_replicated) storage to get past one damaged
+    /// replica: the deletion would be replicated to the intact ones.
     pub fn give_up_from(mut self, position: u64) -> Self {
         self.give_up_from = Some(position);
         self
@@ -112,6 +120,14 @@ impl StoreOptions {
     /// Without a token, whoever opens the store last writes it. All who open a store should do so in the same way, with tokens of the same provider.
     pub fn token(mut self, token: Token) -> Self {
         self.token = Some(token);
+        self
+    }
+
+    /// Labels the store permanently as an internal part of one cluster node, such as the Raft log
+    /// of its volumes. Such a store cannot restore the data of the cluster, so backups and checks
+    /// of it are refused.
+    pub fn internal(mut self) -> Self {
+        self.is_internal = true;
         self
     }
 
@@ -153,6 +169,7 @@ impl StoreOptions {
             reads_all: self.checks_all,
             begins_history: false,
             is_restoring: false,
+            is_internal: self.is_internal,
             token: self.token,
         };
         let (log, opened) = Log::open(Box::new(storage), opening)?;

@@ -66,6 +66,32 @@ impl FrameHead {
         (HEADER..=LENGTH_MAX).contains(&length).then_some(length)
     }
 
+    /// Returns whether `bytes`, which reach to the end of their file, are a proper prefix of a frame
+    /// with this position and this predecessor.
+    pub(crate) fn is_cut_short(
+        place: ChecksumSeed,
+        offset: u64,
+        bytes: &[u8],
+        position: u64,
+        previous: u32,
+    ) -> bool {
+        if bytes.len() < HEADER {
+            return MAGIC
+                .to_le_bytes()
+                .starts_with(&bytes[..bytes.len().min(4)]);
+        }
+        // A complete frame whose length field is damaged also seems to extend past the file.
+        let is_complete_with = |length: usize| {
+            let mut frame = bytes[..length].to_vec();
+            frame[8..12].copy_from_slice(&(length as u32).to_le_bytes());
+            Self::check(place, offset, &frame).is_some()
+        };
+        let shortest = HEADER.max(bytes.len() + 1 - ALIGNMENT as usize);
+        Self::length_claimed(bytes).is_some_and(|length| length > bytes.len())
+            && (u64_at(bytes, 16), u32_at(bytes, 32)) == (position, previous)
+            && !(shortest..=bytes.len()).any(is_complete_with)
+    }
+
     /// The head of the frame that makes up all of `bytes`, if they are what was written at `offset`.
     pub(crate) fn check(place: ChecksumSeed, offset: u64, bytes: &[u8]) -> Option<Self> {
         let length = Self::length_claimed(bytes)?;

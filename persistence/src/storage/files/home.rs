@@ -122,6 +122,11 @@ impl Home {
     }
 }
 
+/// Returns whether the directory was ever settled.
+pub(super) fn exists(directory: &Path) -> bool {
+    directory.join(HOME).exists()
+}
+
 fn look(record: &Record, here: &Option<Metadata>) -> Option<Original> {
     let found = fs::metadata(record.directory.join(HOME)).ok()?;
     let is_here = here.as_ref().is_some_and(|here| is_same(here, &found));

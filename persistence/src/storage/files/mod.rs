@@ -5,6 +5,7 @@
 //! | `mod` | the verbs |
 //! | `claim` | who may write: the lock of this machine, and the epoch, which is a file name |
 //! | `home` | whether the directory is a copy of another one |
+//! | `end` | the high-water mark of the log |
 //! | `ahead` | files that are made ahead of need, by a thread of their own |
 //! | `writing` | the few files that are open |
 //! | `reading` | the same files for readers |
@@ -14,20 +15,25 @@
 
 mod ahead;
 mod claim;
+mod end;
 mod home;
 mod reading;
 mod writing;
 
 use std::fs::{self, File};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use self::ahead::Ahead;
 use self::claim::Claim;
+use self::end::EndFile;
 use self::home::Home;
 use self::reading::FileReader;
 use self::writing::{OpenFile, OpenFiles};
-use super::{Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind};
+use super::{
+    DurableEnd, Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind,
+};
 
 /// How long files get. Each is twice as long as the one before, so that a store with little in it takes little room.
 const LENGTH: u64 = 64 << 20;
@@ -47,6 +53,7 @@ pub struct Files {
     length: u64,
     /// Goes before the right to write does.
     ahead: Option<Ahead>,
+    end: Option<EndFile>,
     claim: Option<Claim>,
     home: Option<Home>,
     open: OpenFiles,
@@ -65,6 +72,7 @@ impl Files {
             directory,
             length: LENGTH,
             ahead: None,
+            end: None,
             claim: None,
             home: None,
             open: OpenFiles::default(),
@@ -158,11 +166,17 @@ impl Storage for Files {
             let Some(name) = name.to_str().and_then(FileName::new) else {
                 continue;
             };
-            let metadata = entry.metadata().map_err(failed)?;
-            if metadata.is_file() {
-                let length = metadata.len();
-                files.push(FileInfo { name, length });
-            }
+            // Symbolic links are followed.
+            let length = match fs::metadata(entry.path()) {
+                Ok(metadata) if metadata.is_file() => metadata.len(),
+                Ok(_) => continue,
+                // A broken link is listed, so that reading it fails with its name.
+                Err(_) if entry.path().is_symlink() => 0,
+                // The writer has removed the file since the directory was read.
+                Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
+                Err(error) => return Err(failed(error)),
+            };
+            files.push(FileInfo { name, length });
         }
         files.sort_by(|a, b| a.name.cmp(&b.name));
         Ok(files)
@@ -283,6 +297,23 @@ impl Storage for Files {
         home.map_or(Ok(()), |home| home.settle(&self.directory))
     }
 
+    fn was_settled(&self) -> bool {
+        home::exists(&self.directory)
+    }
+
+    fn record_end(&mut self, end: &DurableEnd) -> Result<(), StorageError> {
+        self.check_right(&end.file)?;
+        let file = match &mut self.end {
+            Some(file) => file,
+            None => self.end.insert(EndFile::open(&self.directory)?),
+        };
+        file.write(&self.directory, end)
+    }
+
+    fn recorded_end(&mut self) -> Result<Option<DurableEnd>, StorageError> {
+        end::read(&self.directory)
+    }
+
     fn reader(&self) -> Arc<dyn Reader> {
         self.reader.clone()
     }
@@ -301,7 +332,7 @@ fn create_directory(directory: &Path) -> Result<(), StorageError> {
         _ => Path::new("."),
     };
     match fs::create_dir(directory) {
-        Err(error) if error.kind() != std::io::ErrorKind::AlreadyExists => {
+        Err(error) if error.kind() != io::ErrorKind::AlreadyExists => {
             let attempt = format!("create the directory {}", directory.display());
             Err(StorageError::io(attempt, error))
         }

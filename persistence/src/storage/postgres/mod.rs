@@ -350,6 +350,10 @@ impl Storage for Postgres {
         Ok(())
     }
 
+    fn was_settled(&self) -> bool {
+        self.home.was_settled()
+    }
+
     fn reader(&self) -> Arc<dyn Reader> {
         Arc::new(PostgresReader {
             link: self.links().reading.clone(),

@@ -12,6 +12,7 @@
 mod state;
 mod storage;
 
+use std::ops::Range;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use self::state::State;
@@ -149,6 +150,32 @@ impl SimulatedDisk {
     /// Changes one byte of a file, in the cache and on the disk, and returns whether there is one: bits rot.
     pub fn flip(&self, file: &FileName, offset: u64, mask: u8) -> bool {
         self.state().flip(file, offset, mask)
+    }
+
+    /// Overwrites a range of a file with zeros, in the cache and on the disk. The length of the
+    /// file does not change. Returns whether the file exists.
+    pub fn zero(&self, file: &FileName, range: Range<u64>) -> bool {
+        self.state().damage(file, |bytes| {
+            let end = range.end.min(bytes.len() as u64);
+            bytes[range.start.min(end) as usize..end as usize].fill(0);
+        })
+    }
+
+    /// Shortens a file to `length` bytes, in the cache and on the disk. Returns whether the file
+    /// exists.
+    pub fn truncate(&self, file: &FileName, length: u64) -> bool {
+        let length = usize::try_from(length).unwrap_or(usize::MAX);
+        self.state().damage(file, |bytes| bytes.truncate(length))
+    }
+
+    /// Deletes a file, in the cache and on the disk. Returns whether the file existed.
+    pub fn delete(&self, file: &FileName) -> bool {
+        self.state().files.remove(file).is_some()
+    }
+
+    /// Destroys the [high-water mark](super::DurableEnd), so that it reads as absent.
+    pub fn delete_end(&self) {
+        self.state().end.forget();
     }
 
     /// All files with their bytes, as a process reads them.

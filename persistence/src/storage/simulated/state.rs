@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Fault, Operation};
-use crate::storage::{Epoch, FileName};
+use crate::storage::{DurableEnd, Epoch, FileName};
 use treewarden_base::random::Random;
 
 const SECTOR: usize = 512;
@@ -24,6 +24,43 @@ pub(super) struct State {
     pub(super) generation: u64,
     pub(super) is_down: bool,
     pub(super) faults: Vec<(Operation, u64, Fault)>,
+    pub(super) end: SimulatedEnd,
+    pub(super) was_settled: bool,
+}
+
+/// The high-water mark, which is synced only when it names another file.
+#[derive(Debug)]
+pub(super) struct SimulatedEnd {
+    /// The marks since the last sync, oldest first. The first one is on the disk.
+    marks: Vec<DurableEnd>,
+    /// A separate generator, so that marks do not change what a seed does to the files.
+    random: Random,
+}
+
+impl SimulatedEnd {
+    pub(super) fn get(&self) -> Option<DurableEnd> {
+        self.marks.last().cloned()
+    }
+
+    pub(super) fn record(&mut self, end: &DurableEnd) {
+        if self.marks.last().is_some_and(|last| last.file != end.file) {
+            self.marks.clear();
+        }
+        self.marks.push(end.clone());
+    }
+
+    pub(super) fn forget(&mut self) {
+        self.marks.clear();
+    }
+
+    /// Leaves any of the marks since the last sync, or a torn one.
+    fn cut_power(&mut self) {
+        if self.marks.len() > 1 {
+            let kept = self.random.up_to(self.marks.len() as u64 - 1) as usize;
+            let kept = self.marks.swap_remove(kept);
+            self.marks = Vec::from_iter((!self.random.one_in(8)).then_some(kept));
+        }
+    }
 }
 
 #[derive(Debug, Default)]
@@ -51,6 +88,11 @@ impl State {
             generation: 0,
             is_down: false,
             faults: Vec::new(),
+            end: SimulatedEnd {
+                marks: Vec::new(),
+                random: Random::new(!seed),
+            },
+            was_settled: false,
         }
     }
 
@@ -122,6 +164,7 @@ impl State {
 
     pub(super) fn cut_power(&mut self) {
         self.kill();
+        self.end.cut_power();
         // Some cuts lose all that was not synced, some lose nothing.
         let lost_of_four = self.random.up_to(4);
         let random = &mut self.random;
@@ -160,6 +203,16 @@ impl State {
             Some(byte) => *byte ^= mask,
             None => return false,
         }
+        true
+    }
+
+    /// Applies `change` to the bytes of a file, in the cache and on the disk.
+    pub(super) fn damage(&mut self, name: &FileName, change: impl Fn(&mut Vec<u8>)) -> bool {
+        let Some(file) = self.files.get_mut(name) else {
+            return false;
+        };
+        change(&mut file.cache);
+        change(&mut file.disk);
         true
     }
 

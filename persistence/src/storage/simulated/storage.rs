@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use super::state::{SimulatedFile, State};
 use super::{Fault, Operation, lock};
 use crate::storage::{
-    Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind as Kind,
+    DurableEnd, Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind as Kind,
 };
 
 /// One process on a [`SimulatedDisk`](super::SimulatedDisk).
@@ -27,6 +27,15 @@ impl SimulatedStorage {
             state,
             generation,
             epoch: Epoch(0),
+        }
+    }
+
+    /// Returns the state, unless this process has ended. The call does not count as a change.
+    fn powered(&self, operation: Operation) -> Result<MutexGuard<'_, State>, StorageError> {
+        let state = lock(&self.state);
+        match state.generation == self.generation {
+            true => Ok(state),
+            false => Err(no_power(operation, &"metadata")),
         }
     }
 
@@ -204,6 +213,24 @@ impl Storage for SimulatedStorage {
             None => Ok(()),
             Some(fate) => end(state, fate, Operation::Remove, file),
         }
+    }
+
+    fn settle(&mut self) -> Result<(), StorageError> {
+        self.powered(Operation::Append)?.was_settled = true;
+        Ok(())
+    }
+
+    fn was_settled(&self) -> bool {
+        lock(&self.state).was_settled
+    }
+
+    fn record_end(&mut self, end: &DurableEnd) -> Result<(), StorageError> {
+        self.powered(Operation::Append)?.end.record(end);
+        Ok(())
+    }
+
+    fn recorded_end(&mut self) -> Result<Option<DurableEnd>, StorageError> {
+        Ok(self.powered(Operation::Read)?.end.get())
     }
 
     fn reader(&self) -> Arc<dyn Reader> {

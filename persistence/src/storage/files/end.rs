@@ -1,0 +1,75 @@
+//! The file `END`, which holds the [`DurableEnd`] of the log in a directory.
+//!
+//! The mark is overwritten in place and is not synced with each commit. The page cache preserves
+//! it when the process is killed. After a power cut, the disk holds an earlier mark or a torn one,
+//! and neither claims more than was synced.
+
+use std::fs::{self, File, OpenOptions};
+use std::io;
+use std::path::Path;
+
+use super::reading::write_all_at;
+use super::sync_directory;
+use crate::storage::{DurableEnd, FileName, StorageError};
+
+/// Not a valid [`FileName`], so no release lists it as a file of the storage.
+const END: &str = "END";
+
+/// The open file. It is synced when it is dropped.
+#[derive(Debug)]
+pub(super) struct EndFile {
+    file: File,
+    /// The log file that the last synced mark names.
+    synced: Option<FileName>,
+    is_dirty: bool,
+}
+
+impl EndFile {
+    pub(super) fn open(directory: &Path) -> Result<Self, StorageError> {
+        let mut options = OpenOptions::new();
+        options.create(true).truncate(false).write(true);
+        let file = options.open(directory.join(END));
+        let file = file.map_err(|error| failed("open", directory, error))?;
+        sync_directory(directory)?;
+        Ok(Self {
+            file,
+            synced: None,
+            is_dirty: false,
+        })
+    }
+
+    pub(super) fn write(&mut self, directory: &Path, end: &DurableEnd) -> Result<(), StorageError> {
+        let written = write_all_at(&self.file, &end.encode(), 0);
+        written.map_err(|error| failed("write", directory, error))?;
+        self.is_dirty = true;
+        if self.synced.as_ref() != Some(&end.file) {
+            let synced = self.file.sync_data();
+            synced.map_err(|error| failed("fdatasync of", directory, error))?;
+            (self.synced, self.is_dirty) = (Some(end.file.clone()), false);
+        }
+        Ok(())
+    }
+}
+
+impl Drop for EndFile {
+    fn drop(&mut self) {
+        if self.is_dirty
+            && let Err(error) = self.file.sync_data()
+        {
+            tracing::warn!(%error, "failed to sync the end mark of a log");
+        }
+    }
+}
+
+pub(super) fn read(directory: &Path) -> Result<Option<DurableEnd>, StorageError> {
+    match fs::read(directory.join(END)) {
+        Ok(bytes) => Ok(DurableEnd::decode(&bytes)),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(failed("read", directory, error)),
+    }
+}
+
+fn failed(operation: &str, directory: &Path, error: io::Error) -> StorageError {
+    let attempt = format!("{operation} {}", directory.join(END).display());
+    StorageError::io(attempt, error)
+}
