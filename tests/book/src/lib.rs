@@ -12,5 +12,14 @@ macro_rules! pages {
 
 // One line per page, in alphabetical order.
 pages! {
+    chaos: "operations/chaos.md",
+    choosing_storage: "guides/choosing-storage.md",
+    cluster: "guides/cluster.md",
     introduction: "README.md",
+    partitions: "concepts/partitions.md",
+    postgresql: "guides/postgresql.md",
+    read_models: "concepts/read-models.md",
+    regions: "concepts/regions.md",
+    remote: "concepts/remote.md",
+    standby: "concepts/standby.md",
 }
