@@ -22,6 +22,8 @@ const ANSWER_TIME_MAX: Duration = Duration::from_secs(10);
 /// How many children and events are shown.
 const ROWS_MAX: usize = 12;
 const EVENTS_MAX: usize = 8;
+/// How many characters of an error are shown. Its remedy is often at the end.
+const ERROR_MAX: usize = 600;
 
 /// What to look at.
 #[derive(Clone, Debug)]
@@ -175,10 +177,12 @@ pub fn picture_of_all(tops: &[Top], states: &[Result<Value, TopError>]) -> Strin
             number("queued"),
         );
         let findings = state["verdict"]["findings"].as_array();
-        for finding in findings.into_iter().flatten().take(3) {
+        let findings = findings.map(Vec::as_slice).unwrap_or_default();
+        for finding in findings.iter().take(3) {
             let (path, what) = (shown(&finding["path"], 200), shown(&finding["what"], 200));
             let _ = writeln!(text, "  NOT WELL: {path} {what}");
         }
+        count_omitted(&mut text, findings, 3);
     }
     text
 }
@@ -208,11 +212,13 @@ pub fn picture(state: &Value, before: &mut Before) -> String {
             for finding in findings.iter().take(5) {
                 let (path, what) = (shown(&finding["path"], 200), shown(&finding["what"], 200));
                 let _ = writeln!(text, "  {path} {what}");
-                if !finding["error"].is_null() {
-                    let _ = writeln!(text, "    {}", shown(&finding["error"], 74));
+                let error: Vec<char> = shown(&finding["error"], ERROR_MAX).chars().collect();
+                for line in error.chunks(74) {
+                    let _ = writeln!(text, "    {}", String::from_iter(line));
                 }
                 let _ = writeln!(text, "    do: {}", shown(&finding["remedy"], 200));
             }
+            count_omitted(&mut text, findings, 5);
         }
     }
     for node in state["cluster"].as_array().into_iter().flatten() {
@@ -256,6 +262,13 @@ pub fn picture(state: &Value, before: &mut Before) -> String {
         );
     }
     text
+}
+
+fn count_omitted(text: &mut String, findings: &[Value], listed: usize) {
+    if findings.len() > listed {
+        let more = findings.len() - listed;
+        let _ = writeln!(text, "  and {more} more: see --once --json");
+    }
 }
 
 fn tree(text: &mut String, tree: &Value, before: &mut Before) {
@@ -341,6 +354,18 @@ mod tests {
         let text = picture(&state(1_000_000), &mut before);
         let row = text.lines().find(|line| line.contains("restarting"));
         assert!(row.is_some_and(|row| !row.contains(" - ")), "{text}");
+    }
+
+    #[test]
+    fn long_errors_are_wrapped_and_omitted_findings_are_counted() {
+        let error = format!("{}replace the voter", "x".repeat(148));
+        let finding = json!({ "path": "consensus", "what": "is not ready", "error": error });
+        let state = json!({ "verdict": { "findings": vec![finding; 7] } });
+        let text = picture(&state, &mut Before::default());
+        assert!(text.contains("x\n    replace the voter\n"), "{text}");
+        assert!(text.contains("and 2 more"), "{text}");
+        let text = picture_of_all(&[Top::new("a:1")], &[Ok(state)]);
+        assert!(text.contains("and 4 more"), "{text}");
     }
 
     #[test]

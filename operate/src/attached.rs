@@ -19,7 +19,7 @@ use treewarden_runtime::{
 
 use crate::{
     event::{Cursor, EventLog, EventPage},
-    health::{Change, HealthReport, HealthStatus, Pulse, Readiness, Why},
+    health::{Change, HealthReport, HealthStatus, Problems, Pulse, Readiness, Why},
     history::{History, Point},
     reading::{Collector, Reading, SHARED_FOR, lag_of},
     requests::Requests,
@@ -49,6 +49,7 @@ pub(crate) struct Shared {
     pub(crate) since: SystemTime,
     events: Mutex<EventLog>,
     readiness: Mutex<Readiness>,
+    problems: Mutex<Problems>,
     /// Whether readiness needs to hear of children.
     has_core: AtomicBool,
     pulse: Pulse,
@@ -185,6 +186,8 @@ impl Operate {
     }
 
     /// Whether this node wants new work: what `/readyz` answers.
+    ///
+    /// The report includes the problems of the system's [health checks](System::health).
     pub async fn ready(&self) -> HealthReport {
         let mut report = self.ready_by_itself();
         let blocked = self.blocked_guards().await;
@@ -195,12 +198,16 @@ impl Operate {
         report
     }
 
-    /// The same without what others share.
+    /// Returns the same report without the guards of calls, which never make a node unready.
     fn ready_by_itself(&self) -> HealthReport {
         if self.system.is_closed() {
             self.retire();
         }
-        self.shared.readiness.locked().ready(Instant::now())
+        let (problems, now) = (self.system.health().read(), Instant::now());
+        let mut report = self.shared.readiness.locked().ready(now);
+        let mut known = self.shared.problems.locked();
+        known.add_to(&mut report, problems, now);
+        report
     }
 
     /// Asked at most once a second, in a thread that may block: they are others' code.
@@ -264,7 +271,10 @@ impl Operate {
             .collector
             .locked()
             .read(&self.system, &shared.runtime, lag);
-        reading.ready = self.ready_by_itself().is_ready();
+        let report = self.ready_by_itself();
+        reading.ready = report.is_ready();
+        let problems = report.why.into_iter().filter_map(|why| why.problem);
+        reading.problems = problems.collect();
         reading.requests = shared
             .requests
             .locked()
@@ -319,6 +329,7 @@ impl Shared {
             since: SystemTime::now(),
             events: Mutex::default(),
             readiness: Mutex::new(Readiness::new()),
+            problems: Mutex::default(),
             has_core: AtomicBool::new(false),
             pulse: Pulse::default(),
             collector: Mutex::default(),

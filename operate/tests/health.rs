@@ -3,14 +3,14 @@
 mod common;
 
 use std::{
-    sync::mpsc,
+    sync::{Arc, Mutex, mpsc},
     time::{Duration, Instant},
 };
 
 use common::{Order, get, reserved, serve, shop, tell, until, worker};
 use treewarden_operate::Operate;
-use treewarden_runtime::System;
 use treewarden_runtime::protection::{Passage, ProtectionSnapshot};
+use treewarden_runtime::{HealthProblem, System};
 use treewarden_supervisor::{Child, Supervisor};
 
 #[tokio::test]
@@ -106,6 +106,68 @@ async fn what_all_nodes_share_is_degraded_and_not_down() {
     assert_eq!(answer.status, 200);
     let expected = "{\"status\":\"degraded\",\"why\":[{\"path\":\"breaker/db\",\"since_seconds\":7,\"text\":\"is open\"}]}\n";
     assert_eq!(answer.body, expected);
+}
+
+#[tokio::test]
+async fn health_problems_reach_probes_metrics_and_dashboard_and_clear() {
+    let system = System::new("test");
+    let operate = Operate::attach(&system);
+    let _tree = shop(&system).await;
+    let problems = Arc::new(Mutex::new(Vec::new()));
+    let current = problems.clone();
+    let check = move || Some(current.lock().expect("no panic").clone());
+    system.health().add(check);
+    let (_server, probes, page) = serve(&operate);
+
+    let slow = HealthProblem::degraded("mail", "is slow").with_detail("s3cret 1");
+    let lost = HealthProblem::not_ready("disk", "is lost").with_detail("s3cret 2");
+    let (degraded, not_ready) = ("is degraded: is slow", "is not ready: is lost");
+    for (found, code, status, findings) in [
+        (vec![slow.clone()], 200, "degraded", vec![degraded]),
+        (vec![slow, lost], 503, "down", vec![not_ready, degraded]),
+        (vec![], 200, "ok", vec![]),
+    ] {
+        problems.lock().expect("no panic").clone_from(&found);
+        let ready = get(probes, "/readyz").await;
+        assert_eq!(ready.status, code);
+        assert!(
+            ready
+                .body
+                .starts_with(&format!("{{\"status\":\"{status}\""))
+        );
+        assert!(!ready.body.contains("s3cret"), "{}", ready.body);
+        assert_eq!(get(probes, "/livez").await.status, 200);
+        assert_eq!(get(probes, "/startupz").await.status, 200);
+
+        let state = get(page, "/api/state").await.body;
+        let state: serde_json::Value = serde_json::from_str(&state).expect("it is JSON");
+        let listed = state["verdict"]["findings"].as_array().expect("a list");
+        // A loaded machine adds a finding about the runtime.
+        let listed = Vec::from_iter(listed.iter().filter(|it| it["path"] != "runtime"));
+        let what = Vec::from_iter(listed.iter().filter_map(|it| it["what"].as_str()));
+        assert_eq!(what, findings);
+        for (problem, finding) in found.iter().rev().zip(listed) {
+            assert!(ready.body.contains(&problem.reason), "{}", ready.body);
+            assert_eq!(finding["path"], problem.component);
+            assert_eq!(finding["error"].as_str(), problem.detail.as_deref());
+        }
+
+        let (is_ready, is_degraded) = (u8::from(code == 200), found.len().min(1));
+        let series = [
+            format!("\ntreewarden_ready {is_ready}\n"),
+            format!(
+                "_health_problems{{status=\"not_ready\"}} {}\n",
+                1 - is_ready
+            ),
+            format!("_health_problems{{status=\"degraded\"}} {is_degraded}\n"),
+        ];
+        until("the metrics follow", async || {
+            let metrics = get(probes, "/metrics").await.body;
+            assert!(!metrics.contains("s3cret"));
+            series.iter().all(|line| metrics.contains(line))
+        })
+        .await;
+    }
 }
 
 #[tokio::test]

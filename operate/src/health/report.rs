@@ -2,6 +2,8 @@
 
 use std::{sync::Arc, time::Duration};
 
+use treewarden_runtime::HealthProblem;
+
 /// How a node is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum HealthStatus {
@@ -34,6 +36,8 @@ pub struct Why {
     pub since: Option<Duration>,
     /// What is wrong. It never quotes errors.
     pub text: String,
+    /// The problem, if a health check reported one. Its detail must not reach a probe.
+    pub(crate) problem: Option<HealthProblem>,
 }
 
 impl Why {
@@ -46,6 +50,15 @@ impl Why {
             path: path.into(),
             since,
             text: text.into(),
+            problem: None,
+        }
+    }
+
+    pub(super) fn of_problem(problem: HealthProblem, since: Duration) -> Self {
+        let why = Self::new(&*problem.component, Some(since), &problem.reason);
+        Self {
+            problem: Some(problem),
+            ..why
         }
     }
 }

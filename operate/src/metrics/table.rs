@@ -28,6 +28,7 @@ pub(super) fn families(reading: &Reading) -> Vec<MetricFamily> {
         ),
         f64::from(u8::from(reading.ready)),
     ));
+    families.push(health_problems(reading));
     families.push(single(
         MetricFamily::counter(
             "events_total",
@@ -47,6 +48,16 @@ pub(super) fn families(reading: &Reading) -> Vec<MetricFamily> {
     families.extend(reading.parts.iter().cloned().map(without_repeats));
     families.extend(protections(&reading.protections));
     families
+}
+
+fn health_problems(reading: &Reading) -> MetricFamily {
+    let mut family = MetricFamily::gauge("health_problems", "Problems that health checks report.");
+    for (status, blocks) in [("not_ready", true), ("degraded", false)] {
+        let problems = reading.problems.iter();
+        let count = problems.filter(|problem| problem.blocks_readiness == blocks);
+        family.push([("status", status.into())], count.count() as f64);
+    }
+    family
 }
 
 /// One series twice makes a whole scrape void. Of two parts that show themselves under one name, the first stands.

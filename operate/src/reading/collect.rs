@@ -82,6 +82,7 @@ impl Collector {
             parts: system.metrics().read(),
             requests: Vec::new(),
             ready: false,
+            problems: Vec::new(),
             events: 0,
             events_forgotten: 0,
             workers: Some(WorkersReading::take(runtime, lag)),

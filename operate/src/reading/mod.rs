@@ -19,7 +19,8 @@ use std::{
 };
 
 use treewarden_runtime::{
-    Criticality, DeadLetterReason, MetricFamily, Totals, protection::ProtectionSnapshot,
+    Criticality, DeadLetterReason, HealthProblem, MetricFamily, Totals,
+    protection::ProtectionSnapshot,
 };
 
 use crate::requests::RequestsReading;
@@ -60,6 +61,8 @@ pub struct Reading {
     pub requests: Vec<RequestsReading>,
     /// Whether this node wants new work: what `/readyz` says.
     pub ready: bool,
+    /// The problems that the system's health checks report.
+    pub problems: Vec<HealthProblem>,
     /// How many events there were.
     pub events: u64,
     /// How many of them were forgotten to make room.
@@ -162,6 +165,7 @@ pub(crate) fn nothing() -> Reading {
         parts: Vec::new(),
         requests: Vec::new(),
         ready: true,
+        problems: Vec::new(),
         events: 0,
         events_forgotten: 0,
         workers: None,

@@ -69,11 +69,14 @@ impl Finding {
 impl Diagnosis {
     /// Judges a moment. `events` are all that are kept, by number.
     pub fn of(reading: &Reading, events: &[Event], ready: &HealthReport, now: SystemTime) -> Self {
-        let mut findings = trouble::findings(events, now);
-        findings.extend(figures::findings(reading, now));
+        let mut findings = health_problems(ready, true, now);
+        let mut others = trouble::findings(events, now);
+        others.extend(figures::findings(reading, now));
         if ready.status == HealthStatus::Down {
-            findings.extend(not_ready(ready, &findings, now));
+            others.extend(not_ready(ready, &others, now));
         }
+        findings.extend(others);
+        findings.extend(health_problems(ready, false, now));
         findings.truncate(FINDINGS_MAX);
         let last = match findings.is_empty() {
             true => events
@@ -100,10 +103,37 @@ impl Diagnosis {
     }
 }
 
+/// Returns the findings for the problems that block readiness, or for those that do not.
+fn health_problems(ready: &HealthReport, blocking: bool, now: SystemTime) -> Vec<Finding> {
+    let (status, remedy) = match blocking {
+        true => (
+            "is not ready",
+            "stop no other node until this clears; if it lasts, read this node's log",
+        ),
+        false => (
+            "is degraded",
+            "the node still serves requests; if this lasts, read its log",
+        ),
+    };
+    let findings = ready.why.iter().filter_map(|why| {
+        let problem = why.problem.as_ref();
+        let problem = problem.filter(|problem| problem.blocks_readiness == blocking)?;
+        let what = format!("{status}: {}", problem.reason);
+        let mut finding = Finding::new(why.path.clone(), what, remedy);
+        finding.error = problem.detail.as_deref().map(Arc::from);
+        finding.since = why.since.and_then(|since| now.checked_sub(since));
+        Some(finding)
+    });
+    findings.collect()
+}
+
 /// This node gets no work for a reason that nothing else has told.
 fn not_ready(ready: &HealthReport, known: &[Finding], now: SystemTime) -> Vec<Finding> {
     let is_new = |path: &str| !known.iter().any(|finding| *finding.path == *path);
-    let why = ready.why.iter().filter(|why| is_new(&why.path));
+    let why = ready
+        .why
+        .iter()
+        .filter(|why| why.problem.is_none() && is_new(&why.path));
     let findings = why.map(|why| {
         let what = format!("this node gets no new work: {} {}", why.path, why.text);
         let remedy = "nothing, if it is meant to be so; else see what it waits for";
