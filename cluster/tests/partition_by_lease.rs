@@ -80,6 +80,10 @@ async fn of_two_nodes_that_are_cut_from_each_other_exactly_one_goes_on() {
     until(|| yields(a) || yields(b)).await;
     assert!(goes_on(a, "b") != goes_on(b, "a"));
     assert!(yields(a) != yields(b));
+    // Only the node that is down stops getting requests.
+    for node in [a, b] {
+        assert_eq!(node.system().health().is_ready(), !yields(node));
+    }
 }
 
 #[tokio::test]

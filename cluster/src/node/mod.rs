@@ -244,6 +244,7 @@ impl Node {
         ));
         tokio::spawn(tell_links(Arc::downgrade(&inner), events));
         observe::show_figures(Arc::downgrade(&inner));
+        observe::check_health(&inner);
         actions::offer(&inner);
         let told = inner.agent.subscribe();
         tokio::spawn(observe::tell_events(Arc::downgrade(&inner), told));

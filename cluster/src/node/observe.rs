@@ -7,12 +7,12 @@ use std::{
 
 use tokio::runtime::Handle;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{MetricFamily, Occurrence, Severity};
+use treewarden_runtime::{HealthProblem, MetricFamily, Occurrence, Severity};
 
 use super::{Inner, state_kind};
 use crate::{
     agent::{AgentStats, Events},
-    membership::{DownReason, Event},
+    membership::{DownReason, Event, State},
     remote::{LinkCount, LinkCounters, Refusal, Refused},
 };
 
@@ -64,6 +64,26 @@ pub(super) fn show_figures(node: Weak<Inner>) {
             }
         });
         Some(families)
+    });
+}
+
+/// Registers a health check that fails while the node knows that it was declared down.
+pub(super) fn check_health(node: &Arc<Inner>) {
+    const REASON: &str = "this node was declared down and has not rejoined the cluster";
+    let weak = Arc::downgrade(node);
+    node.system.health().add(move || {
+        let node = weak.upgrade()?;
+        Some(match node.agent.state() {
+            // A program that leaves on purpose may have work that needs no cluster.
+            State::Down(DownReason::Left) => Vec::new(),
+            // The node's own cluster works without the second one.
+            State::Down(_) if node.is_secondary => {
+                let component = format!("membership/{}", node.cluster);
+                vec![HealthProblem::degraded(component, REASON)]
+            }
+            State::Down(_) => vec![HealthProblem::not_ready("membership", REASON)],
+            _ => Vec::new(),
+        })
     });
 }
 
