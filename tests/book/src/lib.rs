@@ -23,3 +23,16 @@ pages! {
     remote: "concepts/remote.md",
     standby: "concepts/standby.md",
 }
+
+// The crate READMEs that contain Rust blocks.
+pages! {
+    readme_cluster: "../cluster/README.md",
+    readme_consensus: "../cluster/consensus/README.md",
+    readme_macros: "../macros/README.md",
+    readme_membership: "../cluster/membership/README.md",
+    readme_operate: "../operate/README.md",
+    readme_resilience: "../resilience/README.md",
+    readme_runtime: "../runtime/README.md",
+    readme_supervisor: "../supervisor/README.md",
+    readme_treewarden: "../treewarden/README.md",
+}
