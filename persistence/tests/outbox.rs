@@ -1,6 +1,8 @@
 //! Outboxes: what is delivered, how often, in which order, and what becomes of the rest.
 
 mod common;
+#[path = "outbox/other_store.rs"]
+mod other_store;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};

@@ -50,6 +50,8 @@ enum Msg {
     Count(String, Reply<u64>),
     /// Sets more timers than there can be.
     TooMany(Reply<bool>),
+    /// Sets a timer, and replies with the error.
+    Refusal(Reply<Option<TimersError>>),
     Due(Due),
 }
 
@@ -117,6 +119,10 @@ impl EventSourced for Alarm {
                 let setting = |number: u32| cx.timer(timers, number.to_string(), HOUR);
                 let refused = (0..=1000).map(setting).find_map(Result::err);
                 cx.reply(reply, matches!(refused, Some(TimersError::TooMany)));
+            }
+            Msg::Refusal(reply) => {
+                let refused = cx.timer(timers, "refused", HOUR).err();
+                cx.reply(reply, refused);
             }
             Msg::Due(due) => {
                 if let Some(fired) = cx.due(timers, due) {
@@ -340,5 +346,30 @@ async fn survive(seed: u64) {
         let counts = if set.contains(&name) { 1..=1 } else { 0..=1 };
         assert!(counts.contains(&count(&alarm, name).await), "{name}");
     }
+    tree.shutdown().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn timers_of_another_store_are_refused() {
+    let store = open(&SimulatedDisk::seeded(1)).await;
+    let other = open(&SimulatedDisk::seeded(2)).await;
+    let of_timers = other.clone();
+    let alarm = Child::persistent("alarm", &store, move |init| {
+        let other = of_timers.clone();
+        async move {
+            let timers = Timers::load(&other, "alarm", init.myself(), Msg::Due).await?;
+            Ok(Alarm { timers })
+        }
+    });
+    let supervisor = Supervisor::one_for_one("app").child(alarm);
+    let tree = supervisor.start(&System::new("test")).await;
+    let tree = tree.expect("the tree starts");
+    let alarm: ActorRef<Msg> = tree.actor("alarm").expect("it is there");
+    let refused = alarm.ask(Msg::Refusal).await.expect("the actor continues");
+    assert!(
+        matches!(refused, Some(TimersError::OtherStore(_))),
+        "{refused:?}"
+    );
+    assert_eq!((store.position(), other.position()), (0, 0));
     tree.shutdown().await;
 }

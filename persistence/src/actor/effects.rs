@@ -7,13 +7,15 @@ use treewarden_runtime::{ActorRef, AskError, Context, Reply};
 use super::event_sourced::EventSourced;
 use super::held::Effect;
 use super::persistent::Persistent;
-use crate::{Expected, Journal};
+use crate::{Expected, Journal, Store};
 
 /// What a handler can use: events to write, answers and messages that wait for them, and the [`Context`] of every actor.
 ///
 /// Effects happen in the order in which they were called for, also across messages.
 pub struct Effects<'c, A: EventSourced> {
     context: &'c mut Context<Persistent<A>>,
+    /// The store to which the events of this message are written.
+    pub(crate) store: &'c Store,
     pub(super) wanted: Wanted<A>,
 }
 
@@ -40,9 +42,10 @@ pub(super) enum Later<S> {
 }
 
 impl<'c, A: EventSourced> Effects<'c, A> {
-    pub(super) fn new(context: &'c mut Context<Persistent<A>>) -> Self {
+    pub(super) fn new(context: &'c mut Context<Persistent<A>>, store: &'c Store) -> Self {
         Self {
             context,
+            store,
             wanted: Wanted {
                 events: Vec::new(),
                 beside: Vec::new(),
@@ -57,6 +60,9 @@ impl<'c, A: EventSourced> Effects<'c, A> {
     }
 
     /// Writes an event to another journal, together with those of this actor: for queues and indexes that must not miss one.
+    ///
+    /// The journal must belong to the store of this actor. Otherwise nothing of this message is
+    /// written, and the actor fails with [`OtherStore`](crate::AppendError::OtherStore).
     pub fn persist_beside(
         &mut self,
         journal: &Journal,

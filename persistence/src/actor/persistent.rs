@@ -172,7 +172,7 @@ impl<A: EventSourced> Actor for Persistent<A> {
         let recovered = recovering.await?;
         self.since_snapshot = Since::new(recovered.replayed);
         (self.state, self.last) = (recovered.state, recovered.last);
-        let mut effects = Effects::new(cx);
+        let mut effects = Effects::new(cx, self.journal.store());
         let recovered = self.actor.recovered(&self.state, &mut effects).await;
         recovered.map_err(Into::into)?;
         let wanted = effects.wanted;
@@ -180,7 +180,7 @@ impl<A: EventSourced> Actor for Persistent<A> {
     }
 
     async fn handle(&mut self, msg: A::Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
-        let mut effects = Effects::new(cx);
+        let mut effects = Effects::new(cx, self.journal.store());
         let handled = self.actor.handle(msg, &self.state, &mut effects).await;
         handled.map_err(Into::into)?;
         let mut wanted = effects.wanted;

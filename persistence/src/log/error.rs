@@ -41,6 +41,16 @@ pub enum AppendError {
     Failed(StorageError),
     /// The store was closed before. Nothing was written.
     Closed,
+    /// A transaction was given a journal of another store, or of an earlier opening of the same
+    /// store. Nothing was written. A retry fails in the same way.
+    OtherStore {
+        /// The name of the journal.
+        journal: Arc<str>,
+        /// The store of the journal.
+        journal_store: StoreId,
+        /// The store of the transaction.
+        store: StoreId,
+    },
 }
 
 impl AppendError {
@@ -83,6 +93,25 @@ impl fmt::Display for AppendError {
                 "the storage has failed before; nothing was written; open the store again: {error}"
             ),
             Self::Closed => f.write_str("the store is closed; nothing was written"),
+            Self::OtherStore {
+                journal,
+                journal_store,
+                store,
+            } => {
+                match journal_store == store {
+                    true => write!(
+                        f,
+                        "journal {journal:?} belongs to another opening of store {store}"
+                    ),
+                    false => write!(
+                        f,
+                        "journal {journal:?} belongs to store {journal_store}, but the transaction writes to store {store}"
+                    ),
+                }?;
+                f.write_str(
+                    "; nothing was written; create the journal, outbox or timers from the same Store as the actor or transaction",
+                )
+            }
         }
     }
 }

@@ -12,7 +12,7 @@ use super::outbox::{Inner, Outbox};
 use super::record::{DEAD, Letter, QUEUED, TAKEN, VERSION, now_ms, numbers, time, unreadable};
 use crate::actor::{CodecError, Stored};
 use crate::log::format::varint;
-use crate::{AppendError, Event, Expected, NewEvent, Transaction};
+use crate::{AppendError, Event, Expected, NewEvent, StoreId, Transaction};
 
 /// A message that was given up, with what there is to know about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,6 +34,8 @@ pub struct DeadLetter {
     pub format: (Arc<str>, u32),
     /// The message as it was encoded.
     pub payload: Vec<u8>,
+    /// The store and the name of the outbox in which `sequence` identifies this letter.
+    origin: (StoreId, Arc<str>),
     sequence: u64,
 }
 
@@ -64,7 +66,7 @@ impl DeadLetter {
         bytes
     }
 
-    fn read(sequence: u64, mut payload: &[u8]) -> Option<Self> {
+    fn read(outbox: &Inner, sequence: u64, mut payload: &[u8]) -> Option<Self> {
         let died_ms = varint::take(&mut payload)?;
         let reason = String::from_utf8_lossy(varint::take_bytes(&mut payload)?).into_owned();
         let letter = Letter::take(payload)?;
@@ -77,6 +79,7 @@ impl DeadLetter {
             order: (!letter.order.is_empty()).then(|| letter.order.into()),
             format: (letter.name.into(), letter.version),
             payload: letter.payload.into(),
+            origin: outbox.identity(),
             sequence,
         })
     }
@@ -111,7 +114,7 @@ impl<T: Stored> Outbox<T> {
                 .iter()
                 .filter(|event| wanted.contains(&event.sequence))
             {
-                let letter = DeadLetter::read(event.sequence, event.payload);
+                let letter = DeadLetter::read(&self.inner, event.sequence, event.payload);
                 found.push(letter.ok_or_else(|| self.inner.cannot_read(&event))?);
             }
         }
@@ -123,6 +126,7 @@ impl<T: Stored> Outbox<T> {
     /// # Errors
     ///
     /// Those that were not sent again are dead letters as before. Call it with the same ones again: none is sent twice.
+    /// Letters of [another outbox](OutboxError::OtherOutbox) are refused.
     pub async fn send_again(&self, letters: &[DeadLetter]) -> Result<usize, OutboxError> {
         self.inner.take(letters, true).await
     }
@@ -138,6 +142,10 @@ impl<T: Stored> Outbox<T> {
 }
 
 impl Inner {
+    fn identity(&self) -> (StoreId, Arc<str>) {
+        (self.dead.store().id(), self.name.clone())
+    }
+
     fn cannot_read(&self, event: &Event<'_>) -> OutboxError {
         OutboxError::Unreadable(unreadable(self.dead.name(), event))
     }
@@ -165,6 +173,11 @@ impl Inner {
 
     /// Takes letters off the list, and queues them again in the same transactions if that is wanted.
     async fn take(&self, letters: &[DeadLetter], again: bool) -> Result<usize, OutboxError> {
+        let identity = self.identity();
+        if let Some(foreign) = letters.iter().find(|letter| letter.origin != identity) {
+            let (store, outbox) = foreign.origin.clone();
+            return Err(OutboxError::OtherOutbox { outbox, store });
+        }
         let (mut dead, mut last) = self.dead_now().await?;
         let mut taken = 0;
         let mut rest = letters;

@@ -15,14 +15,17 @@ impl<A: EventSourced> Effects<'_, A> {
     ///
     /// # Errors
     ///
-    /// If it cannot be encoded. Return the error, and nothing of this message is written.
+    /// Fails if the message cannot be encoded, or if the outbox belongs to
+    /// [another store](crate::AppendError::OtherStore) than the actor. Return the error from the
+    /// handler, and nothing of this message is written.
     pub fn deliver<T: Stored>(
         &mut self,
         outbox: &Outbox<T>,
         message: impl Into<Outgoing<T>>,
     ) -> Result<IdempotencyKey, OutboxError> {
-        let (key, bytes) = outbox.encode(message.into())?;
         let outbox::Inner { letters, .. } = &*outbox.inner;
+        self.store.check_owns(letters)?;
+        let (key, bytes) = outbox.encode(message.into())?;
         let event = NewEvent::new(QUEUED, VERSION, &bytes);
         self.persist_beside(letters, Expected::Any, event);
         Ok(key)

@@ -1,9 +1,10 @@
 //! Why an outbox did not do what it was asked to.
 
 use std::fmt;
+use std::sync::Arc;
 
 use crate::actor::CodecError;
-use crate::{AppendError, ReadError};
+use crate::{AppendError, ReadError, StoreId};
 
 /// Why an outbox did not do what it was asked to.
 #[derive(Debug)]
@@ -16,6 +17,14 @@ pub enum OutboxError {
     NotWritten(AppendError),
     /// The outbox cannot be read. Nothing was changed.
     Unreadable(CodecError),
+    /// A dead letter was listed by another outbox, or by an outbox of another store. Nothing was
+    /// changed.
+    OtherOutbox {
+        /// The name of the outbox that has the dead letter.
+        outbox: Arc<str>,
+        /// The store of that outbox.
+        store: StoreId,
+    },
 }
 
 impl fmt::Display for OutboxError {
@@ -29,6 +38,10 @@ impl fmt::Display for OutboxError {
             }
             Self::NotWritten(error) => error.fmt(f),
             Self::Unreadable(error) => write!(f, "the outbox cannot be read: {error}"),
+            Self::OtherOutbox { outbox, store } => write!(
+                f,
+                "the dead letter belongs to outbox {outbox:?} of store {store}; nothing was changed; pass it to that outbox"
+            ),
         }
     }
 }

@@ -75,12 +75,15 @@ impl<T: Stored> Outbox<T> {
     ///
     /// # Errors
     ///
-    /// If it cannot be encoded. The transaction is gone then, and nothing was written.
+    /// Fails if the message cannot be encoded, or if the transaction belongs to
+    /// [another store](crate::AppendError::OtherStore). The transaction is dropped, and nothing is
+    /// written.
     pub fn add_to(
         &self,
         transaction: Transaction,
         message: impl Into<Outgoing<T>>,
     ) -> Result<(Transaction, IdempotencyKey), OutboxError> {
+        transaction.store().check_owns(&self.inner.letters)?;
         let (key, bytes) = self.encode(message.into())?;
         let event = [NewEvent::new(QUEUED, VERSION, &bytes)];
         let transaction = transaction.append(&self.inner.letters, Expected::Any, &event);

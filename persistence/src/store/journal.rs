@@ -80,7 +80,7 @@ impl Journal {
 
     /// Appends events: all of them or none. See [`Appending`] for what happens when its future is dropped.
     pub fn append(&self, expected: Expected, events: &[NewEvent<'_>]) -> Appending {
-        self.submit(transaction::events_of(&self.store, self, expected, events))
+        self.submit(transaction::events_of(self, expected, events))
     }
 
     /// The events with these sequences, for example `..` for all, or `10..=20`.

@@ -49,7 +49,7 @@ pub use self::replay::{Event, Events, Replay};
 pub use self::transaction::{Expected, NewEvent, Transaction};
 use self::writer::{Counters, Writer};
 use crate::log::scrub::Scrubbed;
-use crate::log::{Damage, Hold, OpenError, Shared, StoreId};
+use crate::log::{AppendError, Damage, Hold, OpenError, Shared, StoreId};
 use crate::storage::closing::{self, Ended};
 use crate::storage::{Epoch, Storage, StorageError, StorageErrorKind};
 use treewarden_base::sync::MutexExt;
@@ -229,6 +229,19 @@ impl Store {
         copies.lack(position).then(|| self.transaction().commit())
     }
 
+    /// Checks that `journal` was created from this store or a clone of it. The log refers to
+    /// journals by numbers, which mean other journals in any other store or opening.
+    pub(crate) fn check_owns(&self, journal: &Journal) -> Result<(), AppendError> {
+        if Arc::ptr_eq(&self.inner, &journal.store().inner) {
+            return Ok(());
+        }
+        Err(AppendError::OtherStore {
+            journal: journal.name().clone(),
+            journal_store: journal.store().id(),
+            store: self.id(),
+        })
+    }
+
     /// Whether it takes no appends any more, because it was closed.
     pub(crate) fn is_closed(&self) -> bool {
         self.inner.queue.is_closed()
@@ -240,7 +253,7 @@ impl Store {
     }
 
     /// Ends this store, because somebody else writes it now, on another machine: what waits and what comes is answered with
-    /// [`Fenced`](crate::AppendError::Fenced), and so is what only this machine has. `by` says in the log who that is.
+    /// [`Fenced`](AppendError::Fenced), and so is what only this machine has. `by` says in the log who that is.
     ///
     /// On one machine this happens by itself.
     pub fn fence(&self, by: &str) {
@@ -288,7 +301,7 @@ impl Store {
     }
 
     /// Writes what waits, and closes the files. Opening them again then reads no events. Appends that come later get
-    /// [`Closed`](crate::AppendError::Closed).
+    /// [`Closed`](AppendError::Closed).
     ///
     /// Dropping the last handle does the same, but nobody hears how it went. Opening the store again, in this process, waits for it.
     ///

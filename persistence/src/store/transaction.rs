@@ -43,7 +43,9 @@ pub enum Expected {
 
 /// Writes to several journals that become durable together or not at all.
 ///
-/// All expectations are about the journals as they were before the transaction.
+/// All expectations are about the journals as they were before the transaction. All journals must
+/// belong to the store of the transaction; otherwise the commit fails with
+/// [`AppendError::OtherStore`].
 #[must_use = "nothing is written before it is committed"]
 pub struct Transaction {
     store: Store,
@@ -64,22 +66,26 @@ impl Transaction {
     }
 
     /// Appends events to a journal.
-    pub fn append(
-        mut self,
-        journal: &Journal,
-        expected: Expected,
-        events: &[NewEvent<'_>],
-    ) -> Self {
-        match events_of(&self.store, journal, expected, events) {
-            Ok(write) => self.writes.push(write),
-            Err(error) => self.refused = self.refused.or(Some(error)),
-        }
-        self
+    pub fn append(self, journal: &Journal, expected: Expected, events: &[NewEvent<'_>]) -> Self {
+        self.add(journal, || events_of(journal, expected, events))
     }
 
     /// Replaces the state of a journal that has no events. See [`Journal::put`].
-    pub fn put(mut self, journal: &Journal, expected: Expected, state: NewEvent<'_>) -> Self {
-        match journal.state_of(expected, state) {
+    pub fn put(self, journal: &Journal, expected: Expected, state: NewEvent<'_>) -> Self {
+        self.add(journal, || journal.state_of(expected, state))
+    }
+
+    #[cfg(feature = "actors")]
+    pub(crate) fn store(&self) -> &Store {
+        &self.store
+    }
+
+    fn add(
+        mut self,
+        journal: &Journal,
+        write: impl FnOnce() -> Result<Write, AppendError>,
+    ) -> Self {
+        match self.store.check_owns(journal).and_then(|()| write()) {
             Ok(write) => self.writes.push(write),
             Err(error) => self.refused = self.refused.or(Some(error)),
         }
@@ -108,7 +114,6 @@ impl Transaction {
 }
 
 pub(super) fn events_of(
-    store: &Store,
     journal: &Journal,
     expected: Expected,
     events: &[NewEvent<'_>],
@@ -123,7 +128,7 @@ pub(super) fn events_of(
         copy_of: None,
         sequence: 0,
         count: events.len() as u32,
-        records: records_of(store, events)?,
+        records: records_of(journal.store(), events)?,
     })
 }
 

@@ -18,7 +18,7 @@ impl<A: EventSourced> Effects<'_, A> {
     ///
     /// # Errors
     ///
-    /// [`TimersError::TooMany`]. Nothing changed.
+    /// [`TimersError::TooMany`] or [`TimersError::OtherStore`]. The timers are unchanged.
     pub fn timer(
         &mut self,
         timers: &mut Timers<A::Msg>,
@@ -68,6 +68,8 @@ impl<A: EventSourced> Effects<'_, A> {
         delay: Duration,
         period: Option<Duration>,
     ) -> Result<(), TimersError> {
+        let owned = self.store.check_owns(&timers.journal);
+        owned.map_err(TimersError::OtherStore)?;
         let now = timers.now();
         if !timers.shared.schedule().set(name, delay, period, now) {
             return Err(TimersError::TooMany);

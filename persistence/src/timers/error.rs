@@ -14,12 +14,16 @@ pub enum TimersError {
     Unreadable(CodecError),
     /// The actor has 1000 timers.
     TooMany,
+    /// The timers were loaded from another store than the one of the actor. The value is an
+    /// [`AppendError::OtherStore`].
+    OtherStore(AppendError),
 }
 
 impl fmt::Display for TimersError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Unreadable(error) => write!(f, "the timers of an actor cannot be read: {error}"),
+            Self::OtherStore(error) => write!(f, "the timer was not set: {error}"),
             Self::TooMany => write!(
                 f,
                 "the timer was not set: an actor has at most {TIMERS_MAX} of them"

@@ -72,7 +72,8 @@ pub struct Fired {
 impl<M: Send + 'static> Timers<M> {
     /// Reads the timers of the actor with this name. Call it in the factory of the actor. When one is due, the actor gets `message`.
     ///
-    /// Two actors with the same name would overwrite each other's timers.
+    /// Two actors with the same name would overwrite each other's timers. `store` must be the
+    /// store of the actor, because its timers are written in one transaction with its events.
     ///
     /// # Errors
     ///
