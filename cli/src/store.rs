@@ -182,7 +182,13 @@ pub fn run(args: lexopt::Parser, out: &mut dyn Write) -> Result<Ended, StoreErro
             let to = Backup::at(&backup).on_progress(shown.teller());
             let made = files.backup(to);
             shown.end();
-            report::backup(&made.map_err(about(&backup))?)
+            let subject = match &made {
+                Err(BackupError::NoStore | BackupError::Internal | BackupError::Open(_)) => {
+                    place.shown()
+                }
+                _ => &backup,
+            };
+            report::backup(&made.map_err(about(subject))?)
         }
         Verb::Restore {
             backup,

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use serde_json::Value;
-use treewarden_persistence::storage::Files;
+use treewarden_persistence::storage::{DurableEnd, Epoch, FileName, Files, Storage};
 use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions};
 
 /// A directory that is removed with this value.
@@ -264,4 +264,74 @@ fn what_makes_no_sense_is_refused_with_what_to_do() {
     }
     assert!(!Path::new(&missing).exists(), "nothing is left behind");
     assert!(store(&["--help"]).out.starts_with("treewarden store: "));
+}
+
+#[test]
+fn a_store_without_its_newest_file_fails_its_check_and_leaves_its_backup_alone() {
+    let directory = Directory::new();
+    let (data, backup) = (directory.join("data"), directory.join("backup"));
+    let live = open(&data);
+    for _ in 0..12 {
+        append(&live, "large", &[b'x'; 8000]);
+    }
+    live.close_blocking().unwrap();
+    assert_eq!(store(&["backup", &data, &backup]).code, 0);
+    fs::remove_file(Path::new(&data).join("log-0000000002")).unwrap();
+
+    let said = store(&["check", &data]);
+    assert_eq!(said.code, 1, "{}", said.error);
+    assert!(
+        said.out.starts_with("log-0000000002 is missing"),
+        "{}",
+        said.out
+    );
+    assert!(said.out.contains("The store does not open"), "{}", said.out);
+    let damages = &store(&["check", &data, "--json"]).json()["damages"];
+    assert_eq!(damages[0]["kind"], "missing");
+
+    let unchanged = files(&backup);
+    for has_mark in [true, false] {
+        if !has_mark {
+            fs::remove_file(Path::new(&data).join("END")).unwrap();
+        }
+        let said = store(&["backup", &data, &backup]);
+        assert_eq!(said.code, 1, "{}", said.out);
+        assert!(said.error.contains("log-0000000002"), "{}", said.error);
+        assert!(files(&backup) == unchanged);
+    }
+}
+
+#[test]
+fn the_files_of_one_cluster_node_are_not_reported_as_a_store_or_a_backup() {
+    let directory = Directory::new();
+    let out = directory.join("out");
+    let log = directory.join("volumes/log");
+    let live = open(&log);
+    append(&live, "volume/00000-00000000000000af", b"raft");
+    live.close_blocking().unwrap();
+    let replica = directory.join("volumes/files/00000-00000000000000af");
+    let voter = directory.join("voter/log-00000000000000af");
+    for (place, file) in [(&replica, "f-000000000001-0"), (&voter, "raft-0000000001")] {
+        let (mut files, file) = (Files::at(place).unreserved(), FileName::new(file).unwrap());
+        files.claim(Epoch(0)).unwrap();
+        files.create(&file).unwrap();
+        files.append(&file, 0, b"bytes").unwrap();
+        files.sync().unwrap();
+        files.record_end(&DurableEnd::new(file, 5)).unwrap();
+    }
+    let (volumes, voters) = (directory.join("volumes"), directory.join("voter"));
+    for place in [&log, &replica, &voter, &volumes, &voters] {
+        let complaint = if *place == log {
+            "internal Raft log"
+        } else {
+            "not stores"
+        };
+        for args in [&["check", place][..], &["backup", place, &out]] {
+            let said = store(args);
+            assert_eq!(said.code, 2, "{args:?}: {}", said.out);
+            assert!(said.error.contains(complaint), "{args:?}: {}", said.error);
+        }
+        assert_eq!(store(&["drill", place]).code, 2, "{place}");
+        assert!(!Path::new(&out).exists());
+    }
 }

@@ -3,6 +3,8 @@
 //! `TREEWARDEN_SEED=17` runs that seed alone, and `TREEWARDEN_SEEDS=1000000` that many of them.
 
 mod common;
+#[path = "backup/refusals.rs"]
+mod refusals;
 
 use std::collections::BTreeMap;
 use std::time::{SystemTime, UNIX_EPOCH};

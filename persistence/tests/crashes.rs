@@ -3,6 +3,8 @@
 //! `TREEWARDEN_SEED=17` runs that seed alone, and `TREEWARDEN_SEEDS=1000000` that many of them.
 
 mod common;
+#[path = "crashes/losses.rs"]
+mod losses;
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -284,13 +286,16 @@ fn a_changed_byte_is_dropped_with_the_tail_or_named_and_never_read() {
         let (file, bytes) = &files[random.below(files.len() as u64) as usize];
         let offset = random.below(bytes.len() as u64);
         disk.flip(file, offset, 1 << random.below(8));
+        if seed % 4 == 1 {
+            disk.delete_end();
+        }
         let store = match open(disk.storage()) {
             Ok(store) => store,
             Err(OpenError::Damaged(damage)) => return assert_eq!(&damage.file, file),
             Err(error) => panic!("{error}"),
         };
-        // Only the last append of a store that was not closed has nothing behind it that proves it.
-        let may_be_torn = seed % 2 == 1 && *file == files[files.len() - 1].0;
+        // Without the mark, nothing proves the last append of a store that was not closed.
+        let may_be_torn = seed % 4 == 1 && *file == files[files.len() - 1].0;
         for (name, known) in &callers.journals {
             match known.unread(&store.journal(name.clone())) {
                 Ok([]) => {}

@@ -2,12 +2,16 @@
 
 mod common;
 
+use std::fs;
+use std::path::{Path, PathBuf};
 use std::sync::mpsc;
 use std::time::Duration;
 
 use common::Directory;
 use treewarden_persistence::storage::{Files, StorageErrorKind};
-use treewarden_persistence::{AppendError, Expected, NewEvent, OpenError, Store, StoreOptions};
+use treewarden_persistence::{
+    AppendError, DamageKind, Expected, NewEvent, OpenError, Store, StoreOptions,
+};
 
 fn open(directory: &Directory) -> Result<Store, OpenError> {
     let files = Files::at(directory.path()).file_length(64 << 10);
@@ -31,7 +35,7 @@ fn a_second_process_is_refused_and_one_whose_lock_was_lost_is_fenced() {
     append(&first).expect("it was not disturbed");
 
     // As on a file system whose locks don't hold.
-    std::fs::remove_file(directory.path().join("LOCK")).expect("a removal");
+    fs::remove_file(directory.path().join("LOCK")).expect("a removal");
     let second = open(&directory).expect("it opens");
     assert!(matches!(append(&first), Err(AppendError::Fenced(_))));
     assert_eq!(append(&second).expect("an append").sequence, 3);
@@ -108,8 +112,82 @@ fn few_files_are_open_however_many_were_written() {
     }
     files.sync().unwrap();
     let here = directory.path().canonicalize().unwrap();
-    let all = std::fs::read_dir("/proc/self/fd").unwrap().flatten();
+    let all = fs::read_dir("/proc/self/fd").unwrap().flatten();
     let paths = all.filter_map(|open| open.path().read_link().ok());
     let open = paths.filter(|path| path.starts_with(&here)).count();
     assert!((1..=33).contains(&open), "{open}");
+}
+
+/// Writes a closed store with 30 events in several files, and returns their paths in order.
+fn fill(directory: &Directory) -> Vec<PathBuf> {
+    let store = open(directory).expect("it opens");
+    for _ in 0..30 {
+        let event = [NewEvent::new("added", 1, &[7; 5000])];
+        let appended = store.journal("a").append(Expected::Any, &event).wait();
+        appended.expect("an append");
+    }
+    store.close_blocking().expect("it closes");
+    let paths = (1..).map(|number| directory.path().join(format!("log-{number:010}")));
+    paths.take_while(|path| path.exists()).collect()
+}
+
+fn assert_missing(directory: &Directory, path: &Path) {
+    let Err(OpenError::Damaged(damage)) = open(directory) else {
+        panic!("{} is missing", path.display());
+    };
+    assert!(path.ends_with(damage.file.as_str()), "{damage}");
+    assert_eq!(damage.kind, DamageKind::Missing);
+}
+
+#[test]
+fn a_directory_without_one_or_all_of_its_log_files_does_not_open() {
+    let directory = Directory::new();
+    let files = fill(&directory);
+    assert!(files.len() > 2);
+    let aside = directory.path().join("ASIDE");
+    for file in &files {
+        fs::rename(file, &aside).expect("a rename");
+        assert_missing(&directory, file);
+        fs::rename(&aside, file).expect("a rename");
+    }
+    for file in &files {
+        fs::remove_file(file).expect("a removal");
+    }
+    assert_missing(&directory, files.last().expect("there are some"));
+    // The directory of an earlier release has no mark, but it has the file HOME.
+    fs::remove_file(directory.path().join("END")).expect("a removal");
+    if cfg!(unix) {
+        assert_missing(&directory, &files[0]);
+    }
+}
+
+#[test]
+fn a_damaged_mark_and_unrelated_files_do_not_keep_a_store_from_opening() {
+    let directory = Directory::new();
+    fill(&directory);
+    fs::write(directory.path().join("backup-notes.txt"), "notes").expect("a file");
+    for mark in [&[][..], &[0xFF; 200]] {
+        fs::write(directory.path().join("END"), mark).expect("a file");
+        let store = open(&directory).expect("it opens");
+        assert_eq!(store.journal("a").last_sequence(), 30);
+        store.close_blocking().expect("it closes");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn a_symlinked_log_file_is_read_and_a_broken_link_is_named() {
+    let (directory, elsewhere) = (Directory::new(), Directory::new());
+    let newest = fill(&directory).pop().expect("there are some");
+    fs::remove_file(directory.path().join("END")).expect("a removal");
+    fs::create_dir(elsewhere.path()).expect("a directory");
+    let (moved, unmounted) = (elsewhere.path().join("a"), elsewhere.path().join("b"));
+    fs::rename(&newest, &unmounted).expect("a rename");
+    std::os::unix::fs::symlink(&moved, &newest).expect("a link");
+    let message = open(&directory).unwrap_err().to_string();
+    assert!(message.contains(&*newest.to_string_lossy()), "{message}");
+
+    fs::rename(&unmounted, &moved).expect("a rename");
+    let store = open(&directory).expect("it opens");
+    assert_eq!(store.journal("a").last_sequence(), 30);
 }

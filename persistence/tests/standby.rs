@@ -539,3 +539,42 @@ fn a_copy_that_loses_its_power_at_any_operation_can_take_over_or_go_on() {
         runtime.block_on(cut_the_power_of_a_copy(seed));
     });
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_copy_that_lost_a_file_takes_over_only_after_fetching_it_again() {
+    let [here, there] = [1, 2].map(|seed| SimulatedDisk::seeded(seed).file_length(16 << 10));
+    let store = open(&here, StoreOptions::new()).await;
+    let source = Source::new(&store);
+    for number in 0..120 {
+        append(&store.journal("a"), number).await.unwrap();
+    }
+    let mut copy = Copy::open(there.storage()).unwrap();
+    follow(&mut copy, &source).await.unwrap();
+    there.kill();
+    let files = there.contents().into_iter().map(|(file, _)| file);
+    let files: Vec<_> = files.filter(|file| file.as_str() != "standby").collect();
+    let newest = files.last().unwrap();
+    there.delete(newest);
+    there.delete(&files[files.len() - 2]);
+
+    // It has fetched only the first of the two lost files.
+    let mut copy = Copy::open(there.storage()).unwrap();
+    let before = copy.position();
+    while copy.position() == before {
+        step(&mut copy, &source).await;
+    }
+    let refused = StoreOptions::new().inline().open(there.storage()).await;
+    let message = refused.unwrap_err().to_string();
+    assert!(
+        message.contains(&format!("{newest} is missing")),
+        "{message}"
+    );
+
+    let mut copy = Copy::open(there.storage()).unwrap();
+    follow(&mut copy, &source).await.unwrap();
+    let successor = open(&there, StoreOptions::new()).await;
+    assert_eq!(
+        numbers(&successor.journal("a")).await,
+        Vec::from_iter(0..120)
+    );
+}

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use treewarden_persistence::backup::{
     BackupInfo, BackupReport, Checked, Drill, Look, Restored, Utc,
 };
-use treewarden_persistence::{Damage, History};
+use treewarden_persistence::{Damage, DamageKind, History};
 
 use super::{Ended, text};
 
@@ -50,6 +50,11 @@ fn damages(all: &[Damage]) -> Value {
             "offset": damage.offset,
             "position": damage.position,
             "what": damage.what,
+            "kind": match damage.kind {
+                DamageKind::Missing => "missing",
+                DamageKind::Truncated => "truncated",
+                _ => "corrupt",
+            },
         })
     };
     all.iter().map(one).collect()
@@ -124,7 +129,7 @@ pub(super) fn check(checked: &Checked, is_backup: bool) -> Answer {
     let mut text = String::new();
     for damage in &checked.damages {
         let _ = writeln!(text, "{damage}");
-        if let Some(position) = damage.position {
+        if let Some(position) = damage.position.filter(|position| *position > 0) {
             let _ = writeln!(
                 text,
                 "  what was written before position {position} is whole"

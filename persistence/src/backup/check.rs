@@ -1,15 +1,16 @@
 //! Reads a whole backup, and compares it with its checksums.
 
 use super::reading::Reading;
-use super::{Backup, BackupError, Checked, Progress, place};
-use crate::log::{Damage, file_of};
+use super::{Backup, BackupError, Checked, Progress, guard, place};
+use crate::log::{Damage, DamageKind, file_of};
 
 impl Backup {
     /// Reads every file, and compares it with its checksums. What is damaged is part of the result.
     ///
     /// # Errors
     ///
-    /// [`NoBackup`](BackupError::NoBackup), or that it cannot be read at all.
+    /// [`NoBackup`](BackupError::NoBackup), [`Internal`](BackupError::Internal), or that it cannot
+    /// be read at all.
     pub fn check(&mut self) -> Result<Checked, BackupError> {
         self.check_before(u64::MAX)
     }
@@ -17,8 +18,14 @@ impl Backup {
     /// The same for the segments before this one.
     pub(super) fn check_before(&mut self, segment: u64) -> Result<Checked, BackupError> {
         let found = place::find(&mut *self.storage)?;
-        let manifest = found.manifest.ok_or(BackupError::NoBackup)?;
         let mut checked = Checked::default();
+        let newest = found.newest_manifest();
+        let Some(manifest) = found.manifest.filter(|manifest| !manifest.cuts.is_empty()) else {
+            let what = "no manifest describes a finished backup, so nothing can be restored";
+            let file = newest.ok_or(BackupError::NoBackup)?;
+            checked.damages.push(Damage::in_file(file, 0, what));
+            return Ok(checked);
+        };
         checked.damages.extend(found.broken.map(|file| {
             let what = "it was never finished, or is damaged; the backup before it counts, and the next one mends it";
             Damage::in_file(file, 0, what)
@@ -27,10 +34,16 @@ impl Backup {
             reader: self.storage.reader(),
             manifest: &manifest,
         };
+        let mut is_internal = false;
         let segments = manifest.segments.iter();
         for kept in segments.filter(|kept| kept.segment < segment) {
             let header = reading.header(kept.segment);
-            let read = header.and_then(|header| reading.scan(kept, &header, |_| Some(())));
+            let read = header.and_then(|header| {
+                reading.scan(kept, &header, |found| {
+                    is_internal |= guard::names_internal_journal(found);
+                    Some(())
+                })
+            });
             match read {
                 Ok(()) => checked.bytes += kept.end.offset,
                 Err(BackupError::Damaged(damage)) => checked.damages.push(damage),
@@ -41,6 +54,19 @@ impl Backup {
                 file: file_of(kept.segment),
                 bytes: checked.bytes,
             });
+        }
+        if is_internal {
+            return Err(BackupError::Internal);
+        }
+        if checked.damages.is_empty()
+            && let Some(segment) = reading.first_missing()?
+        {
+            let damage = Damage::new(
+                segment,
+                0,
+                "it was never backed up, and later files build on it",
+            );
+            checked.damages.push(damage.of_kind(DamageKind::Missing));
         }
         checked.opens = checked.damages.is_empty();
         Ok(checked)

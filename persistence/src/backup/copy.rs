@@ -9,12 +9,13 @@ use super::manifest::{Cut, Kept, Manifest};
 use super::out::Out;
 use super::place::{self, Found};
 use super::plan::{self, Diverged, Step};
-use super::{BackupError, Progress};
+use super::reading::Reading;
+use super::{BackupError, Progress, guard};
 use crate::log::format::header::Header;
 use crate::log::scan::{self, Expected, ScanError, scan};
 use crate::log::source::Buffered;
-use crate::log::survey::{OnDamage, PIECE, Survey, damaged};
-use crate::log::{OpenError, file_of, now_ms};
+use crate::log::survey::{OnDamage, PIECE, Survey};
+use crate::log::{Damage, OpenError, file_of, now_ms};
 use crate::storage::closing::claim;
 use crate::storage::{Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind};
 
@@ -25,6 +26,18 @@ const LOOKS_MAX: usize = 1000;
 pub(crate) struct Source<'s> {
     pub(crate) reader: Arc<dyn Reader>,
     pub(crate) list: &'s mut dyn FnMut() -> Result<Vec<FileInfo>, StorageError>,
+    /// See [`Storage::is_replicated`].
+    pub(crate) is_replicated: bool,
+    pub(crate) end: SourceEnd,
+}
+
+/// What is known about the end of the log before it is copied.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum SourceEnd {
+    /// Everything before this position was durable, so the backup must contain it.
+    AtLeast(u64),
+    /// The files ended at this position when they were last read.
+    Exactly(u64),
 }
 
 /// What a backup did.
@@ -62,6 +75,11 @@ pub(crate) fn run(
     // Before anything is changed there.
     let found = place::find(storage)?;
     check(&found, newest, &headers)?;
+    if let Some(manifest) = &found.manifest {
+        let reader = storage.reader();
+        guard::check_files(manifest, &found.files, &headers)?;
+        guard::check_continues(&Reading { reader, manifest }, &headers, source.end)?;
+    }
     claim(storage, Epoch(0)).map_err(BackupError::Backup)?;
     // Another backup may have ended just now.
     let found = place::find(storage)?;
@@ -101,6 +119,7 @@ fn look(source: &mut Source<'_>) -> Result<Vec<Header>, BackupError> {
     for _ in 0..LOOKS_MAX {
         let files = (source.list)().map_err(BackupError::Store)?;
         let mut survey = Survey::new(source.reader.clone(), OnDamage::Refuse);
+        survey.is_replicated = source.is_replicated;
         let error = match survey.members(&files) {
             Ok(members) => return Ok(members.headers),
             Err(error) => error,
@@ -183,6 +202,15 @@ impl Copying<'_, '_> {
                 }
             });
         }
+        let reached = copied.last().map_or(0, |last| last.end.position);
+        if let SourceEnd::AtLeast(durable) = self.source.end
+            && reached < durable
+        {
+            let what = format!(
+                "its files end at position {reached}, but everything before {durable} was durable"
+            );
+            return Err(Stopped::Changed(BackupError::SourceLostData { what }));
+        }
         manifest.segments = plan::merge(manifest, &copied);
         Ok(())
     }
@@ -219,7 +247,7 @@ impl Copying<'_, '_> {
             take(last);
         }
         let end = scanned.map(|end| end.expected);
-        let end = end.map_err(|error| stopped(&file, header.segment, error));
+        let end = end.map_err(|error| stopped(&file, self.source.is_replicated, error));
         out.flush();
         let written = out.result.and_then(|()| {
             let length = end.as_ref().map_or(from.offset, |end| end.offset);
@@ -272,13 +300,24 @@ impl Copying<'_, '_> {
             files: manifest.segments.len(),
         };
         self.storage.sync().map_err(BackupError::Backup)?;
+        let reading = Reading {
+            reader: self.storage.reader(),
+            manifest: &manifest,
+        };
+        if let Some(segment) = reading.first_missing()? {
+            let what = format!(
+                "{} is missing, and later files build on it",
+                file_of(segment)
+            );
+            return Err(BackupError::SourceLostData { what });
+        }
         let published = self.found.publish(self.storage, manifest);
         published.map_err(BackupError::Backup)?;
         Ok(copied)
     }
 }
 
-fn stopped(file: &FileName, segment: u64, error: ScanError) -> Stopped {
+fn stopped(file: &FileName, is_replicated: bool, error: ScanError) -> Stopped {
     match error {
         ScanError::Storage(error) if error.kind == StorageErrorKind::NotFound => {
             Stopped::Changed(BackupError::Store(error))
@@ -287,8 +326,10 @@ fn stopped(file: &FileName, segment: u64, error: ScanError) -> Stopped {
         ScanError::Damaged { expected, .. } => {
             tracing::debug!(%file, offset = expected.offset, "looks damaged; reading it again");
             let what = "what was written there had been durable";
-            let damage = damaged(segment, expected.offset, Some(expected.position), what);
-            Stopped::Changed(BackupError::Open(damage))
+            let damage = Damage::in_file(file.clone(), expected.offset, what)
+                .at_position(Some(expected.position))
+                .served_by_replica(is_replicated);
+            Stopped::Changed(OpenError::Damaged(damage).into())
         }
     }
 }

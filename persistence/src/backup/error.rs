@@ -60,6 +60,15 @@ pub enum BackupError {
         /// Where, and how.
         what: String,
     },
+    /// The store has lost data that it had before, so a backup of it would be incomplete. The
+    /// backup was not changed.
+    SourceLostData {
+        /// What is missing.
+        what: String,
+    },
+    /// The store, or the store in the backup, is an [internal](crate::StoreOptions::internal) part
+    /// of one cluster node. It cannot restore the data of the cluster.
+    Internal,
 }
 
 impl BackupError {
@@ -76,7 +85,10 @@ impl BackupError {
             Self::Backup(error) | Self::Store(error) | Self::Open(OpenError::Storage(error)) => {
                 is_unreadable(error)
             }
-            Self::Open(OpenError::Damaged(_)) | Self::Damaged(_) | Self::Different { .. } => false,
+            Self::Open(OpenError::Damaged(_))
+            | Self::Damaged(_)
+            | Self::Different { .. }
+            | Self::SourceLostData { .. } => false,
             _ => true,
         }
     }
@@ -88,7 +100,9 @@ impl fmt::Display for BackupError {
             Self::Backup(error) => write!(f, "the backup: {error}"),
             Self::Store(error) => write!(f, "the store: {error}"),
             Self::Open(error) => error.fmt(f),
-            Self::NoStore => f.write_str("there is no store here: no file of a log was found"),
+            Self::NoStore => f.write_str(
+                "there is no store here: no file of a log was found. The directories of voters and of volume replicas are not stores",
+            ),
             Self::NoBackup => f.write_str("there is no backup here that was ever finished"),
             Self::NotEmpty { file } => write!(
                 f,
@@ -118,6 +132,15 @@ impl fmt::Display for BackupError {
             Self::Different { what } => {
                 write!(f, "what was restored differs from the backup: {what}")
             }
+            Self::SourceLostData { what } => write!(
+                f,
+                "the backup was refused and not changed, because the store has lost data: {what}. Restore the backup into a new \
+                 directory, or accept the loss and start another backup in a new directory"
+            ),
+            Self::Internal => f.write_str(
+                "this is the internal Raft log of one cluster node, and it cannot restore the data of the cluster. Back up each store on \
+                 the volumes from inside the service, with Store::backup",
+            ),
         }
     }
 }

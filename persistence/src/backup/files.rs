@@ -6,13 +6,15 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use super::place::list;
-use super::{Backup, BackupError, BackupReport, Progress, copy};
+use super::{Backup, BackupError, BackupReport, Progress, copy, guard};
 use crate::log::format::header::Header;
 use crate::log::index::Journal;
 use crate::log::read::{Batch, Cursor, read_snapshot};
 use crate::log::verify::{VerifyError, verify};
 use crate::log::view::View;
-use crate::log::{Damage, History, ReadError, Shared, StoreId, file_of};
+use crate::log::{
+    Damage, DamageKind, History, OpenError, RESTORING, ReadError, Shared, StoreId, file_of,
+};
 use crate::storage::{FileName, Files, Storage, StorageErrorKind};
 use crate::{Event, Snapshot};
 
@@ -102,8 +104,10 @@ impl StoreFiles {
     ///
     /// # Errors
     ///
-    /// See [`look`](Self::look).
+    /// Fails like [`look`](Self::look), and also for intact files that are not a usable store: an
+    /// unfinished restore, or an [internal](BackupError::Internal) store.
     pub fn check(&mut self, tell: &mut dyn FnMut(Progress)) -> Result<Checked, BackupError> {
+        self.refuse_unfinished()?;
         let mut look = self.look()?;
         let mut checked = Checked {
             opens: look.view.damages.is_empty(),
@@ -143,7 +147,20 @@ impl StoreFiles {
                 bytes: checked.bytes,
             });
         }
+        if checked.damages.is_empty() {
+            guard::refuse_internal(look.shared())?;
+        }
         Ok(checked)
+    }
+
+    fn refuse_unfinished(&mut self) -> Result<(), BackupError> {
+        let mut files = list(&mut *self.storage)
+            .map_err(BackupError::Store)?
+            .into_iter();
+        match files.find(|file| file.name.as_str() == RESTORING) {
+            Some(marker) => Err(OpenError::Unfinished { file: marker.name }.into()),
+            None => Ok(()),
+        }
     }
 
     fn is_gone(&mut self, file: &FileName) -> Result<bool, BackupError> {
@@ -157,10 +174,29 @@ impl StoreFiles {
     ///
     /// See [`BackupError`].
     pub fn backup(&mut self, to: impl Into<Backup>) -> Result<BackupReport, BackupError> {
+        self.refuse_unfinished()?;
+        let look = self.look()?;
+        guard::refuse_internal(look.shared())?;
+        let is_replicated = self.storage.is_replicated();
+        let end = match look.damages().first() {
+            None => copy::SourceEnd::Exactly(look.position()),
+            Some(damage) if is_replicated => {
+                return Err(OpenError::Damaged(damage.clone()).into());
+            }
+            // The backup may already have these bytes intact. If not, copying them fails.
+            Some(damage) if damage.kind == DamageKind::Corrupt => copy::SourceEnd::AtLeast(0),
+            Some(damage) => {
+                let what = damage.to_string();
+                return Err(BackupError::SourceLostData { what });
+            }
+        };
+        drop(look);
         let reader = self.storage.reader();
         to.into().take(&mut copy::Source {
             reader,
             list: &mut || list(&mut *self.storage),
+            is_replicated,
+            end,
         })
     }
 }

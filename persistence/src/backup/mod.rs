@@ -19,6 +19,7 @@
 //! | `plan` | what is copied, and whether a backup and a store belong together (pure) |
 //! | `moment` | up to where a backup is restored |
 //! | `place` | the files of a backup |
+//! | `guard` | refuses backups that would lose history or could not be restored |
 //! | `copy` | copies what is new |
 //! | `reading` | finds a moment in a backup, and what it needs |
 //! | `restore` | writes a store from a backup |
@@ -35,6 +36,7 @@ pub(crate) mod copy;
 mod drill;
 mod error;
 mod files;
+mod guard;
 mod manifest;
 mod moment;
 mod out;
@@ -305,10 +307,13 @@ impl Store {
         // Nothing has to be copied that the store deletes meanwhile, so it may as well wait; not for ever, though.
         let bytes: u64 = shared.index().finished().map(|(_, bytes)| bytes).sum();
         let _hold: Hold = self.hold(bytes.saturating_mul(2).max(1 << 30));
+        guard::refuse_internal(shared)?;
         let mut list = || Ok::<_, StorageError>(shared.files());
         backup.take(&mut copy::Source {
             reader: shared.reader.clone(),
             list: &mut list,
+            is_replicated: shared.is_replicated,
+            end: copy::SourceEnd::AtLeast(self.position()),
         })
     }
 }

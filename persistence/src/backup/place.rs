@@ -21,7 +21,7 @@ pub(super) struct Found {
     older: Option<(u64, Manifest)>,
     /// A newer one that is not whole: its backup was interrupted, or it is damaged.
     pub(super) broken: Option<FileName>,
-    files: Vec<FileInfo>,
+    pub(super) files: Vec<FileInfo>,
 }
 
 fn name_of(manifest: u64) -> FileName {
@@ -82,6 +82,12 @@ pub(super) fn find(storage: &mut dyn Storage) -> Result<Found, BackupError> {
 }
 
 impl Found {
+    /// Returns the name of the newest manifest, whether or not it is readable.
+    pub(super) fn newest_manifest(&self) -> Option<FileName> {
+        let mut names = self.files.iter().map(|file| &file.name);
+        names.rfind(|name| manifest_of(name).is_some()).cloned()
+    }
+
     /// A file that was there before anybody made a backup here.
     pub(super) fn stranger(&self) -> Option<&FileName> {
         let is_ours = |file: &&FileInfo| manifest_of(&file.name).is_some();

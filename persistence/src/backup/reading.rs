@@ -10,7 +10,7 @@ use crate::log::format::{ChecksumSeed, VERSION};
 use crate::log::scan::{Expected, Found, ScanError, frame_at, scan};
 use crate::log::source::{Buffered, Source as _};
 use crate::log::survey::{PIECE, start_of};
-use crate::log::{Damage, file_of};
+use crate::log::{Damage, DamageKind, file_of};
 use crate::storage::{Reader, StorageError, StorageErrorKind};
 
 /// Where the restored log ends.
@@ -131,6 +131,24 @@ impl Reading<'_> {
         Ok(members)
     }
 
+    /// Returns a segment that the newest moment needs and the manifest does not list.
+    pub(super) fn first_missing(&self) -> Result<Option<u64>, BackupError> {
+        let Some(&last) = self.manifest.segments.last() else {
+            return Ok(None);
+        };
+        let newest = self.header(last.segment)?;
+        let mut next = newest.previous;
+        while next >= newest.oldest.max(1) {
+            if self.manifest.find(next).is_none() {
+                // An entry of the last segment may have retired it.
+                let oldest = self.end(last, Moment::Newest)?.oldest;
+                return Ok((next >= oldest).then_some(next));
+            }
+            next = self.header(next)?.previous;
+        }
+        Ok(None)
+    }
+
     pub(super) fn header(&self, segment: u64) -> Result<Header, BackupError> {
         let file = file_of(segment);
         let mut source = Buffered::new(self.reader.clone(), file.clone(), header::LENGTH as usize);
@@ -216,9 +234,11 @@ fn seals(
 /// A file that the manifest lists has to be there.
 fn missing(segment: u64, error: StorageError) -> BackupError {
     match error.kind {
-        StorageErrorKind::NotFound => {
-            BackupError::Damaged(Damage::new(segment, 0, "the file is missing"))
-        }
+        StorageErrorKind::NotFound => BackupError::Damaged(listed_but_missing(segment)),
         _ => BackupError::Backup(error),
     }
+}
+
+pub(super) fn listed_but_missing(segment: u64) -> Damage {
+    Damage::new(segment, 0, "the manifest lists it").of_kind(DamageKind::Missing)
 }

@@ -9,7 +9,7 @@ use super::manifest::Kept;
 use super::out::Out;
 use super::place::{self, list};
 use super::reading::{End, Reading};
-use super::{BackupError, Moment, Progress};
+use super::{BackupError, Moment, Progress, guard};
 use crate::log::format::ChecksumSeed;
 use crate::log::format::entry::Entry;
 use crate::log::format::frame::{FrameBuilder, FrameHead};
@@ -146,7 +146,9 @@ impl Writing<'_> {
         let mut out = Out::new(self.storage, &file, 0, &mut self.buffer);
         out.put(0, &new.encode());
         let mut expected = start_of(&new);
+        let mut is_internal = false;
         backup.scan(kept, header, |found| {
+            is_internal |= guard::names_internal_journal(found);
             let left = limit.saturating_sub(expected.position);
             let left = left.min(found.head.count.into());
             let is_over = left == 0 && found.head.count > 0;
@@ -176,6 +178,9 @@ impl Writing<'_> {
             };
             Some(())
         })?;
+        if is_internal {
+            return Err(BackupError::Internal);
+        }
         out.flush();
         out.result.map_err(BackupError::Store)?;
         self.bytes += expected.offset;

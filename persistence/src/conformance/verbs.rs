@@ -1,7 +1,7 @@
 //! The verbs of a storage, without a store on top.
 
 use super::Open;
-use crate::storage::{Epoch, FileInfo, FileName, Storage, StorageErrorKind};
+use crate::storage::{DurableEnd, Epoch, FileInfo, FileName, Storage, StorageErrorKind};
 
 /// A case for the storage alone, and its name.
 type Case = (&'static str, fn(Open<'_>));
@@ -12,6 +12,7 @@ pub(super) const CASES: &[Case] = &[
     ("whoever claims last writes alone", fenced),
     ("a file is cut, written on, and removed", cut),
     ("a file is created once", created_once),
+    ("a high-water mark is one that was recorded", marked),
 ];
 
 fn name(name: &str) -> FileName {
@@ -112,4 +113,25 @@ fn created_once(open: Open<'_>) {
     storage.append(&file, 0, b"kept").expect("an append");
     storage.create(&file).expect_err("it exists");
     assert_eq!(read(&*storage, &file, 0, 4), b"kept");
+}
+
+fn marked(open: Open<'_>) {
+    let file = name("a");
+    let mut storage = open();
+    storage.claim(Epoch(0)).expect("a claim");
+    assert_eq!(storage.recorded_end().expect("it reads"), None);
+    storage.create(&file).expect("a new file");
+    let marks = [1, 2].map(|length| DurableEnd::new(file.clone(), length));
+    for mark in &marks {
+        storage
+            .append(&file, mark.length - 1, b"x")
+            .expect("an append");
+        storage.sync().expect("a sync");
+        storage.record_end(mark).expect("a mark");
+    }
+    assert_eq!(storage.list().expect("a list").len(), 1, "it is not listed");
+    drop(storage);
+    // A storage may keep no marks, and a mark may lag.
+    let found = open().recorded_end().expect("it reads");
+    assert!(found.is_none_or(|found| marks.contains(&found)));
 }

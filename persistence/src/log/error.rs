@@ -174,7 +174,7 @@ pub struct Damage {
     /// Whether the file is corrupt, truncated or missing.
     pub kind: DamageKind,
     /// Whether a replica served the bytes. The remedy depends on it.
-    pub(crate) is_replicated: bool,
+    is_replicated: bool,
 }
 
 /// How a file differs from what was written to it.
@@ -215,6 +215,13 @@ impl Damage {
 
     pub(crate) fn at_position(self, position: Option<u64>) -> Self {
         Self { position, ..self }
+    }
+
+    pub(crate) fn served_by_replica(self, is_replicated: bool) -> Self {
+        Self {
+            is_replicated,
+            ..self
+        }
     }
 
     /// Writes what an operator can do about a store with this damage.

@@ -56,7 +56,8 @@ pub(crate) fn check(files: &[FileInfo]) -> Result<(), OpenError> {
         if name.as_str() == RESTORING {
             return Err(OpenError::Unfinished { file: name.clone() });
         }
-        if name.as_str().starts_with(MANIFEST) {
+        let number = name.as_str().strip_prefix(MANIFEST);
+        if number.is_some_and(|number| number.parse::<u64>().is_ok()) {
             return Err(OpenError::Backup { file: name.clone() });
         }
     }

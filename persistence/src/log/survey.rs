@@ -211,15 +211,13 @@ impl Survey {
         if self.on_damage != OnDamage::EndThere {
             return Err(self.refusal(damage));
         }
-        self.damages.push(damage);
+        self.damages
+            .push(damage.served_by_replica(self.is_replicated));
         Ok(())
     }
 
-    pub(crate) fn refusal(&self, damage: Damage) -> OpenError {
-        OpenError::Damaged(Damage {
-            is_replicated: self.is_replicated,
-            ..damage
-        })
+    fn refusal(&self, damage: Damage) -> OpenError {
+        OpenError::Damaged(damage.served_by_replica(self.is_replicated))
     }
 
     /// Scans a segment from `start` on, with the rules for torn writes that fit the storage.
@@ -512,8 +510,4 @@ pub(crate) fn take_over(
         return Some(());
     }
     index.read(entry, segment, offset)
-}
-
-pub(crate) fn damaged(segment: u64, offset: u64, position: Option<u64>, what: &str) -> OpenError {
-    OpenError::Damaged(Damage::new(segment, offset, what).at_position(position))
 }

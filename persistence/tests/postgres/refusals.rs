@@ -4,7 +4,7 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 use std::time::{Duration, Instant};
 
 use treewarden_persistence::storage::{Postgres, StorageErrorKind};
-use treewarden_persistence::{OpenError, StoreOptions};
+use treewarden_persistence::{DamageKind, Expected, OpenError, StoreOptions};
 
 use super::open;
 use super::server::{PASSWORD, Server};
@@ -157,4 +157,32 @@ fn the_certificate_of_a_server_is_checked() {
     open(Postgres::at(&trusted));
     let other_name = trusted.replace("@localhost", "@127.0.0.1");
     refused(Postgres::at(other_name), &["127.0.0.1", "certificate"]);
+}
+
+#[test]
+fn tables_that_lost_their_newest_file_or_all_files_are_refused() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    for _ in 0..2 {
+        let store = open(server.storage("emptied"));
+        super::append(&store.journal("a"), Expected::Any, b"one").expect("an append");
+        store.close_blocking().expect("it closes");
+    }
+    let assert_refused = |kind| {
+        let opened = StoreOptions::new().open_blocking(server.storage("emptied"));
+        let Err(OpenError::Damaged(damage)) = opened else {
+            panic!("{opened:?}");
+        };
+        assert_eq!(
+            (damage.file.as_str(), damage.kind),
+            ("log-0000000002", kind)
+        );
+    };
+    // As after a pg_restore that was interrupted.
+    let newest = server.sql("SELECT max(number) FROM emptied.file");
+    server.sql(&format!("TRUNCATE emptied.bytes_{}", newest.trim()));
+    assert_refused(DamageKind::Truncated);
+    server.sql("TRUNCATE emptied.file");
+    assert_refused(DamageKind::Missing);
 }

@@ -44,10 +44,6 @@ impl Home {
             && self.here != self.recorded
     }
 
-    pub(super) fn was_settled(&self) -> bool {
-        !self.recorded.is_empty()
-    }
-
     pub(super) fn is_settled(&self) -> bool {
         self.here == self.recorded
     }

@@ -10,6 +10,7 @@
 //! | `right` | who may write |
 //! | `change` | what the verbs do in the tables |
 //! | `home` | whether the tables are a copy of others |
+//! | `end` | the high-water mark of the log |
 //! | `reading` | the same files for readers |
 //! | `known` | what readers remember |
 //!
@@ -22,6 +23,7 @@
 //! - Nothing depends on the session, so a pooler may give each transaction another connection.
 
 mod change;
+mod end;
 mod failure;
 mod home;
 mod known;
@@ -45,7 +47,9 @@ use self::reading::PostgresReader;
 use self::right::{Right, new_stamp};
 use self::schema::Schema;
 use self::server::Server;
-use super::{Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind};
+use super::{
+    DurableEnd, Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind,
+};
 
 /// How long a file is before the next one is begun.
 const LENGTH: u64 = 32 << 20;
@@ -83,6 +87,8 @@ pub struct Postgres {
     has_changed: bool,
     /// Where the files end that were created or changed here.
     ends: HashMap<FileName, u64>,
+    /// The file that the last recorded mark names.
+    marked: Option<FileName>,
 }
 
 /// Long reads must not hold up the writer.
@@ -109,6 +115,7 @@ impl Postgres {
             ended: None,
             has_changed: false,
             ends: HashMap::new(),
+            marked: None,
         }
     }
 
@@ -262,6 +269,7 @@ impl Storage for Postgres {
         self.ended = None;
         self.has_changed = false;
         self.ends.clear();
+        self.marked = None;
         Ok(Epoch(right.epoch as u64))
     }
 
@@ -350,8 +358,22 @@ impl Storage for Postgres {
         Ok(())
     }
 
-    fn was_settled(&self) -> bool {
-        self.home.was_settled()
+    /// Records only the first mark of each file, so that a commit stays one round trip.
+    fn record_end(&mut self, end: &DurableEnd) -> Result<(), StorageError> {
+        if self.marked.as_ref() == Some(&end.file) {
+            return Ok(());
+        }
+        let attempt = "record the end of the log";
+        let right = self.right(attempt)?;
+        // A failure is not retried with each commit.
+        self.marked = Some(end.file.clone());
+        let end = end.clone();
+        let recorded = self.request(right, move |change| end::record(change, end.clone()));
+        recorded.map_err(|failure| self.error(failure, attempt))
+    }
+
+    fn recorded_end(&mut self) -> Result<Option<DurableEnd>, StorageError> {
+        self.ask("read the end of the log", end::read)
     }
 
     fn reader(&self) -> Arc<dyn Reader> {

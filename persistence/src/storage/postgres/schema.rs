@@ -5,7 +5,7 @@
 //! | `store` | one row: the version of this layout, the epoch, the stamp, and where it belongs |
 //! | `file` | the name and the number of each file |
 //! | `bytes_<number>` | the bytes of one file, in rows that follow each other |
-//! | `bytes` | none: the tables of files are made like it |
+//! | `bytes` | the template for the tables of files. Its only row is the high-water mark of the log |
 //!
 //! Each file has a table of its own, so removing one gives its space back at once, and leaves nothing to vacuum.
 
