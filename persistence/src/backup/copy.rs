@@ -209,7 +209,14 @@ impl Copying<'_, '_> {
             let what = format!(
                 "its files end at position {reached}, but everything before {durable} was durable"
             );
-            return Err(Stopped::Changed(BackupError::SourceLostData { what }));
+            let error = match copied.last().filter(|_| self.source.is_replicated) {
+                Some(last) => {
+                    let damage = Damage::new(last.segment, last.end.offset, &what);
+                    OpenError::Damaged(damage.served_by_replica(true)).into()
+                }
+                None => BackupError::SourceLostData { what },
+            };
+            return Err(Stopped::Changed(error));
         }
         manifest.segments = plan::merge(manifest, &copied);
         Ok(())
