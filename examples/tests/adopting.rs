@@ -1,6 +1,5 @@
-//! What a program gains when its loops become children of a tree, and what docs/guides/embedding.md says of it.
+//! Tests the behavior that docs/guides/embedding.md describes, before and after supervision.
 
-use std::fs;
 use std::time::Duration;
 
 use tokio::net::TcpListener;
@@ -39,20 +38,4 @@ async fn loops_in_a_tree_outlive_an_outage_that_ends_those_on_tokio_alone() {
     // Every ten seconds but for a minute; after that within half a minute again.
     assert!((50..=56).contains(&read), "{read}");
     assert!(is_closed);
-}
-
-#[test]
-fn the_page_shows_both_programs_as_they_are() {
-    let root = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
-    let read = |file: &str| fs::read_to_string(format!("{root}/{file}")).expect("it is there");
-    let page = read("docs/guides/embedding.md");
-    for program in ["before", "after"] {
-        let source = read(&format!("examples/src/adopting/{program}.rs"));
-        let lines = source.lines().skip_while(|line| !line.contains(") -> "));
-        let body: Vec<_> = lines.skip(1).take_while(|line| *line != "}").collect();
-        assert!(body.len() > 5);
-        for line in body {
-            assert!(page.contains(line.trim()), "{program}: {line}");
-        }
-    }
 }

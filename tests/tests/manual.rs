@@ -1,4 +1,4 @@
-//! The manual fits the repository: links lead somewhere, the map has every module, and features are documented.
+//! Checks the documentation against the repository: links, code blocks, modules and features.
 
 use std::{
     collections::BTreeSet,
@@ -105,6 +105,60 @@ fn every_link_leads_to_a_file_and_a_heading_that_exist() {
         }
     }
     assert!(dead.is_empty(), "{dead:#?}");
+}
+
+/// Returns each Rust block of a page as its preceding line, its info string and its code.
+fn rust_blocks(page: &str) -> Vec<(&str, &str, Vec<&str>)> {
+    let mut blocks = Vec::new();
+    let (mut lines, mut previous) = (page.lines().map(str::trim), "");
+    while let Some(line) = lines.next() {
+        if let Some(info) = line.strip_prefix("```") {
+            let code = lines.by_ref().take_while(|line| *line != "```").collect();
+            if info.starts_with("rust") {
+                blocks.push((previous, info, code));
+            }
+        }
+        previous = line;
+    }
+    blocks
+}
+
+#[test]
+fn every_excerpt_in_the_book_matches_its_source_file() {
+    let (mut excerpts, mut stale) = (0, Vec::new());
+    for page in markdown_files(&root().join("docs")) {
+        for (marker, _, code) in rust_blocks(&read(&page)) {
+            let Some(file) = marker.strip_prefix("<!-- from: ") else {
+                continue;
+            };
+            let file = file.trim_end_matches(" -->");
+            let source = read(root().join(file));
+            let source: Vec<_> = source.lines().map(str::trim).collect();
+            excerpts += 1;
+            if !source.windows(code.len()).any(|lines| lines == code) {
+                stale.push(format!("{}: {file}", page.display()));
+            }
+        }
+    }
+    assert!(excerpts > 0, "no excerpt was found");
+    assert!(
+        stale.is_empty(),
+        "blocks differ from their files: {stale:#?}"
+    );
+}
+
+#[test]
+fn every_page_is_in_the_table_of_contents() {
+    let docs = root().join("docs");
+    let summary = read(docs.join("SUMMARY.md"));
+    let mut missing = markdown_files(&docs);
+    missing.retain(|page| {
+        let path = page.strip_prefix(&docs).unwrap().display().to_string();
+        path != "SUMMARY.md"
+            && !summary.contains(&format!("({})", path.replace('\\', "/")))
+            && !read(page).contains("Released programs still name this path")
+    });
+    assert!(missing.is_empty(), "not in SUMMARY.md: {missing:#?}");
 }
 
 #[test]

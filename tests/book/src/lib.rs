@@ -15,19 +15,28 @@ pages! {
     chaos: "operations/chaos.md",
     choosing_storage: "guides/choosing-storage.md",
     cluster: "guides/cluster.md",
+    configuration: "reference/configuration.md",
+    embedding: "guides/embedding.md",
+    http_and_grpc: "guides/http-and-grpc.md",
     introduction: "README.md",
+    kit: "guides/kit.md",
     outbox: "concepts/outbox.md",
+    overload: "concepts/overload.md",
     partitions: "concepts/partitions.md",
     persistence: "concepts/persistence.md",
     postgresql: "guides/postgresql.md",
     read_models: "concepts/read-models.md",
     regions: "concepts/regions.md",
     remote: "concepts/remote.md",
+    resilience: "concepts/resilience.md",
     standby: "concepts/standby.md",
+    supervision: "concepts/supervision.md",
+    testing: "guides/testing.md",
 }
 
-// The crate READMEs that contain Rust blocks.
+// The READMEs that contain Rust blocks.
 pages! {
+    readme: "../README.md",
     readme_cluster: "../cluster/README.md",
     readme_consensus: "../cluster/consensus/README.md",
     readme_macros: "../macros/README.md",
