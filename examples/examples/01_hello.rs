@@ -32,7 +32,7 @@ async fn main() -> Result<(), Failure> {
 
     let counter: ActorRef<Msg> = tree.actor("counter")?;
     counter.tell(Msg::Add(2)).await?;
-    counter.tell(Msg::Add(u64::MAX)).await?; // fails: the counter begins again from 0
+    counter.tell(Msg::Add(u64::MAX)).await?; // fails, so the counter restarts at 0
     counter.tell(Msg::Add(3)).await?;
     let total = counter.ask(Msg::Total).await?;
     println!("{total} in incarnation {}", counter.incarnation());
