@@ -6,6 +6,7 @@ use super::{Case, cases};
 pub(super) const CASES: &[Case] = cases![
     "a lease runs out, and the next owner gets a higher token" => run_out,
     "whoever asks again in time keeps a lease for longer than its ttl" => prolonged,
+    "a renewal with a shorter ttl does not cut the earlier grant short" => shortened,
     "whoever had a lease that ran out gets a higher token" => own,
 ];
 
@@ -36,6 +37,22 @@ async fn prolonged(bench: &Bench<'_>) -> Result<(), TooSlow> {
         bench.is_refused(&b, &name, kept).await?;
         last = kept;
     }
+    Ok(())
+}
+
+async fn shortened(bench: &Bench<'_>) -> Result<(), TooSlow> {
+    let (a, b) = (bench.asker("a"), bench.asker("b"));
+    let (name, ttl) = (bench.name("shortened"), bench.long_ttl());
+    let first = bench.ask(&a, &name, ttl).await.expect("a free lease");
+    bench.take(&a, &name).await;
+    // Some providers count the time from when a waiting owner first sees the renewal.
+    let at_once = bench.ask(&b, &name, bench.ttl).await;
+    bench.run_out().await;
+    let later = bench.ask(&b, &name, bench.ttl).await;
+    if first.since.elapsed() >= ttl {
+        return Err(TooSlow);
+    }
+    assert!(at_once.or(later).is_none(), "b gets what a still holds");
     Ok(())
 }
 

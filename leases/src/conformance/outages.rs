@@ -34,7 +34,7 @@ async fn away(bench: &Bench<'_>) -> Result<(), TooSlow> {
     let (a, b) = (bench.asker("a"), bench.asker("b"));
     let name = bench.name("away");
     // Long enough for a server to start.
-    let ttl = 60 * bench.ttl;
+    let ttl = bench.long_ttl();
     let first = bench.ask(&a, &name, ttl).await.expect("a free lease");
     let released = bench.name("released before");
     let before = bench.take(&a, &released).await;

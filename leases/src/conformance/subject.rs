@@ -9,6 +9,8 @@ use tokio::time::Instant;
 use treewarden_base::lease::{Lease, LeaseError, Token};
 use treewarden_base::random::fresh_seed;
 
+use crate::limits::TTL_MAX;
+
 /// Something that is still to happen.
 type Coming<'s, T> = Pin<Box<dyn Future<Output = T> + Send + 's>>;
 
@@ -19,6 +21,13 @@ pub trait Subject: Sync {
 
     /// A short time to live that the server grants as it is. The suite waits for its end a few times.
     fn ttl(&self) -> Duration;
+
+    /// Returns the longest TTL that the provider grants. It must refuse longer ones.
+    ///
+    /// The default is [`TTL_MAX`]. It should be at least six times [`ttl`](Self::ttl).
+    fn ttl_max(&self) -> Duration {
+        TTL_MAX
+    }
 
     /// How long after its end a lease may still be refused to others.
     fn slack(&self) -> Duration {
@@ -78,7 +87,13 @@ const PAUSE: Duration = Duration::from_millis(100);
 impl<'s> Bench<'s> {
     pub(super) fn new(subject: &'s dyn Subject, ttl: Duration) -> Self {
         let id = fresh_seed();
+        let ttl = ttl.min(subject.ttl_max());
         Self { subject, ttl, id }
+    }
+
+    /// Returns a TTL that outlasts a case.
+    pub(super) fn long_ttl(&self) -> Duration {
+        (60 * self.ttl).min(self.subject.ttl_max())
     }
 
     /// The name of a lease that only this case has.

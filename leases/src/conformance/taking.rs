@@ -8,7 +8,7 @@ use treewarden_base::lease::{LeaseError, Token};
 
 use super::subject::{Asker, Bench, TooSlow};
 use super::{Case, cases};
-use crate::limits::{NAME_MAX, OWNER_MAX, TTL_MAX};
+use crate::limits::{NAME_MAX, OWNER_MAX};
 
 pub(super) const CASES: &[Case] = cases![
     "a lease has one owner, who keeps its token" => kept,
@@ -153,7 +153,7 @@ async fn odd(bench: &Bench<'_>) -> Result<(), TooSlow> {
     let askers: Vec<Asker> = (0..names.len()).map(|at| bench.asker(&owner(at))).collect();
     let leases: Vec<String> = names.iter().map(|name| bench.name(name)).collect();
     // For long: there are many, and all have to be held at the end.
-    let (ttl, start) = (60 * bench.ttl, Instant::now());
+    let (ttl, start) = (bench.long_ttl(), Instant::now());
     let is_in_time = || match start.elapsed() < ttl {
         true => Ok(()),
         false => Err(TooSlow),
@@ -186,7 +186,11 @@ async fn refused(bench: &Bench<'_>) -> Result<(), TooSlow> {
         (&*name, &*long, bench.ttl),
         ("a\0b", "a", bench.ttl),
         (&*name, "a", Duration::ZERO),
-        (&*name, "a", TTL_MAX + Duration::from_nanos(1)),
+        (
+            &*name,
+            "a",
+            bench.subject.ttl_max() + Duration::from_nanos(1),
+        ),
     ] {
         let refused = client.acquire(name, owner, ttl).await;
         let Err(LeaseError::Unavailable { why }) = refused else {

@@ -6,8 +6,10 @@
 //! | | |
 //! |---|---|
 //! | least ttl | 10 s; shorter ones become 10 s |
-//! | after a crash | the next owner waits for the ttl, which Consul may double, and for the lock delay, which is another ttl, or a minute if that is shorter |
+//! | greatest ttl | 60 s; longer ones are refused. See [`TTL_MAX`] |
+//! | after a crash | the next owner waits for the ttl, which Consul may double, and for the lock delay, which is another ttl |
 //! | kept for longer than it was taken for | refused until it has run out |
+//! | lock delay | kept in the servers' memory: a server that restarts from a snapshot during the delay forgets it |
 //! | health checks | none: they would end a session before its ttl. The lock delay covers the agents that leave |
 //! | after a snapshot was restored | indexes fall. Raise them with [`Consul::tokens_from`] |
 //! | authentication | [`Access::token`] or [`Access::token_file`] |
@@ -30,8 +32,13 @@ use crate::settings::SettingError;
 
 /// Consul refuses sessions with less, in seconds.
 const TTL_MIN: u64 = 10;
-/// Consul refuses more, in seconds.
-const LOCK_DELAY_MAX: u64 = 60;
+
+/// The longest TTL that Consul can protect. A request for a longer one is refused.
+///
+/// Consul ends a session before its TTL when the session's agent leaves the cluster. The holder
+/// does not know that, so only the session's lock delay keeps other owners from taking the lease,
+/// and Consul limits that delay to 60 seconds.
+pub const TTL_MAX: Duration = Duration::from_secs(60);
 
 /// Grants leases that are kept in Consul.
 ///
@@ -61,8 +68,18 @@ impl Consul {
         access.secret.check_no_password("Consul")?;
         let agent = Agent(Http::new(access).map_err(SettingError::new)?);
         Ok(Self {
-            provider: Provider::new(Entries::new(agent)),
+            provider: Provider::new(Entries::new(agent)).checking_ttl(check_ttl),
         })
+    }
+}
+
+fn check_ttl(ttl: Duration) -> Result<(), String> {
+    match ttl <= TTL_MAX {
+        true => Ok(()),
+        false => Err(format!(
+            "a TTL of {ttl:?} is too long for Consul: its lock delay protects a lease for at most \
+             {TTL_MAX:?} after the holder's agent has left; use at most {TTL_MAX:?} and renew the lease"
+        )),
     }
 }
 
@@ -91,7 +108,7 @@ impl Exchange for Agent {
                 let body = json!({
                     "Name": "treewarden",
                     "TTL": format!("{seconds}s"),
-                    "LockDelay": format!("{}s", seconds.min(LOCK_DELAY_MAX)),
+                    "LockDelay": format!("{seconds}s"),
                     "Behavior": "delete",
                     "NodeChecks": [],
                 });

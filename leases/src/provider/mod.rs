@@ -70,6 +70,7 @@ pub(crate) trait Server: Debug + Send + Sync {
 pub(crate) struct Provider<S> {
     pub(crate) server: S,
     remembered: Mutex<Remembered>,
+    check_ttl: fn(Duration) -> Result<(), String>,
 }
 
 impl<S: Server> Provider<S> {
@@ -77,7 +78,14 @@ impl<S: Server> Provider<S> {
         Self {
             server,
             remembered: Mutex::default(),
+            check_ttl: |_| Ok(()),
         }
+    }
+
+    /// Refuses the TTLs that `check_ttl` rejects, before any request is sent.
+    #[cfg(feature = "consul")]
+    pub(crate) fn checking_ttl(self, check_ttl: fn(Duration) -> Result<(), String>) -> Self {
+        Self { check_ttl, ..self }
     }
 
     pub(crate) async fn acquire(
@@ -86,7 +94,8 @@ impl<S: Server> Provider<S> {
         owner: &str,
         ttl: Duration,
     ) -> Result<Token, LeaseError> {
-        limits::check(name, owner, ttl).map_err(|why| LeaseError::Unavailable { why })?;
+        let checked = (self.check_ttl)(ttl).and_then(|()| limits::check(name, owner, ttl));
+        checked.map_err(|why| LeaseError::Unavailable { why })?;
         let ask = Ask::new(name, owner, ttl, self.remembered.locked().highest(name));
         let mut tries = Tries::new(ask.time());
         let outcome = loop {

@@ -97,8 +97,9 @@ impl Acquire {
                 false => Next::Request(Request::Create),
             },
             Answer::Stored(Some(stored)) => {
-                let has_run_out = unchanged_for(&stored.version) >= stored.record.ttl;
-                self.write(stored, has_run_out)
+                let unchanged_for = unchanged_for(&stored.version);
+                let time_left = stored.record.ttl.saturating_sub(unchanged_for);
+                self.write(stored, time_left)
             }
             Answer::Created => Next::Request(Request::Read),
             Answer::Written(version) => {
@@ -112,7 +113,9 @@ impl Acquire {
         }
     }
 
-    fn write<V>(&mut self, stored: Stored<V>, has_run_out: bool) -> Next<V> {
+    /// `time_left` is the longest time for which the stored grant may still be valid.
+    fn write<V>(&mut self, stored: Stored<V>, time_left: Duration) -> Next<V> {
+        let has_run_out = time_left.is_zero();
         let Stored {
             record,
             version,
@@ -130,10 +133,15 @@ impl Acquire {
                 Token(highest.saturating_add(1))
             }
         };
+        // The owner may still rely on its earlier grant, so a renewal never shortens that.
+        let ttl = match record.owner {
+            Some(_) => self.ttl.max(time_left),
+            None => self.ttl,
+        };
         let record = Record {
             owner: Some(self.owner.clone()),
             token: self.token,
-            ttl: self.ttl,
+            ttl,
         };
         Next::Request(Request::Write { record, version })
     }

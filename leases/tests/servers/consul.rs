@@ -9,7 +9,7 @@ use tokio::time::Instant;
 use treewarden_base::lease::{Lease, LeaseError};
 use treewarden_leases::Access;
 use treewarden_leases::conformance::{self, Subject};
-use treewarden_leases::consul::Consul;
+use treewarden_leases::consul::{Consul, TTL_MAX};
 
 use crate::Coming;
 use crate::mock::{Answers, Asked, Mock, Said, with_moving_clock};
@@ -226,6 +226,10 @@ impl Subject for Mock<State> {
         TTL
     }
 
+    fn ttl_max(&self) -> Duration {
+        TTL_MAX
+    }
+
     fn slack(&self) -> Duration {
         // Sessions last twice as long, and then there is the lock delay.
         2 * TTL
@@ -269,6 +273,32 @@ async fn a_lease_is_free_at_once_when_it_is_given_back_and_late_when_its_session
         }
     }
     assert_eq!(leases.acquire("a", "me", TTL).await, Err(LeaseError::Held));
+}
+
+#[tokio::test(start_paused = true)]
+async fn granted_ttl_is_protected_when_the_session_ends_early() {
+    let mock = Mock::start(State::default(), None).await;
+    let leases = leases(mock.port);
+    with_moving_clock(async {
+        for seconds in [10, 60, 61, 120] {
+            let (name, ttl) = (seconds.to_string(), Duration::from_secs(seconds));
+            let asked = Instant::now();
+            match leases.acquire(&name, "me", ttl).await {
+                Err(LeaseError::Unavailable { why }) if seconds > 60 => {
+                    assert!(why.contains("use at most 60s"), "{why}");
+                }
+                granted => {
+                    granted.expect("a lease");
+                    let mut state = mock.state.lock().expect("no panic");
+                    let key = format!("treewarden/leases/{name}");
+                    let session = state.keys[&key].session.clone().expect("it is locked");
+                    state.end(&session, asked);
+                    assert!(state.delayed[&key] >= asked + ttl, "{ttl:?}");
+                }
+            }
+        }
+    })
+    .await;
 }
 
 #[tokio::test]
