@@ -171,7 +171,7 @@ impl Survey {
             Some(mark) => end::loss(mark, files, reached),
             None => (self.expects_log && newest.is_none()).then(|| end::total_loss(files)),
         };
-        let Some(loss) = loss else {
+        let Some(mut loss) = loss else {
             return Ok(());
         };
         let position = newest.map_or(0, |(_, end)| end.expected.position);
@@ -179,6 +179,9 @@ impl Survey {
             tracing::warn!(%loss, position, "accepted the loss of the end of the log, as requested");
             self.has_given_up = true;
             return Ok(());
+        }
+        if !is_usable {
+            loss.what += "; the remaining files are not a complete log without that data";
         }
         self.note(loss.at_position(is_usable.then_some(position)))
     }

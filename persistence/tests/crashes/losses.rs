@@ -6,7 +6,9 @@ use treewarden_persistence::storage::{
     Epoch, Fault, FileInfo, FileName, Operation, Reader, SimulatedDisk, SimulatedStorage, Storage,
     StorageError,
 };
-use treewarden_persistence::{Damage, DamageKind, OpenError, ReadError, Store, StoreOptions};
+use treewarden_persistence::{
+    Damage, DamageKind, Expected, NewEvent, OpenError, ReadError, Store, StoreOptions,
+};
 
 use super::{Callers, Random, StoreFiles, for_seeds, open, open_at_last, payloads, written};
 
@@ -281,4 +283,32 @@ fn a_prefix_of_a_replicated_append_is_dropped() {
         let lost: Result<Vec<_>, _> = lost.collect();
         assert_eq!(lost.expect("it reads").concat(), callers.last);
     });
+}
+
+#[test]
+fn a_loss_that_would_leave_gaps_in_journals_cannot_be_accepted() {
+    let disk = SimulatedDisk::seeded(1).file_length(16 << 10);
+    let store = open(disk.storage()).expect("it opens");
+    let event = [NewEvent::new("added", 1, &[7; 1000])];
+    let kept = store.journal("kept").append(Expected::Any, &event);
+    kept.wait().expect("it writes");
+    // Compaction moves the kept event into the newest file, and deletes the first file.
+    let (first, _) = newest(&disk);
+    while disk.contents()[0].0 == first {
+        let journal = store.journal("deleted");
+        let appended = journal.append(Expected::Any, &event).wait();
+        let deleted = journal.delete_to(appended.expect("it writes").sequence);
+        deleted.wait().expect("it writes");
+    }
+    disk.kill();
+    let (file, _) = newest(&disk);
+    // Only the frame that preceded the compaction remains.
+    disk.truncate(&file, HEADER + 1120);
+    let (damage, message) = refused(open(disk.storage()));
+    assert_eq!((damage.file, damage.position), (file, None));
+    assert!(message.contains("not a complete log"), "{message}");
+    for position in 0..=store.position() {
+        let options = StoreOptions::new().inline().give_up_from(position);
+        refused(options.open_blocking(disk.storage()));
+    }
 }
