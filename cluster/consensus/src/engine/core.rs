@@ -148,7 +148,7 @@ impl<R: AsyncRuntime> Core<R> {
             bounds,
         } = surroundings;
         timing.check().map_err(OpenError::Setting)?;
-        let kept = journal.kept().clone();
+        let mut kept = journal.kept().clone();
         let snapshot = match kept.snapshot.as_ref() {
             None => None,
             Some(snapshot) => {
@@ -158,6 +158,13 @@ impl<R: AsyncRuntime> Core<R> {
         };
         let image = snapshot.as_ref().map(|(image, _)| image.clone());
         let disk = run(journal)?;
+        if let Some(covered) = kept.covered().filter(|at| at.index >= kept.next_index()) {
+            // The voter crashed after it stored a leader's snapshot and before it purged its log.
+            // openraft repairs that only if the log does not end with a later term.
+            let purge = Change::Purge(covered);
+            kept.apply(purge.clone()).map_err(OpenError::Failed)?;
+            disk.write(purge, Box::new(|_| ()));
+        }
         let applied = Applied::new(image.unwrap_or_default(), clock.clone(), timing);
         let applied = Arc::new(applied);
         let links = Arc::new(Links {

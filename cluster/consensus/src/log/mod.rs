@@ -173,8 +173,10 @@ impl Kept {
                 }
             }
             Change::Purge(upto) => {
-                let covered = self.snapshot.as_ref().and_then(|snapshot| snapshot.last);
-                if covered.is_none_or(|covered| covered.index < upto.index) {
+                if self
+                    .covered()
+                    .is_none_or(|covered| covered.index < upto.index)
+                {
                     let upto = upto.index;
                     return Err(format!("entries up to {upto} go without a snapshot"));
                 }
@@ -187,9 +189,20 @@ impl Kept {
                 }
                 self.purged = self.purged.max(Some(upto));
             }
-            Change::Snapshot(snapshot) => self.snapshot = Some(snapshot),
+            Change::Snapshot(snapshot) => {
+                // Earlier releases could write a slowly built snapshot after a newer one.
+                let index = |last: Option<Position>| last.map(|last| last.index);
+                if index(snapshot.last) >= index(self.covered()) {
+                    self.snapshot = Some(snapshot);
+                }
+            }
         }
         Ok(())
+    }
+
+    /// Returns the last entry that the snapshot covers.
+    pub(crate) fn covered(&self) -> Option<Position> {
+        self.snapshot.as_ref().and_then(|snapshot| snapshot.last)
     }
 
     /// Of the entry that comes next.

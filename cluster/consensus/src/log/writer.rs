@@ -74,6 +74,24 @@ impl Disk {
     pub(crate) fn state(&self) -> &Arc<DiskState> {
         &self.state
     }
+
+    /// Returns a handle that first writes the changes that `before` returns for each change.
+    #[cfg(test)]
+    pub(crate) fn preceded_by(
+        self,
+        before: impl Fn(&Change) -> Vec<Change> + Send + Sync + 'static,
+    ) -> Self {
+        let state = self.state.clone();
+        let send = Arc::new(move |job| {
+            if let Job::Write(change, _) = &job {
+                for first in before(change) {
+                    self.write(first, Box::new(|_| ()));
+                }
+            }
+            (self.send)(job);
+        });
+        Self { send, state }
+    }
 }
 
 /// Writes groups of jobs.

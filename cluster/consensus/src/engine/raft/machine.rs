@@ -23,6 +23,15 @@ pub(crate) struct Machine {
     disk: Disk,
     /// The last one that is on the disk.
     snapshot: Arc<Mutex<Option<Snapshot>>>,
+    /// Held while a snapshot is written. openraft builds snapshots in a separate task, so a build
+    /// can finish during or after the installation of a newer snapshot.
+    writing: Arc<tokio::sync::Mutex<()>>,
+}
+
+/// Encodes and stores the state as it was when the snapshot was requested.
+pub(crate) struct SnapshotBuilder {
+    machine: Machine,
+    image: Image,
 }
 
 impl Machine {
@@ -39,20 +48,27 @@ impl Machine {
             applied,
             disk,
             snapshot: Arc::new(Mutex::new(snapshot)),
+            writing: Arc::default(),
         }
     }
 
-    /// Makes a snapshot durable. Nothing that it covers is removed before.
+    /// Makes a snapshot durable, unless a newer one already is. The entries that the newer
+    /// snapshot covers may have been purged, so an older one must never replace it.
     async fn keep(&self, meta: SnapshotMeta, bytes: SnapshotBytes) -> io::Result<Snapshot> {
-        let snapshot = log::Snapshot {
+        let stored = log::Snapshot {
             last: meta.last_log_id.as_ref().map(convert::position),
             bytes: bytes.clone(),
         };
-        write(&self.disk, Change::Snapshot(snapshot)).await?;
         let snapshot = Snapshot {
             meta,
             snapshot: bytes,
         };
+        let _writing = self.writing.lock().await;
+        let current = self.snapshot.locked().clone();
+        if current.is_some_and(|current| current.meta.last_log_id > snapshot.meta.last_log_id) {
+            return Ok(snapshot);
+        }
+        write(&self.disk, Change::Snapshot(stored)).await?;
         *self.snapshot.locked() = Some(snapshot.clone());
         Ok(snapshot)
     }
@@ -66,19 +82,18 @@ pub(crate) fn meta(image: &Image) -> SnapshotMeta {
     }
 }
 
-impl<R: AsyncRuntime> RaftSnapshotBuilder<Types<R>> for Machine {
+impl<R: AsyncRuntime> RaftSnapshotBuilder<Types<R>> for SnapshotBuilder {
     type SnapshotData = SnapshotBytes;
 
     async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
-        let image = self.applied.image();
-        let bytes = image.to_bytes().map_err(io::Error::other)?;
-        self.keep(meta(&image), Arc::new(bytes)).await
+        let bytes = self.image.to_bytes().map_err(io::Error::other)?;
+        self.machine.keep(meta(&self.image), Arc::new(bytes)).await
     }
 }
 
 impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for Machine {
     type SnapshotData = SnapshotBytes;
-    type SnapshotBuilder = Self;
+    type SnapshotBuilder = SnapshotBuilder;
 
     async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembership)> {
         let inner = self.applied.lock();
@@ -116,8 +131,11 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for Machine {
         Ok(())
     }
 
-    async fn get_snapshot_builder(&mut self) -> Self {
-        self.clone()
+    async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
+        SnapshotBuilder {
+            machine: self.clone(),
+            image: self.applied.image(),
+        }
     }
 
     async fn install_snapshot(

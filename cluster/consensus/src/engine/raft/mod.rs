@@ -17,6 +17,8 @@ pub(super) mod machine;
 pub(super) mod network;
 pub(super) mod piggyback;
 pub(super) mod store;
+#[cfg(test)]
+mod tests;
 pub(super) mod wire;
 
 use std::cmp::Ordering;

@@ -1,0 +1,122 @@
+//! The log and the state machine, tested through openraft's storage traits.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use openraft::StorageError;
+use openraft::storage::{RaftLogStorage, RaftSnapshotBuilder, RaftStateMachine};
+use openraft::testing::log::{StoreBuilder, Suite};
+use openraft_rt_tokio::TokioRuntime;
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::storage::SimulatedDisk;
+
+use super::machine::{Machine, meta};
+use super::store::LogStore;
+use super::{Types, convert};
+use crate::engine::Timing;
+use crate::engine::applied::{Applied, Image};
+use crate::log::{self, Change, Content, Disk, Entry, Journal, Kept, Position};
+
+type Config = Types<TokioRuntime>;
+
+fn open(disk: &SimulatedDisk) -> Journal {
+    Journal::open(Box::new(disk.storage()), 0).unwrap()
+}
+
+fn writer(disk: &SimulatedDisk) -> Disk {
+    let latency = || Duration::from_millis(1);
+    let (writer, task) = log::run_in_task(open(disk), tokio::time::sleep, latency);
+    tokio::spawn(task);
+    writer
+}
+
+fn stores(writer: &Disk) -> (LogStore, Machine, Arc<Applied>) {
+    let clock = Arc::new(|| Duration::ZERO);
+    let applied = Arc::new(Applied::new(Image::default(), clock, Timing::default()));
+    let machine = Machine::new(applied.clone(), writer.clone(), None);
+    let log = LogStore::new(&Kept::default(), writer.clone());
+    (log, machine, applied)
+}
+
+fn at(index: u64) -> Position {
+    Position {
+        term: 1,
+        leader: 1,
+        index,
+    }
+}
+
+/// The suite skips indexes and purges entries that no snapshot covers. Raft does neither, and the
+/// journal rejects both. Returns the writes that make `change` valid; the suite does not see them.
+fn missing_before(kept: &Kept, change: &Change) -> Vec<Change> {
+    let blank = |index| Entry {
+        at: at(index),
+        content: Content::Blank,
+    };
+    match change {
+        Change::Append(entries) => {
+            let skipped = kept.next_index()..entries[0].at.index;
+            vec![Change::Append(skipped.map(blank).collect())]
+        }
+        Change::Purge(upto) => vec![Change::Snapshot(log::Snapshot {
+            last: Some(*upto),
+            bytes: Arc::default(),
+        })],
+        _ => Vec::new(),
+    }
+}
+
+struct OnSimulatedDisk;
+
+impl StoreBuilder<Config, LogStore, Machine> for OnSimulatedDisk {
+    async fn build(&self) -> Result<((), LogStore, Machine), StorageError<Config>> {
+        let kept = Mutex::new(Kept::default());
+        let writer = writer(&SimulatedDisk::seeded(1)).preceded_by(move |change| {
+            let mut kept = kept.locked();
+            let missing = missing_before(&kept, change);
+            for change in missing.iter().chain([change]) {
+                kept.apply(change.clone()).unwrap();
+            }
+            missing
+        });
+        let (log, machine, _) = stores(&writer);
+        Ok(((), log, machine))
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_storage_suite_of_openraft_passes() {
+    Suite::test_all(OnSimulatedDisk).await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_slow_build_does_not_replace_an_installed_snapshot() {
+    for is_concurrent in [false, true] {
+        let disk = SimulatedDisk::seeded(1);
+        let writer = writer(&disk);
+        let (mut log, mut machine, applied) = stores(&writer);
+        applied.blank(at(3));
+        let mut builder = RaftStateMachine::<Config>::get_snapshot_builder(&mut machine).await;
+        let newer = Image {
+            last: Some(at(9)),
+            ..Image::default()
+        };
+        let (meta, bytes) = (meta(&newer), Arc::new(newer.to_bytes().unwrap()));
+        let install = RaftStateMachine::<Config>::install_snapshot(&mut machine, &meta, bytes);
+        let build = RaftSnapshotBuilder::<Config>::build_snapshot(&mut builder);
+        let (installed, built) = match is_concurrent {
+            true => tokio::join!(install, build),
+            false => (install.await, build.await),
+        };
+        installed.and(built).unwrap();
+        let purge = RaftLogStorage::<Config>::purge(&mut log, convert::log_id(at(9)));
+        purge.await.unwrap();
+
+        let current = RaftStateMachine::<Config>::get_current_snapshot(&mut machine).await;
+        assert_eq!(current.unwrap().unwrap().meta, meta);
+        writer.close().await;
+        let journal = open(&disk);
+        assert_eq!(journal.kept().covered(), Some(at(9)));
+        assert_eq!(journal.kept().purged, Some(at(9)));
+    }
+}
