@@ -267,6 +267,33 @@ async fn a_voter_is_replaced_in_one_step_and_the_new_one_knows_everything() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn the_leader_completes_a_replacement_that_was_interrupted() {
+    let cluster = Cluster::founded(3).await;
+    let (id, engine) = cluster.leader().await;
+    let lost = id % 3 + 1;
+    cluster.stop(lost).await;
+    cluster.start(4).await.unwrap();
+    let mut change = Box::pin(engine.change_voters(VoterChange {
+        add: BTreeMap::from([(VoterId(4), "v4".into())]),
+        remove: BTreeSet::from([VoterId(lost)]),
+    }));
+    std::future::poll_fn(|cx| match engine.status().is_changing {
+        true => std::task::Poll::Ready(()),
+        false => change.as_mut().poll(cx).map(|_| panic!("not interrupted")),
+    })
+    .await;
+    drop(change);
+
+    sleep(Duration::from_secs(2)).await;
+    let status = engine.status();
+    assert!(!status.is_changing && !status.voters.contains_key(&VoterId(lost)));
+    // In the joint configuration, this would be the second of the three old voters to fail.
+    let gone = (1..=3).find(|other| *other != lost && *other != id);
+    cluster.stop(gone.unwrap()).await;
+    engine.propose(put("k", "v")).await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_new_voter_that_does_not_answer_is_not_added() {
     let cluster = Cluster::founded(3).await;
     let (_, engine) = cluster.leader().await;

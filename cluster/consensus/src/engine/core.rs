@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::marker::PhantomData;
 use std::pin::pin;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use openraft::async_runtime::Select2;
@@ -96,6 +96,8 @@ pub(super) struct Parts<R: AsyncRuntime> {
     /// openraft has ended, whatever the reason.
     pub(super) has_ended: AtomicBool,
     pub(super) changing: tokio::sync::Mutex<()>,
+    /// The first commit index that this voter learned from a leader after it opened.
+    pub(super) catch_up_to: OnceLock<u64>,
 }
 
 /// openraft has one time for two things: a voter that has heard of a leader neither stands for election nor votes for another during a lease of
@@ -221,6 +223,7 @@ impl<R: AsyncRuntime> Core<R> {
             is_closed: AtomicBool::new(false),
             has_ended: AtomicBool::new(false),
             changing: tokio::sync::Mutex::new(()),
+            catch_up_to: OnceLock::new(),
         }));
         core.0.update_status();
         core.0.raft.run();
@@ -324,6 +327,12 @@ impl<R: AsyncRuntime> Core<R> {
     pub(crate) fn status(&self) -> Status {
         self.0.update_status();
         self.0.status.borrow().clone()
+    }
+
+    pub(crate) fn has_caught_up(&self) -> bool {
+        let applied = self.0.applied.lock().last.map(|last| last.index);
+        let target = self.0.catch_up_to.get();
+        target.is_some_and(|target| applied >= Some(*target))
     }
 
     pub(crate) fn status_changes(&self) -> watch::Receiver<Status> {

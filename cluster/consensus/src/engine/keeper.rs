@@ -26,6 +26,7 @@ pub(super) async fn keep<R: AsyncRuntime>(parts: Weak<Parts<R>>) {
     while let Some(parts) = parts.upgrade().filter(|parts| !parts.is_closed()) {
         parts.update_status();
         disk.look(&parts);
+        super::voters::complete_change(&parts);
         look_after_log(&mut log, &parts).await;
         let pause = expire(&parts).await;
         drop(parts);

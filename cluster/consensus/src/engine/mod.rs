@@ -13,6 +13,7 @@
 //! | the leader fails | another is elected, and gives every lease its full time again |
 //! | clocks run fast or slow | no two owners at a time, up to [`Timing::drift`] |
 //! | a disk fails | its voter ends, and says why; the others go on |
+//! | a log is damaged or shortened | its voter does not open; [replace](Engine::change_voters) it with one that has a new [`VoterId`] |
 //! | a disk is full | its voter waits for room; the others go on |
 //!
 //! # Files
@@ -85,6 +86,7 @@ use treewarden_base::random::fresh_seed;
 
 use self::core::{Core, LogBounds, Surroundings};
 pub use self::options::{Call, EngineOptions, PeerError, Peers, Timing, VoterId};
+pub(crate) use self::recover::recover_from;
 pub use self::recover::{Recovered, recover};
 pub use self::request::{Answer, Refusal, Request};
 pub use self::status::{NoMajority, Role, Status};
@@ -114,7 +116,12 @@ impl Engine {
             peers,
             timing,
             writes_in_task,
+            must_exist,
         } = options;
+        let open = move || match must_exist {
+            true => Journal::reopen(storage, me.0),
+            false => Journal::open(storage, me.0),
+        };
         let begun = Instant::now();
         let surroundings = Surroundings {
             me,
@@ -124,7 +131,7 @@ impl Engine {
             bounds: LogBounds::default(),
         };
         if writes_in_task {
-            let journal = Journal::open(storage, me.0)?;
+            let journal = open()?;
             let core = Core::open(surroundings, journal, |journal| {
                 let (disk, task) =
                     log::run_in_task(journal, tokio::time::sleep, || std::time::Duration::ZERO);
@@ -133,7 +140,7 @@ impl Engine {
             });
             return Ok(Self { core: core.await? });
         }
-        let opened = tokio::task::spawn_blocking(move || Journal::open(storage, me.0)).await;
+        let opened = tokio::task::spawn_blocking(open).await;
         let journal = opened.map_err(|error| OpenError::Failed(error.to_string()))??;
         let core = Core::open(surroundings, journal, |journal| {
             log::run_in_thread(journal).map_err(|error| OpenError::Failed(error.to_string()))
@@ -207,9 +214,28 @@ impl Engine {
         self.core.status_changes()
     }
 
+    /// Returns whether this voter has ever voted or stored an entry. Unlike the
+    /// [status](Self::status), the result is accurate as soon as the engine is open.
+    pub(crate) fn has_history(&self) -> bool {
+        self.core.parts().log.has_history()
+    }
+
+    /// Returns whether this voter has applied everything that was committed when it first heard
+    /// from a leader after it opened.
+    pub(crate) fn has_caught_up(&self) -> bool {
+        self.core.has_caught_up()
+    }
+
+    /// Returns whether a committed and completed membership change lists this voter.
+    pub(crate) fn is_confirmed_voter(&self) -> bool {
+        let (_, voters) = self.core.confirmed_voters().unwrap_or_default();
+        voters.contains(&self.core.parts().me.0)
+    }
+
     /// Changes the voters, on the leader: new ones follow until they know everything, then all changes take effect in one step.
     ///
-    /// Cancel safe in that the store stays whole; the change may take effect or not.
+    /// Cancel safe in that the store stays whole; the change may take effect or not. A leader completes
+    /// a change that was interrupted halfway.
     ///
     /// # Errors
     ///

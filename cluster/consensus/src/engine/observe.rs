@@ -9,7 +9,9 @@ use treewarden_base::sync::MutexExt;
 
 use super::contacts::Situation;
 use super::core::Parts;
+use super::raft::convert;
 use super::{NoMajority, Role, Status, VoterId};
+use crate::log::{Position, Vote};
 
 impl<R: AsyncRuntime> Parts<R> {
     /// Since when there has been no majority, as of the last look.
@@ -20,6 +22,15 @@ impl<R: AsyncRuntime> Parts<R> {
             since: now.saturating_sub(since),
             waiting_for: silent.to_vec(),
         })
+    }
+
+    /// Records how far this voter must get to count as caught up. A leader's commit index is only
+    /// known to be current once it points at an entry of the leader's own term.
+    pub(super) fn note_commit(&self, leader: Vote, committed: Option<Position>) {
+        let is_own = |at: &Position| (at.term, at.leader) == (leader.term, leader.candidate);
+        if let Some(committed) = committed.filter(is_own) {
+            self.catch_up_to.get_or_init(|| committed.index);
+        }
     }
 
     /// Looks at everything anew, and tells whoever watches.
@@ -53,6 +64,10 @@ impl<R: AsyncRuntime> Parts<R> {
         if no_majority.is_some() && !was_lost {
             self.lost.notify_waiters();
         }
+        let applied = self.applied.lock().last;
+        if metrics.state == ServerState::Leader {
+            self.note_commit(convert::to_vote(&metrics.vote), applied);
+        }
         let status = Status {
             me: self.me,
             role: match metrics.state {
@@ -69,7 +84,7 @@ impl<R: AsyncRuntime> Parts<R> {
             is_changing: voters.len() > 1,
             voters: named(voters.into_iter().flatten().collect()),
             learners: named(membership.learner_ids().collect()),
-            applied: self.applied.lock().last.map_or(0, |last| last.index + 1),
+            applied: applied.map_or(0, |last| last.index + 1),
             no_majority,
             disk: failed.or_else(|| disk.is_full().then(|| "the disk is full".into())),
         };

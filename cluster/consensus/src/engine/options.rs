@@ -114,6 +114,7 @@ pub struct EngineOptions {
     pub(super) peers: Arc<dyn Peers>,
     pub(super) timing: Timing,
     pub(super) writes_in_task: bool,
+    pub(super) must_exist: bool,
 }
 
 impl EngineOptions {
@@ -125,6 +126,7 @@ impl EngineOptions {
             peers,
             timing: Timing::default(),
             writes_in_task: false,
+            must_exist: false,
         }
     }
 
@@ -132,6 +134,17 @@ impl EngineOptions {
     #[must_use]
     pub fn timing(mut self, timing: Timing) -> Self {
         self.timing = timing;
+        self
+    }
+
+    /// Sets whether the storage must already hold this voter's log. The default is `false`.
+    ///
+    /// Set it for every start after the first. Opening then fails with
+    /// [`OpenError::Damaged`](super::OpenError::Damaged) if the whole log is gone, instead of
+    /// starting a voter that has forgotten its entries and votes.
+    #[must_use]
+    pub fn must_exist(mut self, must_exist: bool) -> Self {
+        self.must_exist = must_exist;
         self
     }
 

@@ -79,7 +79,11 @@ impl<R: AsyncRuntime> Parts<R> {
                     leader_commit: committed.map(convert::log_id),
                 };
                 let response = self.raft.append_entries(request).await;
-                Ok(match response.map_err(|error| error.to_string())? {
+                let response = response.map_err(|error| error.to_string())?;
+                if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
+                    self.note_commit(vote, committed);
+                }
+                Ok(match response {
                     AppendEntriesResponse::Success => Reply::Appended,
                     AppendEntriesResponse::PartialSuccess(last) => {
                         Reply::AppendedUpTo(last.as_ref().map(convert::position))

@@ -7,7 +7,7 @@ use treewarden_persistence::storage::Storage;
 
 use super::applied::Image;
 use super::{OpenError, VoterId};
-use crate::log::{self, Content, Journal, Kept, Member, Membership};
+use crate::log::{self, Content, Journal, Kept, Member, Membership, Salvaged};
 
 /// By how much the base of the tokens is raised: more than the lost voters can have granted after the survivor heard of them last.
 const TOKENS_ABOVE: u64 = 1 << 32;
@@ -39,12 +39,26 @@ pub struct Recovered {
 ///
 /// See [`OpenError`]. Nothing was changed that matters: `new` can be emptied and used again.
 pub fn recover(
-    old: impl Storage,
+    mut old: impl Storage,
     new: impl Storage,
     me: VoterId,
     name: &str,
 ) -> Result<Recovered, OpenError> {
-    let kept = log::read(&mut (Box::new(old) as Box<dyn Storage>))?;
+    let Salvaged { kept, damage } = log::salvage(&mut old)?;
+    match (damage, kept) {
+        (Some(damage), _) => Err(damage),
+        (None, None) => Err(OpenError::Failed("there are no files of a voter".into())),
+        (None, Some(kept)) => recover_from(kept, new, me, name),
+    }
+}
+
+/// Like [`recover`], for a log that has been read.
+pub(crate) fn recover_from(
+    kept: Kept,
+    new: impl Storage,
+    me: VoterId,
+    name: &str,
+) -> Result<Recovered, OpenError> {
     let mut image = match &kept.snapshot {
         Some(snapshot) => Image::from_bytes(&snapshot.bytes).map_err(OpenError::Failed)?,
         None => Image::default(),

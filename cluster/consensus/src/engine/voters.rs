@@ -1,10 +1,12 @@
 //! Changes who the voters are.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
+use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ClientWriteError, RaftError};
-use openraft::{AsyncRuntime, ChangeMembers};
+use openraft::{AsyncRuntime, ChangeMembers, ServerState};
 use serde::{Deserialize, Serialize};
 
 use super::core::{Core, Parts};
@@ -65,6 +67,41 @@ impl<R: AsyncRuntime> Core<R> {
         changed.map_err(|error| parts.change_refused(error))?;
         Ok(())
     }
+
+    /// Returns the applied set of voters and the index of the entry that set it. Returns `None`
+    /// before the first such entry, and halfway through a change.
+    pub(crate) fn confirmed_voters(&self) -> Option<(u64, BTreeSet<u64>)> {
+        let (at, membership) = &self.parts().applied.lock().membership;
+        match &membership.voters[..] {
+            [voters] => Some(((*at)?.index, voters.clone())),
+            _ => None,
+        }
+    }
+}
+
+/// Completes a change that was interrupted in its joint configuration, if this voter leads.
+///
+/// openraft leaves the second step to the caller, which may have crashed or lost its leadership.
+/// Until that step, every commit also needs a majority of the old voters, one of which is usually
+/// gone.
+pub(super) fn complete_change<R: AsyncRuntime>(parts: &Arc<Parts<R>>) {
+    let server = parts.raft.server_metrics().borrow_watched().clone();
+    let membership = &server.membership_config;
+    let is_halfway = membership.membership().get_joint_config().len() > 1
+        && membership.log_id() == server.committed_membership_config.log_id();
+    if server.state != ServerState::Leader || !is_halfway {
+        return;
+    }
+    let parts = parts.clone();
+    drop(R::spawn(async move {
+        let Ok(_only) = parts.changing.try_lock() else {
+            return;
+        };
+        let nothing = ChangeMembers::AddVoterIds(BTreeSet::new());
+        let completed = parts.raft.change_membership(nothing, false);
+        // After a failure, the keeper of the next leader tries again.
+        let _ = R::timeout(parts.timing().election.1, completed).await;
+    }));
 }
 
 fn refused(why: impl Into<String>) -> Refusal {

@@ -3,10 +3,11 @@
 use std::fmt;
 
 use treewarden_persistence::storage::{
-    Epoch, FileName, Reader, Storage, StorageError, StorageErrorKind,
+    DurableEnd, FileName, Storage, StorageError, StorageErrorKind,
 };
 
-use super::format::{self, Head, HeadOf, VERSION};
+use super::format::{self, HeadOf, VERSION};
+use super::scan::{Scan, file_of, scan};
 use super::{Change, Kept};
 
 /// Another file begins when the present one is this many times as long as what its first frame held.
@@ -52,8 +53,8 @@ impl fmt::Display for OpenError {
         match self {
             Self::Damaged { file, offset, why } => write!(
                 f,
-                "{file} is damaged at byte {offset}: {why}. This voter may have forgotten what it promised to others: replace it by a new one with an \
-                 empty directory"
+                "{file} is damaged at byte {offset}: {why}; this voter may have lost entries or \
+                 votes that it acknowledged, so a new voter must replace it"
             ),
             Self::OtherVoter { found, expected } => write!(
                 f,
@@ -98,10 +99,19 @@ pub(crate) struct Journal {
 }
 
 impl Journal {
-    /// Reads what is there and begins another file with it.
+    /// Reads the log, or creates an empty one, and continues it in a new file.
     pub(crate) fn open(mut storage: Box<dyn Storage>, voter: u64) -> Result<Self, OpenError> {
-        storage.claim(Epoch(0))?;
-        let found = find(&mut storage)?;
+        let found = scan(&mut storage)?.intact()?;
+        Self::resume(storage, voter, found)
+    }
+
+    /// Like [`open`](Self::open), for a log that is known to exist. Its absence is damage.
+    pub(crate) fn reopen(mut storage: Box<dyn Storage>, voter: u64) -> Result<Self, OpenError> {
+        let found = scan(&mut storage)?.required().intact()?;
+        Self::resume(storage, voter, found)
+    }
+
+    fn resume(storage: Box<dyn Storage>, voter: u64, found: Scan) -> Result<Self, OpenError> {
         let (kept, frame) = match found.read {
             None => (Kept::default(), 1),
             Some(read) if read.voter != voter => {
@@ -121,8 +131,7 @@ impl Journal {
         voter: u64,
         kept: Kept,
     ) -> Result<Self, OpenError> {
-        storage.claim(Epoch(0))?;
-        let found = find(&mut storage)?;
+        let found = scan(&mut storage)?.intact()?;
         if found.read.is_some() {
             return Err(OpenError::Failed(
                 "there are files of a voter already".into(),
@@ -201,7 +210,15 @@ impl Journal {
         self.append()?;
         self.storage.sync()?;
         (self.synced, self.frame) = (self.frame, self.frame + 1);
-        Ok(())
+        self.record_end()
+    }
+
+    /// Records how far the log is synced, so that the next start notices if that part is gone.
+    fn record_end(&mut self) -> Result<(), StorageError> {
+        let end = DurableEnd::new(self.file.clone(), self.offset);
+        // The frame is durable. A `Full` error would make the caller write it a second time.
+        let recorded = self.storage.record_end(&end);
+        recorded.map_err(|error| self.unwritable(&error))
     }
 
     /// Writes a frame without content: it proves the one before, so that damage to that one is not taken for a torn write. It needs no sync.
@@ -255,117 +272,12 @@ impl Journal {
         self.full_at = length.max(GROWTH * self.offset);
         // Before any older file goes: a first frame that is damaged must not look like one that was never finished.
         self.prove()?;
-        self.storage.sync()
+        self.storage.sync()?;
+        self.record_end()
     }
 
     fn unwritable(&self, why: &dyn fmt::Display) -> StorageError {
         let attempt = format!("write frame {} of {}: {why}", self.frame, self.file);
         StorageError::new(StorageErrorKind::Failed, attempt)
     }
-}
-
-/// What a voter that has ended has kept. The files stay as they are.
-pub(crate) fn read(storage: &mut Box<dyn Storage>) -> Result<Kept, OpenError> {
-    // Whoever uses them is not disturbed, and this fails.
-    storage.claim(Epoch(0))?;
-    match find(storage)?.read {
-        Some(read) => Ok(read.kept),
-        None => Err(OpenError::Failed("there are no files of a voter".into())),
-    }
-}
-
-struct Found {
-    /// Oldest first.
-    files: Vec<(u64, FileName)>,
-    /// What the last whole one holds.
-    read: Option<Read>,
-}
-
-fn find(storage: &mut Box<dyn Storage>) -> Result<Found, OpenError> {
-    let mut files: Vec<(u64, FileName)> = storage
-        .list()?
-        .into_iter()
-        .filter_map(|info| Some((number_of(&info.name)?, info.name)))
-        .collect();
-    files.sort();
-    let reader = storage.reader();
-    for (_, file) in files.iter().rev() {
-        if let Some(read) = read_file(&*reader, file)? {
-            let read = Some(read);
-            return Ok(Found { files, read });
-        }
-    }
-    Ok(Found { files, read: None })
-}
-
-struct Read {
-    voter: u64,
-    kept: Kept,
-    /// Of the next frame.
-    next: u64,
-}
-
-/// Reads a file; `None` if it was still being created, and nobody has built on it.
-fn read_file(reader: &dyn Reader, file: &FileName) -> Result<Option<Read>, OpenError> {
-    let bytes = read_all(reader, file)?;
-    let damaged = |offset: usize, why: &dyn fmt::Display| OpenError::Damaged {
-        file: file.to_string(),
-        offset: offset as u64,
-        why: why.to_string(),
-    };
-    let Some(first) = format::frame_at(&bytes, 0) else {
-        return match format::is_proven(&bytes, 0, 1) {
-            true => Err(damaged(0, &"its first frame is not as it was written")),
-            false => Ok(None),
-        };
-    };
-    let (version, _) =
-        postcard::take_from_bytes::<u32>(first.content).map_err(|error| damaged(0, &error))?;
-    if version > VERSION {
-        return Err(OpenError::Newer {
-            found: version,
-            known: VERSION,
-        });
-    }
-    let head: Head = postcard::from_bytes(first.content).map_err(|error| damaged(0, &error))?;
-    let (mut kept, mut next, mut offset) = (head.kept, first.number + 1, first.end);
-    while let Some(frame) = format::frame_at(&bytes, offset).filter(|frame| frame.number == next) {
-        let changes = format::changes(frame.content).map_err(|error| damaged(offset, &error))?;
-        for change in changes {
-            kept.apply(change).map_err(|why| damaged(offset, &why))?;
-        }
-        (next, offset) = (next + 1, frame.end);
-    }
-    if format::is_proven(&bytes, offset, next) {
-        let why = format!("frame {next} is not as it was written, and later ones are there");
-        return Err(damaged(offset, &why));
-    }
-    Ok(Some(Read {
-        voter: head.voter,
-        kept,
-        next,
-    }))
-}
-
-fn read_all(reader: &dyn Reader, file: &FileName) -> Result<Vec<u8>, StorageError> {
-    const PIECE: usize = 1 << 20;
-    let mut bytes = Vec::new();
-    loop {
-        let start = bytes.len();
-        bytes.resize(start + PIECE, 0);
-        let read = reader.read(file, start as u64, &mut bytes[start..])?;
-        bytes.truncate(start + read);
-        if read < PIECE {
-            return Ok(bytes);
-        }
-    }
-}
-
-fn file_of(number: u64) -> FileName {
-    FileName::new(&format!("raft-{number:010}")).expect("only letters and digits")
-}
-
-fn number_of(file: &FileName) -> Option<u64> {
-    let number = file.as_str().strip_prefix("raft-")?.parse().ok()?;
-    (file_of(number) == *file).then_some(number)
 }

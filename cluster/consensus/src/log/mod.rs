@@ -5,6 +5,7 @@
 //! | `mod` | what is kept, and how changes change it (pure) |
 //! | `format` | frames: how changes are written, and which of the bytes on a disk are valid (pure) |
 //! | `journal` | the file on a [`Storage`](treewarden_persistence::storage::Storage): opening, writing, beginning another one |
+//! | `scan` | reads the files at startup, and tells damage from a torn write |
 //! | `writer` | the thread, or the task, that writes; everybody who waits shares one sync |
 //!
 //! Rules:
@@ -15,9 +16,12 @@
 //! - Each opening begins another file: what a process that was killed had written, but not synced, is written and synced anew before anybody builds
 //!   on it.
 //! - Entries go only when a snapshot that covers them has been synced.
+//! - After each sync, and before the write is acknowledged, the end of the log is recorded outside
+//!   the file. A log that ends before that mark is damaged.
 
 mod format;
 mod journal;
+mod scan;
 #[cfg(test)]
 mod tests;
 mod writer;
@@ -27,8 +31,9 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+pub(crate) use self::journal::Journal;
 pub use self::journal::OpenError;
-pub(crate) use self::journal::{Journal, read};
+pub(crate) use self::scan::{Salvaged, salvage};
 pub(crate) use self::writer::{Disk, run_in_task, run_in_thread};
 use crate::state::Command;
 
@@ -203,6 +208,12 @@ impl Kept {
     /// Returns the last entry that the snapshot covers.
     pub(crate) fn covered(&self) -> Option<Position> {
         self.snapshot.as_ref().and_then(|snapshot| snapshot.last)
+    }
+
+    /// Returns the last entry in the log or the snapshot.
+    pub(crate) fn last(&self) -> Option<Position> {
+        let last = self.entries.back().map(|entry| entry.at);
+        last.max(self.covered())
     }
 
     /// Of the entry that comes next.

@@ -1,7 +1,9 @@
 use std::sync::Arc;
 
 use treewarden_base::random::Random;
-use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
+use treewarden_persistence::storage::{
+    DurableEnd, Epoch, Fault, FileName, Operation, SimulatedDisk, Storage,
+};
 
 use super::*;
 
@@ -121,6 +123,109 @@ fn damage_to_what_was_acknowledged_is_never_taken_for_a_torn_write() {
         }
     }
     assert!(found > 150, "{found}");
+}
+
+/// Returns a disk with five acknowledged entries, the last of which no later frame proves.
+fn disk_with_entries() -> (SimulatedDisk, FileName, u64) {
+    let disk = SimulatedDisk::seeded(1).file_length(8 << 10);
+    let mut journal = open(&disk).unwrap();
+    for index in 0..5 {
+        let changes = vec![Change::Append(vec![entry(1, index, 20)])];
+        journal.write(changes).unwrap();
+    }
+    let end = disk.storage().recorded_end().unwrap().unwrap();
+    (disk, end.file, end.length)
+}
+
+fn assert_damaged(disk: &SimulatedDisk, expected: &str) {
+    let before = disk.contents();
+    match open(disk).map(drop) {
+        Err(error @ OpenError::Damaged { .. }) => {
+            assert!(error.to_string().contains(expected), "{error}");
+        }
+        other => panic!("{other:?}"),
+    }
+    assert_eq!(disk.contents(), before);
+}
+
+#[test]
+fn a_log_that_is_shortened_or_flipped_at_any_byte_is_refused() {
+    let (_, file, length) = disk_with_entries();
+    for offset in 0..length {
+        let (disk, ..) = disk_with_entries();
+        disk.truncate(&file, offset);
+        assert_damaged(&disk, file.as_str());
+        let (disk, ..) = disk_with_entries();
+        disk.flip(&file, offset, 1);
+        assert_damaged(&disk, file.as_str());
+    }
+}
+
+#[test]
+fn a_missing_newest_file_is_refused_although_an_older_one_remains() {
+    let (disk, older, _) = disk_with_entries();
+    let (_, bytes) = disk.contents().pop().unwrap();
+    drop(open(&disk).unwrap());
+    let (newest, _) = disk.contents().pop().unwrap();
+    disk.delete(&newest);
+    disk.put(older, bytes);
+    assert_damaged(
+        &disk,
+        "raft-0000000002 is damaged at byte 0: the file is missing",
+    );
+}
+
+#[test]
+fn a_log_that_vanished_with_its_mark_is_refused_if_it_must_exist() {
+    let (disk, file, _) = disk_with_entries();
+    disk.delete(&file);
+    disk.delete_end();
+    let reopened = Journal::reopen(Box::new(disk.storage()), 7).map(drop);
+    assert!(matches!(reopened, Err(OpenError::Damaged { .. })));
+}
+
+#[test]
+fn a_mark_that_an_earlier_release_left_behind_is_no_damage() {
+    let (disk, file, length) = disk_with_entries();
+    // That release continues the log in a new, shorter file and does not update the mark.
+    let mut journal = open(&disk).unwrap();
+    journal.write(vec![Change::Truncate(None)]).unwrap();
+    drop(open(&disk).unwrap());
+    let mut storage = disk.storage();
+    storage.claim(Epoch(0)).unwrap();
+    storage.record_end(&DurableEnd::new(file, length)).unwrap();
+    assert_eq!(open(&disk).unwrap().kept().next_index(), 0);
+}
+
+fn snapshot(index: u64) -> Snapshot {
+    Snapshot {
+        last: Some(at(1, index)),
+        bytes: Arc::default(),
+    }
+}
+
+#[test]
+fn an_older_snapshot_that_an_earlier_release_wrote_last_is_ignored() {
+    let disk = SimulatedDisk::seeded(1);
+    let changes = vec![
+        Change::Snapshot(snapshot(9)),
+        Change::Snapshot(snapshot(3)),
+        Change::Purge(at(1, 9)),
+    ];
+    open(&disk).unwrap().write(changes).unwrap();
+    assert_eq!(open(&disk).unwrap().kept().covered(), Some(at(1, 9)));
+}
+
+#[test]
+fn a_gap_between_the_snapshot_and_the_log_is_refused() {
+    let disk = SimulatedDisk::seeded(1);
+    let kept = Kept {
+        purged: Some(at(1, 9)),
+        snapshot: Some(snapshot(3)),
+        ..Kept::default()
+    };
+    Journal::create(Box::new(disk.storage()), 7, kept).unwrap();
+    assert_damaged(&disk, "does not cover");
 }
 
 #[test]

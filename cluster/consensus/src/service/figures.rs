@@ -1,21 +1,26 @@
 //! Metrics of a voter: read when somebody asks.
 
 use std::sync::Arc;
+use std::time::Duration;
 
+use treewarden_base::sync::MutexExt;
 use treewarden_runtime::MetricFamily;
 
 use super::handle::Consensus;
 use crate::engine::Role;
 
+/// How long damage is still reported after the recovery, which usually ends before the first scrape.
+const DAMAGE_REPORTED_FOR: Duration = Duration::from_secs(60 * 60);
+
 /// Shows them for as long as the part exists.
 pub(super) fn show(consensus: &Consensus) {
     let (inner, timeout) = (Arc::downgrade(&consensus.inner), consensus.timeout);
     consensus.inner.node.system().metrics().add(move || {
-        let voter = Consensus {
-            inner: inner.upgrade()?,
-            timeout,
-        }
-        .voter();
+        let inner = inner.upgrade()?;
+        let recovered_at = *inner.recovered_at.locked();
+        let voter = Consensus { inner, timeout }.voter();
+        let is_recovering = voter.as_ref().is_some_and(|voter| voter.is_recovering());
+        let was_damaged = recovered_at.is_some_and(|at| at.elapsed() < DAMAGE_REPORTED_FOR);
         let status = voter.map(|voter| voter.engine.status());
         let working = status.filter(|status| {
             status.leader.is_some() && status.no_majority.is_none() && status.disk.is_none()
@@ -34,6 +39,16 @@ pub(super) fn show(consensus: &Consensus) {
                 "consensus_leading",
                 "1 while this voter leads.",
                 role == Some(Role::Leader),
+            ),
+            gauge(
+                "consensus_recovering",
+                "1 while this node is replacing its damaged voter.",
+                is_recovering,
+            ),
+            gauge(
+                "consensus_damaged",
+                "1 while this node is replacing its damaged voter, and for an hour afterwards.",
+                is_recovering || was_damaged,
             ),
         ])
     });

@@ -3,6 +3,8 @@
 //! - A store is begun once. The first voter of the list begins it, and only when *all* voters of the list have said that they have nothing, and
 //!   have the same list. A majority isn't enough: two wiped disks of three would found a second store beside the one that the third still has.
 //! - Nor does it when anybody else in the cluster has a store already: a list of other nodes in a file isn't a way to begin anew.
+//! - A node whose files are damaged still counts as having a store. Otherwise damage on all voters
+//!   would silently bootstrap an empty one.
 //! - Each data folder has an id of its own. A node that comes back with another folder isn't the voter that it was, because that one has promised
 //!   things which this one doesn't remember.
 
@@ -31,6 +33,21 @@ pub(crate) struct Store {
     pub(crate) voters: BTreeMap<u64, String>,
 }
 
+impl Store {
+    /// Returns the placeholder of a node that has been part of a store but cannot name its voters.
+    /// Earlier releases take it for a store too, and do not bootstrap another one.
+    pub(crate) fn unknown() -> Self {
+        Self::default()
+    }
+}
+
+impl Greeting {
+    /// Returns the store, unless there is none or it is [unknown](Store::unknown).
+    pub(crate) fn known_store(&self) -> Option<&Store> {
+        self.store.as_ref().filter(|store| !store.voters.is_empty())
+    }
+}
+
 /// What a voter may do.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Standing {
@@ -44,7 +61,7 @@ pub(crate) enum Standing {
     Refused(Refused),
 }
 
-/// What a voter waits for. All of it comes by itself.
+/// What a voter waits for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Waits {
     /// These have not said yet what they have.
@@ -53,6 +70,11 @@ pub(crate) enum Waits {
     Beginning {
         /// Who.
         by: String,
+    },
+    /// A store has existed, but no reachable node has it.
+    Survivor {
+        /// A node that has been part of that store.
+        witness: String,
     },
 }
 
@@ -66,6 +88,11 @@ impl fmt::Display for Waits {
                 silent.join(", ")
             ),
             Self::Beginning { by } => write!(f, "{by} is about to begin the store"),
+            Self::Survivor { witness } => write!(
+                f,
+                "no new store is bootstrapped, because {witness} has been part of an earlier one; \
+                 start a voter that still has it, or run `treewarden voters recover`"
+            ),
         }
     }
 }
@@ -139,9 +166,14 @@ pub(crate) fn standing(me: &str, own: &Greeting, heard: &BTreeMap<String, Greeti
     let stores = heard
         .values()
         .chain([own])
-        .filter_map(|one| one.store.as_ref());
+        .filter_map(Greeting::known_store);
     if let Some(newest) = stores.max_by_key(|store| store.version) {
         return in_force(me, own, newest);
+    }
+    let all = heard.iter().map(|(node, one)| (node.as_str(), one));
+    if let Some((witness, _)) = all.chain([(me, own)]).find(|(_, one)| one.store.is_some()) {
+        let witness = witness.to_owned();
+        return Standing::Waits(Waits::Survivor { witness });
     }
     let others = || own.list.iter().filter(|voter| *voter != me);
     let differing = others().find(|voter| {
@@ -180,7 +212,7 @@ fn in_force(me: &str, own: &Greeting, newest: &Store) -> Standing {
     let node = me.to_owned();
     let mut voters: Vec<String> = newest.voters.values().cloned().collect();
     voters.sort_unstable();
-    Standing::Refused(match own.store {
+    Standing::Refused(match own.known_store() {
         Some(_) => Refused::Superseded { node, voters },
         None if newest.voters.values().any(|voter| voter == me) => Refused::LostDisk { node },
         None => Refused::NotAdded { node, voters },
@@ -245,6 +277,20 @@ mod tests {
         assert_eq!(
             standing("a", &empty(1), &said),
             Standing::Waits(Waits::For(silent))
+        );
+    }
+
+    #[test]
+    fn a_damaged_voter_prevents_a_new_store() {
+        let damaged = Greeting {
+            store: Some(Store::unknown()),
+            ..empty(3)
+        };
+        let said = heard(&[("b", empty(2)), ("c", damaged)]);
+        let witness = "c".to_owned();
+        assert_eq!(
+            standing("a", &empty(1), &said),
+            Standing::Waits(Waits::Survivor { witness })
         );
     }
 

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use tokio::time::Instant;
 use treewarden_base::lease::Lease;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
@@ -40,6 +41,8 @@ pub(crate) struct Inner {
     pub(crate) client: Client,
     /// While this node votes, or tries to.
     pub(crate) voter: Mutex<Option<Arc<Voter>>>,
+    /// When this node last completed the replacement of a damaged voter.
+    pub(crate) recovered_at: Mutex<Option<Instant>>,
 }
 
 /// An entry of the map.
@@ -66,7 +69,9 @@ impl Entry {
 impl Consensus {
     /// The part of `node` in the store. The same on each node, with the same voters.
     ///
-    /// Nothing is started or written: give the [child](Self::child) to the node's tree.
+    /// Nothing is started or written: give the [child](Self::child) to the node's tree. A node
+    /// that is a voter is [unready](treewarden_runtime::System::health) until that child has caught
+    /// up with a leader.
     ///
     /// # Errors
     ///
@@ -80,6 +85,7 @@ impl Consensus {
             client: Client::default(),
             node,
             voter: Mutex::default(),
+            recovered_at: Mutex::default(),
         };
         let consensus = Self {
             inner: Arc::new(inner),
@@ -87,6 +93,7 @@ impl Consensus {
         };
         if consensus.is_voter() {
             super::figures::show(&consensus);
+            super::health::register(&consensus);
         }
         Ok(consensus)
     }

@@ -1,90 +1,178 @@
-//! Which data folder this is: [`identify`]. A folder gets a number when a voter first begins in it, and whoever begins in an empty one gets another,
-//! so that a lost disk can't speak for what was on it.
+//! The identity file of a voter's directory, which names the voter and therefore its log.
+//!
+//! A voter id stands for the promises in one log. A node that has lost any part of that log never
+//! uses the id again; it continues as a [successor](Identity::successor) with a new id.
 
+use std::fmt;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use treewarden_base::text;
 
-/// The file with the number, for people too. To replace it is to go over to another log, in one step.
+/// The name of the file. Replacing it switches to another log atomically.
 const FILE: &str = "voter";
 
-/// A voter's folder.
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Folder {
-    /// Never used again for another one.
+/// The content of the identity file. Earlier releases read only `node` and `id`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Identity {
+    pub(crate) node: String,
     pub(crate) id: u64,
-    /// Where the engine keeps its log.
-    pub(crate) log: PathBuf,
+    /// Set until the log has been created. The voter answers no request before that.
+    pub(crate) is_new: bool,
+    /// Set until this voter has replaced a damaged one.
+    pub(crate) is_recovering: bool,
+    /// The id of that damaged voter, unless it was lost with the identity file.
+    pub(crate) replaces: Option<u64>,
 }
 
-impl Folder {
-    pub(crate) fn new(dir: &Path, id: u64) -> Self {
+/// What a voter's directory contains.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Found {
+    /// Neither an identity file nor a log.
+    Nothing,
+    Identity(Identity),
+    /// The identity file is unreadable, or missing although there is a log.
+    Damaged(String),
+}
+
+impl Identity {
+    /// Creates the identity of a voter whose log exists.
+    pub(crate) fn existing(node: &str, id: u64) -> Self {
         Self {
+            node: node.to_owned(),
             id,
-            log: dir.join(format!("log-{id:016x}")),
+            is_new: false,
+            is_recovering: false,
+            replaces: None,
+        }
+    }
+
+    /// Creates the identity for an empty directory.
+    pub(crate) fn new(node: &str, id: u64) -> Self {
+        Self {
+            is_new: true,
+            ..Self::existing(node, id)
+        }
+    }
+
+    /// Creates the identity of a voter that is to replace a damaged one.
+    pub(crate) fn successor(node: &str, id: u64, damaged: Option<&Self>) -> Self {
+        Self {
+            is_recovering: true,
+            // If a successor is damaged too, the original log is the one worth salvaging.
+            replaces: damaged.map(|damaged| damaged.replaces.unwrap_or(damaged.id)),
+            ..Self::new(node, id)
+        }
+    }
+
+    /// Writes the file. After a crash, it has either its old or its new content.
+    pub(crate) fn write(&self, dir: &Path) -> io::Result<()> {
+        let (path, draft) = (dir.join(FILE), dir.join("voter.new"));
+        // The checksum comes first, so that a shortened file does not lose it.
+        let text = format!("checksum = {}\n{}", self.checksum(), self.fields());
+        let write = || {
+            fs::create_dir_all(dir)?;
+            let mut file = File::create(&draft)?;
+            file.write_all(text.as_bytes())?;
+            file.sync_all()?;
+            drop(file);
+            fs::rename(&draft, &path)?;
+            sync_directory(dir)
+        };
+        write().map_err(|error| at(&path, &error))
+    }
+
+    fn fields(&self) -> String {
+        let mut text = format!("node = {}\nid = {:016x}\n", self.node, self.id);
+        if self.is_new {
+            text.push_str("new = true\n");
+        }
+        if self.is_recovering {
+            text.push_str("recovering = true\n");
+        }
+        if let Some(id) = self.replaces {
+            text.push_str(&format!("replaces = {id:016x}\n"));
+        }
+        text
+    }
+
+    fn checksum(&self) -> String {
+        format!("{:08x}", crc32c::crc32c(self.fields().as_bytes()))
+    }
+
+    /// Parses the file. One without a checksum was written by an earlier release or by hand.
+    fn parse(text: &str) -> Result<Self, &'static str> {
+        let field = |name: &str| {
+            let lines = text.lines().filter_map(|line| line.split_once('='));
+            let mut found = lines.filter(|(field, _)| field.trim() == name);
+            found.next().map(|(_, value)| value.trim())
+        };
+        let id = |name| field(name).and_then(|id| u64::from_str_radix(id, 16).ok());
+        let (Some(node), Some(own)) = (field("node"), id("id")) else {
+            return Err("it lacks the line \"node = NAME\" or \"id = NUMBER\"");
+        };
+        let identity = Self {
+            is_new: field("new").is_some(),
+            is_recovering: field("recovering").is_some(),
+            replaces: id("replaces"),
+            ..Self::existing(node, own)
+        };
+        match field("checksum").is_none_or(|found| found == identity.checksum()) {
+            true => Ok(identity),
+            false => Err("its checksum does not match"),
         }
     }
 }
 
-/// Opens the folder of a voter, or begins one.
-///
-/// The number is durable before anything is promised under it. It only counts as long as there is a log.
+/// Returns the directory that holds the log of the voter `id`.
+pub(crate) fn log_dir(dir: &Path, id: u64) -> PathBuf {
+    dir.join(format!("log-{id:016x}"))
+}
+
+/// Reads the identity file.
 ///
 /// # Errors
 ///
-/// What the operating system says; [`io::ErrorKind::InvalidData`] for a folder of another node, or one whose number is gone. Nothing was changed
-/// then.
-pub(crate) fn identify(dir: &Path, node: &str, fresh: impl FnOnce() -> u64) -> io::Result<Folder> {
-    if let Some((found, folder)) = read(dir)? {
-        if found != node {
-            return Err(at(
-                &dir.join(FILE),
-                &format!(
-                    "this is the folder of the voter {found}, and this node is {node}; give each node a folder of its own"
-                ),
-            ));
-        }
-        return Ok(folder);
-    }
-    let folder = Folder::new(dir, fresh());
-    fs::create_dir_all(&folder.log).map_err(|error| at(&folder.log, &error))?;
-    write(dir, node, folder.id)?;
-    Ok(folder)
-}
-
-/// The node and the folder; `None` if there is no log yet.
-pub(crate) fn read(dir: &Path) -> io::Result<Option<(String, Folder)>> {
+/// Fails if the operating system cannot read the file or list the directory.
+pub(crate) fn read(dir: &Path) -> io::Result<Found> {
     let path = dir.join(FILE);
-    let text = match text::read(&path) {
-        Ok(text) => text,
-        Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            return match has_logs(dir)? {
-                false => Ok(None),
-                true => Err(at(
-                    &path,
-                    &"it is missing, and without it the logs beside it can't be used: restore it, or replace this voter",
-                )),
-            };
-        }
-        Err(error) => return Err(at(&path, &error)),
+    let why = match text::read(&path) {
+        Ok(text) => match Identity::parse(&text) {
+            Ok(identity) => return Ok(Found::Identity(identity)),
+            Err(why) => why,
+        },
+        Err(error) if error.kind() == io::ErrorKind::InvalidData => "it is not text",
+        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(at(&path, &error)),
+        Err(_) if has_logs(dir)? => "it is missing, although the directory holds a log",
+        Err(_) => return Ok(Found::Nothing),
     };
-    let field = |name: &str| {
-        let lines = text.lines().filter_map(|line| line.split_once('='));
-        let mut found = lines.filter(|(field, _)| field.trim() == name);
-        found.next().map(|(_, value)| value.trim())
-    };
-    let id = field("id").and_then(|id| u64::from_str_radix(id, 16).ok());
-    let (Some(node), Some(id)) = (field("node"), id) else {
-        let what = "it should have a line \"node = NAME\" and a line \"id = NUMBER\"";
-        return Err(at(&path, &what));
-    };
-    let folder = Folder::new(dir, id);
-    Ok(has_files(&folder.log)?.then(|| (node.to_owned(), folder)))
+    let path = path.display();
+    Ok(Found::Damaged(format!("{path} is damaged: {why}")))
 }
 
-/// Whether there is a log with anything in it.
+/// Like [`read`], but also fails if the directory belongs to another node than `node`.
+pub(crate) fn read_own(dir: &Path, node: &str) -> io::Result<Found> {
+    match read(dir)? {
+        Found::Identity(Identity { node: found, .. }) if found != node => Err(at(
+            &dir.join(FILE),
+            &format!(
+                "this is the folder of the voter {found}, and this node is {node}; give each node \
+                 a folder of its own"
+            ),
+        )),
+        found => Ok(found),
+    }
+}
+
+/// Returns the error for a damaged identity file that only an operator can repair.
+pub(crate) fn unusable(damage: &str) -> io::Error {
+    let remedy = "restore it, or write the two lines \"node = NAME\" and \"id = NUMBER\" into it, \
+                  where NUMBER is taken from the name of the newest directory log-NUMBER";
+    io::Error::new(io::ErrorKind::InvalidData, format!("{damage}; {remedy}"))
+}
+
+/// Returns whether there is a log directory with a file in it.
 fn has_logs(dir: &Path) -> io::Result<bool> {
     let entries = match fs::read_dir(dir) {
         Ok(entries) => entries,
@@ -93,35 +181,26 @@ fn has_logs(dir: &Path) -> io::Result<bool> {
     };
     for entry in entries {
         let entry = entry?;
-        if entry.file_name().to_string_lossy().starts_with("log-") && has_files(&entry.path())? {
-            return Ok(true);
+        if entry.file_name().to_string_lossy().starts_with("log-") {
+            let log = entry.path();
+            let mut files = fs::read_dir(&log).map_err(|error| at(&log, &error))?;
+            if files.next().is_some() {
+                return Ok(true);
+            }
         }
     }
     Ok(false)
 }
 
-fn has_files(log: &Path) -> io::Result<bool> {
-    match fs::read_dir(log) {
-        Ok(mut files) => Ok(files.next().is_some()),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
-        Err(error) => Err(at(log, &error)),
+/// Makes a rename durable. Only Unix can open a directory as a file and sync it.
+fn sync_directory(dir: &Path) -> io::Result<()> {
+    match cfg!(unix) {
+        true => File::open(dir)?.sync_all(),
+        false => Ok(()),
     }
 }
 
-/// Either the old file is there after a crash, or the new one.
-pub(crate) fn write(dir: &Path, node: &str, id: u64) -> io::Result<()> {
-    let (path, draft) = (dir.join(FILE), dir.join("voter.new"));
-    let text = format!("node = {node}\nid = {id:016x}\n");
-    let written = File::create(&draft).and_then(|mut file| {
-        file.write_all(text.as_bytes())?;
-        file.sync_all()?;
-        fs::rename(&draft, &path)?;
-        File::open(dir)?.sync_all()
-    });
-    written.map_err(|error| at(&path, &error))
-}
-
-fn at(path: &Path, what: &dyn std::fmt::Display) -> io::Error {
+fn at(path: &Path, what: &dyn fmt::Display) -> io::Error {
     io::Error::new(
         io::ErrorKind::InvalidData,
         format!("{}: {what}", path.display()),
@@ -150,30 +229,44 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_keeps_its_id_as_long_as_it_has_a_log() {
-        let dir = Scratch::new("id");
-        assert_eq!(identify(&dir.0, "a", || 7).unwrap().id, 7);
-        // It ended before there was a log: nothing was promised.
-        let folder = identify(&dir.0, "a", || 8).unwrap();
-        assert_eq!(folder.id, 8);
-        fs::write(folder.log.join("LOG.1"), "x").unwrap();
-        assert_eq!(identify(&dir.0, "a", || 9).unwrap(), folder);
-        fs::remove_dir_all(&folder.log).unwrap();
-        assert_eq!(identify(&dir.0, "a", || 10).unwrap().id, 10);
+    fn no_flipped_bit_or_lost_end_yields_another_identity() {
+        let dir = Scratch::new("damage");
+        let identity = Identity::successor("a", 8, Some(&Identity::existing("a", 7)));
+        identity.write(&dir.0).unwrap();
+        assert_eq!(read(&dir.0).unwrap(), Found::Identity(identity.clone()));
+        let bytes = fs::read(dir.0.join(FILE)).unwrap();
+        let shortened = (0..bytes.len()).map(|length| bytes[..length].to_vec());
+        let flipped = (0..bytes.len() * 8).map(|bit| {
+            let mut bytes = bytes.clone();
+            bytes[bit / 8] ^= 1 << (bit % 8);
+            bytes
+        });
+        for damaged in shortened.chain(flipped) {
+            if let Ok(found) = Identity::parse(&String::from_utf8_lossy(&damaged)) {
+                assert_eq!(found, identity);
+            }
+        }
     }
 
     #[test]
-    fn the_folder_of_another_node_and_a_log_without_its_id_are_refused() {
+    fn a_file_without_a_checksum_is_read_and_checked_for_its_node() {
         let dir = Scratch::new("other");
-        let folder = identify(&dir.0, "a", || 7).unwrap();
-        fs::write(folder.log.join("LOG.1"), "x").unwrap();
-        let said = identify(&dir.0, "b", || 8).unwrap_err().to_string();
-        assert!(said.contains("folder of the voter a"), "{said}");
+        fs::create_dir_all(&dir.0).unwrap();
         let saved = "\u{feff}node = a\r\nid = 0000000000000007\r\n";
         fs::write(dir.0.join(FILE), saved).unwrap();
-        assert_eq!(identify(&dir.0, "a", || 8).unwrap().id, 7);
-        fs::remove_file(dir.0.join(FILE)).unwrap();
-        let said = identify(&dir.0, "a", || 8).unwrap_err().to_string();
-        assert!(said.contains("replace this voter"), "{said}");
+        let found = read_own(&dir.0, "a").unwrap();
+        assert_eq!(found, Found::Identity(Identity::existing("a", 7)));
+        let error = read_own(&dir.0, "b").unwrap_err().to_string();
+        assert!(error.contains("folder of the voter a"), "{error}");
+    }
+
+    #[test]
+    fn a_log_without_an_identity_file_is_damage() {
+        let dir = Scratch::new("missing");
+        assert_eq!(read(&dir.0).unwrap(), Found::Nothing);
+        fs::create_dir_all(log_dir(&dir.0, 7)).unwrap();
+        assert_eq!(read(&dir.0).unwrap(), Found::Nothing);
+        fs::write(log_dir(&dir.0, 7).join("raft-0000000001"), "x").unwrap();
+        assert!(matches!(read(&dir.0).unwrap(), Found::Damaged(_)));
     }
 }

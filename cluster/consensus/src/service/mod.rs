@@ -7,6 +7,7 @@
 //! | `search`, `client` | which voter a call goes to (pure), and the way there |
 //! | `founding`, `identity` | whether a voter has its place in a store, and who begins one (pure); which data folder it has |
 //! | `voter`, `serve`, `peers` | a node that votes: its child, its answers, and how its engine reaches the others |
+//! | `rejoin`, `health` | the replacement of a damaged voter; readiness |
 //! | `control`, `orders`, `recover` | the operator's door on a voter's machine, what can be ordered there, and a store from its last survivor |
 //! | `message` | what nodes say to each other |
 //!
@@ -21,12 +22,14 @@ mod error;
 mod figures;
 mod founding;
 mod handle;
+mod health;
 mod identity;
 mod leases;
 mod message;
 mod orders;
 mod peers;
 mod recover;
+mod rejoin;
 mod report;
 mod search;
 mod serve;

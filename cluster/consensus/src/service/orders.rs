@@ -9,7 +9,7 @@ use super::handle::Consensus;
 use super::message::{Call, NotServed, Served};
 use super::report::{Report, VoterReport, VoterState};
 use super::search::Said;
-use super::voter::{Voter, other_list, voter_names};
+use super::voter::{Voter, members, other_list, voter_names};
 use crate::engine::{Status, VoterChange, VoterId};
 
 #[cfg(unix)]
@@ -83,15 +83,12 @@ impl Voter {
                 "{node} runs, and is no voter by its settings; {start}"
             ));
         };
-        match greeting.store {
+        let (status, id) = (self.engine.status(), VoterId(greeting.id));
+        match greeting.known_store() {
             None => Ok((greeting.id, node.to_owned())),
-            Some(_)
-                if self
-                    .engine
-                    .status()
-                    .voters
-                    .contains_key(&VoterId(greeting.id)) =>
-            {
+            // An earlier attempt to add it was interrupted.
+            Some(_) if status.learners.contains_key(&id) => Ok((greeting.id, node.to_owned())),
+            Some(_) if status.voters.contains_key(&id) => {
                 Err(format!("{node} votes already, and has its disk"))
             }
             Some(_) => Err(format!(
@@ -220,6 +217,10 @@ impl Voter {
                 }
             };
             if greeting.id != id.0 {
+                let is_damaged = greeting.store.is_some() && greeting.known_store().is_none();
+                if is_damaged || members(status).contains_key(&greeting.id) {
+                    return missing("a new voter on its node is replacing it".into());
+                }
                 return missing(format!(
                     "it has lost its disk, or has another folder; replace it: `treewarden voters replace {node}`"
                 ));

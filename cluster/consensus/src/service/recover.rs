@@ -7,10 +7,11 @@ use std::path::{Path, PathBuf};
 
 use serde::Serialize;
 use treewarden_base::random::fresh_seed;
-use treewarden_persistence::storage::{Epoch, Files, Storage, StorageError, StorageErrorKind};
+use treewarden_persistence::storage::{Files, StorageError, StorageErrorKind};
 
-use super::identity::{Folder, read, write};
+use super::identity::{self, Found, Identity, log_dir};
 use crate::engine::{self, OpenError, VoterId};
+use crate::log::{self, Kept, Salvaged};
 
 /// What came out of a recovery.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -26,6 +27,8 @@ pub struct Recovered {
     pub entries: usize,
     /// The log before the recovery, as it was.
     pub kept: PathBuf,
+    /// Describes the damage if that log was damaged. Whatever came after the damage is lost.
+    pub damage: Option<String>,
 }
 
 impl fmt::Display for Recovered {
@@ -38,6 +41,12 @@ impl fmt::Display for Recovered {
             "{node} is the only voter now, with {} leases and {} entries.",
             self.leases, self.entries
         )?;
+        if let Some(damage) = &self.damage {
+            writeln!(
+                f,
+                "WARNING: acknowledged writes may be lost, because the log is damaged ({damage})."
+            )?;
+        }
         if !others.is_empty() {
             writeln!(
                 f,
@@ -118,6 +127,9 @@ impl std::error::Error for RecoverError {
 /// What only the others had is gone. Tokens go on above all that were ever given. The log is written anew beside the old one, which stays, and takes its place in
 /// one step.
 ///
+/// A damaged log is used up to the damage, which [`Recovered::damage`] then describes. Prefer a
+/// survivor whose log is intact.
+///
 /// # Errors
 ///
 /// See [`RecoverError`].
@@ -125,31 +137,57 @@ pub fn recover(dir: &Path) -> Result<Recovered, RecoverError> {
     let nothing = || RecoverError::Nothing {
         dir: dir.to_owned(),
     };
-    let (node, old) = read(dir)
-        .map_err(RecoverError::Folder)?
-        .ok_or_else(nothing)?;
-    let mut files = Files::at(&old.log);
-    match files.claim(Epoch(0)) {
-        Err(error) if error.kind == StorageErrorKind::InUse => {
-            let dir = dir.to_owned();
-            return Err(RecoverError::Runs { dir });
-        }
-        claimed => claimed.map_err(RecoverError::Files)?,
+    let identity = match identity::read(dir).map_err(RecoverError::Folder)? {
+        Found::Identity(identity) => identity,
+        Found::Nothing => return Err(nothing()),
+        Found::Damaged(damage) => return Err(RecoverError::Folder(identity::unusable(&damage))),
     };
-    let new = Folder::new(dir, fresh_seed());
-    fs::create_dir_all(&new.log).map_err(RecoverError::Folder)?;
-    let recovered = engine::recover(files, Files::at(&new.log), VoterId(new.id), &node);
+    // The claims last until the recovery is complete, so that the voter cannot start meanwhile.
+    let ids = [Some(identity.id), identity.replaces].into_iter().flatten();
+    let logs = ids.map(|id| log_dir(dir, id)).filter(|log| log.is_dir());
+    let mut logs: Vec<Files> = logs.map(Files::at).collect();
+    let mut salvaged = Vec::new();
+    for files in &mut logs {
+        salvaged.push((salvage(dir, files)?, files.directory().to_owned()));
+    }
+    // A successor that has not caught up may have less than is readable of the damaged log.
+    let last = |log: &Salvaged| log.kept.as_ref().and_then(Kept::last);
+    let best = salvaged.into_iter().max_by_key(|(log, _)| last(log));
+    let (Salvaged { kept, damage }, old) = best.ok_or_else(nothing)?;
+    let Some(kept) = kept.filter(|kept| kept.last().is_some()) else {
+        return Err(damage.map_or_else(nothing, RecoverError::Log));
+    };
+    let damage = match damage {
+        Some(OpenError::Damaged { file, offset, why }) => {
+            Some(format!("{file} at byte {offset}: {why}"))
+        }
+        _ => (identity.is_recovering).then(|| "its voter was still being replaced".to_owned()),
+    };
+    let new = Identity::existing(&identity.node, fresh_seed());
+    let log = log_dir(dir, new.id);
+    let recovered = engine::recover_from(kept, Files::at(&log), VoterId(new.id), &new.node);
     let recovered = recovered.map_err(|error| {
         // Nobody would look for it there.
-        let _ = fs::remove_dir_all(&new.log);
+        let _ = fs::remove_dir_all(&log);
         RecoverError::Log(error)
     })?;
-    write(dir, &node, new.id).map_err(RecoverError::Folder)?;
+    new.write(dir).map_err(RecoverError::Folder)?;
     Ok(Recovered {
-        node,
+        node: new.node,
         voters_before: recovered.voters.into_values().collect(),
         leases: recovered.leases,
         entries: recovered.keys,
-        kept: old.log,
+        kept: old,
+        damage,
+    })
+}
+
+fn salvage(dir: &Path, files: &mut Files) -> Result<Salvaged, RecoverError> {
+    log::salvage(files).map_err(|error| match error {
+        OpenError::Storage(error) if error.kind == StorageErrorKind::InUse => RecoverError::Runs {
+            dir: dir.to_owned(),
+        },
+        OpenError::Storage(error) => RecoverError::Files(error),
+        other => RecoverError::Log(other),
     })
 }

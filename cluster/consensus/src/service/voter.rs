@@ -7,21 +7,19 @@ use std::time::Duration;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
-use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::remote::RemoteRef;
-use treewarden_persistence::storage::Files;
 use treewarden_runtime::{Actor, ActorRef, Context, Failure};
 use treewarden_supervisor::TaskContext;
 
 use super::client::locate;
 use super::founding::{Greeting, Standing, Store, Waits, standing};
 use super::handle::Consensus;
-use super::identity::identify;
 use super::message::{Message, NotServed, TARGET};
 use super::peers::NodePeers;
-use crate::engine::{Engine, EngineOptions, Role, Status, VoterId};
+use super::rejoin::{self, Recovery};
+use crate::engine::{Engine, Role, Status, VoterId};
 
 /// Whoever doesn't say within this time what it has is asked again later.
 const GREET_MAX: Duration = Duration::from_secs(1);
@@ -44,6 +42,8 @@ pub(crate) struct Voter {
     pub(crate) list: Vec<String>,
     pub(crate) peers: Arc<NodePeers>,
     standing: Mutex<Standing>,
+    /// Set until this voter has replaced a damaged one.
+    pub(super) recovery: Mutex<Option<Recovery>>,
     calls: Arc<Semaphore>,
 }
 
@@ -91,7 +91,7 @@ async fn vote(cx: &TaskContext, consensus: &Consensus, voter: Arc<Voter>) -> Opt
     cx.ready();
     let ended = match exposed {
         Ok(()) => tokio::select! {
-            failure = voter.find_place() => Some(failure),
+            failure = voter.find_place(consensus) => Some(failure),
             () = cx.cancelled() => {
                 voter.engine.hand_over().await;
                 None
@@ -105,20 +105,12 @@ async fn vote(cx: &TaskContext, consensus: &Consensus, voter: Arc<Voter>) -> Opt
 }
 
 async fn open(consensus: &Consensus) -> Result<Voter, Failure> {
-    let node = consensus.inner.node.clone();
-    let (dir, name) = (consensus.inner.dir.clone(), node.id().name.to_string());
-    let identified = tokio::task::spawn_blocking(move || identify(&dir, &name, fresh_seed));
-    let folder = identified.await??;
-    let id = VoterId(folder.id);
-    let peers = Arc::new(NodePeers::new(id, node.clone()));
-    let options = EngineOptions::new(id, Files::at(&folder.log), peers.clone())
-        .timing(consensus.inner.timing);
-    let engine = Engine::open(options).await?;
-    peers.learn_from(engine.status_changes());
+    let (identity, engine, peers) = rejoin::open(consensus).await?;
     Ok(Voter {
         engine,
-        id,
-        node,
+        id: VoterId(identity.id),
+        node: consensus.inner.node.clone(),
+        recovery: Mutex::new(Recovery::of(&identity)),
         list: consensus.inner.voters.clone(),
         peers,
         standing: Mutex::new(Standing::Waits(Waits::For(Vec::new()))),
@@ -159,18 +151,29 @@ impl Voter {
 
     pub(crate) fn greeting(&self) -> Greeting {
         let status = self.engine.status();
-        Greeting {
-            id: self.id.0,
-            list: self.list.clone(),
-            store: (status.role != Role::Empty).then(|| Store {
+        let store = match status.role {
+            Role::Empty => (self.is_recovering() || self.engine.has_history()).then(Store::unknown),
+            _ => Some(Store {
                 version: (self.engine.look(|state| state.token_base()), status.applied),
                 voters: members(&status),
             }),
+        };
+        Greeting {
+            id: self.id.0,
+            list: self.list.clone(),
+            store,
         }
+    }
+
+    pub(super) fn is_recovering(&self) -> bool {
+        self.recovery.locked().is_some()
     }
 
     /// What there is to say of a node that doesn't vote yet.
     pub(crate) fn why_not_ready(&self) -> Option<String> {
+        if let Some(recovery) = &*self.recovery.locked() {
+            return Some(recovery.describe());
+        }
         match &*self.standing.locked() {
             Standing::Votes => None,
             Standing::Begins(_) => Some("it begins the store at the moment".into()),
@@ -180,7 +183,10 @@ impl Voter {
     }
 
     /// Looks after this voter's place in the store. Returns only when the engine has ended.
-    async fn find_place(&self) -> Failure {
+    async fn find_place(&self, consensus: &Consensus) -> Failure {
+        if let Err(failure) = self.rejoin(consensus).await {
+            return failure;
+        }
         let mut changes = self.engine.status_changes();
         let mut warned = None;
         loop {
@@ -190,7 +196,8 @@ impl Voter {
                 return Failure::msg(format!("the voter has ended: {why}"));
             }
             let is_member = members(&status).contains_key(&self.id.0);
-            if is_member && status.leader.is_some() {
+            // A voter that was removed while it was away still remembers its last leader.
+            if is_member && status.leader.is_some() && status.no_majority.is_none() {
                 self.stands(Standing::Votes);
                 if !status.is_changing {
                     let problem = other_list(&self.name(), &self.list, &status);

@@ -8,7 +8,7 @@ use std::time::Duration;
 use treewarden_cluster::node::{Key, Preset};
 use treewarden_cluster::{Node, NodeConfig};
 use treewarden_consensus::{Consensus, ConsensusConfig, Timing};
-use treewarden_runtime::System;
+use treewarden_runtime::{HealthProblem, System};
 use treewarden_supervisor::{Supervisor, Tree};
 
 /// Nothing here takes long; whoever waits longer waits for ever.
@@ -59,21 +59,54 @@ impl Part {
         seeds: &[&Part],
     ) -> Self {
         let system = System::new(name);
+        let started = Self::try_start(&system, timing, name, list, dir, seeds).await;
+        started.unwrap()
+    }
+
+    /// Returns the error of the tree, with its causes, if the voter does not start.
+    pub(crate) async fn try_start(
+        system: &System,
+        timing: Timing,
+        name: &str,
+        list: &[&str],
+        dir: &Path,
+        seeds: &[&Part],
+    ) -> Result<Self, String> {
         let config = NodeConfig::new("test", name)
             .preset(Preset::Local)
             .key(Key::from_bytes([7; 32]))
             .plaintext_links_on_loopback()
             .seeds(seeds.iter().map(|seed| seed.node.local_addr()));
-        let node = Arc::new(Node::start(&system, config).await.unwrap());
+        let node = Arc::new(Node::start(system, config).await.unwrap());
         let config = ConsensusConfig::new(list.to_vec(), dir).timing(timing);
         let consensus = Consensus::new(node.clone(), config).unwrap();
         let tree = Supervisor::one_for_one("app").child(consensus.child());
-        let tree = tree.start(&system).await.unwrap();
-        Self {
+        let tree = tree.start(system).await;
+        Ok(Self {
             node,
             consensus,
-            tree,
-        }
+            tree: tree.map_err(|error| format!("{error}: {error:?}"))?,
+        })
+    }
+
+    /// Returns the problem that the voter's health check reports.
+    pub(crate) fn problem(&self) -> Option<HealthProblem> {
+        let mut problems = self.node.system().health().read().into_iter();
+        problems.find(|problem| problem.component == "consensus")
+    }
+
+    pub(crate) async fn until_healthy(&self) {
+        until(|| async { self.problem().is_none().then_some(()) }).await;
+    }
+
+    /// Waits for a problem that contains `text`, and fails if the node is ready in the meantime.
+    pub(crate) async fn stays_unready_until(&self, text: &str) {
+        until(|| async {
+            let problem = self.problem().expect("the node is healthy");
+            assert!(problem.blocks_readiness, "{problem}");
+            problem.to_string().contains(text).then_some(())
+        })
+        .await;
     }
 
     /// Ends without a goodbye to the voters: the others miss it.

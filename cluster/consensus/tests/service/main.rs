@@ -3,7 +3,9 @@
 
 mod beginning;
 mod calls;
+mod damage;
 mod kills;
 mod lab;
 mod operator;
+mod readiness;
 mod watches;

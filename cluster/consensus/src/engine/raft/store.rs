@@ -58,6 +58,13 @@ impl LogStore {
         self.log().bytes
     }
 
+    /// Returns whether the log holds a vote or has ever held an entry.
+    pub(crate) fn has_history(&self) -> bool {
+        let log = self.log();
+        let has_voted = log.vote.is_some_and(|vote| vote.leader_id.term > 0);
+        has_voted || log.purged.is_some() || !log.entries.is_empty()
+    }
+
     fn log(&self) -> MutexGuard<'_, Log> {
         self.log.locked()
     }

@@ -6,6 +6,7 @@
 //! | `world` | voters on simulated disks, and the network between them |
 //! | `process` | a process that stands still for a while |
 //! | `trouble` | what goes wrong, in which order |
+//! | `damage` | damaged files on a minority of the voters, and their replacement |
 //! | `clients` | who uses the store meanwhile |
 //! | `linearizable` | whether there is an order that explains what was seen of a key |
 //! | `exclusive` | whether a lease had one owner at a time, and tokens rose |
@@ -17,6 +18,7 @@
 //! ```
 
 mod clients;
+mod damage;
 mod exclusive;
 mod linearizable;
 mod process;
@@ -39,7 +41,8 @@ const LASTS: Duration = Duration::from_secs(30);
 /// How long the store has to answer again once everything works.
 const RECOVERS: Duration = Duration::from_secs(30);
 
-fn run(seed: u64, prints: bool) -> Result<History, String> {
+/// Returns the history of the clients, and how many damaged voters were replaced.
+fn run(seed: u64, prints: bool) -> Result<(History, u64), String> {
     let mut runtime = SimRuntime::with_seed(seed);
     runtime.block_on(async move {
         let world = World::new(seed, prints);
@@ -48,15 +51,18 @@ fn run(seed: u64, prints: bool) -> Result<History, String> {
         trouble::cause(&world, LASTS).await;
         world.heal().await;
         let answers = world.answers_again(RECOVERS).await;
+        let replaced = damage::all_replaced(&world, RECOVERS).await;
         world.stop();
         let history = history.end().await;
         world.lock().broken.take().map_or(Ok(()), Err)?;
         answers?;
+        replaced?;
         exclusive::check(&history.leases)?;
         for (key, operations) in &history.keys {
             linearizable::check(operations).map_err(|why| format!("{key}: {why}"))?;
         }
-        Ok(history)
+        let replaced = world.lock().replaced;
+        Ok((history, replaced))
     })
 }
 
@@ -73,19 +79,20 @@ fn one_owner_at_a_time_and_one_history_whatever_fails() {
     if let Some(seed) = number("TREEWARDEN_SEED") {
         let history = run(seed, true);
         match history {
-            Ok(history) => println!("{history}"),
+            Ok((history, _)) => println!("{history}"),
             Err(why) => panic!("seed {seed}: {why}"),
         }
         return;
     }
     let seeds = number("TREEWARDEN_SEEDS").unwrap_or(SEEDS);
-    let (mut grants, mut writes) = (0, 0);
+    let (mut grants, mut writes, mut replacements) = (0, 0, 0);
     for seed in 0..seeds {
         if seeds > SEEDS {
             println!("seed {seed}");
         }
         match run(seed, false) {
-            Ok(history) => {
+            Ok((history, replaced)) => {
+                replacements += replaced;
                 grants += history.granted();
                 writes += history.written();
             }
@@ -95,11 +102,12 @@ fn one_owner_at_a_time_and_one_history_whatever_fails() {
     // Clients that never succeed would show nothing.
     assert!(grants > 5 * seeds, "{grants} grants in {seeds} runs");
     assert!(writes > 20 * seeds, "{writes} writes in {seeds} runs");
+    assert!(replacements >= seeds / 4, "{replacements} replacements");
 }
 
 #[test]
 fn the_same_seed_gives_the_same_history() {
-    let print = |seed| run(seed, false).map(|history| history.to_string());
+    let print = |seed| run(seed, false).map(|(history, _)| history.to_string());
     assert_eq!(print(3), print(3));
     assert_ne!(print(3), print(4));
 }

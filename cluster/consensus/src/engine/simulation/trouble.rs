@@ -7,6 +7,7 @@ use openraft::AsyncRuntime;
 use openraft_rt_sim::SimRuntime;
 use treewarden_base::sync::MutexExt;
 
+use super::damage::damage_a_voter;
 use super::world::World;
 use crate::engine::{VoterChange, VoterId};
 
@@ -17,7 +18,7 @@ pub(super) async fn cause(world: &World, lasts: Duration) {
         let (kind, pause) = {
             let random = &mut world.lock().random;
             (
-                random.below(14),
+                random.below(17),
                 random.duration_below(Duration::from_secs(6)),
             )
         };
@@ -61,6 +62,7 @@ pub(super) async fn cause(world: &World, lasts: Duration) {
                 let leader = world.leader().filter(|_| kind == 10);
                 world.pause(leader.unwrap_or_else(|| pick(world)), time);
             }
+            12..=14 => damage_a_voter(world).await,
             _ => {
                 world.print("all connections are back");
                 world.lock().cuts.clear();

@@ -52,6 +52,10 @@ pub(super) struct Inner {
     pub(super) hits_votes: bool,
     /// What a voter has promised, and not kept.
     pub(super) broken: Option<String>,
+    /// Voters whose files were damaged and that have not been replaced yet.
+    pub(super) damaged: BTreeSet<u64>,
+    /// How many damaged voters have been replaced.
+    pub(super) replaced: u64,
     next_voter: u64,
 }
 
@@ -63,6 +67,8 @@ pub(super) struct Voter {
     running: Option<Running>,
     /// The last vote that it has given: its term and its candidate.
     promised: Option<(u64, u64)>,
+    /// Whether its log has been created, which a node records in its identity file.
+    has_log: bool,
 }
 
 #[derive(Clone)]
@@ -93,6 +99,8 @@ impl World {
             delay: Duration::from_millis(5),
             hits_votes: false,
             broken: None,
+            damaged: BTreeSet::new(),
+            replaced: 0,
             next_voter: 1,
         };
         Self(Arc::new(Parts {
@@ -161,6 +169,7 @@ impl World {
             sync_time: Arc::new(Mutex::new(Duration::from_millis(3))),
             running: None,
             promised: None,
+            has_log: false,
         };
         inner.voters.insert(id, voter);
         id
@@ -172,11 +181,12 @@ impl World {
 
     /// Starts a voter, if it isn't running.
     pub(super) async fn start(&self, id: u64) {
-        let (disk, rate, sync_time) = match self.lock().voters.get(&id) {
+        let (disk, rate, sync_time, has_log) = match self.lock().voters.get(&id) {
             Some(voter) if voter.running.is_none() => (
                 voter.disk.clone(),
                 voter.clock_rate,
                 voter.sync_time.clone(),
+                voter.has_log,
             ),
             _ => return,
         };
@@ -200,7 +210,10 @@ impl World {
                 bytes: 4 << 10,
             },
         };
-        let journal = Journal::open(Box::new(disk.storage()), id);
+        let journal = match has_log {
+            true => Journal::reopen(Box::new(disk.storage()), id),
+            false => Journal::open(Box::new(disk.storage()), id),
+        };
         let journal = match journal {
             Ok(journal) => journal,
             // The power was cut again.
@@ -222,6 +235,7 @@ impl World {
         };
         self.print(format_args!("voter {id} starts"));
         if let Some(voter) = self.lock().voters.get_mut(&id) {
+            voter.has_log = true;
             voter.running = Some(Running {
                 core,
                 process,
@@ -331,11 +345,29 @@ impl World {
     }
 
     pub(super) fn leader(&self) -> Option<u64> {
+        self.leaders().first().copied()
+    }
+
+    pub(super) fn is_running(&self, id: u64) -> bool {
+        self.running(id).is_some()
+    }
+
+    /// Returns the newest completed set of voters that a running voter has applied, with the index
+    /// of its entry.
+    pub(super) fn confirmed_voters(&self) -> Option<(u64, BTreeSet<u64>)> {
         let ids: Vec<u64> = self.lock().voters.keys().copied().collect();
-        ids.into_iter().find(|&id| {
+        let running = ids.into_iter().filter_map(|id| self.running(id));
+        running.filter_map(|one| one.core.confirmed_voters()).max()
+    }
+
+    /// Returns every voter that believes it leads.
+    pub(super) fn leaders(&self) -> Vec<u64> {
+        let mut ids: Vec<u64> = self.lock().voters.keys().copied().collect();
+        ids.retain(|&id| {
             self.running(id)
                 .is_some_and(|running| running.core.status().leader == Some(VoterId(id)))
-        })
+        });
+        ids
     }
 
     pub(super) async fn change_voters(&self, on: u64, change: VoterChange) -> Result<(), Refusal> {
@@ -363,13 +395,30 @@ impl World {
             inner.voters.keys().copied().collect()
         };
         for id in ids {
-            if self.has_failed(id) {
-                self.kill(id, false);
-            }
             if let Some(running) = self.running(id) {
                 running.process.resume();
             }
+            self.start_surely(id).await;
+        }
+        self.restart_failed().await;
+    }
+
+    /// Starts a voter, again and again if injected disk faults are still pending.
+    async fn start_surely(&self, id: u64) {
+        while self.lock().voters.contains_key(&id) && !self.is_running(id) {
             self.start(id).await;
+        }
+    }
+
+    /// Restarts the voters whose disks have failed, as their nodes would. An injected fault strikes
+    /// at the next sync, which may come long after everything else was repaired.
+    pub(super) async fn restart_failed(&self) {
+        let ids: Vec<u64> = self.lock().voters.keys().copied().collect();
+        for id in ids {
+            if self.has_failed(id) {
+                self.kill(id, false);
+                self.start_surely(id).await;
+            }
         }
     }
 
@@ -394,6 +443,7 @@ impl World {
                 }
             }
             SimRuntime::sleep(Duration::from_millis(500)).await;
+            self.restart_failed().await;
         }
         let inner = self.lock();
         let status = |(id, voter): (&u64, &Voter)| {

@@ -1,0 +1,202 @@
+//! Reads the files of a voter and decides whether they hold everything that was acknowledged.
+//!
+//! A torn write and a lost end look the same inside a file. Two things tell them apart: a later
+//! frame that records the sync of the invalid one, and the high-water mark ([`DurableEnd`]) that
+//! is stored outside the files. The mark can lag behind the log, after a power cut or when an
+//! earlier release has written to it, but it is never ahead of an intact log.
+
+use std::fmt;
+
+use treewarden_persistence::storage::{DurableEnd, Epoch, FileName, Reader, Storage, StorageError};
+
+use super::format::{self, Head, VERSION};
+use super::{Kept, OpenError};
+
+/// The result of reading a voter's files.
+pub(super) struct Scan {
+    /// The log files with their numbers, oldest first.
+    pub(super) files: Vec<(u64, FileName)>,
+    /// The valid part of the newest file that has one.
+    pub(super) read: Option<Read>,
+    /// The first sign that acknowledged data is missing from `read`.
+    damage: Option<OpenError>,
+}
+
+/// The valid part of one file.
+pub(super) struct Read {
+    pub(super) voter: u64,
+    pub(super) kept: Kept,
+    /// The number of the next frame.
+    pub(super) next: u64,
+    /// The number of the file, and the offset at which its valid frames end.
+    end: (u64, u64),
+}
+
+impl Scan {
+    /// Counts the absence of a log as damage.
+    pub(super) fn required(mut self) -> Self {
+        if self.read.is_none() {
+            let why = "no log file is readable, although this voter has had a log";
+            self.damage.get_or_insert(damaged(&"the log", 0, &why));
+        }
+        self
+    }
+
+    /// Fails if the log is damaged.
+    pub(super) fn intact(mut self) -> Result<Self, OpenError> {
+        match self.damage.take() {
+            Some(damage) => Err(damage),
+            None => Ok(self),
+        }
+    }
+
+    /// Compares the log with the high-water mark.
+    fn check_end(&mut self, mark: &DurableEnd) {
+        let Some(number) = number_of(&mark.file) else {
+            return;
+        };
+        let end = self.read.as_ref().map(|read| read.end);
+        if end >= Some((number, mark.length)) {
+            return;
+        }
+        let offset = end.filter(|end| end.0 == number).map_or(0, |end| end.1);
+        let why = match self.files.iter().any(|(found, _)| *found == number) {
+            true => format!("its data ends there, but {} bytes were synced", mark.length),
+            false => "the file is missing".to_owned(),
+        };
+        self.damage.get_or_insert(damaged(&mark.file, offset, &why));
+    }
+
+    /// Reads the valid part of a file. Returns `None` if it has none, which is no damage if the
+    /// file was still being created.
+    fn read_file(
+        &mut self,
+        reader: &dyn Reader,
+        (number, file): &(u64, FileName),
+    ) -> Result<Option<Read>, OpenError> {
+        let bytes = read_all(reader, file)?;
+        let mut note = |offset: usize, why: &dyn fmt::Display| {
+            self.damage.get_or_insert(damaged(file, offset as u64, why));
+        };
+        let Some(first) = format::frame_at(&bytes, 0) else {
+            if format::is_proven(&bytes, 0, 1) {
+                note(0, &"its first frame is not as it was written");
+            }
+            return Ok(None);
+        };
+        if let Ok((found, _)) = postcard::take_from_bytes::<u32>(first.content)
+            && found > VERSION
+        {
+            let known = VERSION;
+            return Err(OpenError::Newer { found, known });
+        }
+        let Head {
+            voter, mut kept, ..
+        } = match postcard::from_bytes(first.content) {
+            Ok(head) => head,
+            Err(error) => {
+                note(0, &error);
+                return Ok(None);
+            }
+        };
+        let index = |at: Option<super::Position>| at.map(|at| at.index);
+        if index(kept.purged) > index(kept.covered()) {
+            // Earlier releases could replace a snapshot with an older one.
+            note(0, &"entries were purged that its snapshot does not cover");
+            return Ok(None);
+        }
+        let (mut next, mut offset) = (first.number + 1, first.end);
+        while let Some(frame) = format::frame_at(&bytes, offset).filter(|f| f.number == next) {
+            let changes = format::changes(frame.content).map_err(|error| error.to_string());
+            let apply = |changes: Vec<_>| changes.into_iter().try_for_each(|one| kept.apply(one));
+            if let Err(why) = changes.and_then(apply) {
+                note(offset, &why);
+                break;
+            }
+            (next, offset) = (next + 1, frame.end);
+        }
+        if format::is_proven(&bytes, offset, next) {
+            let why = format!("frame {next} is not as it was written, and later ones are there");
+            note(offset, &why);
+        }
+        Ok(Some(Read {
+            voter,
+            kept,
+            next,
+            end: (*number, offset as u64),
+        }))
+    }
+}
+
+/// Claims the storage and reads its log. The log files are not changed.
+pub(super) fn scan(storage: &mut dyn Storage) -> Result<Scan, OpenError> {
+    storage.claim(Epoch(0))?;
+    let mut files: Vec<(u64, FileName)> = storage
+        .list()?
+        .into_iter()
+        .filter_map(|info| Some((number_of(&info.name)?, info.name)))
+        .collect();
+    files.sort();
+    let mut scan = Scan {
+        files: files.clone(),
+        read: None,
+        damage: None,
+    };
+    let reader = storage.reader();
+    for file in files.iter().rev() {
+        scan.read = scan.read_file(&*reader, file)?;
+        if scan.read.is_some() {
+            break;
+        }
+    }
+    if let Some(mark) = storage.recorded_end()? {
+        scan.check_end(&mark);
+    }
+    Ok(scan)
+}
+
+/// The readable part of the log of a stopped voter.
+pub(crate) struct Salvaged {
+    /// `None` if nothing is readable.
+    pub(crate) kept: Option<Kept>,
+    /// Set if acknowledged data is missing from `kept`.
+    pub(crate) damage: Option<OpenError>,
+}
+
+/// Reads the log of a stopped voter up to the first damage. Fails if the voter is running.
+pub(crate) fn salvage(storage: &mut dyn Storage) -> Result<Salvaged, OpenError> {
+    let Scan { read, damage, .. } = scan(storage)?;
+    let kept = read.map(|read| read.kept);
+    Ok(Salvaged { kept, damage })
+}
+
+fn damaged(file: &dyn fmt::Display, offset: u64, why: &dyn fmt::Display) -> OpenError {
+    OpenError::Damaged {
+        file: file.to_string(),
+        offset,
+        why: why.to_string(),
+    }
+}
+
+fn read_all(reader: &dyn Reader, file: &FileName) -> Result<Vec<u8>, StorageError> {
+    const PIECE: usize = 1 << 20;
+    let mut bytes = Vec::new();
+    loop {
+        let start = bytes.len();
+        bytes.resize(start + PIECE, 0);
+        let read = reader.read(file, start as u64, &mut bytes[start..])?;
+        bytes.truncate(start + read);
+        if read < PIECE {
+            return Ok(bytes);
+        }
+    }
+}
+
+pub(super) fn file_of(number: u64) -> FileName {
+    FileName::new(&format!("raft-{number:010}")).expect("only letters and digits")
+}
+
+fn number_of(file: &FileName) -> Option<u64> {
+    let number = file.as_str().strip_prefix("raft-")?.parse().ok()?;
+    (file_of(number) == *file).then_some(number)
+}

@@ -1,0 +1,52 @@
+//! The health check of a voter.
+//!
+//! A node is ready once its voter is a member of the store and has caught up. A rolling
+//! update therefore halts at the first voter that does not come back with its data. Losing contact
+//! with the leader only degrades a node, because that can happen to all nodes at once.
+
+use std::sync::Arc;
+
+use treewarden_runtime::HealthProblem;
+
+use super::handle::Consensus;
+use super::voter::Voter;
+use crate::engine::Role;
+
+const COMPONENT: &str = "consensus";
+
+/// Registers the check for as long as `consensus` exists.
+pub(super) fn register(consensus: &Consensus) {
+    let (inner, timeout) = (Arc::downgrade(&consensus.inner), consensus.timeout);
+    consensus.inner.node.system().health().add(move || {
+        let inner = inner.upgrade()?;
+        let voter = Consensus { inner, timeout }.voter();
+        Some(Vec::from_iter(problem(voter.as_deref())))
+    });
+}
+
+fn problem(voter: Option<&Voter>) -> Option<HealthProblem> {
+    let not_ready = |reason| HealthProblem::not_ready(COMPONENT, reason);
+    let degraded = |reason| HealthProblem::degraded(COMPONENT, reason);
+    let running = voter.map(|voter| (voter, voter.engine.status()));
+    let Some((voter, status)) = running.filter(|(_, status)| status.role != Role::Stopped) else {
+        return Some(not_ready("the voter is not running"));
+    };
+    if let Some(why) = voter.why_not_ready() {
+        let reason = match voter.is_recovering() {
+            true => "the voter is recovering from damaged files",
+            false => "the voter is not a member of the Raft store",
+        };
+        return Some(not_ready(reason).with_detail(why));
+    }
+    if !voter.engine.has_caught_up() {
+        return Some(not_ready("the voter has not caught up with a leader"));
+    }
+    if !status.voters.contains_key(&voter.id) {
+        return Some(not_ready("the voter is being added or has been removed"));
+    }
+    if let Some(disk) = status.disk {
+        return Some(degraded("the voter cannot write its log").with_detail(disk));
+    }
+    let no_majority = status.no_majority;
+    no_majority.map(|_| degraded("the voter cannot reach a majority"))
+}
