@@ -113,6 +113,13 @@ groups:
         annotations:
           summary: 'A Raft voter has no quorum or cannot participate.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#notvoting
+      - alert: VoterDamaged
+        expr: 'treewarden_consensus_damaged > 0'
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'A Raft voter found damaged files and is being replaced, or was within the last hour.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#voterdamaged
       - alert: StoreNotWriting
         expr: 'treewarden_store_writable == 0'
         for: 1m

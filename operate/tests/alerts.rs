@@ -259,6 +259,7 @@ fn random_history(seed: u64) -> History {
     history.insert(faults_active, faults.collect());
     for (name, well, bad) in [
         ("consensus_voting", 1.0, 0.0),
+        ("consensus_damaged", 0.0, 1.0),
         ("store_writable{store=\"orders\"}", 1.0, 0.0),
         ("store_damaged_files{store=\"orders\"}", 0.0, 1.0),
         ("volumes_degraded{volumes=\"shop\"}", 0.0, 3.0),

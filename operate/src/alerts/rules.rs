@@ -265,6 +265,13 @@ pub fn rules() -> Vec<Rule> {
             "A Raft voter has no quorum or cannot participate.",
         ),
         rule(
+            "VoterDamaged",
+            Ticket,
+            MINUTE,
+            series("consensus_damaged").last().above(0.0),
+            "A Raft voter found damaged files and is being replaced, or was within the last hour.",
+        ),
+        rule(
             "StoreNotWriting",
             Page,
             MINUTE,

@@ -79,6 +79,35 @@ async fn a_voter_and_a_copy_that_have_stopped_are_missed_until_they_are_started_
     }
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_damaged_voter_raises_an_alert_and_votes_again() {
+    const NAMES: [&str; 3] = ["a", "b", "c"];
+    let (folder, systems) = (Scratch::new(), NAMES.map(system));
+    let (mut trees, mut seed) = (Vec::new(), None);
+    for (name, system) in NAMES.iter().zip(&systems) {
+        let node = Arc::new(Node::start(system, node(name, seed)).await.unwrap());
+        seed = Some(node.local_addr());
+        let config = ConsensusConfig::new(NAMES, folder.0.join(name));
+        let consensus = Consensus::new(node, config).unwrap();
+        let app = Supervisor::one_for_one("app").child(consensus.child());
+        trees.push(app.start(system).await.unwrap());
+    }
+    let fires_once_c_votes = async || {
+        let voting = figures_when(&systems[2], "treewarden_consensus_voting", |is| is == 1.0);
+        let mut watch = Watch::new();
+        watch.pass(3, &voting.await);
+        watch.fires("VoterDamaged")
+    };
+    assert!(!fires_once_c_votes().await);
+    trees[2].terminate_child("consensus").await.unwrap();
+    std::fs::write(folder.0.join("c/voter"), [0; 64]).unwrap();
+    trees[2].restart_child("consensus").await.unwrap();
+    assert!(fires_once_c_votes().await);
+    for tree in trees {
+        tree.shutdown().await;
+    }
+}
+
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct Likes(Counter);
 

@@ -16,6 +16,7 @@ pages! {
     choosing_storage: "guides/choosing-storage.md",
     cluster: "guides/cluster.md",
     configuration: "reference/configuration.md",
+    consensus: "concepts/consensus.md",
     embedding: "guides/embedding.md",
     http_and_grpc: "guides/http-and-grpc.md",
     introduction: "README.md",
