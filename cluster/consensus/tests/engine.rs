@@ -294,6 +294,19 @@ async fn the_leader_completes_a_replacement_that_was_interrupted() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_leader_that_has_removed_itself_refuses_the_next_change() {
+    let cluster = Cluster::founded(3).await;
+    let (id, engine) = cluster.leader().await;
+    let remove = |id| VoterChange {
+        remove: BTreeSet::from([VoterId(id)]),
+        ..VoterChange::default()
+    };
+    engine.change_voters(remove(id)).await.unwrap();
+    let next = engine.change_voters(remove(id % 3 + 1)).await;
+    assert_eq!(next, Err(Refusal::NotLeader { leader: None }));
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_new_voter_that_does_not_answer_is_not_added() {
     let cluster = Cluster::founded(3).await;
     let (_, engine) = cluster.leader().await;

@@ -35,6 +35,12 @@ impl<R: AsyncRuntime> Core<R> {
             return Err(refused("another change is under way: wait for its end"));
         };
         let status = self.status();
+        if !status.voters.contains_key(&parts.me) {
+            // A leader that has removed itself leads for another moment, and openraft panics if it
+            // changes the membership in that time.
+            let leader = status.leader.filter(|leader| *leader != parts.me);
+            return Err(Refusal::NotLeader { leader });
+        }
         let mut voters: BTreeSet<VoterId> = status.voters.keys().copied().collect();
         if let Some(unknown) = change.remove.iter().find(|id| !voters.contains(id)) {
             return Err(refused(format!("{unknown} is no voter")));
