@@ -39,7 +39,7 @@ pub(crate) async fn join(
     let consensus = Consensus::new(node.clone(), config)?;
 
     let config = VolumesConfig::new("stockroom", &consensus, format!("data/{name}/volumes"));
-    let volumes = Volumes::new(node.clone(), config);
+    let volumes = Volumes::new(node.clone(), config.volumes(3));
     let stores = Stores::new({
         let volumes = volumes.clone();
         move |range| volumes.storage(format!("items/{range}"))
