@@ -141,6 +141,27 @@ groups:
         annotations:
           summary: 'A volume is under-replicated and has not been repaired automatically.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#copymissing
+      - alert: ReplicaNotRepaired
+        expr: 'treewarden_volumes_blocks_awaiting_repair > 0'
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: 'A volume replica has damaged blocks that have not been repaired automatically.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#replicanotrepaired
+      - alert: ReplicaDamaged
+        expr: 'treewarden_volumes_blocks_damaged_total > 0'
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'A node has found corrupt or missing blocks in its volume replicas.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#replicadamaged
+      - alert: VolumeLogDamaged
+        expr: 'treewarden_volumes_logs_damaged_total > 0'
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'A node has discarded its volume replicas because their Raft log was damaged.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#volumelogdamaged
       - alert: RegionBehind
         expr: 'treewarden_regions_lag_seconds > 60'
         for: 5m

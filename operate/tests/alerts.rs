@@ -263,6 +263,9 @@ fn random_history(seed: u64) -> History {
         ("store_writable{store=\"orders\"}", 1.0, 0.0),
         ("store_damaged_files{store=\"orders\"}", 0.0, 1.0),
         ("volumes_degraded{volumes=\"shop\"}", 0.0, 3.0),
+        ("volumes_blocks_awaiting_repair{volumes=\"shop\"}", 0.0, 2.0),
+        ("volumes_blocks_damaged_total{volumes=\"shop\"}", 0.0, 2.0),
+        ("volumes_logs_damaged_total{volumes=\"shop\"}", 0.0, 1.0),
         ("regions_lag_seconds{to=\"us\"}", 0.1, 90.0),
     ] {
         let is_bad = |step| (10..15).contains(&step) || (60..130).contains(&step);

@@ -57,9 +57,11 @@ impl Shared {
                 }
             }
             if Instant::now() + pause > until {
-                let attempt = format!(
-                    "{attempt}: no majority of the copies of volume {volume} answers; {last}"
-                );
+                let cause = match call {
+                    Call::Read { .. } => "no reachable replica has the data intact",
+                    _ => "no majority of the replicas responds",
+                };
+                let attempt = format!("{attempt} (volume {volume}): {cause}; {last}");
                 return Err(StorageError::new(StorageErrorKind::Failed, attempt));
             }
             sleep(pause).await;

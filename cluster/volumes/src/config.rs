@@ -15,6 +15,7 @@ pub struct VolumesConfig {
     pub(crate) copies: usize,
     pub(crate) replace_after: Duration,
     pub(crate) rate: u64,
+    pub(crate) scrub_rate: u64,
     pub(crate) timing: Timing,
 }
 
@@ -29,6 +30,7 @@ impl VolumesConfig {
             copies: 3,
             replace_after: Duration::from_secs(60),
             rate: 32 << 20,
+            scrub_rate: 4 << 20,
             timing: Timing::default(),
         }
     }
@@ -60,6 +62,17 @@ impl VolumesConfig {
     #[must_use]
     pub fn rate(mut self, bytes_per_second: u64) -> Self {
         self.rate = bytes_per_second.max(1);
+        self
+    }
+
+    /// Sets how many bytes per second the background scrub reads on each node.
+    ///
+    /// The scrub verifies all replicas of a node when the node starts and then once a day, or
+    /// continuously if one pass takes longer than a day. The default is 4 MiB per second. A rate of
+    /// 0 turns the scrub off; reads are still verified.
+    #[must_use]
+    pub fn scrub_rate(mut self, bytes_per_second: u64) -> Self {
+        self.scrub_rate = bytes_per_second;
         self
     }
 

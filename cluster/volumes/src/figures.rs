@@ -1,6 +1,7 @@
 //! Metrics: read when somebody asks.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{MetricFamily, System};
@@ -15,9 +16,14 @@ pub(crate) fn show(system: &System, shared: &Arc<Shared>) {
         let shared = shared.upgrade()?;
         let labels = || [("volumes", shared.config.name.clone().into())];
         let (mut copies, mut led, mut degraded) = (0, 0, 0);
+        let (mut damaged, mut unconfirmed) = (0, 0);
         if let Some(place) = shared.place() {
             let open = place.copies.locked();
             copies = open.len();
+            for copy in open.values() {
+                damaged += copy.replica.blocks().damaged() as usize;
+                unconfirmed += copy.replica.blocks().unconfirmed() as usize;
+            }
             led = open.values().filter(|copy| copy.replica.leads()).count();
             // One that can't be opened is missed by the others.
             let silent_max = 2 * shared.config.timing.election.1;
@@ -35,6 +41,10 @@ pub(crate) fn show(system: &System, shared: &Arc<Shared>) {
         let gauge = |name: &'static str, help, value: usize| {
             MetricFamily::gauge(name, help).sample(labels(), value as f64)
         };
+        let counter = |name: &'static str, help, value: &AtomicU64| {
+            MetricFamily::counter(name, help).sample(labels(), value.load(Ordering::Relaxed) as f64)
+        };
+        let totals = &shared.totals;
         Some(vec![
             gauge(
                 "volumes_copies",
@@ -55,6 +65,36 @@ pub(crate) fn show(system: &System, shared: &Arc<Shared>) {
                 "volumes_changing",
                 "Volumes of which a copy is being made or moved, as this node knows it.",
                 changing,
+            ),
+            gauge(
+                "volumes_blocks_awaiting_repair",
+                "Damaged blocks in the replicas of this node that have not been repaired yet.",
+                damaged,
+            ),
+            gauge(
+                "volumes_blocks_unconfirmed",
+                "Blocks without a checksum that have not been compared with other replicas yet.",
+                unconfirmed,
+            ),
+            counter(
+                "volumes_blocks_damaged_total",
+                "Blocks in the replicas of this node that were found corrupt or missing.",
+                &totals.damaged_blocks,
+            ),
+            counter(
+                "volumes_blocks_repaired_total",
+                "Damaged blocks in the replicas of this node that were repaired.",
+                &totals.repaired_blocks,
+            ),
+            counter(
+                "volumes_logs_damaged_total",
+                "Times that this node set its replicas aside because their Raft log was damaged.",
+                &totals.damaged_logs,
+            ),
+            counter(
+                "volumes_scrubbed_bytes_total",
+                "Bytes of the replicas of this node that the scrub has verified.",
+                &totals.scrubbed_bytes,
             ),
         ])
     });

@@ -11,7 +11,7 @@ use crate::config::VolumesConfig;
 use crate::report::{self, Report};
 use crate::shared::Shared;
 use crate::storage::VolumeStorage;
-use crate::{figures, service};
+use crate::{figures, health, maintenance, service};
 
 /// A node's part in files that several nodes keep. Clones are the same part.
 #[derive(Clone)]
@@ -30,6 +30,8 @@ impl Volumes {
         let shared = Arc::new(Shared::new(node, config));
         figures::show(&system, &shared);
         report::offer(&system, &shared);
+        maintenance::offer(&system, &shared);
+        health::register(&system, &shared);
         Self { shared }
     }
 
@@ -53,6 +55,18 @@ impl Volumes {
     /// Which node has which copies, and how they are.
     pub async fn report(&self) -> Report {
         report::report(&self.shared).await
+    }
+
+    /// Verifies all replicas of this node now, and returns how many bytes it has read.
+    ///
+    /// It reads at the [transfer rate](VolumesConfig::rate). Damaged blocks are repaired in the
+    /// background; until then, the [report](Self::report) lists their replica as unhealthy.
+    ///
+    /// # Cancel safety
+    ///
+    /// Cancelling stops the scrub. Damage that it has found is still repaired.
+    pub async fn scrub(&self) -> u64 {
+        maintenance::scrub(&self.shared, self.shared.config.rate).await
     }
 }
 

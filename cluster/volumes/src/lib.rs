@@ -1,4 +1,6 @@
-//! Files that several nodes of a Treewarden cluster keep: what was written is on the disks of a majority, and no database is needed.
+//! Raft-replicated storage for the stores of a Treewarden cluster, without a database.
+//!
+//! By default, a write is acknowledged once two of three replicas have it on disk.
 //!
 //! ```no_run
 //! use std::sync::Arc;
@@ -22,24 +24,17 @@
 //! # }
 //! ```
 //!
-//! # What it promises
+//! # Guarantees
 //!
-//! | what happens | what follows |
+//! | Failure | Result |
 //! |---|---|
-//! | fewer than half of a file's copies are lost, or cut off | whatever a sync has returned for is there, and writing goes on |
-//! | half of them or more are cut off | writing waits, up to a minute, and reading as well |
-//! | the power of all nodes fails at once | everything is there when a majority is back |
-//! | a node is lost for good | its copies are made again on others, a few at a time |
-//! | two write to one folder | whoever claimed it last does; the other is refused |
-//!
-//! | module | subject |
-//! |---|---|
-//! | `files` | what a volume is, and the bytes of a copy |
-//! | `group` | one copy, and how it agrees with the others |
-//! | `table`, `planner` | who has which volume, and who should (pure) |
-//! | `service`, `shared`, `peers`, `message` | a node's copies, and what nodes say to each other |
-//! | `storage`, `client` | a folder, for a store; the way to the copies |
-//! | `handle`, `config`, `report`, `figures` | what users hold, set and see |
+//! | A minority of the replicas is lost or unreachable | Synced writes survive, and writing continues. |
+//! | Half of the replicas or more are unreachable | Reads and writes wait for up to a minute. |
+//! | All nodes lose power at once | Synced writes are available once a majority is back. |
+//! | A node is lost permanently | Its replicas are rebuilt on other nodes, a few at a time. |
+//! | A file of a replica is corrupt or missing | It is repaired from the other replicas. |
+//! | The Raft log of a node is corrupt or missing | The node does not vote until its replicas are rebuilt. |
+//! | Two writers open one folder | The later one writes, and the earlier one is fenced. |
 
 #![forbid(unsafe_code)]
 
@@ -49,11 +44,14 @@ mod figures;
 mod files;
 mod group;
 mod handle;
+mod health;
+mod maintenance;
 mod message;
 mod peers;
 mod planner;
 mod report;
 mod service;
+mod set_aside;
 mod shared;
 mod storage;
 mod table;

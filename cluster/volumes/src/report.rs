@@ -32,8 +32,11 @@ pub struct Report {
 pub struct VolumeReport {
     /// The node whose copy leads, if one does.
     pub leader: Option<String>,
-    /// The nodes that should have a copy, and how many steps each is behind. `None`: it didn't answer.
+    /// The nodes that should have a replica, and how many log entries each is behind. `None` means
+    /// that the replica did not respond, or that it is listed in [`problems`](Self::problems).
     pub copies: BTreeMap<String, Option<u64>>,
+    /// The nodes whose replica has stopped or has damaged blocks, with the reason.
+    pub problems: BTreeMap<String, String>,
     /// Whether a copy is being made, or moves.
     pub is_changing: bool,
     /// How many bytes each copy has.
@@ -41,7 +44,7 @@ pub struct VolumeReport {
 }
 
 impl VolumeReport {
-    /// How many copies didn't answer.
+    /// Returns how many replicas did not respond or are not healthy.
     #[must_use]
     pub fn missing(&self) -> usize {
         self.copies.values().filter(|copy| copy.is_none()).count()
@@ -65,13 +68,15 @@ pub(crate) async fn report(shared: &Shared) -> Report {
     heard.insert(me.name.to_string(), shared.statuses().await);
     let table = shared.table.borrow().clone();
     let volume = |(volume, (known, _)): (u16, (crate::table::Assignment, u64))| {
-        let status = |node: &str| {
-            let statuses = heard.get(node)?;
-            let found = statuses.iter().find(|(other, _)| *other == volume);
-            found
-                .map(|(_, status)| status)
-                .filter(|status| status.failed.is_none())
+        let any_status = |node: &str| {
+            let found = heard.get(node)?.iter().find(|(other, _)| *other == volume);
+            found.map(|(_, status)| status)
         };
+        let status = |node: &str| any_status(node).filter(|status| status.failed.is_none());
+        let problems = known.copies.values().filter_map(|node| {
+            let problem = any_status(node)?.failed.clone()?;
+            Some((node.clone(), problem))
+        });
         let all = || known.copies.values().filter_map(|node| status(node));
         let newest = all().map(|status| status.applied).max().unwrap_or_default();
         let leader = all().find_map(|status| status.leader);
@@ -82,6 +87,7 @@ pub(crate) async fn report(shared: &Shared) -> Report {
         let report = VolumeReport {
             leader: leader.and_then(|id| known.node(id).map(str::to_owned)),
             copies: copies.collect(),
+            problems: problems.collect(),
             is_changing: known.stage != Stage::Settled,
             bytes: all().map(|status| status.bytes).max().unwrap_or_default(),
         };
@@ -109,7 +115,10 @@ impl fmt::Display for Report {
             write!(f, "{number:>6}  {leader:<8} {:>6} ", volume.bytes >> 20)?;
             for (node, behind) in &volume.copies {
                 match behind {
-                    None => write!(f, " {node} (no answer)")?,
+                    None => {
+                        let problem = volume.problems.get(node).map(String::as_str);
+                        write!(f, " {node} ({})", problem.unwrap_or("no answer"))?;
+                    }
                     Some(0..=100) => write!(f, " {node}")?,
                     Some(behind) => write!(f, " {node} ({behind} steps behind)")?,
                 }
@@ -124,8 +133,7 @@ impl fmt::Display for Report {
 pub(crate) fn offer(system: &System, shared: &Arc<Shared>) {
     let weak = Arc::downgrade(shared);
     system.actions().add(move || {
-        let shared = weak.upgrade()?;
-        let path = format!("volumes/{}", shared.config.name);
+        let path = weak.upgrade()?.path();
         let effect = "Says which node has which copies, and how they are. Nothing changes.";
         let weak = weak.clone();
         let report = Action::new(path, "report", effect, move |_| {

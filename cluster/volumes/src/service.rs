@@ -16,17 +16,18 @@ use treewarden_cluster::membership::{NodeId, State};
 use treewarden_consensus::engine::VoterId;
 use treewarden_consensus::{Change, ConsensusError};
 use treewarden_leases::hold;
-use treewarden_persistence::Store;
 use treewarden_persistence::storage::Files;
-use treewarden_runtime::{Actor, ActorRef, Context, Failure};
+use treewarden_persistence::{OpenError, Store, StoreOptions};
+use treewarden_runtime::{Actor, ActorRef, Context, Failure, Occurrence, Severity};
 use treewarden_supervisor::TaskContext;
 
-use crate::group::{LogBounds, Replica, Surroundings};
+use crate::group::{LogBounds, NotOpened, Replica, Surroundings};
 use crate::message::{Greeting, Message};
 use crate::peers::NodePeers;
 use crate::planner::{Candidate, Planner};
 use crate::shared::{Copy, LocalCopies, Shared};
 use crate::table::{self, Assignment, Fate, Stage};
+use crate::{maintenance, set_aside};
 
 const LOOK: Duration = Duration::from_millis(300);
 const ANSWER_MAX: Duration = Duration::from_secs(1);
@@ -35,25 +36,111 @@ const OFFICE: Duration = Duration::from_secs(5);
 /// How long other copies have to take over from one that ends.
 const HAND_OVER_MAX: Duration = Duration::from_secs(1);
 
+/// Why the replicas of a node stopped although the child was not cancelled.
+enum Stopped {
+    /// The Raft log may have lost entries or votes.
+    LogDamaged(String),
+    Failed(Failure),
+}
+
+impl Stopped {
+    fn failed(error: impl Into<Failure>) -> Self {
+        Self::Failed(error.into())
+    }
+}
+
 pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Failure> {
-    let dir = shared.config.dir.clone();
-    let store = Store::open(Files::at(dir.join("log"))).await?;
+    let mut ended = run_replicas(&cx, &shared).await;
+    if let Err(Stopped::LogDamaged(why)) = &ended {
+        ended = match replace_log(&shared, why).await {
+            Ok(()) => run_replicas(&cx, &shared).await,
+            Err(failure) => Err(Stopped::Failed(failure)),
+        };
+    }
+    let ended = ended.map_err(|stopped| match stopped {
+        Stopped::LogDamaged(why) => Failure::msg(why),
+        Stopped::Failed(failure) => failure,
+    });
+    *shared.failure.locked() = ended.as_ref().err().map(ToString::to_string);
+    ended
+}
+
+/// [Sets the replicas aside](set_aside), so that this node starts again under a new ID.
+async fn replace_log(shared: &Shared, why: &str) -> Result<(), Failure> {
+    let (dir, copies) = (shared.config.dir.clone(), shared.config.copies);
+    let what = format!(
+        "the Raft log of the volumes in {} is damaged",
+        dir.display()
+    );
+    if copies < 3 {
+        return Err(Failure::msg(format!(
+            "{what}: {why}. With {copies} replicas per volume, the others are not a majority and \
+             cannot rebuild this one. Nothing was changed; restore the directory or the stores \
+             from a backup"
+        )));
+    }
+    let moved = tokio::task::spawn_blocking(move || set_aside::move_all(&dir)).await?;
+    let moved = moved.map_err(|error| {
+        Failure::msg(format!("{what}: {why}. Failed to move it aside: {error}"))
+    })?;
+    let text = format!(
+        "{what}: {why}. The replicas of this node were moved to {}, and are being rebuilt from \
+         the other nodes",
+        moved.display()
+    );
+    tracing::error!("{text}");
+    shared.totals.damaged_logs.fetch_add(1, Ordering::Relaxed);
+    let event = Occurrence::new(shared.path(), "volume.log_damaged", text);
+    let system = shared.node.system();
+    system.tell_event(|| event.severity(Severity::Warn));
+    Ok(())
+}
+
+async fn open_log(dir: &Path) -> Result<Store, Stopped> {
+    let checked = dir.to_owned();
+    let is_missing = tokio::task::spawn_blocking(move || set_aside::is_log_missing(&checked));
+    let is_missing = is_missing
+        .await
+        .map_err(Stopped::failed)?
+        .map_err(|error| {
+            Stopped::Failed(Failure::msg(format!(
+                "failed to list {}: {error}",
+                dir.display()
+            )))
+        })?;
+    if is_missing {
+        return Err(Stopped::LogDamaged("all its files are missing".into()));
+    }
+    let files = Files::at(dir.join(set_aside::LOG));
+    let store = StoreOptions::new().internal().open(files).await;
+    store.map_err(|error| match error {
+        // The remedy in the error is for ordinary stores, and would be unsafe for a Raft log.
+        OpenError::Damaged(damage) => Stopped::LogDamaged(damage.to_string()),
+        error => Stopped::failed(error),
+    })
+}
+
+async fn run_replicas(cx: &TaskContext, shared: &Arc<Shared>) -> Result<(), Stopped> {
+    let store = open_log(&shared.config.dir).await?;
     let place = Arc::new(LocalCopies {
-        // A folder that is new, or was restored from a backup, is another one.
+        // A new log has a new ID.
         id: store.id().0 as u64,
         store: store.clone(),
         copies: Default::default(),
+        unopened: Default::default(),
         is_current: Default::default(),
     });
     shared.set_place(Some(place.clone()));
     let answerer = cx.system().spawn(Answerer(shared.clone()));
     let answering = Answering(shared.clone(), answerer.clone());
-    shared.node.expose(&shared.target(), &answerer)?;
+    let exposed = shared.node.expose(&shared.target(), &answerer);
+    exposed.map_err(Stopped::failed)?;
     cx.ready();
     let ended = tokio::select! {
         failure = follow(shared.clone(), place.clone()) => Err(failure),
         () = tend(shared.clone(), place.clone()) => Ok(()),
         () = plan(shared.clone()) => Ok(()),
+        never = maintenance::run(shared.clone(), place.clone()) => match never {},
         () = cx.cancelled() => Ok(()),
     };
     // They still vote meanwhile, and hear who has taken over.
@@ -68,8 +155,8 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
     for copy in copies.into_values() {
         copy.replica.close().await;
     }
-    store.close().await?;
-    ended
+    let closed = store.close().await;
+    ended.and(closed.map_err(Stopped::failed))
 }
 
 /// Takes back what others could ask.
@@ -84,7 +171,7 @@ impl Drop for Answering {
 }
 
 /// Reads who has what, and opens and closes copies. Returns when one can't be opened at all.
-async fn follow(shared: Arc<Shared>, place: Arc<LocalCopies>) -> Failure {
+async fn follow(shared: Arc<Shared>, place: Arc<LocalCopies>) -> Stopped {
     let name = &shared.config.name;
     let mut watch = shared.config.consensus.watch(&table::prefix(name));
     let mut is_current = false;
@@ -99,7 +186,7 @@ async fn follow(shared: Arc<Shared>, place: Arc<LocalCopies>) -> Failure {
                             .send_modify(|table| drop(table.insert(volume, known)));
                     }
                 }
-                Err(error) => return Failure::msg(error.to_string()),
+                Err(error) => return Stopped::Failed(Failure::msg(error.to_string())),
             },
             Change::Deleted { key, .. } => {
                 if let Some(volume) = table::volume_of(name, &key) {
@@ -117,22 +204,23 @@ async fn follow(shared: Arc<Shared>, place: Arc<LocalCopies>) -> Failure {
                 return failure;
             }
             place.is_current.store(true, Ordering::Release);
+            *shared.failure.locked() = None;
         }
     }
 }
 
 fn journal(volume: u16, group: u64) -> String {
-    format!("volume/{volume:05}-{group:016x}")
+    format!("volume/{}", set_aside::replica_name(volume, group))
 }
 
 fn folder(dir: &Path, volume: u16, group: u64) -> PathBuf {
-    dir.join("files").join(format!("{volume:05}-{group:016x}"))
+    let name = set_aside::replica_name(volume, group);
+    dir.join(set_aside::FILES).join(name)
 }
 
 /// The volume, and which one of that number.
 fn copy_of(journal: &str) -> Option<(u16, u64)> {
-    let (volume, group) = journal.strip_prefix("volume/")?.split_once('-')?;
-    Some((volume.parse().ok()?, u64::from_str_radix(group, 16).ok()?))
+    set_aside::parse_replica_name(journal.strip_prefix("volume/")?)
 }
 
 /// The copies that have something on this disk.
@@ -147,8 +235,8 @@ fn found(place: &LocalCopies) -> Vec<(u16, u64)> {
     found
 }
 
-/// Opens what this node is to have, and gives up what others have. An error: the table was lost.
-async fn adjust(shared: &Arc<Shared>, place: &LocalCopies) -> Result<(), Failure> {
+/// Opens what this node is to have, and gives up what others have. An error: the table was lost, or the log is damaged.
+async fn adjust(shared: &Arc<Shared>, place: &LocalCopies) -> Result<(), Stopped> {
     let table = shared.table.borrow().clone();
     let mut removed = Vec::new();
     for (volume, group) in found(place) {
@@ -157,10 +245,10 @@ async fn adjust(shared: &Arc<Shared>, place: &LocalCopies) -> Result<(), Failure
             Fate::Used | Fate::Kept => {}
             Fate::Removed => removed.push((volume, group)),
             Fate::Unknown => {
-                return Err(Failure::msg(format!(
+                return Err(Stopped::Failed(Failure::msg(format!(
                     "the replicated store knows nothing of volume {volume}, of which this node has a copy: was that store begun anew? Nothing was removed. \
                      Bring its old voters back, or give the volumes an empty folder to begin anew as well"
-                )));
+                ))));
             }
         }
     }
@@ -183,6 +271,7 @@ async fn adjust(shared: &Arc<Shared>, place: &LocalCopies) -> Result<(), Failure
             tracing::warn!(volume, %error, "a copy that others have now is still on this disk");
         }
     }
+    let mut unopened = BTreeMap::new();
     for (volume, group) in mine {
         if place.copies.locked().contains_key(&volume) {
             continue;
@@ -205,13 +294,18 @@ async fn adjust(shared: &Arc<Shared>, place: &LocalCopies) -> Result<(), Failure
                     .locked()
                     .insert(volume, Copy { group, replica }),
             ),
-            Err(error) => tracing::error!(
-                volume,
-                %error,
-                "a copy can't be opened; the others go on without it. To have all copies of this node made again, stop it and remove its folder"
-            ),
+            Err(NotOpened::LogDamaged(why)) => return Err(Stopped::LogDamaged(why)),
+            Err(error) => {
+                tracing::error!(
+                    volume,
+                    %error,
+                    "failed to open a volume replica; the other replicas continue without it"
+                );
+                unopened.insert(volume, error.to_string());
+            }
         }
     }
+    *place.unopened.locked() = unopened;
     Ok(())
 }
 

@@ -15,6 +15,7 @@ use treewarden_persistence::Store;
 
 use crate::config::VolumesConfig;
 use crate::group::{NotDone, Replica, Status};
+use crate::maintenance::Totals;
 use crate::message::{Call, Greeting, Message, NotServed, Served};
 use crate::planner::Standing;
 use crate::table::{Assignment, Stage};
@@ -32,6 +33,9 @@ pub(crate) struct Shared {
     leaders: Mutex<HashMap<u16, String>>,
     /// Nodes that left a call without an answer.
     pub(crate) suspects: Mutex<HashSet<String>>,
+    /// The error with which the child last ended, until it runs again.
+    pub(crate) failure: Mutex<Option<String>>,
+    pub(crate) totals: Totals,
 }
 
 /// The copies of this node.
@@ -39,6 +43,8 @@ pub(crate) struct LocalCopies {
     pub(crate) id: u64,
     pub(crate) store: Store,
     pub(crate) copies: Mutex<BTreeMap<u16, Copy>>,
+    /// Why replicas that this node should have were not opened.
+    pub(crate) unopened: Mutex<BTreeMap<u16, String>>,
     /// Whether it has read who has what. Before that it has no say in who gets what.
     pub(crate) is_current: AtomicBool,
 }
@@ -59,7 +65,14 @@ impl Shared {
             place: Mutex::default(),
             leaders: Mutex::default(),
             suspects: Mutex::default(),
+            failure: Mutex::default(),
+            totals: Totals::default(),
         }
+    }
+
+    /// Returns the name under which operators see events, actions and health problems.
+    pub(crate) fn path(&self) -> String {
+        format!("volumes/{}", self.config.name)
     }
 
     pub(crate) fn target(&self) -> String {

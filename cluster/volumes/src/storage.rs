@@ -361,6 +361,10 @@ impl Storage for VolumeStorage {
         })
     }
 
+    fn is_replicated(&self) -> bool {
+        true
+    }
+
     fn is_near(&self) -> bool {
         let node = self.node.as_ref();
         node.is_some_and(|node| node.copy(self.way.volume).is_some())

@@ -38,6 +38,13 @@ impl Assignment {
         node.map(String::as_str)
     }
 
+    /// Returns whether the volume still lists a replica on `node` that the node no longer has,
+    /// because its replicas now have the ID `id`.
+    pub(crate) fn has_lost_replica(&self, node: &str, id: u64) -> bool {
+        let mut replicas = self.copies.iter().chain(&self.leaving);
+        replicas.any(|(other, name)| name == node && *other != id)
+    }
+
     /// Everything is as it should be.
     pub(crate) fn settled(&self) -> Self {
         Self {

@@ -293,6 +293,28 @@ pub fn rules() -> Vec<Rule> {
             "A volume is under-replicated and has not been repaired automatically.",
         ),
         rule(
+            "ReplicaNotRepaired",
+            Page,
+            10 * MINUTE,
+            series("volumes_blocks_awaiting_repair").last().above(0.0),
+            "A volume replica has damaged blocks that have not been repaired automatically.",
+        ),
+        // Not an increase: damage that is found at start-up is counted before the first scrape.
+        rule(
+            "ReplicaDamaged",
+            Ticket,
+            MINUTE,
+            series("volumes_blocks_damaged_total").last().above(0.0),
+            "A node has found corrupt or missing blocks in its volume replicas.",
+        ),
+        rule(
+            "VolumeLogDamaged",
+            Ticket,
+            MINUTE,
+            series("volumes_logs_damaged_total").last().above(0.0),
+            "A node has discarded its volume replicas because their Raft log was damaged.",
+        ),
+        rule(
             "RegionBehind",
             Page,
             5 * MINUTE,

@@ -33,6 +33,7 @@ pages! {
     standby: "concepts/standby.md",
     supervision: "concepts/supervision.md",
     testing: "guides/testing.md",
+    volumes: "concepts/volumes.md",
 }
 
 // The READMEs that contain Rust blocks.

@@ -1,144 +1,255 @@
-//! The bytes of a copy, as files of a [`Storage`] that belongs to this copy alone.
+//! The files of one replica, in a [`Storage`] that belongs to this replica alone.
 //!
-//! Nothing is synced with each write: the log of the copy has it. A [`sync`](Disk::sync) comes before everything up to a point is forgotten there. So after a
-//! crash files may have any part of what was written since, and the same steps are taken again:
+//! Writes are not synced one by one, because the Raft log has them. A [`sync`](Disk::sync) precedes
+//! each checkpoint. After a crash, the files may contain any part of what was written since the
+//! checkpoint, and the replica replays the log:
 //!
-//! - bytes have their place, so writing them again changes nothing;
-//! - what lies behind the end that the [state](super::state) knows is never read;
-//! - a file may be shorter than at the last sync, but only by a cut that is durable in the log;
-//! - a file that was removed stays until the removal itself can't be repeated any more.
+//! - Bytes have a fixed position, so writing them again changes nothing.
+//! - Bytes beyond the length in the [state](super::state) are never read.
+//! - A file may be shorter than at the last sync, but only through a truncation that is in the log.
+//! - A removed file stays on disk until the removal can no longer be replayed.
+//!
+//! All reads are verified against [checksums](super::checksums). A block that fails is recorded as
+//! a suspect until [`restore`](Disk::restore) receives its right bytes.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::Arc;
 
 use treewarden_persistence::storage::{
     Epoch, FileName, Reader, Storage, StorageError, StorageErrorKind,
 };
 
-use super::state::{Effect, State};
+use super::checksums::{Block, Check, Checksums, FileChecksums};
+use super::local::{Content, FileRange, LocalFile, read_block};
+use super::state::{Effect, FileState, State};
+use super::suspects::{BlockCounters, BlockId, Suspects};
 
-/// How much is copied or padded at a time.
-const PIECE: usize = 256 << 10;
-
-/// Which edition of a file holds its bytes, for those that came as a whole from another copy.
+/// Which edition of a file holds its bytes, for files that came in a snapshot.
 pub(crate) type Editions = BTreeMap<u64, u64>;
 
 pub(crate) struct Disk {
-    storage: Box<dyn Storage>,
+    storage: Writer,
     reader: Arc<dyn Reader>,
-    files: BTreeMap<u64, OnDisk>,
-    /// The same, of those that are just coming from another copy.
-    incoming: BTreeMap<u64, OnDisk>,
-    /// Of the last ones that came.
+    files: BTreeMap<u64, LocalFile>,
+    /// The files of a snapshot that is being received.
+    incoming: BTreeMap<u64, LocalFile>,
+    /// The edition of the latest snapshot.
     edition: u64,
     removed: Vec<FileName>,
+    suspects: Suspects,
 }
 
-#[derive(Clone)]
-struct OnDisk {
+/// The right to change the files, until the replica is closed.
+struct Writer(Option<Box<dyn Storage>>);
+
+impl Writer {
+    fn get(&mut self) -> Result<&mut dyn Storage, StorageError> {
+        let closed = || StorageError::new(StorageErrorKind::Failed, "change a closed replica");
+        self.0.as_deref_mut().ok_or_else(closed)
+    }
+}
+
+/// A block whose bytes this replica cannot vouch for.
+pub(crate) struct Suspect {
+    pub(crate) id: u64,
+    /// Identifies the content of the file, as [`FileState::cuts`] does.
+    pub(crate) cuts: u64,
+    pub(crate) block: Block,
+    /// The local bytes, unless they are known to be wrong.
+    pub(crate) own: Option<Vec<u8>>,
     edition: u64,
-    name: FileName,
-    /// Where it ends. `None`: a write has failed there.
-    end: Option<u64>,
-}
-
-fn file_of(id: u64, edition: u64) -> FileName {
-    FileName::new(&format!("f-{id:012}-{edition}")).expect("letters and digits")
 }
 
 impl Disk {
-    /// The bytes of this state. Whatever else is there was written after it, and is removed.
+    /// Opens the files of a checkpoint. Any other file was written after it, and is removed.
     ///
-    /// `shortest`: how far the log behind the state cuts files. What those lack is filled with zeros, until the cut is repeated.
+    /// `shortest` is how far the log after the checkpoint truncates each file. A file that is
+    /// missing or shorter than that is damaged, and its missing blocks become suspects. So do all
+    /// blocks of a file that has no entry in `checksums`.
     pub(crate) fn open(
         mut storage: Box<dyn Storage>,
         state: &State,
         editions: &Editions,
+        mut checksums: FileChecksums,
         shortest: &BTreeMap<u64, u64>,
     ) -> Result<Self, StorageError> {
         storage.claim(Epoch(0))?;
-        let mut found: BTreeMap<FileName, u64> = storage
-            .list()?
-            .into_iter()
-            .map(|file| (file.name, file.length))
-            .collect();
-        let (mut files, mut has_filled) = (BTreeMap::new(), false);
-        for file in state.files() {
-            let edition = editions.get(&file.id).copied().unwrap_or_default();
-            let name = file_of(file.id, edition);
-            let cut = shortest.get(&file.id);
-            let length = cut.map_or(file.length, |cut| file.length.min(*cut));
-            let Some(end) = found.remove(&name).filter(|end| *end >= length) else {
-                let attempt = format!(
-                    "find {length} bytes of {name}: this copy is damaged. Remove its folder, and it is made again from the others"
-                );
-                return Err(StorageError::new(StorageErrorKind::Failed, attempt));
-            };
-            let mut on_disk = OnDisk {
-                edition,
-                name,
-                end: Some(end),
-            };
-            if end < file.length {
-                write(&mut *storage, &mut on_disk, file.length, &[])?;
-                has_filled = true;
-            }
-            files.insert(file.id, on_disk);
-        }
-        // The log may give way to the checkpoint of another copy before the cut is repeated.
-        if has_filled {
-            storage.sync()?;
-        }
-        for stray in found.keys() {
-            storage.remove(stray)?;
-        }
-        Ok(Self {
+        let found = storage.list()?.into_iter();
+        let mut found: BTreeMap<_, _> = found.map(|file| (file.name, file.length)).collect();
+        let mut disk = Self {
             reader: storage.reader(),
-            storage,
-            files,
+            storage: Writer(Some(storage)),
+            files: BTreeMap::new(),
             incoming: BTreeMap::new(),
             edition: editions.values().copied().max().unwrap_or_default(),
             removed: Vec::new(),
-        })
+            suspects: Suspects::default(),
+        };
+        for expected in state.files() {
+            let edition = editions.get(&expected.id).copied().unwrap_or_default();
+            let mut file = LocalFile::new(expected, edition);
+            file.checksums = checksums
+                .remove(&expected.id)
+                .filter(|checksums| checksums.length() == expected.length)
+                .unwrap_or_else(|| Checksums::unconfirmed(expected.length));
+            match found.remove(&file.name) {
+                Some(length) => file.end = Some(length),
+                None => drop(disk.storage.get()?.create(&file.name)?),
+            }
+            disk.adopt(expected, file, shortest.get(&expected.id).copied());
+        }
+        for stray in found.keys() {
+            disk.storage.get()?.remove(stray)?;
+        }
+        Ok(disk)
     }
 
-    /// After an error the same can be tried again.
+    /// Adds a file of the checkpoint, and records the blocks that cannot be verified.
+    fn adopt(&mut self, expected: FileState, mut file: LocalFile, cut: Option<u64>) {
+        let (id, end) = (expected.id, file.end.unwrap_or_default());
+        let intact = cut.map_or(expected.length, |cut| cut.min(expected.length));
+        file.pending_cut = cut;
+        let blocks: Vec<Block> = file.checksums.covering(0..expected.length).collect();
+        for mut block in blocks {
+            if block.end > intact && block.check.is_crc() {
+                // The truncation and later appends may have reached the disk before the crash.
+                block.check = Check::Unconfirmed;
+                file.checksums.set(block.start, block.check);
+            }
+            match block.check {
+                Check::Crc(_) => {}
+                Check::Unconfirmed => self.suspects.add_unconfirmed((id, block.start)),
+                Check::Lost => drop(self.suspects.add_damaged((id, block.start))),
+            }
+        }
+        if end < intact {
+            let file = file.name.as_str();
+            tracing::warn!(file, length = end, expected = intact, "{FILE_IS_SHORT}");
+        }
+        self.files.insert(id, file);
+        self.lose(id, end..intact);
+    }
+
+    /// Records that the disk does not have this range of a file.
+    fn lose(&mut self, id: u64, range: Range<u64>) {
+        let Some(file) = self.files.get_mut(&id) else {
+            return;
+        };
+        let blocks: Vec<Block> = file.checksums.covering(range).collect();
+        for block in blocks {
+            if !block.check.is_crc() {
+                file.checksums.set(block.start, Check::Lost);
+            }
+            self.suspects.add_damaged((id, block.start));
+        }
+    }
+
+    /// Replaces a file that has disappeared from the disk with an empty one.
+    fn recreate(&mut self, id: u64) -> Result<(), StorageError> {
+        let file = self.files.get_mut(&id).ok_or_else(|| unknown(id))?;
+        let (name, expected) = (file.name.as_str(), file.checksums.length());
+        tracing::warn!(file = name, length = 0, expected, "{FILE_IS_SHORT}");
+        // This closes handles that still refer to the deleted file.
+        remove(self.storage.get()?, &file.name)?;
+        self.storage.get()?.create(&file.name)?;
+        file.end = Some(0);
+        self.lose(id, 0..expected);
+        Ok(())
+    }
+
+    /// Changes a file. If the file has disappeared, recreates it and tries once more.
+    fn change(
+        &mut self,
+        id: u64,
+        change: impl Fn(&mut LocalFile, &mut dyn Storage) -> Result<(), StorageError>,
+    ) -> Result<(), StorageError> {
+        let attempt = |disk: &mut Self| {
+            let file = disk.files.get_mut(&id).ok_or_else(|| unknown(id))?;
+            change(file, disk.storage.get()?)
+        };
+        match attempt(self) {
+            Err(error) if error.kind == StorageErrorKind::NotFound => {
+                self.recreate(id)?;
+                attempt(self)
+            }
+            changed => changed,
+        }
+    }
+
+    /// Applies an effect to the files. After an error it can be repeated.
     pub(crate) fn perform(&mut self, effect: &Effect) -> Result<(), StorageError> {
-        match effect {
+        match *effect {
             Effect::Create(id) => {
-                if !self.files.contains_key(id) {
-                    let created = create(&mut *self.storage, *id, 0)?;
-                    self.files.insert(*id, created);
+                if !self.files.contains_key(&id) {
+                    let (length, cuts) = (0, 0);
+                    let file = LocalFile::new(FileState { id, length, cuts }, 0);
+                    self.storage.get()?.create(&file.name)?;
+                    self.files.insert(id, file);
                 }
                 Ok(())
             }
-            Effect::Write { id, offset, bytes } => {
-                let file = self.files.get_mut(id).ok_or_else(|| unknown(*id))?;
-                write(&mut *self.storage, file, *offset, bytes)
-            }
-            Effect::Cut { .. } => Ok(()),
+            Effect::Write {
+                id,
+                offset,
+                ref bytes,
+            } => self.change(id, |file, storage| file.append(storage, offset, bytes)),
+            Effect::Cut { id, length } => self.cut(id, length),
             Effect::Remove(id) => {
-                let file = self.files.remove(id);
+                let file = self.files.remove(&id);
                 self.removed.extend(file.map(|file| file.name));
+                self.suspects.forget(id, 0);
                 Ok(())
             }
         }
     }
 
-    /// Makes everything so far durable.
-    pub(crate) fn sync(&mut self) -> Result<(), StorageError> {
-        self.storage.sync()
+    /// Shortens the checksums of a file. The bytes on disk are dropped by the next append.
+    fn cut(&mut self, id: u64, length: u64) -> Result<(), StorageError> {
+        let file = self.files.get_mut(&id).ok_or_else(|| unknown(id))?;
+        let (reader, suspects) = (&*self.reader, &mut self.suspects);
+        file.checksums.truncate(length, |block| {
+            if !block.check.is_crc() {
+                return block.check;
+            }
+            // The new checksum may only be computed from bytes that match the old one.
+            match read_block(reader, &file.name, block) {
+                Content::Verified(bytes) => Check::of(&bytes[..(length - block.start) as usize]),
+                Content::Unreadable(_) | Content::Unconfirmed(_) => {
+                    suspects.add_unconfirmed((id, block.start));
+                    Check::Unconfirmed
+                }
+                Content::Wrong => {
+                    report(suspects, id, &file.name, block, &MISMATCH);
+                    Check::Lost
+                }
+            }
+        });
+        file.cuts += 1;
+        file.pending_cut.take_if(|cut| length <= *cut);
+        self.suspects.forget(id, length);
+        Ok(())
     }
 
-    /// How many files were removed that are still there.
+    /// Makes all changes so far durable.
+    pub(crate) fn sync(&mut self) -> Result<(), StorageError> {
+        self.storage.get()?.sync()
+    }
+
+    /// Releases the directory. Tasks that still hold the replica can no longer change it.
+    pub(crate) fn close(&mut self) {
+        self.storage = Writer(None);
+    }
+
+    /// Returns how many removed files are still on disk.
     pub(crate) fn removed(&self) -> usize {
         self.removed.len()
     }
 
-    /// Removes the first of them: those that were removed by steps that nobody will take again.
+    /// Deletes the first `count` removed files, whose removal can no longer be replayed.
     pub(crate) fn sweep(&mut self, count: usize) -> Result<(), StorageError> {
         for file in self.removed.drain(..count.min(self.removed.len())) {
-            self.storage.remove(&file)?;
+            remove(self.storage.get()?, &file)?;
         }
         Ok(())
     }
@@ -148,44 +259,133 @@ impl Disk {
         newer.map(|(id, file)| (*id, file.edition)).collect()
     }
 
-    /// From where a file can be read, also while others are written.
-    pub(crate) fn place(&self, id: u64) -> Option<FileHandle> {
-        Some(FileHandle {
-            reader: self.reader.clone(),
-            file: self.files.get(&id)?.name.clone(),
+    pub(crate) fn checksums(&self) -> FileChecksums {
+        let files = self.files.iter();
+        let checksums = files.map(|(id, file)| (*id, file.checksums.clone()));
+        checksums.collect()
+    }
+
+    /// Returns a handle for the part of `range` that the file has, or `None` if it was removed.
+    pub(crate) fn range(&self, id: u64, range: Range<u64>) -> Option<FileRange> {
+        Some(self.files.get(&id)?.range(&self.reader, range))
+    }
+
+    /// Returns whether the file was truncated `cuts` times and has at least `length` bytes.
+    pub(crate) fn has(&self, id: u64, cuts: u64, length: u64) -> bool {
+        let file = self.files.get(&id);
+        file.is_some_and(|file| file.cuts == cuts && file.checksums.length() >= length)
+    }
+
+    // Verification and repair.
+
+    pub(crate) fn counters(&self) -> Arc<BlockCounters> {
+        self.suspects.counters.clone()
+    }
+
+    /// Returns the first suspect at `from` or after it, wrapping around at the end.
+    pub(crate) fn next_suspect(&self, from: BlockId) -> Option<BlockId> {
+        self.suspects.next(from)
+    }
+
+    /// Returns the first block that contains `from` or comes after it, with its file ID.
+    pub(crate) fn next_block(&self, from: BlockId) -> Option<(u64, Block)> {
+        self.files.range(from.0..).find_map(|(id, file)| {
+            let offset = if *id == from.0 { from.1 } else { 0 };
+            Some((*id, file.checksums.at(offset)?))
         })
     }
 
-    // Everything from another copy.
+    /// Verifies a block. Returns `None` if the block is intact or no longer exists.
+    pub(crate) fn inspect(&mut self, (id, offset): BlockId) -> Option<Suspect> {
+        let file = self.files.get(&id)?;
+        let block = file.checksums.at(offset)?;
+        let mut suspect = Suspect {
+            id,
+            cuts: file.cuts,
+            block,
+            own: None,
+            edition: file.edition,
+        };
+        let suspects = &mut self.suspects;
+        match read_block(&*self.reader, &file.name, block) {
+            Content::Verified(_) => {
+                suspects.resolve((id, block.start));
+                return None;
+            }
+            Content::Unconfirmed(bytes) => suspect.own = Some(bytes),
+            Content::Wrong if file.may_be_newer(block) => {}
+            Content::Wrong => report(suspects, id, &file.name, block, &MISMATCH),
+            Content::Unreadable(error) => {
+                report(suspects, id, &file.name, block, &error);
+                if error.kind == StorageErrorKind::NotFound {
+                    // If this fails, so does the repair, which reports the error.
+                    let _ = self.recreate(id);
+                }
+            }
+        }
+        Some(suspect)
+    }
 
-    /// Begins to take over the files of another copy, and says from where on each of them is needed: `own` is what this one has.
+    /// Gives a suspect block its right bytes. Does nothing if the file has changed in the meantime.
+    pub(crate) fn restore(&mut self, suspect: &Suspect, bytes: &[u8]) -> Result<(), StorageError> {
+        let Suspect { id, block, .. } = *suspect;
+        let is_same =
+            |file: &&LocalFile| (file.edition, file.cuts) == (suspect.edition, suspect.cuts);
+        let Some(file) = self.files.get(&id).filter(is_same) else {
+            return Ok(());
+        };
+        if suspect.own.as_deref() != Some(bytes) {
+            if suspect.own.is_some() && !file.may_be_newer(block) {
+                report(&mut self.suspects, id, &file.name, block, &OUTVOTED);
+            }
+            self.change(id, |file, storage| file.overwrite(storage, block, bytes))?;
+        }
+        let file = self.files.get_mut(&id).ok_or_else(|| unknown(id))?;
+        // A block that has a checksum may have grown since it was inspected.
+        if file
+            .checksums
+            .at(block.start)
+            .is_some_and(|now| !now.check.is_crc())
+        {
+            file.checksums.set(block.start, Check::of(bytes));
+        }
+        // Only a block that can be read back counts as repaired.
+        match self.inspect((id, block.start)) {
+            None => Ok(()),
+            Some(_) => {
+                let attempt = format!("read back the block at {} of file {id}", block.start);
+                Err(StorageError::new(StorageErrorKind::Failed, attempt))
+            }
+        }
+    }
+
+    // Receiving a snapshot.
+
+    /// Starts to receive the files of a snapshot, and returns from which offset each is needed.
+    ///
+    /// Bytes that this replica already has are copied locally, as far as they pass verification.
     pub(crate) fn begin_incoming(
         &mut self,
         theirs: &State,
-        own: &State,
     ) -> Result<Vec<(u64, u64)>, StorageError> {
         self.drop_incoming()?;
         self.edition += 1;
-        let known: BTreeMap<u64, _> = own.files().map(|file| (file.id, file)).collect();
         let mut needed = Vec::new();
         for file in theirs.files() {
-            let mut coming = create(&mut *self.storage, file.id, self.edition)?;
-            let same = known.get(&file.id).filter(|own| own.cuts == file.cuts);
-            let mut offset = 0;
-            if let Some(place) = same.and_then(|_| self.place(file.id)) {
-                let end = same.map_or(0, |own| own.length.min(file.length));
-                let mut piece = vec![0; PIECE];
-                while offset < end {
-                    let length = PIECE.min((end - offset) as usize);
-                    let read = place.read(offset, &mut piece[..length])?;
-                    write(&mut *self.storage, &mut coming, offset, &piece[..read])?;
-                    offset += read as u64;
-                    if read < length {
+            let coming = LocalFile::new(file, self.edition);
+            self.storage.get()?.create(&coming.name)?;
+            let coming = self.incoming.entry(file.id).or_insert(coming);
+            if let Some(own) = self.files.get(&file.id).filter(|own| own.cuts == file.cuts) {
+                for block in own.checksums.covering(0..file.length) {
+                    let Content::Verified(mut bytes) = read_block(&*self.reader, &own.name, block)
+                    else {
                         break;
-                    }
+                    };
+                    bytes.truncate((file.length - block.start) as usize);
+                    coming.append(self.storage.get()?, block.start, &bytes)?;
                 }
             }
-            self.incoming.insert(file.id, coming);
+            let offset = coming.checksums.length();
             if offset < file.length {
                 needed.push((file.id, offset));
             }
@@ -200,66 +400,57 @@ impl Disk {
         bytes: &[u8],
     ) -> Result<(), StorageError> {
         let file = self.incoming.get_mut(&id).ok_or_else(|| unknown(id))?;
-        write(&mut *self.storage, file, offset, bytes)
+        file.append(self.storage.get()?, offset, bytes)
     }
 
-    /// From now on these are the files. The old ones stay until they are [swept](Self::sweep).
+    /// Switches to the received files. The old ones stay until they are [swept](Self::sweep).
     pub(crate) fn install_incoming(&mut self) {
         let old = std::mem::replace(&mut self.files, std::mem::take(&mut self.incoming));
-        self.removed.extend(old.into_values().map(|file| file.name));
+        for (id, file) in old {
+            self.suspects.forget(id, 0);
+            self.removed.push(file.name);
+        }
     }
 
     fn drop_incoming(&mut self) -> Result<(), StorageError> {
         for file in std::mem::take(&mut self.incoming).into_values() {
-            self.storage.remove(&file.name)?;
+            remove(self.storage.get()?, &file.name)?;
         }
         Ok(())
     }
 }
 
-fn create(storage: &mut dyn Storage, id: u64, edition: u64) -> Result<OnDisk, StorageError> {
-    let name = file_of(id, edition);
-    storage.create(&name)?;
-    let end = Some(0);
-    Ok(OnDisk { edition, name, end })
+const FILE_IS_SHORT: &str =
+    "a file of a volume replica is missing or too short; it will be repaired from other replicas";
+const MISMATCH: &str = "its bytes are not the ones that were written";
+const OUTVOTED: &str = "its bytes differ from those of the other replicas";
+
+/// Records a damaged block, and logs it the first time.
+fn report(
+    suspects: &mut Suspects,
+    id: u64,
+    file: &FileName,
+    block: Block,
+    cause: &dyn std::fmt::Display,
+) {
+    if suspects.add_damaged((id, block.start)) {
+        tracing::warn!(
+            %file,
+            offset = block.start,
+            %cause,
+            "a block of a volume replica is damaged; it will be repaired from other replicas"
+        );
+    }
 }
 
-/// Writes at this place, whatever is there.
-fn write(
-    storage: &mut dyn Storage,
-    file: &mut OnDisk,
-    offset: u64,
-    bytes: &[u8],
-) -> Result<(), StorageError> {
-    let end = file.end.take();
-    if end.is_none_or(|end| end > offset) {
-        storage.truncate(&file.name, offset)?;
+/// Removes a file, if it exists.
+fn remove(storage: &mut dyn Storage, file: &FileName) -> Result<(), StorageError> {
+    match storage.remove(file) {
+        Err(error) if error.kind == StorageErrorKind::NotFound => Ok(()),
+        removed => removed,
     }
-    let mut end = end.unwrap_or(offset).min(offset);
-    // Steps that are taken again may find a file shorter than it was: others cut it later.
-    while end < offset {
-        let zeros = vec![0; PIECE.min((offset - end) as usize)];
-        storage.append(&file.name, end, &zeros)?;
-        end += zeros.len() as u64;
-    }
-    storage.append(&file.name, offset, bytes)?;
-    file.end = Some(offset + bytes.len() as u64);
-    Ok(())
 }
 
 fn unknown(id: u64) -> StorageError {
     StorageError::new(StorageErrorKind::NotFound, format!("find file {id}"))
-}
-
-/// A file that can be read from any thread.
-#[derive(Clone)]
-pub(crate) struct FileHandle {
-    reader: Arc<dyn Reader>,
-    file: FileName,
-}
-
-impl FileHandle {
-    pub(crate) fn read(&self, offset: u64, into: &mut [u8]) -> Result<usize, StorageError> {
-        self.reader.read(&self.file, offset, into)
-    }
 }

@@ -13,7 +13,8 @@ use treewarden_consensus::plumbing::{LogId, Position, RaftVote, position, to_vot
 use treewarden_persistence::{AppendError, Expected, Journal, NewEvent};
 
 use super::raft::{self, convert};
-use super::record::{Checkpoint, Found, Kept};
+use super::record::{Checkpoint, Found, Kept, checkpoint_events};
+use crate::files::checksums::FileChecksums;
 
 /// How long a full disk is left alone before the next attempt.
 const FULL_PAUSE: Duration = Duration::from_millis(500);
@@ -99,8 +100,11 @@ impl Log {
     }
 
     /// Makes a checkpoint durable. What it has is not needed in the log then.
-    pub(crate) async fn keep(&self, checkpoint: Arc<Checkpoint>) -> Result<(), AppendError> {
-        let (done, written) = durable();
+    pub(crate) async fn keep(
+        &self,
+        checkpoint: Arc<Checkpoint>,
+        checksums: FileChecksums,
+    ) -> Result<(), AppendError> {
         let event = {
             let mut inner = self.lock();
             let kept = Kept::Checkpoint {
@@ -108,9 +112,13 @@ impl Log {
                 purged: inner.purged.as_ref().map(position),
                 checkpoint,
             };
-            inner.write(&kept, done)
+            let first = inner.last_event + 1;
+            for payload in checkpoint_events(&kept, checksums) {
+                inner.write_encoded(payload, Box::new(|_| ()));
+            }
+            first
         };
-        written.await.unwrap_or(Err(AppendError::Closed))?;
+        self.flush().await?;
         let mut inner = self.lock();
         inner.checkpoint_event = inner.checkpoint_event.max(event);
         Ok(())
@@ -128,6 +136,10 @@ impl Inner {
     /// Writes an event behind all before it, and returns its number.
     pub(super) fn write(&mut self, kept: &Kept, done: Done) -> u64 {
         let payload = postcard::to_allocvec(kept).expect("what is kept can be written");
+        self.write_encoded(payload, done)
+    }
+
+    fn write_encoded(&mut self, payload: Vec<u8>, done: Done) -> u64 {
         self.last_event += 1;
         // If the writer has ended, whoever waits hears of it because `done` is dropped.
         let _ = self.orders.send(Order::Write(payload, done));

@@ -8,6 +8,7 @@
 //! | `mod` | a copy, as its node uses it |
 //! | `serve` | answers whoever uses the files |
 //! | `receive` | answers other copies |
+//! | `repair` | verified reads, repair from other replicas, and scrubbing |
 //! | `record` | what a copy must not forget (pure) |
 //! | `log` | that, in memory and in a journal |
 //! | `raft/` | openraft, behind types of our own |
@@ -17,11 +18,13 @@ mod log;
 mod raft;
 mod receive;
 mod record;
+mod repair;
 mod serve;
 #[cfg(test)]
 mod simulation;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::marker::PhantomData;
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Weak};
@@ -33,8 +36,8 @@ use openraft::errors::{ClientWriteError, RaftError};
 use openraft::{AsyncRuntime, ChangeMembers, Instant, Raft, RaftMetrics};
 use treewarden_consensus::engine::{Peers, Timing};
 use treewarden_consensus::plumbing::{Batches, Member, Upkeep, Work, config, hand_over, log_ends};
-use treewarden_persistence::Journal;
 use treewarden_persistence::storage::Storage;
+use treewarden_persistence::{Journal, ReadError};
 use treewarden_runtime::Failure;
 
 use self::log::Log;
@@ -43,12 +46,16 @@ use self::raft::network::{Links, Network};
 use self::raft::{Proposal, Types};
 use self::receive::Incoming;
 use self::record::Found;
+use self::repair::Repairer;
 use crate::files::disk::Disk;
 use crate::files::state::{Command, Outcome};
+use crate::files::suspects::{BlockCounters, BlockId};
 
 const LOOK: Duration = Duration::from_millis(250);
 /// How long one attempt to change the copies waits for others. What a new copy is being sent goes on after it.
 const ARRANGE_MAX: Duration = Duration::from_secs(10);
+/// How long closing a replica waits for its disk.
+const CLOSE_MAX: Duration = Duration::from_secs(2);
 
 /// How long the log of a copy gets.
 #[derive(Clone, Copy, Debug)]
@@ -100,10 +107,34 @@ struct Parts<R: AsyncRuntime> {
     raft: Raft<Types<R>, Machine>,
     batches: Batches<Types<R>>,
     machine: Machine,
+    repairer: Repairer,
+    blocks: Arc<BlockCounters>,
     log: Log,
     incoming: tokio::sync::Mutex<Option<Incoming>>,
     changing: tokio::sync::Mutex<()>,
     bounds: LogBounds,
+}
+
+/// Why a replica was not opened.
+#[derive(Debug)]
+pub(crate) enum NotOpened {
+    /// The Raft log has lost entries or votes, so the replica must never take part again.
+    LogDamaged(String),
+    /// Any other cause. Opening may succeed later.
+    Failed(String),
+}
+
+impl NotOpened {
+    fn failed(why: impl ToString) -> Self {
+        Self::Failed(why.to_string())
+    }
+}
+
+impl fmt::Display for NotOpened {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (Self::LogDamaged(why) | Self::Failed(why)) = self;
+        f.write_str(why)
+    }
 }
 
 /// Why a copy didn't do something.
@@ -133,7 +164,7 @@ pub(crate) struct Status {
     pub(crate) applied: u64,
     pub(crate) folders: usize,
     pub(crate) bytes: u64,
-    /// Why it takes part no more.
+    /// Why the replica is not healthy: it has stopped, or it has damaged blocks.
     pub(crate) failed: Option<String>,
 }
 
@@ -143,7 +174,7 @@ impl<R: AsyncRuntime> Replica<R> {
         surroundings: Surroundings,
         journal: Journal,
         files: Box<dyn Storage>,
-    ) -> BoxFuture<'static, Result<Self, Failure>> {
+    ) -> BoxFuture<'static, Result<Self, NotOpened>> {
         Box::pin(Self::begin(surroundings, journal, files))
     }
 
@@ -151,7 +182,7 @@ impl<R: AsyncRuntime> Replica<R> {
         surroundings: Surroundings,
         journal: Journal,
         files: Box<dyn Storage>,
-    ) -> Result<Self, Failure> {
+    ) -> Result<Self, NotOpened> {
         let Surroundings {
             me,
             group,
@@ -161,34 +192,49 @@ impl<R: AsyncRuntime> Replica<R> {
             bounds,
             is_inline,
         } = surroundings;
-        let found = read(&journal).await?;
+        let mut found = read(&journal).await?;
         let checkpoint = found.checkpoint.as_deref().cloned().unwrap_or_default();
         let shortest = checkpoint.state.shortest(found.steps_after_checkpoint());
-        let open = move || Disk::open(files, &checkpoint.state, &checkpoint.editions, &shortest);
-        let disk = match is_inline {
-            true => open()?,
-            false => R::spawn_blocking(open).await??,
+        let checksums = std::mem::take(&mut found.checksums);
+        let open = move || {
+            let (state, editions) = (&checkpoint.state, &checkpoint.editions);
+            Disk::open(files, state, editions, checksums, &shortest)
         };
+        let disk = match is_inline {
+            true => open(),
+            false => R::spawn_blocking(open).await.map_err(NotOpened::failed)?,
+        };
+        let disk = disk.map_err(NotOpened::failed)?;
+        let blocks = disk.counters();
         let log = Log::start::<R>(journal, &found);
         let machine = Machine::new(found.checkpoint.as_ref(), disk, log.clone(), is_inline);
-        let links = Links {
+        let links = Arc::new(Links {
+            me,
             peers,
             group,
             rate: rate.max(1),
             transfers: AtomicU64::new(0),
+        });
+        let repairer = Repairer {
+            machine: machine.clone(),
+            links: links.clone(),
         };
         let network = Network {
-            links: Arc::new(links),
+            links,
             runtime: PhantomData,
         };
-        let config = Arc::new(config(&timing, bounds.kept_behind).validate()?);
-        let raft = Raft::build(me, config, network, log.clone(), machine.clone()).await?;
+        let config = config(&timing, bounds.kept_behind).validate();
+        let config = Arc::new(config.map_err(NotOpened::failed)?);
+        let raft = Raft::build(me, config, network, log.clone(), machine.clone()).await;
+        let raft = raft.map_err(NotOpened::failed)?;
         let parts = Arc::new(Parts {
             me,
             group,
             raft,
             batches: Batches::default(),
             machine,
+            repairer,
+            blocks,
             log,
             incoming: tokio::sync::Mutex::default(),
             changing: tokio::sync::Mutex::default(),
@@ -338,8 +384,43 @@ impl<R: AsyncRuntime> Replica<R> {
             applied: self.applied(),
             folders,
             bytes,
-            failed: self.0.log.failed().map(ToString::to_string),
+            failed: self.stopped().or_else(|| match self.blocks().damaged() {
+                0 => None,
+                count => Some(format!("damaged blocks: {count}")),
+            }),
         }
+    }
+
+    /// Returns the error that has stopped this replica.
+    pub(crate) fn stopped(&self) -> Option<String> {
+        let log = self.0.log.failed().map(ToString::to_string);
+        log.or_else(|| {
+            let metrics = self.0.raft.metrics();
+            let metrics = metrics.borrow_watched();
+            metrics
+                .running_state
+                .as_ref()
+                .err()
+                .map(ToString::to_string)
+        })
+    }
+
+    /// Returns the counters of damaged and repaired blocks.
+    pub(crate) fn blocks(&self) -> &BlockCounters {
+        &self.0.blocks
+    }
+
+    /// Repairs or confirms some blocks, starting at `cursor`, and returns how many.
+    pub(crate) async fn repair_round(&self, cursor: &mut BlockId) -> usize {
+        match self.blocks().damaged() + self.blocks().unconfirmed() {
+            0 => 0,
+            _ => self.0.repairer.repair_round::<R>(cursor).await,
+        }
+    }
+
+    /// Verifies some blocks, starting at `cursor`, and returns their size: 0 after the last block.
+    pub(crate) async fn scrub_round(&self, cursor: &mut BlockId) -> u64 {
+        self.0.repairer.scrub_round::<R>(cursor).await
     }
 
     /// Has another copy lead, if this one does.
@@ -351,6 +432,8 @@ impl<R: AsyncRuntime> Replica<R> {
     pub(crate) async fn close(&self) {
         // It panicked, or had ended: the log says so.
         let _ = self.0.raft.shutdown().await;
+        // A replica that waits for space on a full disk must not hold up the others.
+        let _ = R::timeout(CLOSE_MAX, self.0.machine.close()).await;
     }
 }
 
@@ -362,21 +445,26 @@ fn member(node: &str) -> Member {
 }
 
 /// What a journal has.
-async fn read(journal: &Journal) -> Result<Found, Failure> {
+async fn read(journal: &Journal) -> Result<Found, NotOpened> {
     let mut found = Found::default();
     let mut replay = journal.replay(journal.first_sequence()..);
-    let damaged = |why: &dyn std::fmt::Display| {
-        let name = journal.name();
-        Failure::msg(format!("the log of the copy {name} can't be read: {why}"))
+    let describe =
+        |why: &dyn fmt::Display| format!("failed to read the Raft log {}: {why}", journal.name());
+    // Events that pass their checksums but make no sense may come from a newer version.
+    let undecodable = |why: String| NotOpened::Failed(describe(&why));
+    let unreadable = |error: ReadError| match error {
+        ReadError::Damaged(_) | ReadError::Missing { .. } => {
+            NotOpened::LogDamaged(describe(&error))
+        }
+        _ => NotOpened::Failed(describe(&error)),
     };
-    while let Some(events) = replay.next().await? {
+    while let Some(events) = replay.next().await.map_err(unreadable)? {
         for event in events.iter() {
-            let kept = postcard::from_bytes(event.payload).map_err(|error| damaged(&error))?;
-            let taken = found.take(event.sequence, kept);
-            taken.map_err(|why| damaged(&why))?;
+            let taken = found.take_encoded(event.sequence, event.payload);
+            taken.map_err(undecodable)?;
         }
     }
-    found.finish().map_err(|why| damaged(&why))?;
+    found.finish().map_err(undecodable)?;
     Ok(found)
 }
 

@@ -66,6 +66,7 @@ impl<R: AsyncRuntime> Parts<R> {
                     AppendEntriesResponse::HigherVote(vote) => Reply::HigherVote(to_vote(&vote)),
                 })
             }
+            Call::Fetch(fetch) => Ok(Reply::Offer(self.repairer.offer::<R>(fetch).await)),
             Call::Vote(ballot) => self.vote(ballot, false).await,
             Call::PreVote(ballot) => self.vote(ballot, true).await,
             Call::TakeOver {
@@ -87,10 +88,7 @@ impl<R: AsyncRuntime> Parts<R> {
                 let mut incoming = self.incoming.lock().await;
                 let mut inner = self.machine.lock().await;
                 let theirs = checkpoint.state.clone();
-                let begin = move || {
-                    let own = inner.state.clone();
-                    inner.disk.begin_incoming(&theirs, &own)
-                };
+                let begin = move || inner.disk.begin_incoming(&theirs);
                 let begun = self.machine.blocking::<R, _, _>(begin).await;
                 let needs = begun.map_err(|error| error.to_string())?;
                 *incoming = Some(Incoming {

@@ -1,13 +1,19 @@
 //! What a copy must not forget, as events of a journal, and what they come to (pure).
 //!
 //! Everything before the last [`Kept::Checkpoint`] goes, but for entries that others may still ask for. So a checkpoint has all that is not in later events.
+//!
+//! The checksums of a checkpoint follow the encoded [`Kept`] in the same event, as a
+//! [`ChecksumPart`]. Versions without checksums ignore these trailing bytes, so they can still open
+//! the log after a rollback.
 
 use std::collections::VecDeque;
+use std::mem::take;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use treewarden_consensus::plumbing::{Membership, Position, Vote, shared};
 
+use crate::files::checksums::FileChecksums;
 use crate::files::disk::Editions;
 use crate::files::state::{Command, State};
 
@@ -56,21 +62,74 @@ pub(crate) struct Checkpoint {
     pub(crate) whole_from: u64,
 }
 
+/// How many blocks one [`ChecksumPart`] covers, roughly. An event of the journal has a size limit.
+const PART_BLOCKS: usize = 64 << 10;
+
+/// Some of the checksums of a checkpoint. The last part is attached to the checkpoint itself, and
+/// any others to empty [`Kept::Entries`] right before it.
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct ChecksumPart {
+    is_first: bool,
+    files: FileChecksums,
+}
+
+/// Encodes a checkpoint with its checksums, as one or more events.
+pub(crate) fn checkpoint_events(checkpoint: &Kept, checksums: FileChecksums) -> Vec<Vec<u8>> {
+    let encode = |kept: &Kept, part: ChecksumPart| {
+        postcard::to_allocvec(&(kept, part)).expect("what is kept can be written")
+    };
+    let (mut events, mut blocks) = (Vec::new(), 0);
+    let mut part = ChecksumPart {
+        is_first: true,
+        ..ChecksumPart::default()
+    };
+    for (id, file) in checksums {
+        if blocks >= PART_BLOCKS {
+            events.push(encode(&Kept::Entries(Vec::new()), take(&mut part)));
+            blocks = 0;
+        }
+        blocks += file.block_count() + 1;
+        part.files.insert(id, file);
+    }
+    events.push(encode(checkpoint, part));
+    events
+}
+
 /// What the events of a journal come to.
 #[derive(Debug, Default)]
 pub(crate) struct Found {
     pub(crate) vote: Option<Vote>,
     pub(crate) purged: Option<Position>,
     pub(crate) checkpoint: Option<Arc<Checkpoint>>,
-    /// Of the event that has the checkpoint.
+    /// The first event that belongs to the checkpoint.
     pub(crate) checkpoint_event: u64,
+    /// The checksums of the checkpoint. Empty if it was written by a version without checksums.
+    pub(crate) checksums: FileChecksums,
+    /// The first event and the content of checksum parts whose checkpoint is still to come.
+    parts: Option<(u64, FileChecksums)>,
     /// With the events in which they are.
     pub(crate) entries: VecDeque<(u64, Entry)>,
 }
 
 impl Found {
+    /// Decodes and takes the next event.
+    pub(crate) fn take_encoded(&mut self, event: u64, payload: &[u8]) -> Result<(), String> {
+        let undecodable = |error: postcard::Error| format!("event {event}: {error}");
+        let (kept, rest): (Kept, _) = postcard::take_from_bytes(payload).map_err(undecodable)?;
+        if rest.is_empty() {
+            self.parts = None;
+        } else {
+            let part: ChecksumPart = postcard::from_bytes(rest).map_err(undecodable)?;
+            let earlier = self.parts.take().filter(|_| !part.is_first);
+            let (first, mut files) = earlier.unwrap_or((event, FileChecksums::new()));
+            files.extend(part.files);
+            self.parts = Some((first, files));
+        }
+        self.take(event, kept)
+    }
+
     /// The next event. An error: they were not written by this program, or have changed.
-    pub(crate) fn take(&mut self, event: u64, kept: Kept) -> Result<(), String> {
+    fn take(&mut self, event: u64, kept: Kept) -> Result<(), String> {
         match kept {
             Kept::Vote(vote) => self.vote = Some(vote),
             Kept::Entries(entries) => {
@@ -104,7 +163,10 @@ impl Found {
                 {
                     self.entries.clear();
                 }
-                (self.checkpoint, self.checkpoint_event) = (Some(checkpoint), event);
+                self.checkpoint = Some(checkpoint);
+                let parts = self.parts.take();
+                (self.checkpoint_event, self.checksums) =
+                    parts.unwrap_or((event, FileChecksums::new()));
             }
         }
         Ok(())
@@ -146,6 +208,7 @@ impl Found {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::files::checksums::{BLOCK, Checksums};
 
     fn at(index: u64) -> Position {
         Position {
@@ -236,6 +299,49 @@ mod tests {
         let written = [1, 1, 1, 1, 3, 1, 0, 1, b'a', 7];
         assert_eq!(postcard::to_allocvec(&kept).unwrap(), written);
         assert_eq!(postcard::from_bytes::<Kept>(&written).unwrap(), kept);
+    }
+
+    /// Checksums that need three events.
+    fn many_checksums() -> FileChecksums {
+        let file = Checksums::unconfirmed(PART_BLOCKS as u64 * BLOCK);
+        (1..=3).map(|id| (id, file.clone())).collect()
+    }
+
+    fn decoded(events: &[Vec<u8>]) -> Found {
+        let mut found = Found::default();
+        for (event, payload) in (1..).zip(events) {
+            found.take_encoded(event, payload).unwrap();
+        }
+        found
+    }
+
+    #[test]
+    fn checksums_belong_to_the_last_complete_checkpoint() {
+        let first = checkpoint_events(&checkpoint(5, None), many_checksums());
+        assert_eq!(first.len(), 3);
+        let small = FileChecksums::from([(9, Checksums::unconfirmed(1))]);
+        let second = checkpoint_events(&checkpoint(6, None), small.clone());
+
+        let interrupted = [&first[..], &first[..2]].concat();
+        let found = decoded(&interrupted);
+        assert!(found.checksums == many_checksums());
+        assert_eq!(found.checkpoint_event, 1);
+
+        let found = decoded(&[interrupted, second].concat());
+        assert_eq!((found.checkpoint_event, found.checksums), (6, small));
+    }
+
+    #[test]
+    fn a_version_without_checksums_can_read_and_continue_the_log() {
+        let mut events = checkpoint_events(&checkpoint(5, None), many_checksums());
+        // This is how that version decodes events.
+        let read = events
+            .iter()
+            .map(|event| postcard::from_bytes(event).unwrap());
+        let read = found(read).unwrap();
+        assert_eq!(read.checkpoint.unwrap().last, Some(at(5)));
+        events.push(postcard::to_allocvec(&checkpoint(6, None)).unwrap());
+        assert!(decoded(&events).checksums.is_empty());
     }
 
     #[test]

@@ -5,9 +5,9 @@ use std::time::Duration;
 use openraft::errors::{LinearizableReadError, RaftError};
 use openraft::{AsyncRuntime, LinearizerOption};
 use treewarden_cluster::remote::SharedBytes;
-use treewarden_persistence::storage::{StorageError, StorageErrorKind};
 
 use super::{NotDone, Replica};
+use crate::files::local::Accept;
 use crate::files::state::{Command, Outcome};
 use crate::message::{Call, Claimed, Served};
 
@@ -43,13 +43,8 @@ impl<R: AsyncRuntime> Replica<R> {
                 let reached = R::timeout(BEHIND_MAX, self.0.machine.reached(seen)).await;
                 reached.map_err(|_| NotDone::unknown("its copy is behind"))?;
                 let place = (offset, length as usize);
-                match self.read((&folder, &file), place, seen).await {
-                    Ok(bytes) => Ok(Served::Bytes(bytes.into())),
-                    Err(error) if error.kind == StorageErrorKind::NotFound => {
-                        Err(NotDone::NotFound)
-                    }
-                    Err(error) => Err(NotDone::unknown(error)),
-                }
+                let bytes = self.read((&folder, &file), place, seen).await?;
+                Ok(Served::Bytes(bytes.into()))
             }
         }
     }
@@ -104,24 +99,21 @@ impl<R: AsyncRuntime> Replica<R> {
     }
 
     /// Bytes of a file, once everything before `seen` is here. Fewer only at its end.
+    ///
+    /// The bytes are verified. Damaged blocks are repaired first, or the read fails.
     pub(crate) async fn read(
         &self,
         (folder, file): (&str, &str),
         (offset, length): (u64, usize),
         seen: u64,
-    ) -> Result<Vec<u8>, StorageError> {
+    ) -> Result<Vec<u8>, NotDone> {
         let machine = &self.0.machine;
         machine.reached(seen).await;
-        let (place, end) = machine.find(folder, file).await?;
-        let length = length.min(end.saturating_sub(offset) as usize);
-        let read = move || {
-            let mut bytes = vec![0; length];
-            let read = place.read(offset, &mut bytes)?;
-            bytes.truncate(read);
-            Ok(bytes)
-        };
-        let read = machine.blocking::<R, _, _>(read).await;
-        read.unwrap_or_else(|error| Err(StorageError::io("read a copy", error)))
+        let found = machine.lock().await.state.find(folder, file);
+        let id = found.ok_or(NotDone::NotFound)?.id;
+        let range = offset..offset.saturating_add(length as u64);
+        let read = self.0.repairer.read::<R>(id, range).await;
+        read.map_err(NotDone::unknown)?.ok_or(NotDone::NotFound)
     }
 
     /// The small ones of these files, the last first. What can't be read is left out: whoever needs it asks again, and hears why.
@@ -132,21 +124,24 @@ impl<R: AsyncRuntime> Replica<R> {
     ) -> Vec<(String, SharedBytes)> {
         let machine = &self.0.machine;
         let (mut found, mut room) = (Vec::new(), SMALL_FILES);
+        let inner = machine.lock().await;
         for (file, length) in files.iter().rev() {
             if (1..=SMALL_FILE.min(room)).contains(length)
-                && let Ok((place, _)) = machine.find(folder, file).await
+                && let Some(state) = inner.state.find(folder, file)
+                && let Some(range) = inner.disk.range(state.id, 0..*length)
             {
                 room -= length;
-                found.push((file.clone(), place, *length as usize));
+                found.push((file.clone(), range, *length as usize));
             }
         }
+        drop(inner);
         if found.is_empty() {
             return Vec::new();
         }
         let read = move || {
-            let whole = found.into_iter().filter_map(|(file, place, length)| {
-                let mut bytes = vec![0; length];
-                (place.read(0, &mut bytes).ok()? == length).then(|| (file, bytes.into()))
+            let whole = found.into_iter().filter_map(|(file, range, length)| {
+                let bytes = range.read(Accept::Verified).ok()?;
+                (bytes.len() == length).then(|| (file, bytes.into()))
             });
             whole.collect()
         };

@@ -1,5 +1,6 @@
 //! Does the steps that were agreed on, makes checkpoints, and takes over what another copy has sent.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
@@ -17,8 +18,8 @@ use treewarden_consensus::plumbing::{
 use treewarden_persistence::storage::{StorageError, StorageErrorKind};
 
 use super::{Entry, Payload, Snapshot, SnapshotMeta, Types};
-use crate::files::disk::{Disk, FileHandle};
-use crate::files::state::{Effect, FileState, Outcome, State};
+use crate::files::disk::Disk;
+use crate::files::state::{Effect, Outcome, State};
 use crate::group::log::Log;
 use crate::group::record::Checkpoint;
 
@@ -38,7 +39,8 @@ struct Parts {
     applied: watch::Sender<u64>,
     /// How many other copies are just reading the files, which have to stay meanwhile.
     sending: AtomicUsize,
-    latest: Mutex<Option<Snapshot>>,
+    /// Not a `Snapshot`, which refers to the machine and would keep its files locked forever.
+    latest: Mutex<Option<Arc<Checkpoint>>>,
     /// Disks are waited for where they are used, for simulations.
     is_inline: bool,
 }
@@ -86,6 +88,16 @@ impl Inner {
         next(self.last)
     }
 
+    /// Returns whether the files match the state, which they may not right after a snapshot.
+    pub(crate) fn is_whole(&self) -> bool {
+        self.applied() >= self.whole_from
+    }
+
+    /// Returns the voting replicas, including both sets during a membership change.
+    pub(crate) fn voters(&self) -> BTreeSet<u64> {
+        self.membership.1.voters.iter().flatten().copied().collect()
+    }
+
     fn checkpoint(&self) -> Checkpoint {
         Checkpoint {
             last: self.last,
@@ -113,24 +125,20 @@ impl Machine {
             membership: from.membership,
             whole_from: from.whole_from,
         };
-        let machine = Self(Arc::new(Parts {
+        Self(Arc::new(Parts {
             applied: watch::Sender::new(next(inner.last)),
             inner: Arc::new(tokio::sync::Mutex::new(inner)),
             keeping: tokio::sync::Mutex::default(),
             log,
             sending: AtomicUsize::new(0),
-            latest: Mutex::default(),
+            latest: Mutex::new(checkpoint.cloned()),
             is_inline,
-        }));
-        if let Some(checkpoint) = checkpoint {
-            machine.remember(checkpoint.clone());
-        }
-        machine
+        }))
     }
 
-    fn remember(&self, checkpoint: Arc<Checkpoint>) -> Snapshot {
+    fn snapshot(&self, checkpoint: Arc<Checkpoint>) -> Snapshot {
         let (at, membership) = checkpoint.membership.clone();
-        let snapshot = Snapshot {
+        Snapshot {
             meta: SnapshotMeta {
                 last_log_id: checkpoint.last.map(log_id),
                 last_membership: stored_membership(at, membership),
@@ -139,9 +147,7 @@ impl Machine {
                 checkpoint,
                 machine: self.clone(),
             },
-        };
-        *self.0.latest.locked() = Some(snapshot.clone());
-        snapshot
+        }
     }
 
     /// The next index to be applied, and a way to wait for later ones.
@@ -169,30 +175,23 @@ impl Machine {
         Sending(self.clone())
     }
 
-    /// So many bytes of a file of a checkpoint, for another copy.
-    ///
-    /// What later steps have cut off or removed comes as zeros, or as what is there now: the other copy takes these steps too before anybody reads it.
-    pub(crate) async fn piece<R: AsyncRuntime>(
-        &self,
-        file: FileState,
-        offset: u64,
-        length: usize,
-    ) -> io::Result<Vec<u8>> {
-        let place = self.lock().await.disk.place(file.id);
-        let read = move || {
-            let mut bytes = vec![0; length];
-            let read = place.map_or(Ok(0), |place| place.read(offset, &mut bytes));
-            read.map(|read| (bytes, read))
-        };
-        let (bytes, read) = self
-            .blocking::<R, _, _>(read)
-            .await?
-            .map_err(io::Error::other)?;
-        let is_same = |now: FileState| (now.id, now.cuts) == (file.id, file.cuts);
-        if read < length && self.lock().await.state.files().any(is_same) {
-            return Err(io::Error::other("a file is shorter than it should be"));
-        }
-        Ok(bytes)
+    /// Returns the index before which entries may already be reflected in the files.
+    pub(crate) async fn whole_from(&self) -> u64 {
+        let inner = self.lock().await;
+        inner.applied().max(inner.whole_from)
+    }
+
+    /// Waits for a checkpoint that is being written, and releases the files.
+    pub(crate) async fn close(&self) {
+        let _only = self.0.keeping.lock().await;
+        self.lock().await.disk.close();
+    }
+
+    /// Writes a checkpoint of the current state.
+    pub(crate) async fn checkpoint<R: AsyncRuntime>(&self) -> io::Result<Snapshot> {
+        let _only = self.0.keeping.lock().await;
+        let inner = self.lock().await;
+        self.clone().keep::<R>(inner).await
     }
 
     /// Does what may take long where it holds up nobody.
@@ -263,11 +262,12 @@ impl Machine {
         let (inner, synced) = self.blocking::<R, _, _>(sync).await?;
         synced.map_err(io::Error::other)?;
         let checkpoint = Arc::new(inner.checkpoint());
-        let removed = inner.disk.removed();
+        let (checksums, removed) = (inner.disk.checksums(), inner.disk.removed());
         drop(inner);
-        let kept = self.0.log.keep(checkpoint.clone()).await;
+        let kept = self.0.log.keep(checkpoint.clone(), checksums).await;
         kept.map_err(io::Error::other)?;
-        let snapshot = self.remember(checkpoint);
+        *self.0.latest.locked() = Some(checkpoint.clone());
+        let snapshot = self.snapshot(checkpoint);
         if self.0.sending.load(Ordering::Relaxed) == 0 {
             let swept = self.lock().await.disk.sweep(removed);
             if let Err(error) = swept {
@@ -275,22 +275,6 @@ impl Machine {
             }
         }
         Ok(snapshot)
-    }
-
-    /// Where the bytes of a file are, and how many there are.
-    pub(crate) async fn find(
-        &self,
-        folder: &str,
-        file: &str,
-    ) -> Result<(FileHandle, u64), StorageError> {
-        let inner = self.lock().await;
-        let missing = || {
-            let attempt = format!("find {file} in {folder}");
-            StorageError::new(StorageErrorKind::NotFound, attempt)
-        };
-        let found = inner.state.find(folder, file).ok_or_else(missing)?;
-        let place = inner.disk.place(found.id).ok_or_else(missing)?;
-        Ok((place, found.length))
     }
 }
 
@@ -302,9 +286,7 @@ impl<R: AsyncRuntime> RaftSnapshotBuilder<Types<R>> for Machine {
     type SnapshotData = Image;
 
     async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
-        let _only = self.0.keeping.lock().await;
-        let inner = self.lock().await;
-        self.clone().keep::<R>(inner).await
+        self.checkpoint::<R>().await
     }
 }
 
@@ -359,6 +341,7 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for Machine {
     }
 
     async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot>> {
-        Ok(self.0.latest.locked().clone())
+        let latest = self.0.latest.locked().clone();
+        Ok(latest.map(|checkpoint| self.snapshot(checkpoint)))
     }
 }

@@ -8,6 +8,8 @@
 //! | `machine` | steps that were agreed on, checkpoints, and taking over from another copy |
 //! | `network`, `wire` | its requests to other copies; whole copies, piece by piece |
 
+#[cfg(test)]
+mod conformance;
 pub(super) mod convert;
 pub(super) mod machine;
 pub(super) mod network;

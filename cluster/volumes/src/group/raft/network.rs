@@ -24,6 +24,7 @@ use super::machine::Image;
 use super::wire::{self, Ballot, Call, Envelope, Reply};
 use super::{Snapshot, Types, convert};
 use crate::group::record::Checkpoint;
+use crate::group::repair::Repairer;
 
 /// How much of a file is sent at a time.
 const PIECE: usize = 512 << 10;
@@ -40,6 +41,7 @@ pub(crate) struct Network<R> {
 }
 
 pub(crate) struct Links {
+    pub(crate) me: u64,
     pub(crate) peers: Arc<dyn Peers>,
     pub(crate) group: u64,
     /// How many bytes a second go to a copy that is made anew.
@@ -48,9 +50,14 @@ pub(crate) struct Links {
 }
 
 impl Links {
-    async fn call(&self, to: u64, call: &Call, limit: Duration) -> Result<Reply, PeerError> {
+    pub(crate) async fn call(
+        &self,
+        to: u64,
+        call: &Call,
+        limit: Duration,
+    ) -> Result<Reply, PeerError> {
         let envelope = Envelope {
-            version: wire::VERSION,
+            version: call.version(),
             group: self.group,
             to,
         };
@@ -124,6 +131,10 @@ impl<R: AsyncRuntime> Peer<R> {
             machine,
         } = image;
         let _stay = machine.sending();
+        let files = Repairer {
+            machine: machine.clone(),
+            links: self.links.clone(),
+        };
         let transfer = self.links.transfers.fetch_add(1, Ordering::Relaxed);
         let theirs = Checkpoint {
             editions: Default::default(),
@@ -143,10 +154,11 @@ impl<R: AsyncRuntime> Peer<R> {
             };
             while offset < file.length {
                 let length = PIECE.min((file.length - offset) as usize);
-                let bytes = machine
-                    .piece::<R>(file, offset, length)
-                    .await
-                    .map_err(failed)?;
+                let read = files.read::<R>(id, offset..offset + length as u64).await;
+                let mut bytes = read.map_err(failed)?.unwrap_or_default();
+                // Bytes that later entries have truncated or removed are sent as zeros, or as they
+                // are now. The receiver applies those entries too before it serves any read.
+                bytes.resize(length, 0);
                 let sent = bytes.len() as u64;
                 let piece = Call::Piece {
                     transfer,
@@ -167,7 +179,7 @@ impl<R: AsyncRuntime> Peer<R> {
         let finish = Call::Finish {
             transfer,
             vote: to_vote(by),
-            whole_from: *machine.applied().borrow(),
+            whole_from: machine.whole_from().await,
         };
         match self.call(finish, BEGIN_MAX).await? {
             Reply::Installed(theirs) => Ok(vote(theirs)),

@@ -1,13 +1,16 @@
 //! What copies of a volume send each other. New variants go to the end.
 
+use std::ops::Range;
+
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_consensus::plumbing::{Position, Vote};
 
+use crate::files::tally::Offer;
 use crate::group::record::{Checkpoint, Entry};
 
-/// What this version sends. A copy refuses what is greater.
-pub(crate) const VERSION: u32 = 1;
+/// The newest format that this version reads. A replica refuses requests with a greater one.
+const VERSION: u32 = 2;
 
 /// What comes before each request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,6 +57,28 @@ pub(crate) enum Call {
         /// Up to where the sender had gone on meanwhile.
         whole_from: u64,
     },
+    /// Asks for a block, in order to repair or confirm it.
+    Fetch(Fetch),
+}
+
+impl Call {
+    /// Returns the oldest format that has this request, so that older replicas accept the others.
+    pub(crate) fn version(&self) -> u32 {
+        match self {
+            Self::Fetch(_) => 2,
+            _ => 1,
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Fetch {
+    pub(crate) id: u64,
+    /// How often the file has been truncated. Only replicas that agree have the same bytes.
+    pub(crate) cuts: u64,
+    pub(crate) range: Range<u64>,
+    /// The next log index that the requesting replica will apply.
+    pub(crate) seen: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -80,6 +105,12 @@ pub(crate) enum Reply {
     Installed(Vote),
     /// The request is not for this copy, or it can't answer.
     Refused(String),
+    Offer(Offer),
+}
+
+/// Returns whether a refusal is the one with which a replica of format 1 rejects newer requests.
+pub(crate) fn is_from_version_1(refusal: &str) -> bool {
+    refusal.ends_with("and this copy reads up to 1")
 }
 
 pub(crate) fn write<T: Serialize>(value: &T) -> Vec<u8> {

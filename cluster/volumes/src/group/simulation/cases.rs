@@ -5,17 +5,17 @@ use treewarden_persistence::storage::{Fault, Operation};
 use super::*;
 
 /// A volume with one writer, and nothing else that happens in it.
-struct Case {
-    world: World,
+pub(super) struct Case {
+    pub(super) world: World,
     epoch: u64,
     number: u64,
-    seen: u64,
-    leader: u64,
+    pub(super) seen: u64,
+    pub(super) leader: u64,
 }
 
 impl Case {
     /// Each copy has a checkpoint with `FILE`, so many ones long, and the log no longer reaches back to its bytes.
-    async fn with_checkpoint(length: usize) -> Self {
+    pub(super) async fn with_checkpoint(length: usize) -> Self {
         let world = World::begin(7, false).await;
         let claim = Command::Claim {
             folder: FOLDER.into(),
@@ -51,7 +51,7 @@ impl Case {
         }
     }
 
-    async fn write(&mut self, changes: Vec<Change>) {
+    pub(super) async fn write(&mut self, changes: Vec<Change>) {
         let command = self.command(changes);
         let written = SimRuntime::timeout(RECOVERS, self.world.write(&command)).await;
         let Ok(Some((Outcome::Written, seen, leader))) = written else {
@@ -61,7 +61,7 @@ impl Case {
     }
 
     /// The power fails when the system has just written all files back.
-    async fn restart(&self, ids: &[u64]) {
+    pub(super) async fn restart(&self, ids: &[u64]) {
         for id in ids {
             let files = self.world.lock().machines[id].files.clone();
             for (file, bytes) in files.contents() {
@@ -75,13 +75,13 @@ impl Case {
     }
 
     /// A copy that follows is lost with its disk. Returns the one that is to take its place, which doesn't run yet.
-    fn lose_one(&self) -> u64 {
+    pub(super) fn lose_one(&self) -> u64 {
         let lost = self.world.ids().into_iter().rfind(|id| *id != self.leader);
         self.world.stop(lost.unwrap(), true);
         self.world.add()
     }
 
-    async fn becomes_whole(&self) {
+    pub(super) async fn becomes_whole(&self) {
         let until = SimInstant::now() + RECOVERS;
         while !self.world.is_whole().await {
             assert!(SimInstant::now() < until, "the copy is not made again");
@@ -89,18 +89,18 @@ impl Case {
         }
     }
 
-    async fn assert_all_have(&self, file: &str, bytes: &[u8]) {
+    pub(super) async fn assert_all_have(&self, file: &str, bytes: &[u8]) {
         for id in self.world.ids() {
             let (replica, _) = self.world.running(id).unwrap();
-            let read = replica.read((FOLDER, file), (0, usize::MAX), self.seen);
+            let read = read_when_repaired(&replica, file, self.seen);
             let read = SimRuntime::timeout(RECOVERS, read).await;
             let read = read.unwrap_or_else(|_| panic!("{id} does not catch up"));
-            assert!(read.unwrap() == bytes, "{id} has other bytes");
+            assert!(read == bytes, "{id} has other bytes");
         }
     }
 }
 
-fn simulate(case: impl Future<Output = ()> + Send) {
+pub(super) fn simulate(case: impl Future<Output = ()> + Send) {
     SimRuntime::with_seed(7).block_on(case);
 }
 
@@ -140,8 +140,7 @@ fn a_copy_shortens_no_file_before_its_own_log_has_the_cut() {
 }
 
 #[test]
-#[should_panic(expected = "this copy is damaged")]
-fn a_file_that_is_shorter_than_any_cut_made_it_is_damaged() {
+fn a_file_that_is_shorter_than_any_cut_made_it_is_repaired() {
     simulate(async {
         let mut case = Case::with_checkpoint(20_000).await;
         case.write(shorten()).await;
@@ -151,6 +150,9 @@ fn a_file_that_is_shorter_than_any_cut_made_it_is_damaged() {
             files.put(file, vec![1]);
         }
         case.restart(&[1]).await;
+        let (replica, _) = case.world.running(1).unwrap();
+        assert_eq!(replica.blocks().damaged(), 1);
+        case.assert_all_have(FILE, &[1, 1, 2]).await;
     });
 }
 

@@ -7,11 +7,15 @@
 //! |---|---|
 //! | `mod` | machines, the network, trouble from a seed, and writers that know what they wrote |
 //! | `cases` | one kind of trouble each, in a fixed order |
+//! | `damage` | damage to data files and Raft logs, from a seed |
+//! | `repairs` | one kind of damage each, in a fixed order |
 //! | `stores` | the same trouble from a seed, with real stores as writers |
 //! | `owners` | the same, while the owners of these stores fail too |
 
 mod cases;
+mod damage;
 mod owners;
+mod repairs;
 mod stores;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,13 +30,14 @@ use tokio::sync::oneshot;
 use treewarden_base::random::Random;
 use treewarden_base::sync::MutexExt;
 use treewarden_consensus::engine::{Call, PeerError, Peers, Timing, VoterId};
-use treewarden_persistence::StoreOptions;
 use treewarden_persistence::storage::SimulatedDisk;
+use treewarden_persistence::{OpenError, StoreOptions};
 
-use super::{LogBounds, NotDone, Replica, Surroundings};
+use super::raft::wire;
+use super::{LogBounds, NotDone, NotOpened, Replica, Surroundings};
 use crate::files::state::{Change, Command, Outcome};
 
-const SEEDS: u64 = 4;
+const SEEDS: u64 = 5;
 const LASTS: Duration = Duration::from_secs(40);
 const RECOVERS: Duration = Duration::from_secs(40);
 const FOLDER: &str = "accounts";
@@ -62,11 +67,21 @@ struct Inner {
     cuts: BTreeSet<(u64, u64)>,
     lost_in: u64,
     next: u64,
+    /// The machine that may have unrepaired damage.
+    damaged: Option<u64>,
+    blocks_repaired: u64,
+    logs_set_aside: u64,
+    /// Replicas that reported damage although their files were intact.
+    false_alarms: Vec<u64>,
+    /// Replicas that refuse newer requests, as the first release does.
+    of_format_1: BTreeSet<u64>,
 }
 
 struct Machine {
     log: SimulatedDisk,
     files: SimulatedDisk,
+    log_is_damaged: bool,
+    files_were_damaged: bool,
     running: Option<(Replica<SimRuntime>, Arc<AtomicBool>)>,
 }
 
@@ -84,6 +99,11 @@ impl World {
             cuts: BTreeSet::new(),
             lost_in: 0,
             next: 0,
+            damaged: None,
+            blocks_repaired: 0,
+            logs_set_aside: 0,
+            false_alarms: Vec::new(),
+            of_format_1: BTreeSet::new(),
         })));
         for _ in 0..3 {
             let id = world.add();
@@ -115,6 +135,8 @@ impl World {
         let machine = Machine {
             log: SimulatedDisk::seeded(inner.random.next_u64()),
             files: SimulatedDisk::seeded(inner.random.next_u64()),
+            log_is_damaged: false,
+            files_were_damaged: false,
             running: None,
         };
         inner.machines.insert(id, machine);
@@ -122,15 +144,25 @@ impl World {
         id
     }
 
+    /// Starts a machine, or its replacement if its log is damaged.
     async fn start(&self, id: u64) {
+        if let Err(why) = self.open(id).await {
+            self.open(self.set_aside(id, &why)).await.unwrap();
+        }
+    }
+
+    /// Fails if the log is damaged.
+    async fn open(&self, id: u64) -> Result<(), String> {
         let (log, files) = match self.lock().machines.get(&id) {
             Some(machine) if machine.running.is_none() => {
                 (machine.log.clone(), machine.files.clone())
             }
-            _ => return,
+            _ => return Ok(()),
         };
-        let store = StoreOptions::new().inline().open(log.storage()).await;
-        let store = store.unwrap_or_else(|error| panic!("the log of {id}: {error}"));
+        let store = match StoreOptions::new().inline().open(log.storage()).await {
+            Err(OpenError::Damaged(damage)) => return Err(damage.to_string()),
+            store => store.unwrap_or_else(|error| panic!("the log of {id}: {error}")),
+        };
         let is_alive = Arc::new(AtomicBool::new(true));
         let surroundings = Surroundings {
             me: id,
@@ -151,12 +183,16 @@ impl World {
             is_inline: true,
         };
         let storage = Box::new(files.storage());
-        let replica = Replica::open(surroundings, store.journal("volume"), storage).await;
-        let replica = replica.unwrap_or_else(|error| panic!("copy {id}: {error}"));
+        let replica = match Replica::open(surroundings, store.journal("volume"), storage).await {
+            Err(NotOpened::LogDamaged(why)) => return Err(why),
+            replica => replica.unwrap_or_else(|error| panic!("copy {id}: {error}")),
+        };
         self.print(&format!("{id} starts"));
         if let Some(machine) = self.lock().machines.get_mut(&id) {
             machine.running = Some((replica, is_alive));
         }
+        SimRuntime::spawn(self.clone().maintain(id));
+        Ok(())
     }
 
     fn running(&self, id: u64) -> Option<(Replica<SimRuntime>, Arc<AtomicBool>)> {
@@ -185,10 +221,7 @@ impl World {
             "loses power"
         };
         self.print(&format!("{id} {how}"));
-        if let Some((replica, is_alive)) = running {
-            is_alive.store(false, Ordering::Relaxed);
-            SimRuntime::spawn(async move { replica.close().await });
-        }
+        end(running);
     }
 
     async fn travel(&self) {
@@ -231,12 +264,12 @@ impl World {
                 let one = ids[inner.random.up_to(ids.len() as u64 - 1) as usize];
                 let other = ids[inner.random.up_to(ids.len() as u64 - 1) as usize];
                 let pause = inner.random.duration_below(Duration::from_secs(3));
-                (inner.random.up_to(9), one, other, pause)
+                (inner.random.up_to(12), one, other, pause)
             };
             match what {
                 0..=2 => self.stop(one, false),
                 // One at a time: whoever takes its place has to know everything first.
-                3 if self.is_whole().await => {
+                3 if self.is_whole().await && self.victim(one).await == Some(one) => {
                     self.stop(one, true);
                     let new = self.add();
                     self.start(new).await;
@@ -254,6 +287,8 @@ impl World {
                     let mut inner = self.lock();
                     inner.lost_in = [0, 10, 3][inner.random.up_to(2) as usize];
                 }
+                8..=9 if let Some(id) = self.victim(one).await => self.damage_files(id),
+                10 if let Some(id) = self.victim(one).await => self.damage_log(id).await,
                 _ => {}
             }
             SimRuntime::sleep(pause).await;
@@ -346,7 +381,29 @@ impl World {
     }
 }
 
+/// Ends the process of a replica.
+fn end(running: Option<(Replica<SimRuntime>, Arc<AtomicBool>)>) {
+    if let Some((replica, is_alive)) = running {
+        is_alive.store(false, Ordering::Relaxed);
+        SimRuntime::spawn(async move { replica.close().await });
+    }
+}
+
+/// Reads a whole file, and retries while no other replica can supply a block that it needs.
+async fn read_when_repaired(replica: &Replica<SimRuntime>, file: &str, seen: u64) -> Vec<u8> {
+    loop {
+        match replica.read((FOLDER, file), (0, usize::MAX), seen).await {
+            Err(NotDone::Unknown { .. }) => SimRuntime::sleep(Duration::from_millis(100)).await,
+            read => return read.unwrap(),
+        }
+    }
+}
+
 impl Inner {
+    fn machine(&mut self, id: u64) -> &mut Machine {
+        self.machines.get_mut(&id).unwrap()
+    }
+
     fn loses(&mut self) -> bool {
         self.lost_in > 0 && self.random.one_in(self.lost_in)
     }
@@ -451,7 +508,8 @@ fn check(records: &[u64], told: &[u64]) {
     }
 }
 
-fn run(seed: u64, prints: bool) -> usize {
+/// Returns how many records were written, blocks repaired, and logs set aside.
+fn run(seed: u64, prints: bool) -> [u64; 3] {
     SimRuntime::with_seed(seed).block_on(async move {
         let world = World::begin(seed, prints).await;
         let told: Arc<Mutex<Vec<u64>>> = Arc::default();
@@ -477,7 +535,10 @@ fn run(seed: u64, prints: bool) -> usize {
             let records = world.records(id, seen.unwrap()).await;
             check(&records.expect("it can be read"), &told.locked());
         }
-        told.locked().len()
+        let inner = world.lock();
+        assert_eq!(inner.false_alarms, [0; 0], "intact replicas report damage");
+        let told = told.locked().len() as u64;
+        [told, inner.blocks_repaired, inner.logs_set_aside]
     })
 }
 
@@ -489,17 +550,22 @@ fn number(name: &str) -> Option<u64> {
 #[test]
 fn what_was_written_is_on_every_copy_once_and_in_order_whatever_fails() {
     if let Some(seed) = number("TREEWARDEN_SEED") {
-        println!("{} records", run(seed, true));
+        println!("{} records", run(seed, true)[0]);
         return;
     }
     let seeds = number("TREEWARDEN_SEEDS").unwrap_or(SEEDS);
-    let mut told = 0;
+    let (mut told, mut repaired, mut set_aside) = (0, 0, 0);
     for seed in 0..seeds {
         println!("seed {seed}");
-        told += run(seed, false);
+        let counts = run(seed, false);
+        told += counts[0];
+        repaired += counts[1];
+        set_aside += counts[2];
     }
     // Writers that never succeed would show nothing.
-    assert!(told as u64 > 50 * seeds, "{told} records in {seeds} runs");
+    assert!(told > 50 * seeds, "{told} records in {seeds} runs");
+    println!("{repaired} blocks repaired, {set_aside} logs set aside");
+    assert!(repaired > 0 && set_aside > 0, "no damage was exercised");
 }
 
 /// What a copy sees of the others.
@@ -526,7 +592,13 @@ impl Peers for Network {
             let Some((replica, their_life)) = world.running(to.0) else {
                 return;
             };
-            let reply = replica.receive(VoterId(me), &request).await;
+            let is_too_new = world.lock().of_format_1.contains(&to.0)
+                && wire::read_call(&request).unwrap().0.version > 1;
+            let refusal = "the request has format 2, and this copy reads up to 1";
+            let reply = match is_too_new {
+                true => wire::write(&wire::Reply::Refused(refusal.into())),
+                false => replica.receive(VoterId(me), &request).await,
+            };
             world.travel().await;
             if their_life.load(Ordering::Relaxed) && passes(to.0, me) {
                 let _ = send.send(reply);

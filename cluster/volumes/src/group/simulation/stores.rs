@@ -143,9 +143,9 @@ fn run(seed: u64, prints: bool) -> (u64, usize) {
             let (replica, _) = world.running(id).unwrap();
             let files = SimRuntime::timeout(RECOVERS, replica.list(FOLDER, seen)).await;
             let mut contents = Vec::new();
-            for (file, length) in files.expect("each copy catches up") {
-                let read = replica.read((FOLDER, &file), (0, length as usize), seen);
-                contents.push(read.await.unwrap());
+            for (file, _) in files.expect("each copy catches up") {
+                let read = read_when_repaired(&replica, &file, seen);
+                contents.push(SimRuntime::timeout(RECOVERS, read).await.unwrap());
             }
             all.insert(contents);
         }

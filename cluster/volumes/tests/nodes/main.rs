@@ -1,5 +1,7 @@
 //! Volumes on nodes that run on loopback, each in a runtime of its own, so that it can end as a process does.
 
+mod damage;
+
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

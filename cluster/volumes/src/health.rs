@@ -1,0 +1,72 @@
+//! Reports missing and damaged replicas of this node to its health checks.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use treewarden_base::sync::MutexExt;
+use treewarden_runtime::{HealthProblem, System};
+
+use crate::shared::{LocalCopies, Shared};
+use crate::table::Stage;
+
+/// Registers the check for as long as `shared` exists.
+pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
+    let shared = Arc::downgrade(shared);
+    let check = move || shared.upgrade().map(|shared| problems(&shared));
+    system.health().add(check);
+}
+
+fn problems(shared: &Shared) -> Vec<HealthProblem> {
+    let not_ready = |reason: &str| HealthProblem::not_ready(shared.path(), reason);
+    let place = shared.place();
+    if let Some(place) = &place
+        && place.is_current.load(Ordering::Acquire)
+    {
+        return replica_problems(shared, place);
+    }
+    match (&*shared.failure.locked(), place) {
+        (Some(error), _) => vec![not_ready("the volumes child has failed").with_detail(error)],
+        (None, Some(_)) => vec![not_ready("waiting for the replica assignments")],
+        // A node that does not run the child has no replicas.
+        (None, None) => Vec::new(),
+    }
+}
+
+fn replica_problems(shared: &Shared, place: &LocalCopies) -> Vec<HealthProblem> {
+    let me = shared.node.id().name;
+    let (mut waiting, mut lost, mut damaged) = (0, 0, 0);
+    let mut errors: Vec<String> = place.unopened.locked().values().cloned().collect();
+    for volume in 0..shared.config.volumes {
+        match shared.assignment(volume) {
+            Some(known) if known.stage != Stage::New => {
+                lost += usize::from(known.has_lost_replica(me.as_str(), place.id));
+            }
+            _ => waiting += 1,
+        }
+        if let Some(copy) = shared.copy(volume) {
+            errors.extend(copy.replica.stopped());
+            damaged += copy.replica.blocks().damaged();
+        }
+    }
+    let mut problems = Vec::new();
+    let not_ready = |reason: String| HealthProblem::not_ready(shared.path(), reason);
+    if waiting > 0 {
+        let nodes = shared.config.copies;
+        let reason = format!("volumes that wait for {nodes} nodes before they start: {waiting}");
+        problems.push(not_ready(reason));
+    }
+    if lost > 0 {
+        let reason = format!("replicas that this node lost and that are not yet rebuilt: {lost}");
+        problems.push(not_ready(reason));
+    }
+    if let Some(first) = errors.first() {
+        let count = errors.len();
+        let reason = format!("replicas that have failed: {count}; fix the cause and restart");
+        problems.push(not_ready(reason).with_detail(first));
+    }
+    if damaged > 0 {
+        let reason = format!("damaged blocks that await repair from other replicas: {damaged}");
+        problems.push(HealthProblem::degraded(shared.path(), reason));
+    }
+    problems
+}

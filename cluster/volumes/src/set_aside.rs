@@ -1,0 +1,109 @@
+//! Takes the replicas of a node out of use when their Raft log is damaged or missing.
+//!
+//! A replica that may have lost log entries or votes must not vote again. The ID of a node's
+//! replicas is the ID of its log, so a node that moves the log away and starts a new one gets a new
+//! ID. The other replicas then treat it like a node with a new disk: it receives the data as a
+//! learner, and votes only after a membership change.
+//!
+//! The old files stay in `damaged-N/` until their volume has all its replicas again.
+//!
+//! All functions block.
+
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+
+/// The directory of the Raft log that all replicas of a node share.
+pub(crate) const LOG: &str = "log";
+/// The directory with one subdirectory for each replica.
+pub(crate) const FILES: &str = "files";
+const DAMAGED: &str = "damaged-";
+
+/// Returns whether there are files of replicas, but no log that they belong to.
+pub(crate) fn is_log_missing(dir: &Path) -> io::Result<bool> {
+    let is_segment = |(name, _): &(String, PathBuf)| name.starts_with("log-");
+    let has_log = entries(&dir.join(LOG))?.iter().any(is_segment);
+    Ok(!has_log && !replicas(dir)?.is_empty())
+}
+
+/// Moves the log and the files into a new directory, and returns that directory.
+pub(crate) fn move_all(dir: &Path) -> io::Result<PathBuf> {
+    let last = damaged(dir)?.into_iter().map(|(number, _)| number).max();
+    let target = dir.join(format!("{DAMAGED}{}", last.unwrap_or(0) + 1));
+    fs::create_dir(&target)?;
+    // The log goes first. After a crash in between, the next start finds files without a log.
+    for name in [LOG, FILES] {
+        match fs::rename(dir.join(name), target.join(name)) {
+            Err(error) if error.kind() == ErrorKind::NotFound => {}
+            renamed => renamed?,
+        }
+        sync_directory(&target)?;
+        sync_directory(dir)?;
+    }
+    Ok(target)
+}
+
+/// Deletes the old replicas for which `is_rebuilt(volume, group)` is true, and each old log once it
+/// has no replica left. Returns whether any old directory remains.
+pub(crate) fn delete_rebuilt(
+    dir: &Path,
+    is_rebuilt: impl Fn(u16, u64) -> bool,
+    all_rebuilt: bool,
+) -> io::Result<bool> {
+    let mut remains = false;
+    for (_, old) in damaged(dir)? {
+        for ((volume, group), path) in replicas(&old)? {
+            if is_rebuilt(volume, group) {
+                fs::remove_dir_all(path)?;
+            }
+        }
+        if all_rebuilt && replicas(&old)?.is_empty() {
+            fs::remove_dir_all(old)?;
+        } else {
+            remains = true;
+        }
+    }
+    Ok(remains)
+}
+
+/// Returns the name of a replica's directory, which is also the end of its journal's name.
+pub(crate) fn replica_name(volume: u16, group: u64) -> String {
+    format!("{volume:05}-{group:016x}")
+}
+
+/// Returns the volume and the group in such a name.
+pub(crate) fn parse_replica_name(name: &str) -> Option<(u16, u64)> {
+    let (volume, group) = name.split_once('-')?;
+    Some((volume.parse().ok()?, u64::from_str_radix(group, 16).ok()?))
+}
+
+fn replicas(dir: &Path) -> io::Result<Vec<((u16, u64), PathBuf)>> {
+    let entries = entries(&dir.join(FILES))?.into_iter();
+    let replicas = entries.filter_map(|(name, path)| Some((parse_replica_name(&name)?, path)));
+    Ok(replicas.collect())
+}
+
+fn damaged(dir: &Path) -> io::Result<Vec<(u64, PathBuf)>> {
+    let number = |name: &str| name.strip_prefix(DAMAGED)?.parse().ok();
+    let entries = entries(dir)?.into_iter();
+    let damaged = entries.filter_map(|(name, path)| Some((number(&name)?, path)));
+    Ok(damaged.collect())
+}
+
+/// Lists a directory. One that does not exist has no entries.
+fn entries(dir: &Path) -> io::Result<Vec<(String, PathBuf)>> {
+    let entries = match fs::read_dir(dir) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
+        entries => entries?,
+    };
+    let named = |entry: fs::DirEntry| (entry.file_name().to_string_lossy().into(), entry.path());
+    entries.map(|entry| entry.map(named)).collect()
+}
+
+fn sync_directory(dir: &Path) -> io::Result<()> {
+    // Windows cannot open a directory as a file.
+    match cfg!(unix) {
+        true => fs::File::open(dir)?.sync_all(),
+        false => Ok(()),
+    }
+}

@@ -1,0 +1,228 @@
+//! Damage to the real files of one node, and what operators see of it.
+
+use std::fs;
+
+use treewarden_runtime::HealthProblem;
+
+use super::*;
+
+impl Part {
+    fn metric(&self, name: &str) -> f64 {
+        let families = self.node.system().metrics().read();
+        let family = families.iter().find(|family| family.name == name);
+        family.unwrap().samples[0].value
+    }
+
+    fn problems(&self) -> Vec<HealthProblem> {
+        let mut problems = self.node.system().health().read();
+        problems.retain(|problem| problem.component == "volumes/test");
+        problems
+    }
+
+    fn stop(self) {
+        self.run(self.tree.shutdown());
+        self.kill();
+    }
+
+    fn assert_has_all_events(&self) {
+        for folder in FOLDERS {
+            let store = open(self, folder);
+            let (mut replay, mut found) = (store.journal("orders").replay(..), 0_u64);
+            while let Some(events) = replay.next_blocking().unwrap() {
+                for event in events.iter() {
+                    assert_eq!(event.payload, found.to_le_bytes());
+                    found += 1;
+                }
+            }
+            assert_eq!(found, 10, "{folder}");
+            store.close_blocking().unwrap();
+        }
+    }
+}
+
+/// Returns the entries of a directory whose names start with `prefix`, in order.
+fn entries(dir: &Path, prefix: &str) -> Vec<PathBuf> {
+    let entries = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap());
+    let named = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(prefix));
+    let mut paths: Vec<_> = named.map(|entry| entry.path()).collect();
+    paths.sort();
+    paths
+}
+
+/// Returns the data files of all replicas of a node, with their content.
+fn data_files(volumes: &Path) -> Vec<(PathBuf, Vec<u8>)> {
+    let replicas = entries(&volumes.join("files"), "");
+    let files = replicas.iter().flat_map(|replica| entries(replica, "f-"));
+    let files = files.map(|file| (file.clone(), fs::read(file).unwrap()));
+    files.filter(|(_, bytes)| !bytes.is_empty()).collect()
+}
+
+fn is_in_step(report: &Report) -> bool {
+    let mut replicas = report.volumes.values().flat_map(|one| one.copies.values());
+    is_well(report) && replicas.all(|behind| *behind == Some(0))
+}
+
+fn filled_cluster(scratch: &Scratch) -> Vec<Part> {
+    let parts = start_with(scratch, &["a", "b", "c"], PATIENT);
+    parts[0].sees(is_well);
+    fill(&parts[0]);
+    parts[0].sees(is_in_step);
+    parts
+}
+
+#[test]
+fn zeroed_files_of_one_node_lose_nothing_and_are_repaired() {
+    let scratch = Scratch::new("zeroed");
+    let parts = filled_cluster(&scratch);
+    let c = &parts[2];
+    let zero_all = || {
+        let files = data_files(&scratch.0.join("c/volumes"));
+        for (file, bytes) in &files {
+            fs::write(file, vec![0; bytes.len()]).unwrap();
+        }
+        files
+    };
+
+    let intact = zero_all();
+    assert!(c.run(c.volumes.scrub()) > 0);
+    let count = intact.len() as f64;
+    c.sees(|report| is_well(report) && c.metric("volumes_blocks_repaired_total") == count);
+    assert_eq!(c.metric("volumes_blocks_damaged_total"), count);
+    assert!(data_files(&scratch.0.join("c/volumes")) == intact);
+    assert_eq!(c.problems(), []);
+
+    // Without a scrub, the stores meet the damage when they are opened.
+    zero_all();
+    c.assert_has_all_events();
+    parts[0].assert_has_all_events();
+}
+
+#[test]
+fn a_block_that_cannot_be_repaired_shows_in_the_report_and_in_health() {
+    let scratch = Scratch::new("unrepaired");
+    let mut parts = filled_cluster(&scratch);
+    let c = parts.pop().unwrap();
+    parts.into_iter().for_each(Part::kill);
+    let (file, mut bytes) = data_files(&scratch.0.join("c/volumes")).remove(0);
+    bytes[0] ^= 1;
+    fs::write(file, bytes).unwrap();
+
+    c.run(c.volumes.scrub());
+    let report = c.run(c.volumes.report());
+    assert!(
+        report.to_string().contains("c (damaged blocks: 1)"),
+        "{report}"
+    );
+    assert_eq!(c.metric("volumes_blocks_awaiting_repair"), 1.0);
+    let problems = c.problems();
+    assert!(
+        problems.len() == 1 && !problems[0].blocks_readiness,
+        "{problems:?}"
+    );
+}
+
+fn truncate_log(volumes: &Path) {
+    let newest = entries(&volumes.join("log"), "log-").pop().unwrap();
+    let written = fs::read(&newest)
+        .unwrap()
+        .iter()
+        .rposition(|byte| *byte != 0);
+    let file = fs::OpenOptions::new().write(true).open(newest).unwrap();
+    file.set_len(written.unwrap() as u64 / 2).unwrap();
+}
+
+fn delete_log(volumes: &Path) {
+    fs::remove_dir_all(volumes.join("log")).unwrap();
+}
+
+fn node_is_unready_until_rebuilt(name: &str, damage: fn(&Path)) {
+    let scratch = Scratch::new(name);
+    let mut parts = filled_cluster(&scratch);
+    let volumes = scratch.0.join("c/volumes");
+    parts.pop().unwrap().stop();
+    damage(&volumes);
+
+    // While b is down, the volumes have no majority that could rebuild the replicas of c.
+    parts.pop().unwrap().stop();
+    let c = Part::start("c", &scratch.0, &parts, PATIENT);
+    c.sees(|report| report.volumes.len() == usize::from(VOLUMES));
+    c.sees(|_| {
+        c.problems()
+            .iter()
+            .any(|problem| problem.reason.contains("not yet rebuilt: 4"))
+    });
+    assert!(!c.node.system().health().is_ready());
+    assert_eq!(c.metric("volumes_logs_damaged_total"), 1.0);
+    assert!(!data_files(&volumes.join("damaged-1")).is_empty());
+
+    let _b = Part::start("b", &scratch.0, &parts, PATIENT);
+    c.sees(|report| is_in_step(report) && c.problems().is_empty());
+    c.sees(|_| entries(&volumes, "damaged-").is_empty());
+    parts.pop().unwrap().kill();
+    c.assert_has_all_events();
+}
+
+#[test]
+fn a_node_with_a_truncated_log_is_unready_until_it_is_rebuilt() {
+    node_is_unready_until_rebuilt("truncated", truncate_log);
+}
+
+#[test]
+fn a_node_without_its_log_is_unready_until_it_is_rebuilt() {
+    node_is_unready_until_rebuilt("deleted", delete_log);
+}
+
+#[test]
+fn a_child_that_restarts_in_the_same_process_opens_its_replicas_again() {
+    let scratch = Scratch::new("restart");
+    let mut parts = start_with(&scratch, &["a", "b"], PATIENT);
+    let without_child = Setup {
+        has_copies: false,
+        ..PATIENT
+    };
+    parts.push(Part::start("c", &scratch.0, &parts, without_child));
+    let c = &parts[2];
+    let start = || {
+        let tree = Supervisor::one_for_one("volumes").child(c.volumes.child());
+        c.run(tree.start(c.node.system())).unwrap()
+    };
+    let tree = start();
+    c.sees(is_well);
+    // Repairing a block writes a checkpoint.
+    fill(c);
+    c.sees(is_in_step);
+    let (file, _) = data_files(&scratch.0.join("c/volumes")).remove(0);
+    fs::write(file, b"x").unwrap();
+    c.run(c.volumes.scrub());
+    c.sees(|_| c.metric("volumes_blocks_repaired_total") == 1.0);
+    c.run(tree.shutdown());
+
+    let _tree = start();
+    c.sees(|report| is_well(report) && c.problems().is_empty());
+}
+
+#[test]
+fn the_only_replica_is_left_in_place_when_its_log_is_damaged() {
+    let scratch = Scratch::new("single");
+    let single = Setup {
+        copies: 1,
+        has_copies: false,
+        ..PATIENT
+    };
+    let parts = start_with(&scratch, &["a", "b", "c"], single);
+    let (a, volumes) = (&parts[0], scratch.0.join("a/volumes"));
+    let start = || {
+        let tree = Supervisor::one_for_one("volumes").child(a.volumes.child());
+        a.run(tree.start(a.node.system()))
+    };
+    let tree = start().unwrap();
+    append(&open(a, "shop"), 0, 10);
+    a.run(tree.shutdown());
+    truncate_log(&volumes);
+    let files = data_files(&volumes);
+
+    let error = format!("{:?}", start().map(drop).unwrap_err());
+    assert!(error.contains("Nothing was changed"), "{error}");
+    assert!(data_files(&volumes) == files);
+    assert!(a.problems()[0].blocks_readiness);
+}
