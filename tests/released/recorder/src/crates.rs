@@ -151,7 +151,18 @@ fn joined(summary: &Value) -> String {
 }
 
 /// Where others define items in private modules, and where they can be named.
-const REEXPORTED: [(&str, &str); 32] = [
+const REEXPORTED: &[(&str, &str)] = &[
+    ("axum::serve::listener::", "axum::serve::"),
+    ("axum_core::response::into_response::", "axum_core::response::"),
+    ("core::iter::traits::exact_size::", "std::iter::"),
+    ("core::num::error::", "std::num::"),
+    ("core::ops::arith::", "std::ops::"),
+    ("core::ops::control_flow::", "std::ops::"),
+    ("http::header::map::", "http::header::"),
+    ("time::date::", "time::"),
+    ("tokio::io::async_write::", "tokio::io::"),
+    ("tokio::net::addr::", "tokio::net::"),
+    ("tonic::status::", "tonic::"),
     ("bytes::bytes::", "bytes::"),
     ("core::future::future::", "std::future::"),
     ("core::future::into_future::", "std::future::"),
