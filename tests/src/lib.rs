@@ -3,9 +3,11 @@
 //! The tests are in `tests/`; here is what several of them use.
 #![forbid(unsafe_code)]
 
+pub mod blackbox;
 pub mod fuzzing;
 pub mod nodes;
 pub mod processes;
+pub mod samples;
 pub mod scratch;
 pub mod sim;
 pub mod supervision;

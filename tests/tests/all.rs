@@ -10,6 +10,7 @@ mod membership_simulation;
 mod membership_versions;
 mod otp_differential;
 mod partition_simulation;
+mod released_data;
 mod runtime_schedules;
 mod semantics;
 mod singleton_simulation;

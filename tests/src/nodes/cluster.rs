@@ -1,16 +1,17 @@
 //! The processes of a cluster from outside: [`Cluster`].
 
+use std::fs::File;
 use std::io::{self, BufRead, BufReader, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::PathBuf;
-use std::process::{Child, ChildStdin, Command, Stdio};
+use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
 use std::sync::mpsc;
 use std::thread;
 use std::time::{Duration, Instant};
 
 use treewarden_cli::certs;
 
-use super::inside::NodeSettings;
+use super::input::NodeSettings;
 use super::said::{Line, Said, now_us};
 use crate::netns::Lab;
 use crate::scratch::Scratch;
@@ -77,6 +78,7 @@ pub struct Cluster {
     command: Vec<String>,
     dir: Scratch,
     parcels_per_s: u32,
+    has_log_files: bool,
     processes: Vec<Option<Process>>,
     started: Vec<usize>,
     sender: mpsc::Sender<Record>,
@@ -112,6 +114,7 @@ impl Cluster {
             command,
             dir,
             parcels_per_s: 0,
+            has_log_files: false,
             processes: (0..nodes).map(|_| None).collect(),
             started: vec![0; nodes],
             hosts,
@@ -125,6 +128,32 @@ impl Cluster {
     pub fn with_traffic(mut self, parcels_per_s: u32) -> Self {
         self.parcels_per_s = parcels_per_s;
         self
+    }
+
+    /// Appends the standard error of each node to its [log file](Self::log_file).
+    pub fn with_log_files(mut self) -> Self {
+        self.has_log_files = true;
+        self
+    }
+
+    /// Returns the path of a node's log file.
+    pub fn log_file(&self, node: usize) -> PathBuf {
+        self.dir.path().join(format!("{}.log", node_name(node)))
+    }
+
+    /// Sets the command for the processes that are started from now on.
+    pub fn set_command(&mut self, command: Vec<String>) {
+        self.command = command;
+    }
+
+    /// Keeps the [directory](Self::dir) when the cluster is dropped.
+    pub fn keep_dir(&mut self) {
+        self.dir.keep();
+    }
+
+    /// Removes and returns the records of the [log](Self::log).
+    pub fn take_log(&mut self) -> Vec<Record> {
+        std::mem::take(&mut self.log)
     }
 
     /// Where they are.
@@ -175,10 +204,19 @@ impl Cluster {
         };
         words.extend(self.command.iter().cloned());
         words.push(serde_json::to_string(&settings).map_err(io::Error::other)?);
+        let errors = match self.has_log_files {
+            true => {
+                let mut options = File::options();
+                let options = options.create(true).append(true);
+                options.open(self.log_file(node))?.into()
+            }
+            false => Stdio::inherit(),
+        };
         let mut child = Command::new(&words[0])
             .args(&words[1..])
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
+            .stderr(errors)
             .spawn()?;
         let input = child.stdin.take();
         let output = child.stdout.take().expect("the output is piped");
@@ -209,6 +247,14 @@ impl Cluster {
         self.processes[node]
             .as_ref()
             .map(|process| process.child.id())
+    }
+
+    /// Returns the exit status of a process that has exited, once. The node can then be started
+    /// again.
+    pub fn reap(&mut self, node: usize) -> Option<ExitStatus> {
+        let status = self.processes[node].as_mut()?.child.try_wait().ok()??;
+        self.processes[node] = None;
+        Some(status)
     }
 
     /// SIGKILL. Returns when, by the clock of the lines.
@@ -349,7 +395,7 @@ impl Drop for Cluster {
 }
 
 /// The name of a node. In alphabetical order up to a hundred.
-pub(super) fn node_name(node: usize) -> String {
+pub fn node_name(node: usize) -> String {
     format!("n{node:02}")
 }
 

@@ -6,13 +6,9 @@
 //! | `leave` | hands over, says goodbye and ends |
 
 use std::collections::BTreeMap;
-use std::io::BufRead;
 use std::net::SocketAddr;
-use std::path::PathBuf;
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-use tokio::sync::mpsc;
 use treewarden::cluster::membership::{Event, State};
 use treewarden::cluster::node::Key;
 use treewarden::cluster::singleton::{SingletonCommand, SingletonConfig, SingletonElection};
@@ -21,23 +17,9 @@ use treewarden::cluster::{Node, NodeConfig};
 use treewarden::prelude::*;
 
 use super::desk::Client;
+use super::input::{NodeSettings, orders};
 use super::said::{Said, say};
 use super::traffic;
-
-/// What a node is told on its command line, as JSON.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct NodeSettings {
-    /// Its name in the cluster `lab`.
-    pub name: String,
-    /// Where it listens.
-    pub listen: SocketAddr,
-    /// Where others may be.
-    pub seeds: Vec<SocketAddr>,
-    /// The folder of certificates and the gossip key.
-    pub dir: PathBuf,
-    /// How many parcels of each kind it sends to each other node in a second. None: no traffic.
-    pub parcels_per_s: u32,
-}
 
 /// Runs a node until its input ends.
 ///
@@ -99,19 +81,6 @@ async fn serve(settings: NodeSettings, lease: Option<SocketAddr>) -> Result<(), 
     }
     node.shutdown().await;
     Ok(())
-}
-
-/// Lines of the standard input, read by a thread of their own.
-pub(crate) fn orders() -> mpsc::Receiver<String> {
-    let (sender, receiver) = mpsc::channel(16);
-    std::thread::spawn(move || {
-        for line in std::io::stdin().lock().lines().map_while(Result::ok) {
-            if sender.blocking_send(line).is_err() {
-                return;
-            }
-        }
-    });
-    receiver
 }
 
 async fn serve_singleton(mut election: SingletonElection) {

@@ -4,6 +4,7 @@
 //! | file | subject |
 //! |---|---|
 //! | `said` | what a node says on its standard output, a line of JSON each, with the time |
+//! | `input` | the settings and commands that a node reads |
 //! | `inside` | the process of a node |
 //! | `desk` | leases for them |
 //! | `traffic` | what nodes send each other, so that it can be checked |
@@ -13,13 +14,15 @@
 
 mod cluster;
 mod desk;
+mod input;
 mod inside;
 mod said;
 mod traffic;
 
-pub use cluster::{Cluster, Hosts, Record};
+pub use cluster::{Cluster, Hosts, Record, node_name};
 pub use desk::{Client, Desk};
-pub(crate) use inside::orders;
-pub use inside::{NodeSettings, run_node, run_node_by_lease};
+pub use input::NodeSettings;
+pub(crate) use input::orders;
+pub use inside::{run_node, run_node_by_lease};
 pub(crate) use said::say;
 pub use said::{Line, Parcel, Said, now_us};

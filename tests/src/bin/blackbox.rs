@@ -1,0 +1,171 @@
+//! The command line of the black-box test; see `treewarden_tests::blackbox`.
+
+use std::io;
+use std::path::Path;
+use std::process::ExitCode;
+
+use treewarden_base::random::{Random, fresh_seed};
+use treewarden_tests::blackbox::{Driver, FAULTS, Fault, Outcome};
+
+const HELP: &str = "\
+Injects faults into a durable sharded cluster of real processes on loopback, and checks that the
+history of its clients is linearizable and that the cluster recovers.
+
+usage: blackbox [options]
+
+  --faults LIST     comma-separated faults, injected in this order
+                    (default: checkpoints, then all others in an order chosen by the seed)
+  --seed N          determines the operations, the victims and the damage (default: random)
+  --nodes N         the initial number of nodes, 3 to 5 (default: 3)
+  --program PATH    the node program (default: durable_node, next to this program)
+  --previous PATH   the node program of an earlier release, with which the cluster starts
+
+exit codes: 0 passed, 1 failed, 2 bad input
+
+faults:
+";
+
+/// The number of violations that are printed. The saved history contains all operations.
+const PRINTED_MAX: usize = 12;
+
+struct Plan {
+    faults: Vec<Fault>,
+    seed: u64,
+    nodes: usize,
+    program: String,
+    previous: Option<String>,
+}
+
+fn main() -> ExitCode {
+    let plan = match parse() {
+        Ok(Some(plan)) => plan,
+        Ok(None) => {
+            print!("{HELP}");
+            for fault in FAULTS {
+                println!("  {:14}{}", fault.name, fault.description);
+            }
+            return ExitCode::SUCCESS;
+        }
+        Err(error) => {
+            eprintln!("blackbox: {error}; see --help");
+            return ExitCode::from(2);
+        }
+    };
+    match run(&plan) {
+        Ok(true) => ExitCode::SUCCESS,
+        Ok(false) => ExitCode::FAILURE,
+        Err(error) => {
+            eprintln!("blackbox: {error}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+fn parse() -> Result<Option<Plan>, lexopt::Error> {
+    use lexopt::prelude::*;
+    let this = std::env::current_exe().map_err(|error| error.to_string())?;
+    let mut plan = Plan {
+        faults: Vec::new(),
+        seed: fresh_seed() % 1_000_000,
+        nodes: 3,
+        program: this.with_file_name("durable_node").display().to_string(),
+        previous: None,
+    };
+    let mut args = lexopt::Parser::from_env();
+    while let Some(arg) = args.next()? {
+        match arg {
+            Short('h') | Long("help") => return Ok(None),
+            Long("faults") => plan.faults = args.value()?.parse_with(faults_named)?,
+            Long("seed") => plan.seed = args.value()?.parse()?,
+            Long("nodes") => plan.nodes = args.value()?.parse()?,
+            Long("program") => plan.program = args.value()?.string()?,
+            Long("previous") => plan.previous = Some(args.value()?.string()?),
+            other => return Err(other.unexpected()),
+        }
+    }
+    if !(3..=5).contains(&plan.nodes) {
+        return Err("--nodes must be between 3 and 5".into());
+    }
+    if plan.faults.is_empty() {
+        plan.faults = FAULTS.to_vec();
+        plan.faults.retain(|fault| !fault.changes_version());
+        Random::new(plan.seed).shuffle(&mut plan.faults[1..]);
+        // The first fault is `checkpoint`. Repeating it reaches most volumes.
+        plan.faults.splice(..0, [plan.faults[0]; 4]);
+    }
+    if plan.previous.is_none() && plan.faults.iter().any(Fault::changes_version) {
+        return Err("the faults upgrade and roll-back need --previous".into());
+    }
+    for program in plan.previous.iter().chain([&plan.program]) {
+        if !Path::new(program).is_file() {
+            let remedy = "build it with `cargo build -p treewarden-tests --bin durable_node`";
+            return Err(format!("the node program {program} does not exist; {remedy}").into());
+        }
+    }
+    Ok(Some(plan))
+}
+
+fn faults_named(names: &str) -> Result<Vec<Fault>, String> {
+    let named = |name| {
+        let fault = FAULTS.iter().find(|fault| fault.name == name).copied();
+        fault.ok_or_else(|| format!("unknown fault {name:?}"))
+    };
+    names.split(',').map(named).collect()
+}
+
+fn run(plan: &Plan) -> io::Result<bool> {
+    let mut driver = Driver::new("blackbox", &plan.program, plan.nodes, plan.seed)?;
+    if let Some(previous) = &plan.previous {
+        driver.start_with(previous);
+    }
+    driver.note(&format!(
+        "seed {}, in {}",
+        plan.seed,
+        driver.dir().display()
+    ));
+    let mut failures = Vec::new();
+    if let Err(error) = driver.run(&plan.faults) {
+        failures.push(error.to_string());
+    }
+    failures.extend(driver.violations()?);
+
+    let count = |is_counted: fn(&Outcome) -> bool| {
+        let outcomes = driver.history().iter().map(|operation| &operation.outcome);
+        outcomes.filter(|outcome| is_counted(outcome)).count()
+    };
+    driver.note(&format!(
+        "{} acknowledged writes, {} reads, {} rejected calls, {} with unknown outcome",
+        count(|it| matches!(it, Outcome::Appended(_) | Outcome::Swapped)),
+        count(|it| matches!(it, Outcome::List(_) | Outcome::Value(_))),
+        count(|it| matches!(it, Outcome::Rejected(_))),
+        count(|it| matches!(it, Outcome::Unknown(_))),
+    ));
+    if failures.is_empty() {
+        println!("passed: the history is linearizable");
+        return Ok(true);
+    }
+    driver.keep_evidence()?;
+    for failure in failures.iter().take(PRINTED_MAX) {
+        println!("{failure}");
+    }
+    println!(
+        "FAILED with seed {}: {} violations",
+        plan.seed,
+        failures.len()
+    );
+    println!("logs, data and history.jsonl: {}", driver.dir().display());
+    println!("repeat with: {}", command(plan));
+    Ok(false)
+}
+
+fn command(plan: &Plan) -> String {
+    let this = std::env::args().next().unwrap_or_default();
+    let faults: Vec<_> = plan.faults.iter().map(|fault| fault.name).collect();
+    let (seed, nodes, faults, program) = (plan.seed, plan.nodes, faults.join(","), &plan.program);
+    let mut command =
+        format!("{this} --seed {seed} --nodes {nodes} --faults {faults} --program {program}");
+    if let Some(previous) = &plan.previous {
+        command += &format!(" --previous {previous}");
+    }
+    command
+}

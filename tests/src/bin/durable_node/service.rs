@@ -1,0 +1,199 @@
+//! Assembles the node (Raft store, volumes, sharding) and handles the driver's requests.
+
+use std::net::SocketAddr;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use treewarden::cluster::node::Key as GossipKey;
+use treewarden::cluster::transport::{Credentials, Direction, Gate, Impairment};
+use treewarden::cluster::{Node, NodeConfig};
+use treewarden::consensus::{Consensus, ConsensusConfig, ConsensusError};
+use treewarden::entities::{Entities, Kind};
+use treewarden::persistence::actor::{PersistentOptions, Snapshots};
+use treewarden::prelude::*;
+use treewarden::sharding::{Sharding, ShardingConfig, Stores};
+use treewarden::volumes::{Volumes, VolumesConfig};
+
+use crate::entities::{List, Message, Padded, Register};
+use crate::input::NodeSettings;
+use crate::protocol::{Call, Key, Outcome, Request, VOLUMES};
+
+pub(crate) struct Service {
+    pub(crate) node: Arc<Node>,
+    consensus: Consensus,
+    volumes: Volumes,
+    sharding: Sharding,
+    lists: Entities<String, Message>,
+    registers: Entities<String, Message>,
+    gate: Gate,
+    broken_links: Mutex<Vec<(SocketAddr, Direction)>>,
+}
+
+impl Service {
+    pub(crate) async fn start(settings: &NodeSettings) -> Result<(Self, Tree), Failure> {
+        let system = System::new(settings.name.as_str());
+        let gate = Gate::new();
+        let config = NodeConfig::new("lab", &settings.name)
+            .listen(settings.listen)
+            .seeds(settings.seeds.iter().copied())
+            .key(GossipKey::from_file(settings.dir.join("gossip.key"))?)
+            .credentials(Credentials::from_dir(&settings.dir, &settings.name)?)
+            .gate(gate.clone());
+        let node = Arc::new(Node::start(&system, config).await?);
+
+        let dir = settings.dir.join(&settings.name);
+        let config = ConsensusConfig::new(["n00", "n01", "n02"], dir.join("consensus"));
+        let consensus = Consensus::new(node.clone(), config)?;
+        let config = VolumesConfig::new("lab", &consensus, dir.join("volumes")).volumes(VOLUMES);
+        let volumes = Volumes::new(node.clone(), config);
+        let sharding = Sharding::new(node.clone(), ShardingConfig::new("lab", &consensus))?;
+
+        let stores = stores_in(&volumes, "lists");
+        let options = PersistentOptions::new().snapshots(Snapshots::every(16).delete_events());
+        let new_list = |_: String, _| async { Ok(List) };
+        let kind = Kind::persistent_in("lists", stores.by_shard(), options, new_list);
+        let lists = sharding.kind_with_stores(kind, &stores)?;
+
+        let stores = stores_in(&volumes, "registers");
+        let new_register = |_: String, _| async { Ok(Register) };
+        let kind = Kind::state_stored_in("registers", stores.by_shard(), new_register);
+        let registers = sharding.kind_with_stores(kind, &stores)?;
+
+        let tree = Supervisor::one_for_one("app")
+            .child(consensus.child())
+            .child(volumes.child())
+            .child(sharding.child())
+            .start(&system)
+            .await?;
+        let service = Self {
+            node,
+            consensus,
+            volumes,
+            sharding,
+            lists,
+            registers,
+            gate,
+            broken_links: Mutex::default(),
+        };
+        Ok((service, tree))
+    }
+
+    pub(crate) async fn handle(&self, request: Request) -> Value {
+        match request {
+            Request::Call {
+                key,
+                call,
+                timeout_ms,
+                padding,
+                ..
+            } => {
+                let timeout = Duration::from_millis(timeout_ms);
+                json!(self.call(key, call, padding, timeout).await)
+            }
+            Request::Owner(key) => json!(self.sharding.locate(&key.to_string()).owner),
+            Request::Problems(nodes) => json!(self.problems(nodes).await),
+            Request::Cut { incoming, outgoing } => {
+                self.cut(&incoming, &outgoing);
+                Value::Null
+            }
+            Request::Leave => unreachable!("the main loop handles this request"),
+        }
+    }
+
+    async fn call(&self, key: Key, call: Call, padding: usize, timeout: Duration) -> Outcome {
+        let name = key.to_string();
+        let entities = match key {
+            Key::List(_) => &self.lists,
+            Key::Register(_) => &self.registers,
+            Key::Entry(_) => {
+                let store = self.consensus.within(timeout);
+                let outcome = call_entry(&store, &name, call, padding).await;
+                return outcome.unwrap_or_else(|error| failed(error.is_safe_to_retry(), &error));
+            }
+        };
+        let message = |reply| Message {
+            call,
+            padding,
+            reply,
+        };
+        let outcome = entities.ask(&name, message).timeout(timeout).await;
+        outcome.unwrap_or_else(|error| failed(error.is_safe_to_retry(), &error))
+    }
+
+    async fn problems(&self, nodes: usize) -> Vec<String> {
+        let mut problems = Vec::new();
+        match self.consensus.report().await {
+            Ok(voters) if voters.is_well() => {}
+            Ok(voters) => problems.push(format!("voters: {voters}")),
+            Err(error) => problems.push(format!("voters: {error}")),
+        }
+        let report = self.volumes.report().await;
+        let volumes = report.volumes.values();
+        let replicated =
+            volumes.filter(|it| it.leader.is_some() && !it.is_changing && it.missing() == 0);
+        if replicated.count() < usize::from(VOLUMES) {
+            problems.push(format!("volumes: {report}"));
+        }
+        let ranges = self.sharding.report();
+        if !ranges.has_session || ranges.unowned > 0 || ranges.nodes.len() < nodes {
+            problems.push(format!("ranges: {ranges}"));
+        }
+        problems
+    }
+
+    fn cut(&self, incoming: &[SocketAddr], outgoing: &[SocketAddr]) {
+        let mut broken = self.broken_links.lock().expect("no holder panics");
+        for (peer, direction) in broken.drain(..) {
+            self.gate.impair(peer, direction, Impairment::default());
+        }
+        broken.extend(incoming.iter().map(|peer| (*peer, Direction::In)));
+        broken.extend(outgoing.iter().map(|peer| (*peer, Direction::Out)));
+        let cut = Impairment {
+            is_cut: true,
+            ..Impairment::default()
+        };
+        for (peer, direction) in &*broken {
+            self.gate.impair(*peer, *direction, cut);
+        }
+    }
+}
+
+fn stores_in(volumes: &Volumes, entity_type: &'static str) -> Stores {
+    let volumes = volumes.clone();
+    Stores::new(move |range| volumes.storage(format!("{entity_type}/{range}")))
+}
+
+async fn call_entry(
+    store: &Consensus,
+    name: &str,
+    call: Call,
+    padding: usize,
+) -> Result<Outcome, ConsensusError> {
+    let entry = store.get(name).await?;
+    let current = entry.as_ref().map_or(0, |entry| {
+        let stored = Padded::from_bytes(&entry.value);
+        stored
+            .expect("the Raft store returns what was written")
+            .value
+    });
+    match call {
+        Call::Swap { from, to: value } if from == current => {
+            let bytes = Padded { value, padding }.to_bytes();
+            let revision = entry.map(|entry| entry.revision);
+            match store.put_if(name, bytes, revision).await {
+                Ok(_) => Ok(Outcome::Swapped),
+                Err(error @ ConsensusError::Conflict { .. }) => Ok(failed(true, &error)),
+                Err(error) => Err(error),
+            }
+        }
+        _ => Ok(Outcome::Value(current)),
+    }
+}
+
+fn failed(had_no_effect: bool, error: &dyn std::error::Error) -> Outcome {
+    match had_no_effect {
+        true => Outcome::Rejected(error.to_string()),
+        false => Outcome::Unknown(error.to_string()),
+    }
+}

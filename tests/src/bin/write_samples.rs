@@ -1,0 +1,46 @@
+//! Writes the sample data of `treewarden_tests::samples`. `tests/released/record-data` runs it.
+//!
+//! usage: write_samples DIRECTORY
+//!
+//! DIRECTORY must be in the system's temporary directory. PostgreSQL must be installed.
+
+#[allow(dead_code)]
+#[path = "../../../persistence/tests/postgres/server.rs"]
+mod server;
+
+use std::path::PathBuf;
+
+use treewarden::persistence::Store;
+use treewarden::persistence::storage::Files;
+use treewarden::prelude::Failure;
+use treewarden_tests::samples::{cluster, regions, store};
+
+#[tokio::main]
+async fn main() -> Result<(), Failure> {
+    let dir = std::env::args_os().nth(1).map(PathBuf::from);
+    let dir = dir.ok_or_else(|| Failure::msg("usage: write_samples DIRECTORY"))?;
+
+    let files = Files::at(dir.join("store")).file_length(store::FILE_LENGTH);
+    let in_files = Store::open(files).await?;
+    store::write(&in_files, Some(&dir.join("backup"))).await?;
+    in_files.close().await?;
+
+    let server = server::Server::start().ok_or_else(|| Failure::msg("install PostgreSQL"))?;
+    let in_postgres = Store::open(server.storage("sample")).await?;
+    store::write(&in_postgres, None).await?;
+    in_postgres.close().await?;
+    std::fs::create_dir(dir.join("postgres"))?;
+    let mut dump = server.program("pg_dump");
+    dump.args(["--schema=sample", "--no-owner", "--file"]);
+    if !dump.arg(dir.join("postgres/dump.sql")).status()?.success() {
+        return Err(Failure::msg("pg_dump failed"));
+    }
+
+    regions::write(&dir.join("regions")).await?;
+
+    let node = std::env::current_exe()?.with_file_name("durable_node");
+    Ok(cluster::write(
+        &dir.join("cluster"),
+        &node.to_string_lossy(),
+    )?)
+}

@@ -1,0 +1,28 @@
+//! A black-box test of a durable sharded cluster, in the style of Jepsen.
+//!
+//! The driver starts real processes of `durable_node`, which uses only the public API. Clients read
+//! and write through all nodes while the driver injects one fault after another. After each fault,
+//! every key must accept a write again and every replica must return. At the end, the driver kills
+//! all nodes, reads every key and checks that the recorded history is linearizable.
+//!
+//! The seed determines the operations, the victims and the damage. It does not determine the timing
+//! of the processes, so a rare failure may need several runs to reappear.
+//!
+//! | file | subject |
+//! |---|---|
+//! | `protocol` | the messages between the driver and a node |
+//! | `driver` | the processes, the clients and the history |
+//! | `faults` | the faults, and the recovery that is required after each |
+//! | `damage` | damage to files |
+//! | `checker` | the linearizability check |
+
+mod checker;
+mod damage;
+mod driver;
+mod faults;
+mod protocol;
+
+pub use checker::{Anomaly, AnomalyKind, Operation, check};
+pub use driver::{Access, Driver};
+pub use faults::{FAULTS, Fault};
+pub use protocol::{Call, Key, Outcome, Request, VOLUMES};

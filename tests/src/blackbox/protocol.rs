@@ -1,0 +1,97 @@
+//! The messages between the test driver and a node. Each message is one line of JSON.
+//!
+//! The node program includes this file by path, so it depends on nothing else in this crate.
+
+use std::fmt;
+use std::net::SocketAddr;
+
+use serde::{Deserialize, Serialize};
+
+/// The number of volumes. It is small so that a few megabytes take each volume past a checkpoint.
+pub const VOLUMES: u16 = 3;
+
+/// An object under test.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Key {
+    /// An append-only list: a sharded, event-sourced entity with snapshots.
+    List(u32),
+    /// A compare-and-swap register: a sharded entity that stores its state.
+    Register(u32),
+    /// A compare-and-swap register: an entry of the Raft store.
+    Entry(u32),
+}
+
+impl fmt::Display for Key {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::List(number) => write!(f, "list-{number}"),
+            Self::Register(number) => write!(f, "register-{number}"),
+            Self::Entry(number) => write!(f, "entry-{number}"),
+        }
+    }
+}
+
+/// A read or a write. Every write has a unique value, which is never 0.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Call {
+    /// Reads a list or a register.
+    Read,
+    /// Appends a value to a list.
+    Append(u64),
+    /// Sets a register if it holds the expected value. A register starts at 0.
+    Swap {
+        /// The expected value.
+        from: u64,
+        /// The new value.
+        to: u64,
+    },
+}
+
+/// The result of a [`Call`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Outcome {
+    /// The list that was read.
+    List(Vec<u64>),
+    /// The length of the list after the append.
+    Appended(usize),
+    /// The value of a register: it was read, or it made a swap fail.
+    Value(u64),
+    /// The swap succeeded.
+    Swapped,
+    /// The call failed, and the library reports that it had no effect.
+    Rejected(String),
+    /// The call may take effect at any later time, or never.
+    Unknown(String),
+}
+
+/// A request to a node. A node handles requests concurrently.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub enum Request {
+    /// Runs a call. The reply is an [`Outcome`].
+    Call {
+        /// The position of the call in the history.
+        id: usize,
+        /// The object.
+        key: Key,
+        /// The read or write.
+        call: Call,
+        /// The timeout of the call.
+        timeout_ms: u64,
+        /// The number of zero bytes that a write to a list or an entry stores with its value.
+        padding: usize,
+    },
+    /// Asks for the node that owns an entity. The reply is an `Option<String>`.
+    Owner(Key),
+    /// Asks whether a cluster of this many nodes is fully replicated. The reply is a
+    /// `Vec<String>` of problems.
+    Problems(usize),
+    /// Replaces the set of broken links. The reply is `()`.
+    Cut {
+        /// The peers whose traffic to this node is dropped.
+        incoming: Vec<SocketAddr>,
+        /// The peers to which this node's traffic is dropped.
+        outgoing: Vec<SocketAddr>,
+    },
+    /// Shuts the node down gracefully. There is no reply.
+    Leave,
+}

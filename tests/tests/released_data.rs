@@ -1,0 +1,117 @@
+//! Data that a release wrote opens with the current code, with all of its content.
+
+#[allow(dead_code)]
+#[path = "../../persistence/tests/postgres/server.rs"]
+mod server;
+
+use std::fs::File;
+use std::path::Path;
+
+use flate2::read::GzDecoder;
+use treewarden::persistence::backup::{Backup, Moment};
+use treewarden::persistence::storage::{Files, Storage};
+use treewarden::persistence::{Expected, NewEvent, Store};
+use treewarden_tests::samples::{cluster, regions, store};
+use treewarden_tests::scratch::Scratch;
+
+/// The releases that have a `data` directory.
+const RELEASES: [&str; 1] = ["8f7e94e"];
+
+/// Unpacks the samples with these names into one directory for each release.
+fn unpack(test: &str, samples: &[&str]) -> Vec<Scratch> {
+    let unpack_release = |release: &str| {
+        let data = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("released/{release}/data"));
+        let dir = Scratch::new(&format!("{release}-{test}"));
+        for sample in samples {
+            let file = File::open(data.join(format!("{sample}.tar.gz"))).unwrap();
+            let mut archive = tar::Archive::new(GzDecoder::new(file));
+            archive.unpack(dir.path()).unwrap();
+        }
+        dir
+    };
+    RELEASES.map(unpack_release).into()
+}
+
+fn files(dir: &Scratch, name: &str) -> Files {
+    Files::at(dir.path().join(name)).file_length(store::FILE_LENGTH)
+}
+
+async fn verify(storage: impl Storage) {
+    let opened = Store::open(storage).await.unwrap();
+    store::verify(&opened).await.unwrap();
+    opened.close().await.unwrap();
+}
+
+fn restore(dir: &Scratch) -> Files {
+    let mut backup = Backup::at(dir.path().join("backup"));
+    let restored = dir.path().join("restored");
+    backup.restore(restored, Moment::Newest).unwrap();
+    files(dir, "restored")
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_released_store_opens() {
+    for dir in unpack("store", &["store"]) {
+        verify(files(&dir, "store")).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_released_backup_restores() {
+    for dir in unpack("backup", &["backup"]) {
+        verify(restore(&dir)).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_released_backup_can_be_continued() {
+    for dir in unpack("continued", &["store", "backup"]) {
+        let opened = Store::open(files(&dir, "store")).await.unwrap();
+        let event = NewEvent::new("added", 1, b"later");
+        let at_start = Expected::At(0);
+        let journal = opened.journal("later");
+        journal.append(at_start, &[event]).await.unwrap();
+        opened.backup(&*dir.path().join("backup")).await.unwrap();
+        opened.close().await.unwrap();
+
+        let restored = Store::open(restore(&dir)).await.unwrap();
+        assert_eq!(restored.journal("later").last_sequence(), 1);
+        store::verify(&restored).await.unwrap();
+        restored.close().await.unwrap();
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn released_postgresql_tables_open() {
+    for dir in unpack("postgres", &["postgres"]) {
+        let Some(server) = server::Server::start() else {
+            return;
+        };
+        // Older versions of psql do not know the commands `\restrict` and `\unrestrict`.
+        let dump = std::fs::read_to_string(dir.path().join("postgres/dump.sql")).unwrap();
+        let dump = dump
+            .replace("\n\\restrict ", "\n-- ")
+            .replace("\n\\unrestrict ", "\n-- ");
+        let dump = dir.file("portable.sql", dump.as_bytes());
+        let mut psql = server.program("psql");
+        psql.args(["-X", "-q", "-v", "ON_ERROR_STOP=1", "--file"]);
+        let loaded = psql.arg(dump).output().unwrap();
+        assert!(loaded.status.success(), "{loaded:?}");
+        verify(server.storage("sample")).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn released_regions_open_and_converge() {
+    for dir in unpack("regions", &["regions"]) {
+        regions::verify(&dir.path().join("regions")).await.unwrap();
+    }
+}
+
+#[test]
+fn released_voters_volumes_and_ranges_open() {
+    for dir in unpack("cluster", &["cluster"]) {
+        let node = env!("CARGO_BIN_EXE_durable_node");
+        cluster::verify(&dir.path().join("cluster"), node).unwrap();
+    }
+}
