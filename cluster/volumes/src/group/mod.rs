@@ -323,6 +323,11 @@ impl<R: AsyncRuntime> Replica<R> {
         let raft = &self.0.raft;
         let server = raft.server_metrics().borrow_watched().clone();
         let membership = server.membership_config.membership();
+        // A leader that has removed itself leads for another moment, and openraft does not allow it
+        // to change the membership in that time. The next leader continues.
+        if !membership.voter_ids().any(|id| id == self.0.me) {
+            return Ok(false);
+        }
         let unwanted = membership
             .learner_ids()
             .filter(|id| !wanted.contains_key(id));
