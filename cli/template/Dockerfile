@@ -9,7 +9,9 @@ RUN --mount=type=cache,target=/usr/local/cargo/registry --mount=type=cache,targe
 FROM debian:trixie-slim
 COPY --from=build /usr/local/bin/my-service /usr/local/bin/
 COPY settings.toml /etc/my-service.toml
-USER nobody
+# Kubernetes needs a numeric user to verify runAsNonRoot. The image has no data directory on purpose:
+# files in a container are lost when it is replaced, so mount a volume for every store.
+USER 65532:65532
 # The loopback of a container can't be reached from outside.
 ENV MY_SERVICE__LISTEN=0.0.0.0:8080 MY_SERVICE__OPERATE=0.0.0.0:9464
 EXPOSE 8080 9464
