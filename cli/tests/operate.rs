@@ -244,7 +244,7 @@ async fn a_manifest_is_compared_with_what_the_service_needs() {
     assert_eq!(audit(&sample).await.1, Some(0));
     for (from, to, found) in [
         (
-            "terminationGracePeriodSeconds: 60",
+            "terminationGracePeriodSeconds: 120",
             "terminationGracePeriodSeconds: 30",
             "ShortGrace\n  /app/patient: it has 40 s to stop, and the process is killed after 30 s",
         ),

@@ -1,6 +1,11 @@
-//! The files in `operate/deploy` and `operate/dashboards`: what can be checked of them without the programs that they are for.
+//! The files in `operate/deploy` and `operate/dashboards`, as far as they can be checked without
+//! Kubernetes and Grafana. `.ci/kubernetes-and-consul` validates the manifest with a real server.
 
+#[cfg(target_os = "linux")]
+mod common;
 mod files;
+#[cfg(target_os = "linux")]
+mod pods;
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -8,112 +13,6 @@ use files::read;
 use serde_json::Value;
 use treewarden_operate::edge::Edge;
 use yaml_rust2::{Yaml, YamlLoader};
-
-/// The fields that Kubernetes knows where we use any: a misspelt one would be ignored by it, without a word.
-const FIELDS: &[(&str, &[&str])] = &[
-    ("", &["apiVersion", "kind", "metadata", "spec"]),
-    ("metadata", &["name", "labels", "annotations"]),
-    (
-        "Service/spec",
-        &["clusterIP", "publishNotReadyAddresses", "selector", "ports"],
-    ),
-    (
-        "Service/spec/ports",
-        &["name", "port", "protocol", "targetPort"],
-    ),
-    (
-        "PodDisruptionBudget/spec",
-        &["maxUnavailable", "minAvailable", "selector"],
-    ),
-    (
-        "StatefulSet/spec",
-        &[
-            "serviceName",
-            "replicas",
-            "podManagementPolicy",
-            "minReadySeconds",
-            "selector",
-            "template",
-        ],
-    ),
-    ("StatefulSet/spec/template", &["metadata", "spec"]),
-    (
-        "StatefulSet/spec/template/spec",
-        &[
-            "terminationGracePeriodSeconds",
-            "topologySpreadConstraints",
-            "containers",
-        ],
-    ),
-    (
-        "StatefulSet/spec/template/spec/containers",
-        &[
-            "name",
-            "image",
-            "ports",
-            "env",
-            "startupProbe",
-            "readinessProbe",
-            "livenessProbe",
-            "resources",
-        ],
-    ),
-    ("containers/ports", &["name", "containerPort", "protocol"]),
-    ("containers/env", &["name", "value", "valueFrom"]),
-    (
-        "Probe",
-        &[
-            "httpGet",
-            "periodSeconds",
-            "timeoutSeconds",
-            "failureThreshold",
-        ],
-    ),
-    ("httpGet", &["path", "port"]),
-    ("resources", &["requests", "limits"]),
-    (
-        "topologySpreadConstraints",
-        &[
-            "maxSkew",
-            "topologyKey",
-            "whenUnsatisfiable",
-            "labelSelector",
-        ],
-    ),
-    ("selector", &["matchLabels", "app"]),
-    ("labelSelector", &["matchLabels"]),
-    ("valueFrom", &["fieldRef"]),
-    ("fieldRef", &["fieldPath"]),
-    ("requests", &["cpu", "memory"]),
-    ("limits", &["cpu", "memory"]),
-];
-
-/// Their fields are whatever one likes.
-const FREE: [&str; 3] = ["labels", "annotations", "matchLabels"];
-
-fn check_fields(path: &str, yaml: &Yaml) {
-    match yaml {
-        Yaml::Array(all) => all.iter().for_each(|one| check_fields(path, one)),
-        Yaml::Hash(fields) if !FREE.iter().any(|free| path.ends_with(free)) => {
-            let known = FIELDS.iter().filter(|(place, _)| match *place {
-                "" => !path.contains('/'),
-                place => path.ends_with(place),
-            });
-            let (_, known) = known
-                .max_by_key(|(place, _)| place.len())
-                .unwrap_or_else(|| panic!("{path} is new: add it to FIELDS"));
-            for (name, value) in fields {
-                let name = name.as_str().expect("names are text");
-                assert!(
-                    known.contains(&name),
-                    "{path}: Kubernetes has no field {name}, or this test does not know it"
-                );
-                check_fields(&format!("{path}/{name}"), value);
-            }
-        }
-        _ => {}
-    }
-}
 
 fn manifests() -> Vec<Yaml> {
     YamlLoader::load_from_str(&read("operate/deploy/kubernetes.yaml")).expect("it is YAML")
@@ -127,11 +26,8 @@ fn of_kind<'a>(manifests: &'a [Yaml], kind: &str) -> &'a Yaml {
 }
 
 #[test]
-fn the_kubernetes_manifests_have_only_fields_that_exist_and_fit_together() {
+fn objects_of_the_kubernetes_manifest_fit_together() {
     let manifests = manifests();
-    for manifest in &manifests {
-        check_fields(manifest["kind"].as_str().expect("it has a kind"), manifest);
-    }
     let set = &of_kind(&manifests, "StatefulSet")["spec"];
     let labels = &set["template"]["metadata"]["labels"];
     assert_eq!(&set["selector"]["matchLabels"], labels);
@@ -156,8 +52,8 @@ fn a_pod_has_more_time_to_end_than_it_takes_and_its_probes_ask_what_is_there() {
     let grace = pod["terminationGracePeriodSeconds"]
         .as_i64()
         .expect("it is a number");
-    // `Node::retire` with a patience of 10 s and as much for singletons, and the shutdown of the tree.
-    let takes = Edge::new().leaves_within() + Duration::from_secs(10 + 10 + 10);
+    // The last requests, sharding with its entities, volumes, consensus, the node, and the probes.
+    let takes = Edge::new().leaves_within() + Duration::from_secs(10 + 16 + 10 + 5 + 30 + 5);
     assert!(
         Duration::from_secs(grace as u64) > takes,
         "{grace} s, and it takes {takes:?}"
