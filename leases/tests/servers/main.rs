@@ -3,6 +3,7 @@
 //! | module | subject |
 //! |---|---|
 //! | `postgres`, `etcd`, `zookeeper`, `consul`, `kubernetes` | what each promises |
+//! | `real` | a real Consul and a real kube-apiserver, for `.ci/kubernetes-and-consul` |
 //! | `process` | servers of our own, in folders that are removed with them |
 //! | `mock` | a server within the test, and its clock |
 //! | `proxy` | a way to a server on which answers get lost |
@@ -55,6 +56,7 @@ mod mock;
 mod postgres;
 mod process;
 mod proxy;
+mod real;
 mod zookeeper;
 
 use std::future::Future;
