@@ -30,6 +30,9 @@ pub type ReplySource = Box<dyn FnOnce(Result<Vec<u8>, AskError>) + Send>;
 /// leaves is encoded under one, and few have a reply.
 pub type Export = fn(ReplySink) -> u64;
 
+/// Wraps the function that ships an imported reply's answer. See [`intercept`].
+pub type Interceptor = fn(ReplySource) -> ReplySource;
+
 /// The answering end of a link, as far as replies are concerned.
 pub trait Import: Send + Sync + 'static {
     /// A reply with this number arrived; the returned function will be called once.
@@ -41,6 +44,8 @@ thread_local! {
     static EXPORT: Cell<Option<Export>> = const { Cell::new(None) };
     /// How replies go back that are deserialized just now on this thread.
     static IMPORT: RefCell<Option<Arc<dyn Import>>> = const { RefCell::new(None) };
+    /// Applied to the replies that this thread is deserializing.
+    static INTERCEPTOR: Cell<Option<Interceptor>> = const { Cell::new(None) };
     /// Whether a reply was deserialized since this was last set.
     static HAS_IMPORTED: Cell<bool> = const { Cell::new(false) };
 }
@@ -69,6 +74,20 @@ pub fn receive<R>(port: Arc<dyn Import>, decode: impl FnOnce() -> R) -> R {
         }
     }
     let _restore = Restore(IMPORT.replace(Some(port)));
+    decode()
+}
+
+/// Runs `decode`, and passes each reply that it imports through `interceptor`.
+#[inline]
+pub fn intercept<R>(interceptor: Interceptor, decode: impl FnOnce() -> R) -> R {
+    struct Restore(Option<Interceptor>);
+    impl Drop for Restore {
+        #[inline]
+        fn drop(&mut self) {
+            INTERCEPTOR.store(self.0);
+        }
+    }
+    let _restore = Restore(INTERCEPTOR.swap(Some(interceptor)));
     decode()
 }
 
@@ -104,7 +123,10 @@ impl<'de, T: Serialize + Send + 'static> Deserialize<'de> for Reply<T> {
                 "a reply can only be deserialized on its way from a remote actor",
             ));
         };
-        let source = port.import(number);
+        let mut source = port.import(number);
+        if let Some(interceptor) = INTERCEPTOR.load() {
+            source = interceptor(source);
+        }
         HAS_IMPORTED.set(true);
         Ok(Reply::from_fn(move |answer: Result<T, AskError>| {
             source(

@@ -19,7 +19,7 @@ mod moment;
 mod wall;
 
 #[cfg(feature = "clock")]
-pub use moment::{Clock, Moment};
+pub use moment::{Clock, Moment, unbroken};
 pub use wall::{Off, now, set_off, wall_clock};
 
 /// What a test does to the clocks of its own thread.

@@ -80,8 +80,10 @@ impl Clock {
     }
 }
 
-/// A clock that counts through a suspension, since any fixed moment.
-fn unbroken() -> Duration {
+/// Returns the time since an arbitrary fixed moment, suspensions included.
+///
+/// It reads one system clock, and ignores tokio's paused time.
+pub fn unbroken() -> Duration {
     let unbroken = read_unbroken();
     #[cfg(any(test, feature = "skewed-clocks"))]
     let unbroken = unbroken + super::skew::SUSPENDED.get();
