@@ -2,9 +2,10 @@
 
 use std::fmt;
 use std::future::Future;
+use std::pin::Pin;
 use std::sync::Arc;
 
-use treewarden_runtime::Init;
+use treewarden_runtime::{Failure, Init};
 use treewarden_supervisor::Child;
 
 use super::event_sourced::EventSourced;
@@ -66,7 +67,11 @@ pub struct PersistentOptions<A: EventSourced> {
     pub(super) snapshots: Snapshots<A::State>,
     /// Events are whole states, of which only the last is kept.
     pub(super) is_whole: bool,
+    pub(super) migration: Option<Migration>,
 }
+
+type Migration = Arc<dyn Fn(Journal) -> Migrating + Send + Sync>;
+type Migrating = Pin<Box<dyn Future<Output = Result<(), Failure>> + Send>>;
 
 impl<A: EventSourced> PersistentOptions<A> {
     /// No snapshots.
@@ -74,12 +79,32 @@ impl<A: EventSourced> PersistentOptions<A> {
         Self {
             snapshots: Snapshots::never(),
             is_whole: false,
+            migration: None,
         }
     }
 
     /// When snapshots are saved.
     pub fn snapshots(mut self, snapshots: Snapshots<A::State>) -> Self {
         self.snapshots = snapshots;
+        self
+    }
+
+    /// Sets the function that converts a journal of the other [persistence model](super::Model).
+    ///
+    /// It runs before the recovery, and only for a journal that would otherwise be refused with
+    /// [`OtherModel`](super::RecoveryError::OtherModel). If it fails, the actor does not start. It
+    /// can be interrupted, and then runs again at the next start.
+    ///
+    /// - From events to a state: compute the state from the latest snapshot and the events after
+    ///   it, and write it with [`Journal::put`].
+    /// - From a state to events: read the state with [`Journal::snapshot`], call
+    ///   [`Journal::delete_to`] with its sequence, and then write it back at the same sequence with
+    ///   [`Journal::save_snapshot`]. The actor needs [`snapshots`](Self::snapshots) to read it.
+    pub fn migrate<F>(mut self, migrate: impl Fn(Journal) -> F + Send + Sync + 'static) -> Self
+    where
+        F: Future<Output = Result<(), Failure>> + Send + 'static,
+    {
+        self.migration = Some(Arc::new(move |journal| Box::pin(migrate(journal))));
         self
     }
 
@@ -112,6 +137,7 @@ impl<A: StateStored> PersistentOptions<Whole<A>> {
         Self {
             snapshots: Snapshots::never(),
             is_whole: true,
+            migration: None,
         }
     }
 }
@@ -127,6 +153,7 @@ impl<A: EventSourced> Clone for PersistentOptions<A> {
         Self {
             snapshots: self.snapshots.clone(),
             is_whole: self.is_whole,
+            migration: self.migration.clone(),
         }
     }
 }

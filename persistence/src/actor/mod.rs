@@ -72,13 +72,16 @@
 //! | `held` | effects that wait for their events |
 //! | `persistent` | the actor that runs it all |
 //! | `recovery` | from events back to the state |
+//! | `model`, `claim` | journals that belong to another model or another actor type |
 //! | `snapshots` | when a snapshot is saved |
 //! | `child` | how it becomes a child |
 
 mod child;
+mod claim;
 mod effects;
 mod event_sourced;
 mod held;
+mod model;
 mod persistent;
 mod recovery;
 mod snapshots;
@@ -88,6 +91,7 @@ mod stored;
 pub use self::child::{PersistentChild, PersistentOptions};
 pub use self::effects::Effects;
 pub use self::event_sourced::EventSourced;
+pub use self::model::Model;
 pub use self::persistent::Persistent;
 pub use self::recovery::RecoveryError;
 pub use self::snapshots::Snapshots;

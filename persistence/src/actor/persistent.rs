@@ -8,6 +8,7 @@ use treewarden_runtime::plumbing::guest::Travelling;
 use treewarden_runtime::{Actor, Context, ExitReason, Failure};
 
 use super::child::PersistentOptions;
+use super::claim::Claim;
 use super::effects::{Beside, Effects, Later, Wanted};
 use super::event_sourced::EventSourced;
 use super::held::{Effect, Held, HeldBack, happen};
@@ -24,6 +25,8 @@ pub struct Persistent<A: EventSourced> {
     actor: A,
     state: A::State,
     journal: Journal,
+    /// Held from the start of the recovery.
+    claim: Option<Claim>,
     /// The sequence of the last event in `state`.
     last: u64,
     /// What this incarnation writes: `state` has the events of all of it, written or not.
@@ -39,6 +42,7 @@ impl<A: EventSourced> Persistent<A> {
             actor,
             state: A::State::default(),
             journal,
+            claim: None,
             last: 0,
             series: Series::default(),
             held: Arc::default(),
@@ -168,6 +172,7 @@ impl<A: EventSourced> Actor for Persistent<A> {
     type Error = Failure;
 
     async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+        self.claim = Some(Claim::new::<A>(&self.journal)?);
         let recovering = recovery::recover::<A>(&self.journal, &self.options, &*cx);
         let recovered = recovering.await?;
         self.since_snapshot = Since::new(recovered.replayed);

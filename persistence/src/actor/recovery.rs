@@ -14,6 +14,7 @@ use treewarden_runtime::{Context, Failure, Panic};
 
 use super::child::PersistentOptions;
 use super::event_sourced::EventSourced;
+use super::model::Model;
 use super::persistent::Persistent;
 use super::stored::{CodecError, Stored};
 use crate::{Event, Journal, ReadError};
@@ -42,6 +43,23 @@ pub enum RecoveryError {
         /// Why.
         error: ReadError,
     },
+    /// The journal was written with another persistence model, so the actor would not see its
+    /// data. See [`PersistentOptions::migrate`].
+    OtherModel {
+        /// The name of the journal.
+        journal: Arc<str>,
+        /// The model of the stored data.
+        stored: Model,
+        /// The model of the actor.
+        actor: Model,
+    },
+    /// A running actor of another type uses the same journal.
+    InUse {
+        /// The name of the journal.
+        journal: Arc<str>,
+        /// The Rust type of the other actor.
+        by: &'static str,
+    },
     /// The actor was told to stop before it had recovered.
     Stopped,
 }
@@ -63,6 +81,20 @@ impl fmt::Display for RecoveryError {
             Self::Storage { journal, error } => {
                 write!(f, "journal {journal:?} cannot be read: {error}")
             }
+            Self::OtherModel {
+                journal,
+                stored,
+                actor,
+            } => write!(
+                f,
+                "journal {journal:?} holds {stored} data, which this {actor} actor would not see; \
+                 restore the previous model, or convert the journal with PersistentOptions::migrate"
+            ),
+            Self::InUse { journal, by } => write!(
+                f,
+                "journal {journal:?} is in use by an actor of another type, {by}; \
+                 give each actor and entity type a different name"
+            ),
             Self::Stopped => f.write_str("told to stop before it had recovered"),
         }
     }
@@ -92,6 +124,7 @@ pub(super) async fn recover<A: EventSourced>(
     // An earlier incarnation may have appends on their way: their fate comes first.
     unless_stopped(cx, store.transaction().commit()).await??;
 
+    check_model(journal, options, cx).await?;
     let recovered = match options.is_whole {
         true => read_state::<A>(journal).await?,
         false => read_events(journal, options, cx).await?,
@@ -103,6 +136,31 @@ pub(super) async fn recover<A: EventSourced>(
         unless_stopped(cx, copying).await??;
     }
     Ok(recovered)
+}
+
+/// Fails if the journal holds data of another model, unless the migration converts it.
+async fn check_model<A: EventSourced>(
+    journal: &Journal,
+    options: &PersistentOptions<A>,
+    cx: &Context<Persistent<A>>,
+) -> Result<(), Failure> {
+    let actor = match options.is_whole {
+        true => Model::StateStored,
+        false => Model::EventSourced,
+    };
+    if let Some(migrate) = &options.migration
+        && actor.conflict_in(journal).is_some()
+    {
+        unless_stopped(cx, migrate(journal.clone())).await??;
+    }
+    match actor.conflict_in(journal) {
+        None => Ok(()),
+        Some(stored) => Err(Failure::permanent(RecoveryError::OtherModel {
+            journal: journal.name().clone(),
+            stored,
+            actor,
+        })),
+    }
 }
 
 async fn read_events<A: EventSourced>(

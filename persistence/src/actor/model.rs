@@ -1,0 +1,43 @@
+//! Detects a journal that was written with another persistence model.
+//!
+//! The log marks each entry as events or as a whole state, so the model of every journal is known
+//! without a separate record, including journals that earlier releases wrote.
+
+use std::fmt;
+
+use crate::Journal;
+
+/// How a persistent actor stores its state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Model {
+    /// As events, with optional snapshots. See [`EventSourced`](super::EventSourced).
+    EventSourced,
+    /// As one whole state. See [`StateStored`](super::StateStored).
+    StateStored,
+}
+
+impl Model {
+    /// Returns the model of the data in `journal` that an actor with this model would not read.
+    pub(super) fn conflict_in(self, journal: &Journal) -> Option<Self> {
+        let index = journal.store().inner.shared.index();
+        let stored = index.journal(index.find(journal.name())?)?;
+        let state = stored.snapshots[0].filter(|newest| newest.is_state);
+        match self {
+            Self::EventSourced => state.map(|_| Self::StateStored),
+            Self::StateStored => {
+                let revision = state.map_or(0, |state| state.sequence);
+                (stored.last > revision).then_some(Self::EventSourced)
+            }
+        }
+    }
+}
+
+impl fmt::Display for Model {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::EventSourced => "event-sourced",
+            Self::StateStored => "state-stored",
+        })
+    }
+}
