@@ -5,6 +5,8 @@ use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use treewarden_base::lease::Token;
+
 use super::place::list;
 use super::{Backup, BackupError, BackupReport, Progress, copy, guard};
 use crate::log::format::header::Header;
@@ -98,6 +100,25 @@ impl StoreFiles {
         let view = View::new(&mut *self.storage)?;
         let view = view.ok_or(BackupError::NoStore)?;
         Ok(Look { view })
+    }
+
+    /// Returns the highest [fencing token](crate::StoreOptions::token) that the store was opened
+    /// with. It only lists the files.
+    ///
+    /// The result is `None` for a store that was never opened with a token, which includes one
+    /// that was just restored from a backup.
+    ///
+    /// # Errors
+    ///
+    /// [`NoStore`](BackupError::NoStore) if there is no log file, or the storage cannot be listed.
+    pub fn last_token(&mut self) -> Result<Option<Token>, BackupError> {
+        let files = list(&mut *self.storage).map_err(BackupError::Store)?;
+        let is_segment =
+            |file: &crate::storage::FileInfo| crate::log::segment_of(&file.name).is_some();
+        match files.iter().any(is_segment) {
+            true => Ok(crate::log::token::seen(&files).max()),
+            false => Err(BackupError::NoStore),
+        }
     }
 
     /// Reads everything, and compares it with its checksums. `tell` is called after each file.

@@ -50,7 +50,7 @@ pub(crate) mod survey;
 #[cfg(test)]
 mod tests;
 pub(crate) mod tidy;
-mod token;
+pub(crate) mod token;
 pub(crate) mod types;
 pub(crate) mod verify;
 pub(crate) mod view;

@@ -41,6 +41,10 @@ pub(crate) struct Opening {
     pub(crate) token: Option<Token>,
 }
 
+/// The highest epoch that a token can demand. PostgreSQL stores epochs as signed 64-bit integers,
+/// and every claim adds one. Fencing compares the tokens themselves, so it is not affected.
+const EPOCH_FLOOR_MAX: u64 = (1 << 63) - (1 << 32);
+
 /// The name of a file that is there as long as a restore is not finished.
 pub(crate) const RESTORING: &str = "restoring";
 /// The name of a file that says that these are the files of a copy of a store, which has not taken its place yet.
@@ -90,6 +94,7 @@ impl Log {
         }
         // With a token, the epoch is at least its number.
         let floor = opening.token.map_or(0, |token| token.0.saturating_sub(1));
+        let floor = floor.min(EPOCH_FLOOR_MAX);
         let mut epoch = claim(&mut *storage, Epoch(floor))?;
         batch::settle(&mut *storage)?;
         let files = gap::settle(&mut *storage)?;

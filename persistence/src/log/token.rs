@@ -40,7 +40,8 @@ pub(super) fn leave(
     Ok(())
 }
 
-fn seen(files: &[FileInfo]) -> impl Iterator<Item = Token> {
+/// Returns the tokens that `files` record.
+pub(crate) fn seen(files: &[FileInfo]) -> impl Iterator<Item = Token> {
     let numbers = files.iter().filter_map(|file| {
         let number = file.name.as_str().strip_prefix(TOKEN)?;
         number.parse().ok()

@@ -183,14 +183,18 @@ impl Copy {
     }
 
     /// Closes the copy for a writer that takes over in `term`. Whoever opens the files as a store next gets an [epoch](Self::epoch) above those of
-    /// all earlier terms, also of writers that it has never heard of. Terms from 2^42 on count as equal.
+    /// all earlier terms, also of writers that it has never heard of.
+    /// From 2^42 on, this holds only if the files were opened fewer times in the earlier term than
+    /// the two terms differ.
     ///
     /// # Errors
     ///
     /// The storage fails.
     pub fn hand_over(mut self, term: u64) -> Result<(), StandbyError> {
         // An epoch also rises whenever files are opened, on each machine by itself. So each term has room for many.
-        self.storage.claim(Epoch(term.min(1 << 42) << 20))?;
+        let spaced = term.min(1 << 42);
+        self.storage
+            .claim(Epoch((spaced << 20).saturating_add(term - spaced)))?;
         Ok(())
     }
 

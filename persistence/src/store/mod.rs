@@ -166,6 +166,8 @@ impl Store {
     }
 
     /// The names of all journals that begin so, in the order in which they were begun.
+    ///
+    /// The records of entity types (`$entity-type/…`) are listed only if `prefix` starts with `$`.
     #[must_use]
     pub fn journals(&self, prefix: &str) -> Vec<Arc<str>> {
         let index = self.inner.shared.index();
@@ -173,6 +175,7 @@ impl Store {
         let names = written.map(|journal| &journal.name);
         names
             .filter(|name| name.starts_with(prefix))
+            .filter(|name| !prefix.is_empty() || !name.starts_with("$entity-type/"))
             .cloned()
             .collect()
     }

@@ -115,7 +115,7 @@ impl StoreOptions {
 
     /// By which right the store is opened: the token of a [lease](treewarden_base::lease), or of a singleton's term. Whoever opened it with a lower one is
     /// fenced, and whoever comes later with a lower one is refused with [`OpenError::Fenced`], however late it wakes up. The same token may open it again.
-    /// The store's epoch is at least the token's number.
+    /// The store's epoch is at least the token's number, for tokens up to 2^63 - 2^32.
     ///
     /// Without a token, whoever opens the store last writes it. All who open a store should do so in the same way, with tokens of the same provider.
     pub fn token(mut self, token: Token) -> Self {
