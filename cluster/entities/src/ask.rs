@@ -18,6 +18,7 @@ use crate::circle::{self, Wait};
 use crate::handle::{Entities, Inner};
 use crate::host::Order;
 use crate::key::Key;
+use crate::session::ReplyGuard;
 
 /// The future of an answer, created by [`Entities::ask`]. Nothing is sent before it is first polled.
 ///
@@ -31,6 +32,7 @@ use crate::key::Key;
 #[must_use = "nothing is asked before the future is polled"]
 pub struct Ask<'a, K: Send + 'static, M: Send + 'static, T: Send + 'static, F> {
     way: Way<'a, K, M, T, F>,
+    guard: ReplyGuard,
     /// Who is asked; 0 once that has been looked at.
     guest: usize,
     /// Who waits, if that is an entity.
@@ -71,7 +73,12 @@ where
     F: FnOnce(Reply<T>) -> Order<K, M>,
 {
     #[inline]
-    pub(crate) fn new(entities: &'a Entities<K, M>, hash: u64, question: F) -> Self {
+    pub(crate) fn new(
+        entities: &'a Entities<K, M>,
+        hash: u64,
+        guard: ReplyGuard,
+        question: F,
+    ) -> Self {
         let inner = &*entities.inner;
         let way = match inner.direct(hash) {
             Some(host) => Way::Direct(host.ask(question), inner, hash),
@@ -87,6 +94,7 @@ where
         let guest = entities.guest(hash);
         Self {
             way,
+            guard,
             guest,
             wait: None,
             patience: None,
@@ -165,7 +173,7 @@ where
         } else if this.patience.is_some() && this.gives_up(cx) {
             return Poll::Ready(Err(AskError::Timeout));
         }
-        polled
+        polled.map(|reply| this.guard.release(reply))
     }
 }
 

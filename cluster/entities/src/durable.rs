@@ -12,12 +12,16 @@ use treewarden_runtime::{Failure, Init};
 
 use crate::actors::WholeActor;
 use crate::key::{Key, ShardId};
+use crate::key_type::KeyCheck;
 use crate::kind::Kind;
 
 impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
     /// [Event-sourced](EventSourced) actors, each found by a key. What one has written is there again when it wakes, in this process or in the next one.
     ///
     /// The journal of the entity `alice` of the kind `carts` is `carts/alice`. `factory` builds an incarnation; the state comes from the journal.
+    ///
+    /// An entity is not activated if its journal was written with another persistence model, or if
+    /// `K` would hide entities that were stored with [another key type](Key::encoding).
     ///
     /// ```
     /// use treewarden_entities::Kind;
@@ -92,7 +96,7 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
     {
         let store = store.clone();
         let stores = move |_, _| std::future::ready(Ok(store.clone()));
-        Self::persistent_in(name, stores, options, factory)
+        Self::durable(name.into(), stores, false, options, factory)
     }
 
     /// The same with a store for each shard, opened by the [token](treewarden_persistence::StoreOptions::token) of whoever has it: an owner whose time is over
@@ -109,14 +113,33 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
         F: Fn(K, Init<A::Msg>) -> Fut + Send + Sync + 'static,
         Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
     {
-        let name = name.into();
+        Self::durable(name.into(), stores, true, options, factory)
+    }
+
+    /// `by_shard` is whether `stores` can return different stores for different shards.
+    fn durable<S, Opening, F, Fut>(
+        name: Arc<str>,
+        stores: S,
+        by_shard: bool,
+        options: PersistentOptions<A>,
+        factory: F,
+    ) -> Self
+    where
+        S: Fn(ShardId, Token) -> Opening + Send + Sync + 'static,
+        Opening: Future<Output = Result<Store, Failure>> + Send + 'static,
+        F: Fn(K, Init<A::Msg>) -> Fut + Send + Sync + 'static,
+        Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
+    {
         let kind = name.clone();
+        let check = Arc::new(KeyCheck::new(name.clone(), by_shard));
         let make = move |key: K, token, init| -> crate::actors::Making<Persistent<A>> {
             let opening = stores(ShardId::of(&key), token);
             let journal = format!("{kind}/{}", key.text());
-            let (options, making) = (options.clone(), factory(key, init));
+            let (options, making) = (options.clone(), factory(key.clone(), init));
+            let check = check.clone();
             Box::pin(async move {
                 let store = opening.await?;
+                check.run::<K, A::Event>(&store, &key).await?;
                 let actor = making.await.map_err(Into::into)?;
                 Ok(options.actor(actor, &store.journal(journal)))
             })
@@ -132,9 +155,10 @@ impl<K: Key, A: StateStored> Kind<WholeActor<K, Persistent<Whole<A>>>> {
         F: Fn(K, Init<A::Msg>) -> Fut + Send + Sync + 'static,
         Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
     {
-        let store = store.clone();
-        let stores = move |_, _| std::future::ready(Ok(store.clone()));
-        Self::state_stored_in(name, stores, factory)
+        Self::persistent_with(name, store, PersistentOptions::whole(), move |key, init| {
+            let making = factory(key, init);
+            async move { making.await.map(Whole) }
+        })
     }
 
     /// The same with a store for each shard, as [`persistent_in`](Self::persistent_in).

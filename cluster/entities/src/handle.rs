@@ -4,11 +4,11 @@
 //! All else (a gate that is closed, a shard that is not here, a tree that has not started) is looked after in [`send`](Inner::send), behind one box.
 
 use std::fmt;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use treewarden_base::lease::Token;
-use treewarden_runtime::plumbing::guest::{self, Travelling};
+use treewarden_runtime::plumbing::guest;
 use treewarden_runtime::{ActorRef, MessageContext, Reply, System, TellError};
 
 use crate::ask::Ask;
@@ -18,7 +18,7 @@ use crate::figures::{Figure, Figures};
 use crate::gate::{Closed, Gates};
 use crate::host::{Order, Own};
 use crate::key::{self, Key, SHARDS, ShardId};
-use crate::plumbing::{Elsewhere, Letter, Undelivered};
+use crate::plumbing::{Elsewhere, Letter, ReplyGuard, Undelivered};
 use crate::stragglers::Stragglers;
 use crate::tell::Tell;
 
@@ -33,8 +33,10 @@ pub(crate) struct Inner<K, M> {
     pub(crate) kind: Arc<str>,
     /// A power of two.
     pub(crate) stations: Box<[Station<K, M>]>,
-    /// By shard: twice the highest token that was seen, and 1 if the shard is here. Looked at only if there are others who have shards.
+    /// The highest fencing token that each shard was opened with.
     tokens: Box<[AtomicU64]>,
+    /// Whether each shard is open here. It is read only if other processes can own shards.
+    open: Box<[AtomicBool]>,
     /// How many messages each shard has had; empty if nobody balances them.
     loads: Box<[Figure]>,
     pub(crate) elsewhere: Option<Arc<dyn Elsewhere<K, M>>>,
@@ -72,6 +74,7 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
             stations: (0..hosts).map(|_| station()).collect(),
             loads: (0..balanced).map(|_| Figure::default()).collect(),
             tokens: (0..SHARDS).map(|_| AtomicU64::new(0)).collect(),
+            open: (0..SHARDS).map(|_| AtomicBool::new(false)).collect(),
             elsewhere,
             guests: KINDS
                 .fetch_add(1, Ordering::Relaxed)
@@ -145,8 +148,12 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
     {
         let hash = key::hash(key);
         let to = key.clone();
-        Ask::new(self, hash, move |reply| {
-            Order::letter(hash, to, question(reply))
+        let guard = match self.inner.elsewhere {
+            Some(_) => ReplyGuard::armed(),
+            None => ReplyGuard::default(),
+        };
+        Ask::new(self, hash, guard.clone(), move |reply| {
+            Order::guarded(hash, to, question(reply), guard)
         })
     }
 
@@ -230,7 +237,7 @@ impl<K, M> Inner<K, M> {
 
     #[inline]
     pub(crate) fn is_open(&self, shard: ShardId) -> bool {
-        self.tokens[shard.index()].load(Ordering::Acquire) & 1 == 1
+        self.open[shard.index()].load(Ordering::Acquire)
     }
 
     /// By which right the shard is here, if it is.
@@ -243,7 +250,7 @@ impl<K, M> Inner<K, M> {
 
     /// The highest token that this process has had for a shard.
     pub(crate) fn token_seen(&self, shard: ShardId) -> Token {
-        Token(self.tokens[shard.index()].load(Ordering::Acquire) >> 1)
+        Token(self.tokens[shard.index()].load(Ordering::Acquire))
     }
 
     /// The counter of its messages, written by its host alone.
@@ -260,12 +267,13 @@ impl<K, M> Inner<K, M> {
 
     /// The shard is here from now on.
     pub(crate) fn set_token(&self, shard: ShardId, token: Token) {
-        self.tokens[shard.index()].store(token.0 << 1 | 1, Ordering::Release);
+        self.tokens[shard.index()].store(token.0, Ordering::Release);
+        self.open[shard.index()].store(true, Ordering::Release);
     }
 
     /// Senders go elsewhere from now on.
     pub(crate) fn send_elsewhere(&self, shard: ShardId) {
-        self.tokens[shard.index()].fetch_and(!1, Ordering::AcqRel);
+        self.open[shard.index()].swap(false, Ordering::AcqRel);
     }
 
     /// The host that takes messages for this hash at once.
@@ -426,11 +434,7 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
 }
 
 fn letter<K: Key, M>(key: &K, message: M, context: Option<MessageContext>) -> Letter<K, M> {
-    Letter {
-        key: key.clone(),
-        message,
-        travelling: Travelling::from(context),
-    }
+    Letter::new(key.clone(), message, context)
 }
 
 impl Closed {

@@ -56,6 +56,34 @@ pub trait Key: Clone + Eq + fmt::Debug + Send + Sync + 'static {
         let _ = text;
         None
     }
+
+    /// Returns a name for the way this type encodes keys as [bytes](Self::with_bytes) and as
+    /// [text](Self::text).
+    ///
+    /// Persistent entity types record the name in their stores, and refuse to start if it changes
+    /// in a way that would hide stored entities. The default is the name of the Rust type without
+    /// its module path. Strings are `text`, integers have the name of their type, and arrays are
+    /// `[u8; N]`.
+    ///
+    /// Return the previous name if you rename or wrap a key type and keep its encoding. Return a
+    /// new name if you change the encoding.
+    #[must_use]
+    fn encoding() -> Cow<'static, str> {
+        without_paths(std::any::type_name::<Self>()).into()
+    }
+}
+
+/// Removes the module paths from the name of a type.
+fn without_paths(type_name: &str) -> String {
+    let mut name = String::new();
+    for part in type_name.split("::") {
+        name.truncate(
+            name.trim_end_matches(|c: char| c.is_alphanumeric() || c == '_')
+                .len(),
+        );
+        name.push_str(part);
+    }
+    name
 }
 
 /// One of [`SHARDS`] parts into which all keys fall.
@@ -123,6 +151,10 @@ macro_rules! texts {
             fn parse(text: &str) -> Option<Self> {
                 $parse(text)
             }
+
+            fn encoding() -> Cow<'static, str> {
+                "text".into()
+            }
         }
     )*};
 }
@@ -148,6 +180,10 @@ macro_rules! numbers {
 
             fn parse(text: &str) -> Option<Self> {
                 text.trim().parse().ok()
+            }
+
+            fn encoding() -> Cow<'static, str> {
+                stringify!($number).into()
             }
         }
     )*};
@@ -176,6 +212,10 @@ impl<const N: usize> Key for [u8; N] {
             *byte = u8::from_str_radix(&text[2 * at..][..2], 16).ok()?;
         }
         Some(key)
+    }
+
+    fn encoding() -> Cow<'static, str> {
+        format!("[u8; {N}]").into()
     }
 }
 
@@ -231,6 +271,14 @@ mod tests {
         assert_eq!(again([0u8, 171, 7]), Some([0, 171, 7]));
         assert_eq!(<[u8; 3]>::parse("00-ab-0x"), None);
         assert_eq!(u8::parse("256"), None);
+    }
+
+    #[test]
+    fn the_default_encoding_does_not_depend_on_modules() {
+        assert_eq!(
+            without_paths("shop::ids::Id<shop::Cart, u8>"),
+            "Id<Cart, u8>"
+        );
     }
 
     #[test]

@@ -35,6 +35,8 @@
 //! | `handle`, `tell`, `ask`, `recipient` | writing to them |
 //! | `reminders` | messages that come after weeks, and entities that are awake after each start |
 //! | `key` | from a key to its shard |
+//! | `key_type` | the record that detects a change of the key type |
+//! | `session` | the checks against stale reads on a node that has lost its shards |
 //! | `host` | the actors in which they live |
 //! | `gate` | where senders wait whose entity has no room |
 //! | `stragglers` | messages that come just when their shard has left, and must not be overtaken |
@@ -61,6 +63,8 @@ mod gate;
 mod handle;
 mod host;
 mod key;
+#[cfg(feature = "persistence")]
+mod key_type;
 mod kind;
 mod locate;
 #[doc(hidden)]
@@ -69,6 +73,7 @@ mod recipient;
 #[cfg(feature = "persistence")]
 mod reminders;
 mod seen;
+mod session;
 mod stragglers;
 mod tell;
 mod watched;
@@ -80,6 +85,8 @@ pub use context::{EntityContext, EntityTimer};
 pub use entity::{EndReason, Entity};
 pub use handle::Entities;
 pub use key::{HASH_VERSION, Key, SHARDS, ShardId};
+#[cfg(feature = "persistence")]
+pub use key_type::{KeyTypeError, accept_key_type};
 pub use kind::{Kind, ShardChange};
 pub use locate::{BusyKey, EntityState, Located};
 #[cfg(feature = "persistence")]

@@ -9,6 +9,7 @@
 use std::fmt;
 use std::future::Future;
 use std::pin::Pin;
+use std::sync::Arc;
 
 use tokio::time::Instant;
 use treewarden_base::lease::Token;
@@ -20,6 +21,9 @@ use crate::handle::Entities;
 use crate::key::{self, Key, ShardId};
 
 pub use crate::host::{Order, Own};
+#[cfg(feature = "persistence")]
+pub use crate::key_type::{KeyCheck, KeyEvidence};
+pub use crate::session::{ReplyGuard, Session};
 
 /// A message with its address. If it expects an answer, the reply is in the message.
 #[non_exhaustive]
@@ -30,6 +34,8 @@ pub struct Letter<K, M> {
     pub message: M,
     /// What travels with it: deadline, receipt and so on.
     pub travelling: Travelling,
+    /// Checks the session when a reply in the message is released.
+    pub guard: ReplyGuard,
 }
 
 impl<K, M> Letter<K, M> {
@@ -39,7 +45,15 @@ impl<K, M> Letter<K, M> {
             key,
             message,
             travelling: context.into(),
+            guard: ReplyGuard::default(),
         }
+    }
+
+    /// Returns the letter with this guard.
+    #[must_use]
+    pub fn guarded(mut self, guard: ReplyGuard) -> Self {
+        self.guard = guard;
+        self
     }
 
     /// The key, the message and its context.
@@ -90,6 +104,12 @@ pub trait Elsewhere<K, M>: Send + Sync + 'static {
     fn opened(&self, shard: ShardId) -> Vec<Letter<K, M>> {
         let _ = shard;
         Vec::new()
+    }
+
+    /// Returns the latest session of this process, under which all its open shards were opened.
+    /// `None` means that shards never expire.
+    fn session(&self) -> Option<Arc<dyn Session>> {
+        None
     }
 }
 

@@ -12,4 +12,6 @@ mod messages;
 mod seen;
 mod shards;
 mod sleep;
+#[cfg(feature = "persistence")]
+mod stored_data;
 mod stragglers;

@@ -18,14 +18,14 @@ use treewarden_supervisor::{Child, Supervisor, Tree};
 
 const SECOND: Duration = Duration::from_secs(1);
 
-async fn start(children: impl IntoIterator<Item = Child>) -> (System, Tree) {
+pub(crate) async fn start(children: impl IntoIterator<Item = Child>) -> (System, Tree) {
     let system = System::new("test");
     let tree = Supervisor::one_for_one("app").children(children);
     let tree = tree.start(&system).await.expect("they start");
     (system, tree)
 }
 
-async fn open(disk: &SimulatedDisk) -> Store {
+pub(crate) async fn open(disk: &SimulatedDisk) -> Store {
     let options = StoreOptions::new().inline();
     options.open(disk.storage()).await.expect("it opens")
 }
@@ -103,14 +103,14 @@ async fn an_actor_that_cannot_be_made_takes_down_its_own_entity_alone() {
     assert!(greeters.ask(&alice, Greet::Hello).await.is_ok());
 }
 
-struct Account;
+pub(crate) struct Account;
 
-enum Pay {
+pub(crate) enum Pay {
     Pay(u64, Reply<u64>),
 }
 
 #[derive(Clone, Default)]
-struct Paid(u64);
+pub(crate) struct Paid(pub(crate) u64);
 
 impl Stored for Paid {
     fn format(&self) -> (&'static str, u32) {
@@ -232,7 +232,7 @@ async fn persistent_entities_take_no_more_memory_than_they_may_and_wake_with_the
 }
 
 /// Writes all that was paid so far.
-struct Purse;
+pub(crate) struct Purse;
 
 impl StateStored for Purse {
     type Msg = Pay;

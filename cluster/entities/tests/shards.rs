@@ -219,3 +219,20 @@ async fn a_handler_that_has_not_ended_at_the_deadline_is_cut_off_and_its_asker_t
     shards.open(shard, TOKEN).await.unwrap();
     assert_eq!(puppets.count(1).await, 0, "it is free again");
 }
+
+#[tokio::test(start_paused = true)]
+async fn an_earlier_failure_does_not_keep_a_shard_open_until_the_deadline() {
+    let (puppets, _others, shards, _) = shared().await;
+    let (shard, finish) = (ShardId::of(&1u32), Arc::new(tokio::sync::Notify::new()));
+    shards.open(shard, TOKEN).await.unwrap();
+    for message in [Msg::Fail, Msg::Wait(finish.clone())] {
+        assert!(puppets.entities.tell(&1, message).await.is_ok());
+    }
+    tokio::time::sleep(SECOND).await;
+    let deadline = Instant::now() + 10 * SECOND;
+    tokio::join!(shards.close(shard, deadline), async {
+        tokio::time::sleep(SECOND).await;
+        finish.notify_one();
+    });
+    assert!(Instant::now() < deadline);
+}

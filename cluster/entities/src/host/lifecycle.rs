@@ -36,7 +36,7 @@ use crate::figures::Figures;
 use crate::gate::Gates;
 use crate::handle::{Entities, Station};
 use crate::kind::{Behaviour, ShardChange};
-use crate::plumbing::Letter;
+use crate::plumbing::{Letter, ReplyGuard, Session};
 
 /// An entity handles so many messages in a row; then others have their turn.
 const IN_A_ROW: usize = 64;
@@ -55,6 +55,8 @@ pub(super) struct Lifecycle<E: Entity, F, R> {
     lent: Option<Entities<E::Key, E::Msg>>,
     host: usize,
     pub(super) system: System,
+    /// The session under which the shards were opened, if they can expire.
+    pub(super) session: Option<Arc<dyn Session>>,
     /// Whether entities handle one message at a turn.
     pub(super) takes_turns: bool,
     pub(super) agenda: Vec<Deferred<E>>,
@@ -110,6 +112,19 @@ impl<E: Entity, F, R> Lifecycle<E, F, R> {
         &self.entities
     }
 
+    /// Returns whether another node may own the shards of this host by now.
+    #[inline]
+    fn has_expired(&self) -> bool {
+        self.session
+            .as_ref()
+            .is_some_and(|session| !session.is_valid())
+    }
+
+    /// Returns whether the entity has queued messages that it may handle now.
+    pub(super) fn can_go_on(&self, of: &Resident<E>) -> bool {
+        of.can_go_on() && !self.has_expired()
+    }
+
     /// Makes a dead letter of a message.
     #[cold]
     pub(super) fn discard(&self, letter: LetterOf<E>, reason: DeadLetterReason) {
@@ -117,6 +132,7 @@ impl<E: Entity, F, R> Lifecycle<E, F, R> {
             key,
             message,
             travelling,
+            ..
         } = letter;
         let path = || self.entities.path_of(&key);
         guest::discard(&self.system, path, message, travelling, reason);
@@ -137,7 +153,9 @@ where
         behaviour: Behaviour<E>,
     ) -> Self {
         let system = myself.system().clone();
+        let elsewhere = entities.inner.elsewhere.as_ref();
         Self {
+            session: elsewhere.and_then(|elsewhere| elsewhere.session()),
             handlers: Handlers::new(run, myself),
             has_limits: config.awake_max.is_some() || config.memory_max.is_some(),
             config,
@@ -186,7 +204,7 @@ where
             self.enqueue(of, letter);
         }
         if of.extra.is_some() {
-            if of.can_go_on() {
+            if self.can_go_on(of) {
                 self.line_up(of);
             }
             of.tidy();
@@ -212,13 +230,20 @@ where
     fn step(&mut self, of: &mut Resident<E>, token: Token, next: &mut Option<LetterOf<E>>) -> bool {
         match &of.stage {
             Stage::Waiting | Stage::Retrying | Stage::Down => return false,
-            Stage::Asleep => return (next.is_some() || of.has_queue()) && self.start(of, token),
+            Stage::Asleep => {
+                let has_work = next.is_some() || of.has_queue();
+                return has_work && !self.has_expired() && self.start(of, token);
+            }
             Stage::Idle(_) => {}
         }
         if let Some(extra) = &mut of.extra
             && let Some(reason) = extra.ends.take()
         {
             return self.end(of, token, reason);
+        }
+        // The messages stay queued until the shard is closed, and then move to its next owner.
+        if self.session.is_some() && (next.is_some() || of.has_queue()) && self.has_expired() {
+            return false;
         }
         let letter = match next.take() {
             Some(letter) => letter,
@@ -235,7 +260,11 @@ where
             key,
             message,
             travelling,
+            guard,
         } = letter;
+        if let Some(session) = &self.session {
+            guard.bind(session);
+        }
         let Stage::Idle(entity) = mem::replace(&mut of.stage, Stage::Waiting) else {
             unreachable!("it was looked at above");
         };
@@ -484,6 +513,20 @@ where
         }
     }
 
+    /// Forgets the failures of an inactive entity whose shard is closing. They would keep its entry
+    /// in the table, and so the shard open, until the deadline.
+    pub(super) fn forget_failures(&mut self, of: &mut Resident<E>) {
+        match of.stage {
+            Stage::Idle(_) | Stage::Waiting => return,
+            Stage::Down => {
+                self.gates().open(of.hash);
+                self.figures().down.subtract(1);
+            }
+            Stage::Asleep | Stage::Retrying => {}
+        }
+        (of.stage, of.extra) = (Stage::Asleep, None);
+    }
+
     /// The time has come to look at one that failed.
     pub(super) fn look_at(&mut self, of: &mut Resident<E>, token: Token) {
         let (now, limit) = (Instant::now(), self.config.failures);
@@ -527,6 +570,8 @@ where
                 key: key.clone(),
                 message,
                 travelling,
+                // It was bound when the entity received the message.
+                guard: ReplyGuard::default(),
             })
             .collect();
         if let Some(count) = wishes.unstash {

@@ -58,7 +58,7 @@ use crate::handle::Entities;
 use crate::key::ShardId;
 use crate::kind::Behaviour;
 use crate::locate::EntityState;
-use crate::plumbing::Letter;
+use crate::plumbing::{Letter, ReplyGuard};
 
 pub(crate) use self::handlers::run;
 pub use self::order::{Order, Own};
@@ -169,6 +169,23 @@ where
     #[cold]
     fn receive_own(&mut self, own: Own<E::Key, E::Msg>, cx: &mut Context<Self>) {
         match own {
+            Own::Guarded {
+                hash,
+                key,
+                message,
+                guard,
+            } => {
+                let travelling = Travelling::take(cx);
+                self.receive(
+                    hash,
+                    Letter {
+                        key,
+                        message,
+                        travelling,
+                        guard,
+                    },
+                );
+            }
             Own::Woken => {
                 self.lifecycle.handlers.note_woken();
                 self.since_turn = MESSAGES_PER_TURN;
@@ -182,12 +199,7 @@ where
                 key,
                 message,
             } => {
-                let letter = Letter {
-                    key,
-                    message,
-                    travelling: Travelling::default(),
-                };
-                self.ring(timer, is_last, hash, letter);
+                self.ring(timer, is_last, hash, Letter::new(key, message, None));
             }
             Own::Wake(hash, key, reply) => {
                 if self.shards.of(hash).is_open() {
@@ -314,10 +326,14 @@ where
         if whose.work == Work::Ending {
             self.lifecycle.leaving = self.lifecycle.leaving.saturating_sub(1);
         }
+        let is_closing = self.shards.of(whose.hash).closing.is_some();
         let found = self.shards.find(whose.hash, &whose.key);
         let (resident, token) = found.expect("an entity stays in its table while it waits");
         self.lifecycle.settle(resident, whose.work, done);
         self.lifecycle.serve(resident, token, None);
+        if is_closing && !resident.has_queue() {
+            self.lifecycle.forget_failures(resident);
+        }
         self.after(whose.hash);
     }
 
@@ -408,7 +424,7 @@ where
                     if let Some(extra) = &mut resident.extra {
                         extra.stop_looking();
                     }
-                    while resident.can_go_on() && !self.lifecycle.is_crowded() {
+                    while self.lifecycle.can_go_on(resident) && !self.lifecycle.is_crowded() {
                         self.lifecycle.serve(resident, token, None);
                     }
                     if matches!(resident.stage, Stage::Idle(_)) && !resident.has_queue() {
@@ -448,6 +464,7 @@ where
                     key,
                     message,
                     travelling,
+                    guard: ReplyGuard::default(),
                 };
                 self.receive(hash, letter);
             }
@@ -469,7 +486,10 @@ where
     fn label(order: &Self::Msg) -> &'static str {
         match order {
             Order::Message { message, .. } => E::label(message),
-            Order::Own(_) => "the host's own",
+            Order::Own(own) => match &**own {
+                Own::Guarded { message, .. } => E::label(message),
+                _ => "the host's own",
+            },
         }
     }
 }

@@ -13,7 +13,6 @@ use treewarden_runtime::{Context, DeadLetterReason, Reply};
 use super::Host;
 use super::handlers::{Done, Task, Work};
 use super::order::{Order, Own};
-use super::resident::Stage;
 use super::shards::Shard;
 use crate::context::EntityContext;
 use crate::entity::{EndReason, Entity};
@@ -61,6 +60,7 @@ where
         // From here on senders of this process come through the mailbox, and so after this.
         entities.set_token(id, token);
         if let Some(elsewhere) = &entities.elsewhere {
+            self.lifecycle.session = elsewhere.session();
             self.receive_first(elsewhere.opened(id));
         }
         Ok(())
@@ -99,16 +99,8 @@ where
                 self.lifecycle.note_dequeued(queued);
                 self.lifecycle.gates().open(resident.hash);
             }
-            if matches!(resident.stage, Stage::Retrying | Stage::Down) {
-                if matches!(resident.stage, Stage::Down) {
-                    self.lifecycle.figures().down.subtract(1);
-                }
-                resident.stage = Stage::Asleep;
-            }
             self.lifecycle.end(resident, token, EndReason::Moved);
-            if matches!(resident.stage, Stage::Asleep) {
-                resident.extra = None;
-            }
+            self.lifecycle.forget_failures(resident);
         }
         let entities = shard.table.len();
         shard.table.retain(|resident| !resident.is_gone());

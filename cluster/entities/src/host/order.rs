@@ -10,7 +10,7 @@ use treewarden_runtime::{MessageContext, Reply};
 use crate::context::EntityTimer;
 use crate::key::ShardId;
 use crate::locate::EntityState;
-use crate::plumbing::{Letter, OpenShardError, ShardClosed};
+use crate::plumbing::{Letter, OpenShardError, ReplyGuard, ShardClosed};
 
 /// No part of the interface, though it is in the type of an ask.
 pub enum Order<K, M> {
@@ -29,6 +29,17 @@ pub enum Order<K, M> {
 
 /// What a host is told that is for no entity, or from its own timers.
 pub enum Own<K, M> {
+    /// A message with an armed guard. It is boxed here so that other messages stay small.
+    Guarded {
+        /// The hash of the key.
+        hash: u64,
+        /// The key of the target entity.
+        key: K,
+        /// The message to deliver.
+        message: M,
+        /// The guard of its replies.
+        guard: ReplyGuard,
+    },
     /// A handler that waits can go on.
     Woken,
     /// It is time to look for those who are idle.
@@ -72,6 +83,19 @@ impl<K, M> Order<K, M> {
         Self::Message { hash, key, message }
     }
 
+    #[inline(always)]
+    pub(crate) fn guarded(hash: u64, key: K, message: M, guard: ReplyGuard) -> Self {
+        match guard.is_armed() {
+            false => Self::letter(hash, key, message),
+            true => Self::own(Own::Guarded {
+                hash,
+                key,
+                message,
+                guard,
+            }),
+        }
+    }
+
     pub(crate) fn own(own: Own<K, M>) -> Self {
         Self::Own(Box::new(own))
     }
@@ -82,8 +106,12 @@ impl<K, M> Order<K, M> {
             key,
             message,
             travelling,
+            guard,
         } = letter;
-        (Self::letter(hash, key, message), travelling.into_context())
+        (
+            Self::guarded(hash, key, message, guard),
+            travelling.into_context(),
+        )
     }
 
     /// Of an order that was made by [`letter`](Self::letter).
@@ -91,18 +119,28 @@ impl<K, M> Order<K, M> {
     pub(crate) fn into_message(self) -> M {
         match self {
             Self::Message { message, .. } => message,
-            Self::Own(_) => unreachable!("only messages are sent from outside"),
+            guarded => guarded.into_letter(Travelling::default()).message,
         }
     }
 
     pub(crate) fn into_letter(self, travelling: Travelling) -> Letter<K, M> {
-        match self {
-            Self::Message { key, message, .. } => Letter {
-                key,
-                message,
-                travelling,
+        let (key, message, guard) = match self {
+            Self::Message { key, message, .. } => (key, message, ReplyGuard::default()),
+            Self::Own(own) => match *own {
+                Own::Guarded {
+                    key,
+                    message,
+                    guard,
+                    ..
+                } => (key, message, guard),
+                _ => unreachable!("only messages are sent from outside"),
             },
-            Self::Own(_) => unreachable!("only messages are sent from outside"),
+        };
+        Letter {
+            key,
+            message,
+            travelling,
+            guard,
         }
     }
 }

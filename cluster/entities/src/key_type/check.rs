@@ -1,0 +1,174 @@
+//! [`KeyCheck`]: compares the key type of an entity type with one store, and records it there.
+
+use std::collections::HashMap;
+use std::fmt;
+use std::panic::catch_unwind;
+use std::sync::{Arc, Mutex};
+
+use tokio::sync::OnceCell;
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::actor::Stored;
+use treewarden_persistence::{Journal, Store};
+use treewarden_runtime::Failure;
+
+use super::KeyTypeError;
+use super::record::{Record, journal_of, key_of};
+use crate::key::Key;
+
+/// How many unreachable journals are read to find out whether they belong to the entity type.
+const SAMPLES: usize = 16;
+
+/// Checks each store of one entity type once per process.
+pub struct KeyCheck {
+    kind: Arc<str>,
+    /// Whether the shard of a key selects the store.
+    by_shard: bool,
+    /// The stores by their history, with whether the record is durable in them.
+    checked: Mutex<HashMap<u64, Arc<OnceCell<()>>>>,
+}
+
+impl KeyCheck {
+    /// Creates the check for the entity type `kind`.
+    #[must_use]
+    pub fn new(kind: Arc<str>, by_shard: bool) -> Self {
+        Self {
+            kind,
+            by_shard,
+            checked: Mutex::default(),
+        }
+    }
+
+    /// Checks that the entity with this key may be activated from `store`. `E` is the type of its
+    /// events, or of its state.
+    ///
+    /// # Errors
+    ///
+    /// A permanent failure with a [`KeyTypeError`], or a failure to read the store.
+    pub async fn run<K: Key, E: Stored>(&self, store: &Store, key: &K) -> Result<(), Failure> {
+        self.check_nested(store, &key.text())?;
+        let checked = self
+            .checked
+            .locked()
+            .entry(store.history())
+            .or_default()
+            .clone();
+        let check = async || {
+            if self.is_recorded::<K, E>(store, key).await.map_err(Some)? {
+                return Ok(());
+            }
+            // Reads must keep working on a full disk. The next activation tries again.
+            let written = Record::new(Some(key)).write(store, &self.kind).await;
+            written.map_err(|error| {
+                tracing::debug!(kind = %self.kind, %error, "failed to record the key type");
+                None
+            })
+        };
+        match checked.get_or_try_init(check).await {
+            Err(Some(failure)) => Err(failure),
+            Ok(()) | Err(None) => Ok(()),
+        }
+    }
+
+    /// Rejects a key such as `carts/7` of the type `shop` if the store has a type `shop/carts`.
+    fn check_nested(&self, store: &Store, key: &str) -> Result<(), Failure> {
+        for (end, _) in key.match_indices('/') {
+            let other = format!("{}/{}", self.kind, &key[..end]);
+            if store.journal(journal_of(&other)).last_sequence() > 0 {
+                return Err(Failure::permanent(KeyTypeError::shared(
+                    &self.kind, key, &other,
+                )));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns `true` if the store records `K`, and `false` if `K` is safe to record.
+    async fn is_recorded<K: Key, E: Stored>(
+        &self,
+        store: &Store,
+        key: &K,
+    ) -> Result<bool, Failure> {
+        let stored = store
+            .journal(journal_of(&self.kind))
+            .snapshot(u64::MAX)
+            .await?;
+        let Some(stored) = stored else {
+            // A type that cannot parse keys gives no evidence.
+            if key_of::<K>(&key.text()).is_some() {
+                self.infer::<K, E>(store).await?;
+            }
+            return Ok(false);
+        };
+        let record = Record::decode(&self.kind, &stored).map_err(Failure::permanent)?;
+        let Err(error) = record.check::<K>(&self.kind, self.by_shard) else {
+            return Ok(true);
+        };
+        // In a single store only the texts matter, so `u32` can become `u64`, for example.
+        let is_reachable = |text: &String| key_of::<K>(text).is_some();
+        match !self.by_shard && self.key_texts(store).iter().all(is_reachable) {
+            true => Ok(false),
+            false => Err(Failure::permanent(error)),
+        }
+    }
+
+    /// Judges a store without a record by the names of its journals.
+    ///
+    /// Programs can keep other journals under the same prefix. So the key type is rejected only if
+    /// at least half of the names are unreachable, and one of those holds data of this entity type.
+    async fn infer<K: Key, E: Stored>(&self, store: &Store) -> Result<(), Failure> {
+        let texts = self
+            .key_texts(store)
+            .into_iter()
+            .filter(|text| !text.contains('/'));
+        let (reachable, unreachable): (Vec<_>, Vec<_>) =
+            texts.partition(|text| key_of::<K>(text).is_some());
+        for text in unreachable.iter().take(SAMPLES) {
+            let journal = store.journal(format!("{}/{text}", self.kind));
+            if !holds::<E>(&journal).await? {
+                continue;
+            }
+            let evidence = format!("no such key selects the journal {:?}", journal.name());
+            if unreachable.len() >= reachable.len() {
+                return Err(Failure::permanent(KeyTypeError::hidden::<K>(
+                    &self.kind, evidence,
+                )));
+            }
+            tracing::warn!(kind = %self.kind, "the key type may have changed: {evidence}");
+            break;
+        }
+        Ok(())
+    }
+
+    fn key_texts(&self, store: &Store) -> Vec<String> {
+        let prefix = format!("{}/", self.kind);
+        let names = store.journals(&prefix).into_iter();
+        names.map(|name| name[prefix.len()..].to_owned()).collect()
+    }
+}
+
+/// Returns whether the last event of `journal`, or its state, decodes as an `E`.
+async fn holds<E: Stored>(journal: &Journal) -> Result<bool, Failure> {
+    // The decoder may not expect the bytes of another type.
+    let decodes = |name: &str, version, bytes: &[u8]| {
+        catch_unwind(|| E::decode(name, version, bytes).is_ok()).unwrap_or(false)
+    };
+    if let Some(state) = journal.snapshot(u64::MAX).await?
+        && decodes(&state.name, state.version, &state.payload)
+    {
+        return Ok(true);
+    }
+    let last = journal.last_sequence().max(journal.first_sequence());
+    let mut replay = journal.replay(last..);
+    let Some(events) = replay.next().await? else {
+        return Ok(false);
+    };
+    Ok(events
+        .iter()
+        .any(|event| decodes(event.name, event.version, event.payload)))
+}
+
+impl fmt::Debug for KeyCheck {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "KeyCheck({})", self.kind)
+    }
+}
