@@ -1,16 +1,17 @@
 //! What nodes tell each other beside messages for entities: how they are, and the newest assignment.
 
+use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use treewarden_cluster::membership::NodeId;
 use treewarden_cluster::remote::{RemoteMessage, SharedBytes};
 use treewarden_runtime::{Actor, Context, Reply};
 
 use crate::planner::Member;
 use crate::shared::Shared;
-use crate::table::Table;
+use crate::table::{Range, Table};
 
 /// New variants go to the end.
 #[derive(Serialize, Deserialize)]
@@ -45,6 +46,21 @@ pub(crate) struct Status {
     pub(crate) member: Option<Member>,
     /// Which assignment it knows.
     pub(crate) version: u64,
+    /// See [`Member::refused`]. Earlier releases do not send this field, and ignore it.
+    #[serde(deserialize_with = "if_present")]
+    pub(crate) refused: Option<BTreeSet<Range>>,
+}
+
+impl Status {
+    pub(crate) fn into_member(self) -> Option<Member> {
+        let refused = self.refused;
+        self.member.map(|member| Member { refused, ..member })
+    }
+}
+
+/// Reads an optional last field. The encoding has no field tags, so its absence is an early end.
+fn if_present<'de, D: Deserializer<'de>>(bytes: D) -> Result<Option<BTreeSet<Range>>, D::Error> {
+    Ok(Option::deserialize(bytes).unwrap_or(None))
 }
 
 /// Answers for this node.
@@ -83,5 +99,31 @@ impl Actor for Answerer {
             }
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_status_is_compatible_with_earlier_releases() {
+        type Released = (Option<Member>, u64);
+        let released: Released = (None, 7);
+        let read: Status =
+            postcard::from_bytes(&postcard::to_allocvec(&released).unwrap()).unwrap();
+        assert_eq!((read.version, &read.refused), (7, &None));
+
+        let refused = Some(BTreeSet::from([Range(3)]));
+        let bytes = postcard::to_allocvec(&Status {
+            refused: refused.clone(),
+            ..read
+        })
+        .unwrap();
+        assert_eq!(postcard::from_bytes::<Released>(&bytes).unwrap(), released);
+        assert_eq!(
+            postcard::from_bytes::<Status>(&bytes).unwrap().refused,
+            refused
+        );
     }
 }

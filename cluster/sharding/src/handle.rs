@@ -9,6 +9,7 @@ use treewarden_cluster::Node;
 use treewarden_cluster::remote::RemoteMessage;
 use treewarden_entities::{Entities, Entity, Key, Kind, ShardId};
 use treewarden_persistence::actor::Stored;
+use treewarden_runtime::Failure;
 use treewarden_supervisor::{Child, Shutdown, Supervisor};
 
 use crate::config::{NameError, ShardingConfig, check_name};
@@ -18,7 +19,7 @@ use crate::report::{self, Report, Whereabouts};
 use crate::shared::Shared;
 use crate::space::Space;
 use crate::stores::Stores;
-use crate::{figures, offers, service};
+use crate::{figures, health, offers, service};
 
 /// A node's share of entities that live on all nodes of a cluster. Clones are the same share.
 ///
@@ -40,6 +41,7 @@ impl Sharding {
         let system = node.system().clone();
         let shared = Arc::new(Shared::new(Arc::new(Space::new(node, config))));
         figures::show(&system, &shared);
+        health::register(&system, &shared);
         offers::offer(&system, &shared);
         Ok(Self {
             shared,
@@ -105,12 +107,15 @@ impl Sharding {
         E::Key: RemoteKey,
         E::Msg: RemoteMessage,
     {
-        let part = Part::new(self.shared.space.clone(), stores);
+        let part = Part::new(self.shared.space.clone(), stores.clone());
         let (entities, child) = kind.child_with(Arc::new(Way(Arc::downgrade(&part))));
         part.attach(&entities);
         check_name("the name of a kind", entities.kind())?;
         if !self.shared.add(part) {
             return Err(NameError::taken(entities.kind().to_string()));
+        }
+        if let Some(stores) = stores {
+            stores.register::<E::Key>(&self.shared.catalog, entities.kind());
         }
         self.children.locked().push(child);
         Ok(entities)
@@ -138,6 +143,23 @@ impl Sharding {
     /// The node gets nothing any more until its [child](Self::child) starts anew. Stopping the child does this too.
     pub async fn drain(&self, limit: Duration) -> usize {
         service::leave(&self.shared, limit).await
+    }
+
+    /// Accepts that the store of a range of the entity type `kind` is lost.
+    ///
+    /// The range continues with the store that this node finds, which may be outdated, or with an
+    /// empty one. **The acknowledged writes in the lost store are given up**, and that store is
+    /// refused if it reappears. Call this on the node that owns the range and reports it in its
+    /// health. Operators can use the action `accept-store-loss` instead.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if this node does not own the range, does not refuse its store, or cannot
+    /// open a store. A retry is safe.
+    pub async fn accept_store_loss(&self, kind: &str, range: u16) -> Result<(), Failure> {
+        health::accept_store_loss(&self.shared, kind, Some(range))
+            .await
+            .map(drop)
     }
 
     /// Where an entity lives, and why, as far as this node knows.

@@ -62,6 +62,9 @@
 //! writes to a resource that refuses lower ones, such as its journal in [`Stores`], is one line, whatever happens to nodes and networks. Two are awake for
 //! one key only if a process is stopped past the end of its session, or clocks run at rates that differ by more than some percent.
 //!
+//! Reads are linearizable as long as clock rates differ by at most 2%: a node checks its session
+//! before an entity receives a message, and again when the reply is released.
+//!
 //! A planned move (a node joins, drains, or has too much to do) loses no message, and keeps the order of each sender unless an old owner takes seconds to answer. When a node is lost, so is what was on
 //! its way to it.
 //!
@@ -75,16 +78,21 @@
 //! | `planning`, `service` | the node that plans, and every node's share |
 //! | `kind` | the entities of one kind: doors for other nodes, the way there, hand-overs |
 //! | `stores`, `reminders` | durable state and reminders that move with their entities |
+//! | `catalog`, `health` | which ranges have had a store, and the report of missing stores |
+//! | `fencing` | fencing tokens for ranges; sans-I/O |
 //! | `handle`, `config`, `report`, `figures`, `offers` | what users hold, set, see and do |
 //! | `shared`, `space`, `control` | what these have in common, and what nodes say to each other |
 
 #![forbid(unsafe_code)]
 
 mod board;
+mod catalog;
 mod config;
 mod control;
+mod fencing;
 mod figures;
 mod handle;
+mod health;
 mod holdings;
 mod kind;
 mod offers;

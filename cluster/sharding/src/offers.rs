@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use treewarden_runtime::{Action, ActionOrder, Failure, System};
 
-use crate::report;
-use crate::service;
 use crate::shared::Shared;
+use crate::table::RANGES;
+use crate::{health, report, service};
 
 /// How long others have to take over when somebody drains a node by hand.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -20,8 +20,16 @@ pub(crate) fn offer(system: &System, shared: &Arc<Shared>) {
         let path = format!("sharding/{}", shared.space.config.name);
         let kinds = shared.kinds();
         let locating = kinds.iter().map(|kind| locate(&weak, &path, kind.name()));
+        let durable = kinds.iter().filter(|kind| kind.stores().is_some());
+        let accepting = durable.map(|kind| accept_store_loss(&weak, &path, kind.name()));
         let offered = [report(&weak, &path), drain(&weak, &path)];
-        Some(offered.into_iter().chain(locating).collect())
+        Some(
+            offered
+                .into_iter()
+                .chain(locating)
+                .chain(accepting)
+                .collect(),
+        )
     });
 }
 
@@ -55,6 +63,30 @@ fn find(shared: &Shared, kind: &str, key: &str) -> Result<String, Failure> {
     let shard = found.and_then(|kind| kind.shard_of(key));
     let shard = shard.ok_or_else(|| Failure::msg(format!("{key:?} is no key of {kind}")))?;
     Ok(report::locate(&shared.space, shard).to_string())
+}
+
+fn accept_store_loss(weak: &Weak<Shared>, path: &str, kind: &str) -> Action {
+    let (weak, name) = (weak.clone(), kind.to_owned());
+    let effect = "Gives up the missing store of a range that this node owns and refuses. \
+                  The range continues empty or with the copy on this node. Acknowledged writes are lost.";
+    let accept = move |order: ActionOrder| {
+        let (shared, name) = (there(&weak), name.clone());
+        async move {
+            let range = match order.value.trim() {
+                "all" => None,
+                _ => Some(order.number(0, RANGES as u64 - 1)? as u16),
+            };
+            let count = health::accept_store_loss(&*shared?, &name, range).await?;
+            Ok(format!("accepted the loss of the stores of {count} ranges"))
+        }
+    };
+    Action::new(
+        format!("{path}/{kind}"),
+        "accept-store-loss",
+        effect,
+        accept,
+    )
+    .input("a range, or all", "")
 }
 
 fn drain(weak: &Weak<Shared>, path: &str) -> Action {

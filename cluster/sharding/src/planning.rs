@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use tokio::time::{Instant, sleep, timeout};
-use treewarden_base::lease::Token;
+use treewarden_base::lease::{LeaseError, Token};
 use treewarden_cluster::membership::{NodeId, NodeName, State};
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_leases::hold;
@@ -22,6 +22,7 @@ use treewarden_runtime::{MessageContext, Occurrence};
 
 use crate::board::BoardError;
 use crate::control::{Control, Status};
+use crate::fencing;
 use crate::planner::{Member, Planner, Standing, View};
 use crate::session::lease_name;
 use crate::shared::Shared;
@@ -35,8 +36,6 @@ const ANSWER_SOON: Duration = Duration::from_millis(50);
 const LOOK: Duration = Duration::from_millis(500);
 /// While somebody doesn't answer who has something.
 const LOOK_SOON: Duration = Duration::from_millis(50);
-/// Bits of a token that count the changes in one time in office.
-const CHANGES_BITS: u32 = 16;
 
 /// Plans whenever this node has the lease for it, until it's `over`.
 pub(crate) async fn run(shared: Arc<Shared>, over: impl Future<Output = ()>) {
@@ -51,7 +50,7 @@ pub(crate) async fn run(shared: Arc<Shared>, over: impl Future<Output = ()>) {
         let name = format!("sharding/{}/planner", config.name);
         let owner = format!("{}/{number}", space.node.id());
         let held = tokio::select! {
-            held = hold(config.leases.clone(), name, owner, office) => held,
+            held = hold(config.leases.clone(), name.clone(), owner.clone(), office) => held,
             () = &mut over => return,
         };
         tracing::info!(
@@ -62,6 +61,7 @@ pub(crate) async fn run(shared: Arc<Shared>, over: impl Future<Output = ()>) {
             shared: &shared,
             planner: Planner::new(config.pace()),
             since: Instant::now(),
+            lease: (name, owner, office),
             term: held.token(),
             changes: 0,
             known: BTreeMap::new(),
@@ -91,6 +91,8 @@ struct Office<'s> {
     shared: &'s Arc<Shared>,
     planner: Planner,
     since: Instant,
+    /// The name, the owner and the TTL of the coordinator's lease.
+    lease: (String, String, Duration),
     term: Token,
     changes: u64,
     /// What each node has said last.
@@ -134,7 +136,7 @@ impl Office<'_> {
                 }
                 written = Some((table, revision));
             } else {
-                let Some(token) = self.next_token(&table) else {
+                let Some(token) = self.next_token(&table).await else {
                     return;
                 };
                 let next = table.changed(&changes, token);
@@ -226,9 +228,21 @@ impl Office<'_> {
     }
 
     /// Higher than all before, of this time in office and of others. `None`: it has to end.
-    fn next_token(&mut self, table: &Table) -> Option<u64> {
+    async fn next_token(&mut self, table: &Table) -> Option<u64> {
         self.changes += 1;
-        let token = (self.term.0 << CHANGES_BITS) + self.changes;
+        if self.changes > fencing::CHANGES_MAX {
+            return None;
+        }
+        let token = match fencing::within_term(self.term, self.changes) {
+            Some(token) => token,
+            None => {
+                let drawn = self.draw_token().await.inspect_err(|error| {
+                    let sharding = &self.shared.space.config.name;
+                    tracing::warn!(sharding, %error, "failed to acquire a fencing token for the assignment; a new term starts");
+                });
+                fencing::from_drawn(drawn.ok()?, self.term, self.changes, table.version())
+            }
+        };
         if token <= table.version() {
             tracing::error!(
                 sharding = self.shared.space.config.name,
@@ -236,7 +250,23 @@ impl Office<'_> {
             );
             return None;
         }
-        (self.changes < 1 << CHANGES_BITS).then_some(token)
+        Some(token)
+    }
+
+    /// Acquires a lease token that is higher than those of all earlier changes, and lower than
+    /// those of all later terms.
+    async fn draw_token(&self) -> Result<Token, LeaseError> {
+        let config = &self.shared.space.config;
+        let (office, holder, ttl) = &self.lease;
+        let name = format!("sharding/{}/tokens", config.name);
+        let owner = format!("{}/{}", self.name(), self.changes);
+        let drawn = config.leases.acquire(&name, &owner, *ttl).await?;
+        config.leases.release(&name, &owner, drawn).await?;
+        // If the term still lasts now, the next coordinator draws all its tokens after this one.
+        match config.leases.acquire(office, holder, *ttl).await? {
+            term if term == self.term => Ok(drawn),
+            _ => Err(LeaseError::Held),
+        }
     }
 
     /// Asks all nodes how they are, and looks after those that should have something and don't answer. False: there are some.
@@ -263,7 +293,7 @@ impl Office<'_> {
         answers.push((me, Some(self.shared.status())));
         let mut silent: BTreeSet<NodeName> = self.known.keys().cloned().collect();
         for (id, status) in answers {
-            let Some(member) = status.and_then(|status| status.member) else {
+            let Some(member) = status.and_then(Status::into_member) else {
                 continue;
             };
             silent.remove(&id.name);

@@ -12,6 +12,7 @@ use tokio::time::{sleep, timeout};
 use treewarden_base::backoff::grown;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::RemoteMessage;
+use treewarden_entities::plumbing::Session;
 use treewarden_entities::{Entities, Reminders, ShardId};
 use treewarden_persistence::actor::Stored;
 use treewarden_runtime::{Actor, Context, Failure, Reply};
@@ -184,6 +185,7 @@ impl<K: RemoteKey, R: Stored + Send + 'static> Keepers<K, R> {
     }
 
     async fn carry_out(&self, key: &K, order: Order) -> Result<bool, String> {
+        let expiry = self.space.expiry.locked().clone();
         let keeper = self
             .here
             .locked()
@@ -205,7 +207,12 @@ impl<K: RemoteKey, R: Stored + Send + 'static> Keepers<K, R> {
             Order::Remember => keeper.remember(key).await.map(|()| true),
             Order::Forget => keeper.forget(key).await.map(|()| true),
         };
-        done.map_err(|error| error.to_string())
+        let done = done.map_err(|error| error.to_string())?;
+        // A command that changes nothing is not fenced by the store, so its result may be stale.
+        match expiry.is_valid() {
+            true => Ok(done),
+            false => Err("the session of its owner has expired".into()),
+        }
     }
 }
 

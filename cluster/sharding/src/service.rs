@@ -15,10 +15,10 @@ use treewarden_runtime::{ActorRef, Failure, MessageContext};
 use treewarden_supervisor::TaskContext;
 
 use crate::control::{Answerer, Control};
-use crate::planner::Standing;
+use crate::planner::{Member, Standing};
 use crate::shared::Shared;
-use crate::table::{Owner, Table};
-use crate::{planning, session};
+use crate::table::{Owner, Ownership, Table};
+use crate::{catalog, planning, session};
 
 /// Between two attempts to read where the assignment lies.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -26,6 +26,8 @@ const PAUSE: Duration = Duration::from_millis(500);
 const ANSWER_MAX: Duration = Duration::from_millis(300);
 /// How long others have to make sure that nothing of theirs is on its way here.
 const FAREWELL_MAX: Duration = Duration::from_secs(2);
+/// The time between two checks of the stores that this node refuses to open.
+const AUDIT_INTERVAL: Duration = Duration::from_secs(1);
 /// How long it may take to give a lease back.
 const RELEASE_MAX: Duration = Duration::from_secs(1);
 
@@ -46,6 +48,7 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
     let answerer = cx.system().spawn(Answerer(shared.clone()));
     let _answering = Answering(space.node.clone(), space.control_name(), answerer.clone());
     space.node.expose(&space.control_name(), &answerer)?;
+    let _catalog = catalog::expose(&shared.catalog)?;
     cx.ready();
 
     let (end_planning, planning_ends) = oneshot::channel::<()>();
@@ -57,6 +60,7 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
         (&space.node, &space.config.leases, &space.config.name),
         space.config.session,
         &space.session,
+        &space.expiry,
         |deadline| close_all(&shared, deadline),
     );
     let leaving = async {
@@ -71,6 +75,7 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
         () = sessions => {}
         () = follow_board(&shared) => {}
         () = follow_session(&shared) => {}
+        () = audit_stores(&shared) => {}
         () = leaving => {}
     }
     let session = space.session.send_replace(None);
@@ -95,9 +100,13 @@ impl Drop for Unowned {
 }
 
 /// Ends what other nodes could ask.
-struct Answering(Arc<Node>, String, ActorRef<Control>);
+pub(crate) struct Answering<M: Send + 'static>(
+    pub(crate) Arc<Node>,
+    pub(crate) String,
+    pub(crate) ActorRef<M>,
+);
 
-impl Drop for Answering {
+impl<M: Send + 'static> Drop for Answering<M> {
     fn drop(&mut self) {
         self.0.withdraw(&self.1);
         self.2.kill();
@@ -121,6 +130,30 @@ async fn follow_session(shared: &Shared) {
         if sessions.changed().await.is_err() {
             return;
         }
+    }
+}
+
+/// Compares this node's storage with the catalog, so that it is not given ranges it cannot open.
+async fn audit_stores(shared: &Shared) {
+    let kinds = shared.kinds();
+    let stores: Vec<_> = kinds.iter().filter_map(|kind| kind.stores()).collect();
+    if stores.is_empty() {
+        return std::future::pending().await;
+    }
+    let mut is_first = true;
+    loop {
+        // Without a session, the catalog and the storage are probably unavailable too.
+        let _ = shared
+            .space
+            .session
+            .subscribe()
+            .wait_for(Option::is_some)
+            .await;
+        let audits_all = shared.catalog.sync().await | std::mem::take(&mut is_first);
+        for stores in &stores {
+            stores.audit(audits_all).await;
+        }
+        sleep(AUDIT_INTERVAL).await;
     }
 }
 
@@ -173,7 +206,7 @@ async fn ask_others(shared: &Shared) {
 }
 
 /// Those that can be reached.
-fn others(node: &Node) -> Vec<MemberInfo> {
+pub(crate) fn others(node: &Node) -> Vec<MemberInfo> {
     let mut members = node.members();
     members.retain(|member| matches!(member.state, State::Alive));
     members
@@ -204,17 +237,25 @@ pub(crate) async fn leave(shared: &Shared, limit: Duration) -> usize {
     left
 }
 
-/// Whether anybody takes ranges beside this node.
+/// Returns whether another node takes ranges, and does not refuse all that are still here.
 async fn has_heir(shared: &Shared) -> bool {
     let space = &shared.space;
+    let (table, me) = (&space.table(), &space.session());
+    let can_take = move |member: &Member| {
+        let is_here = |place: &Ownership| place.owner == *me;
+        let is_leaving = |place: &Ownership| me.as_ref().is_some_and(|me| place.from.contains(me));
+        let mut places = table.places();
+        places.any(|(range, place)| is_leaving(place) || is_here(place) && !member.refuses(range))
+    };
     let asked = others(&space.node).into_iter().map(|member| async move {
         let planner = space.planner_or_me();
         let control = space.control(&member.id);
         let ask = control.ask(|reply| Control::Status { planner, reply });
         match ask.context(MessageContext::new()).timeout(ANSWER_MAX).await {
             Ok(status) => {
-                let member = status.member;
-                member.is_some_and(|member| member.standing == Standing::Active)
+                let member = status.into_member();
+                member
+                    .is_some_and(|member| member.standing == Standing::Active && can_take(&member))
             }
             // It has no part in this.
             Err(RemoteAskError::NotOpened(_) | RemoteAskError::NodeDown) => false,
@@ -226,7 +267,7 @@ async fn has_heir(shared: &Shared) -> bool {
 }
 
 fn count(table: &Table, me: &Owner) -> usize {
-    let mine = |place: &crate::table::Ownership| place.owner.as_ref() == Some(me);
+    let mine = |place: &Ownership| place.owner.as_ref() == Some(me);
     table.places().filter(|(_, place)| mine(place)).count()
 }
 

@@ -8,10 +8,12 @@ use std::time::Duration;
 use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
 
+use crate::catalog::Catalog;
 use crate::control::Status;
 use crate::kind::Hosted;
 use crate::planner::{Member, Standing};
 use crate::space::Space;
+use crate::stores::Stores;
 use crate::table::{RANGES, Range, Table};
 
 /// Over shorter times a rate says little.
@@ -19,6 +21,7 @@ const RATE_OVER: Duration = Duration::from_secs(1);
 
 pub(crate) struct Shared {
     pub(crate) space: Arc<Space>,
+    pub(crate) catalog: Arc<Catalog>,
     kinds: Mutex<Vec<Arc<dyn Hosted>>>,
     /// Others are to take over all that is here.
     pub(crate) is_leaving: AtomicBool,
@@ -36,6 +39,7 @@ struct Rates {
 impl Shared {
     pub(crate) fn new(space: Arc<Space>) -> Self {
         Self {
+            catalog: Arc::new(Catalog::new(space.clone())),
             space,
             kinds: Mutex::default(),
             is_leaving: AtomicBool::new(false),
@@ -104,6 +108,7 @@ impl Shared {
             return Status {
                 member: None,
                 version,
+                refused: None,
             };
         };
         let metadata = space.node.agent().metadata();
@@ -126,10 +131,17 @@ impl Shared {
             busy,
             open,
             near: self.near(),
+            refused: None,
         };
+        let kinds = self.kinds();
+        let refusals = kinds
+            .iter()
+            .filter_map(|kind| kind.stores())
+            .flat_map(Stores::refusals);
         Status {
             member: Some(member),
             version,
+            refused: Some(refusals.map(|(range, _)| range).collect()),
         }
     }
 

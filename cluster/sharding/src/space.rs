@@ -11,7 +11,7 @@ use treewarden_cluster::remote::{Lane, RemoteRef};
 
 use crate::config::ShardingConfig;
 use crate::control::Control;
-use crate::session::Session;
+use crate::session::{Expiry, Session};
 use crate::table::{Owner, Range, Table};
 
 pub(crate) struct Space {
@@ -21,6 +21,8 @@ pub(crate) struct Space {
     pub(crate) config: ShardingConfig,
     table: watch::Sender<Arc<Table>>,
     pub(crate) session: watch::Sender<Option<Session>>,
+    /// The deadline of the latest session, which stays here after that session has ended.
+    pub(crate) expiry: Mutex<Arc<Expiry>>,
     /// When everything has to be closed, because the session is over.
     closes_by: Mutex<Option<Instant>>,
     /// Who plans, as far as this node has heard.
@@ -37,6 +39,7 @@ impl Space {
             config,
             table: watch::Sender::default(),
             session: watch::Sender::default(),
+            expiry: Mutex::default(),
             closes_by: Mutex::default(),
             planner: Mutex::default(),
             nudged: Notify::new(),

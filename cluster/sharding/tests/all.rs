@@ -3,6 +3,7 @@
 mod durable;
 mod floods;
 mod lab;
+mod missing_stores;
 mod moves;
 mod names;
 #[cfg(unix)]
@@ -10,3 +11,4 @@ mod processes;
 mod reminders;
 mod replicated;
 mod seen;
+mod sessions;

@@ -4,11 +4,13 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 
 use serde::{Deserialize, Serialize};
+use treewarden_base::lease::{Lease, LeaseFuture, Token};
 use treewarden_cluster::node::{Key, Preset};
 use treewarden_cluster::remote::RemoteMessage;
 use treewarden_cluster::{Node, NodeConfig};
 use treewarden_consensus::{Consensus, ConsensusConfig};
 use treewarden_entities::{Entities, Kind};
+use treewarden_leases::memory::Memory;
 use treewarden_persistence::actor::{CodecError, Effects, EventSourced, PersistentOptions, Stored};
 use treewarden_persistence::storage::{
     Epoch, FileInfo, FileName, Reader, SimulatedDisk, SimulatedStorage, Storage, StorageError,
@@ -31,7 +33,7 @@ const KEYS: u64 = 4;
 struct Ledger(&'static str);
 
 #[derive(Serialize, Deserialize)]
-enum LedgerMsg {
+pub(crate) enum LedgerMsg {
     Write(u64),
     Read(Reply<(String, Vec<u64>)>),
 }
@@ -85,7 +87,7 @@ impl EventSourced for Ledger {
     }
 }
 
-async fn start<S: Storage>(
+pub(crate) async fn start<S: Storage>(
     config: ShardingConfig,
     name: &'static str,
     seed: Option<SocketAddr>,
@@ -181,6 +183,65 @@ async fn stores_in_postgresql_go_from_node_to_node() {
         return;
     };
     writes_across_a_move(move |range| server.storage(&format!("ledgers_{range}"))).await;
+}
+
+/// Leases whose tokens are higher by a constant.
+#[derive(Debug)]
+struct Raised(Memory, u64);
+
+impl Lease for Raised {
+    fn acquire<'l>(
+        &'l self,
+        name: &'l str,
+        owner: &'l str,
+        ttl: std::time::Duration,
+    ) -> LeaseFuture<'l, Token> {
+        Box::pin(async move { Ok(Token(self.0.acquire(name, owner, ttl).await?.0 + self.1)) })
+    }
+
+    fn release<'l>(&'l self, name: &'l str, owner: &'l str, token: Token) -> LeaseFuture<'l, ()> {
+        self.0.release(name, owner, Token(token.0 - self.1))
+    }
+}
+
+/// Restarts a cluster with ever higher lease tokens. A store refuses a token that has decreased.
+async fn writes_with_all_sizes_of_tokens<S: Storage>(
+    storage: impl Fn(u16) -> S + Clone + Send + Sync + 'static,
+) {
+    let mut last = 0;
+    for (number, raised_by) in (0..).zip([0, 1 << 47, 1 << 48, (1 << 63) - (1 << 43)]) {
+        let config = ShardingConfig::by_leases("test", Arc::new(Raised(Memory::new(), raised_by)));
+        let config = config.session(2 * SAFETY_NET).patience(SAFETY_NET);
+        let (_node, sharding, ledgers, tree) = start(config, "a", None, storage.clone()).await;
+        soon(ledgers.tell(&7, LedgerMsg::Write(number)))
+            .await
+            .unwrap();
+        let token = sharding.locate(&7_u64).token;
+        assert!(
+            std::mem::replace(&mut last, token) < token,
+            "raised by {raised_by}"
+        );
+        let read = soon(ledgers.ask(&7, LedgerMsg::Read)).await;
+        assert_eq!(read, Ok(("a".into(), Vec::from_iter(0..=number))));
+        soon(tree.shutdown()).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn fencing_tokens_increase_for_lease_tokens_of_all_sizes() {
+    let _alone = ALONE.lock().await;
+    let disks: Arc<Vec<_>> = Arc::new((0..256).map(SimulatedDisk::seeded).collect());
+    writes_with_all_sizes_of_tokens(move |range| disks[usize::from(range)].storage()).await;
+}
+
+#[cfg(unix)]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn postgresql_takes_fencing_tokens_of_all_sizes() {
+    let _alone = ALONE.lock().await;
+    let Some(server) = server::Server::shared() else {
+        return;
+    };
+    writes_with_all_sizes_of_tokens(move |range| server.storage(&format!("tokens_{range}"))).await;
 }
 
 /// A storage that says where its bytes are, and tells when it is claimed.

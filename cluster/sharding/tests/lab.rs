@@ -35,6 +35,10 @@ pub(crate) enum CounterMsg {
     Hang,
     /// Its handler takes a millisecond.
     Nap,
+    /// Replies with the fencing token of the entity.
+    Token(Reply<u64>),
+    /// Leaves the reply in the [`Record`], for the test to send.
+    Defer(Reply<()>),
 }
 
 impl RemoteMessage for CounterMsg {
@@ -55,6 +59,7 @@ struct Inner {
     /// Where each key is awake now.
     awake: HashMap<u64, String>,
     twice: Vec<u64>,
+    deferred: Vec<Reply<()>>,
 }
 
 impl Record {
@@ -65,6 +70,12 @@ impl Record {
             .get(&(key, sender))
             .cloned()
             .unwrap_or_default()
+    }
+
+    /// Takes the deferred replies as soon as there are `count` of them.
+    pub(crate) fn take_deferred(&self, count: usize) -> Option<Vec<Reply<()>>> {
+        let deferred = &mut self.0.lock().unwrap().deferred;
+        (deferred.len() == count).then(|| std::mem::take(deferred))
     }
 
     /// Keys that were awake at two nodes at the same time, or had an effect by an older token than the one before.
@@ -124,6 +135,8 @@ impl Entity for Counter {
                     .push(number);
             }
             CounterMsg::Where(reply) => reply.send(self.node.clone()),
+            CounterMsg::Token(reply) => reply.send(cx.token().0),
+            CounterMsg::Defer(reply) => self.record.0.lock().unwrap().deferred.push(reply),
             CounterMsg::Hang => std::future::pending().await,
             CounterMsg::Nap => tokio::time::sleep(Duration::from_millis(1)).await,
         }
@@ -189,7 +202,7 @@ impl Lab {
         Self::with_session(Duration::from_secs(1))
     }
 
-    fn with_session(session: Duration) -> Self {
+    pub(crate) fn with_session(session: Duration) -> Self {
         Self {
             leases: Memory::new(),
             record: Record::default(),
@@ -280,6 +293,18 @@ impl Part {
         let runtime = self.runtime.take().unwrap();
         let end = std::thread::spawn(move || runtime.shutdown_timeout(SAFETY_NET));
         end.join().unwrap();
+    }
+
+    /// Blocks the only thread of the node, as `SIGSTOP` would, until the result is dropped.
+    pub(crate) async fn pause(&self) -> std::sync::mpsc::Sender<()> {
+        let (resume, resumed) = std::sync::mpsc::channel();
+        let (pauses, paused) = tokio::sync::oneshot::channel();
+        self.runtime.as_ref().unwrap().spawn(async move {
+            pauses.send(()).unwrap();
+            resumed.recv().unwrap_err();
+        });
+        soon(paused).await.unwrap();
+        resume
     }
 
     /// Leaves in order: others take over first.

@@ -84,8 +84,13 @@ impl<K: RemoteKey, M: RemoteMessage> Actor for Door<K, M> {
     ) -> Result<(), Infallible> {
         let part = &self.part;
         match message {
-            ToDoor::Letter { seen, key, message } => {
-                let mut letter = Letter::new(key, message, None);
+            ToDoor::Letter {
+                seen,
+                key,
+                message,
+                guard,
+            } => {
+                let mut letter = Letter::new(key, message, None).guarded(guard);
                 letter.travelling = Travelling::take(cx);
                 part.receive(self.range, letter, seen, &mut self.has_parked)
                     .await;
@@ -130,10 +135,16 @@ impl<K: RemoteKey, M: RemoteMessage> Actor for Parcels<K, M> {
             token,
             letter,
         } = parcel;
-        let ToDoor::Letter { key, message, .. } = letter else {
+        let ToDoor::Letter {
+            key,
+            message,
+            guard,
+            ..
+        } = letter
+        else {
             return Ok(());
         };
-        let letter = Letter::new(key, message, Travelling::take(cx).into_context());
+        let letter = Letter::new(key, message, Travelling::take(cx).into_context()).guarded(guard);
         let part = &self.0;
         if part.stage(range) == Stage::Taken(token) {
             let mut parcels = part.parcels.locked();

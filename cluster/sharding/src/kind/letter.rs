@@ -3,11 +3,15 @@
 //! Each range has a target of its own on each node, its *door*: so ranges don't wait for each other, and the mailbox of a door makes the senders wait that fill
 //! it.
 
+use std::cell::Cell;
+
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::membership::NodeName;
 use treewarden_cluster::remote::{CodecError, Payload, RemoteMessage};
+use treewarden_entities::plumbing::ReplyGuard;
 use treewarden_runtime::Reply;
+use treewarden_runtime::plumbing::wire::{self, ReplySource};
 
 use crate::table::{Owner, Range};
 
@@ -20,6 +24,9 @@ pub(crate) enum ToDoor<K, M> {
         seen: u64,
         key: K,
         message: M,
+        /// Armed by the decoder if the message contains a reply. It is not sent.
+        #[serde(skip)]
+        guard: ReplyGuard,
     },
     Order(Order),
 }
@@ -80,7 +87,9 @@ where
 
     fn encode(&self, out: &mut Payload) -> Result<(), CodecError> {
         match self {
-            Self::Letter { seen, key, message } => {
+            Self::Letter {
+                seen, key, message, ..
+            } => {
                 out.postcard(&HeadRef::Letter { seen: *seen, key })?;
                 message.encode(out)
             }
@@ -96,12 +105,31 @@ where
         let (head, rest) = postcard::take_from_bytes::<Head<K>>(bytes).map_err(failed)?;
         match head {
             Head::Letter { seen, key } => {
-                let message = M::decode(rest)?;
-                Ok(Self::Letter { seen, key, message })
+                let message = wire::intercept(guard_reply, || M::decode(rest));
+                let guard = DECODING.take();
+                Ok(Self::Letter {
+                    seen,
+                    key,
+                    message: message?,
+                    guard,
+                })
             }
             Head::Order => treewarden_cluster::remote::from_postcard(rest).map(Self::Order),
         }
     }
+}
+
+thread_local! {
+    /// The guard of the replies in the message that this thread is decoding.
+    static DECODING: Cell<ReplyGuard> = Cell::default();
+}
+
+/// Makes a reply check the session of this node when it is sent.
+fn guard_reply(send: ReplySource) -> ReplySource {
+    let guard = Some(DECODING.take()).filter(ReplyGuard::is_armed);
+    let guard = guard.unwrap_or_else(ReplyGuard::armed);
+    DECODING.set(guard.clone());
+    Box::new(move |reply| send(guard.release(reply)))
 }
 
 /// [`Head`] as it's written.

@@ -15,13 +15,14 @@ use treewarden_base::sync::MutexExt;
 use treewarden_cluster::membership::NodeName;
 use treewarden_cluster::remote::{RemoteMessage, RemoteRef, RemoteTellError};
 use treewarden_entities::ShardId;
-use treewarden_entities::plumbing::{Elsewhere, Letter, Telling, Undelivered};
+use treewarden_entities::plumbing::{Elsewhere, Letter, ReplyGuard, Session, Telling, Undelivered};
 use treewarden_runtime::{MessageContext, TellError};
 
 use super::letter::{Order, ToDoor};
 use super::{Part, RemoteKey};
 use crate::holdings::Stage;
 use crate::route::{Next, Route};
+use crate::session::Expiry;
 use crate::table::{Owner, Range};
 
 /// How long an old owner may take to say that nothing is under way to it. Beyond that order is lost, and not the message.
@@ -125,6 +126,14 @@ impl<K: RemoteKey, M: RemoteMessage> Elsewhere<K, M> for Way<K, M> {
     fn opened(&self, shard: ShardId) -> Vec<Letter<K, M>> {
         let part = self.0.upgrade();
         part.map_or_else(Vec::new, |part| part.left_for(shard))
+    }
+
+    fn session(&self) -> Option<Arc<dyn Session>> {
+        let part = self.0.upgrade();
+        Some(
+            part.map_or_else(Arc::default, |part| part.space.expiry.locked().clone())
+                as Arc<Expiry>,
+        )
     }
 }
 
@@ -308,17 +317,27 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
         let Some(target) = target.as_ref().filter(|target| target.changes == changes) else {
             return Err(letter);
         };
-        let (seen, Letter { key, message, .. }) = (target.version, letter);
-        match target.door.try_tell(ToDoor::Letter { seen, key, message }) {
+        let (
+            seen,
+            Letter {
+                key,
+                message,
+                guard,
+                ..
+            },
+        ) = (target.version, letter);
+        match target.door.try_tell(ToDoor::Letter {
+            seen,
+            key,
+            message,
+            guard,
+        }) {
             Ok(()) => {
                 route.sent(&target.owner);
                 self.counts.sent.fetch_add(1, Ordering::Relaxed);
                 Ok(())
             }
-            Err(error) => {
-                let (key, message) = handed_back(error);
-                Err(Letter::new(key, message, None))
-            }
+            Err(error) => Err(handed_back(error)),
         }
     }
 
@@ -338,9 +357,20 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
     ) -> Attempt<K, M> {
         let Turn { route, target } = turn;
         let target = target.as_ref().expect("it was chosen just now");
-        let (key, message, context) = letter.into_parts();
-        let seen = target.version;
-        let message = ToDoor::Letter { seen, key, message };
+        let Letter {
+            key,
+            message,
+            travelling,
+            guard,
+            ..
+        } = letter;
+        let (seen, context) = (target.version, travelling.into_context());
+        let message = ToDoor::Letter {
+            seen,
+            key,
+            message,
+            guard,
+        };
         // Also if this future is dropped: the message may be on its way by then.
         route.sent(&target.owner);
         let mut telling = match &context {
@@ -368,7 +398,10 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
                 tracing::warn!(kind = self.name(), %range, "a message can't go to the node of its entity: {result}");
                 Attempt::Done(Err(result))
             }
-            Err((key, message)) => Attempt::Later(Letter::new(key, message, context)),
+            Err(mut letter) => {
+                letter.travelling = context.into();
+                Attempt::Later(letter)
+            }
         }
     }
 
@@ -445,8 +478,13 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
             ..
         } = target.as_ref().expect("it was chosen just now");
         let (key, message, context) = letter.into_parts();
-        let seen = *version;
-        let message = ToDoor::Letter { seen, key, message };
+        let (seen, guard) = (*version, ReplyGuard::default());
+        let message = ToDoor::Letter {
+            seen,
+            key,
+            message,
+            guard,
+        };
         let told = match context {
             Some(context) => door.try_tell_with(message, context),
             None => door.try_tell(message),
@@ -459,10 +497,12 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
             }
             Err(error) => {
                 let is_full = matches!(error, RemoteTellError::Full(_));
-                Err(refused(error).unwrap_or_else(|(_, message)| match is_full {
-                    true => TellError::Full(message),
-                    false => TellError::Stopped(message),
-                }))
+                Err(
+                    refused(error).unwrap_or_else(|Letter { message, .. }| match is_full {
+                        true => TellError::Full(message),
+                        false => TellError::Stopped(message),
+                    }),
+                )
             }
         }
     }
@@ -515,23 +555,29 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
 }
 
 /// The error for whoever told a message that can go nowhere. `Err`: it can go later, or elsewhere.
-fn refused<K, M>(error: RemoteTellError<ToDoor<K, M>>) -> Result<TellError<M>, (K, M)> {
+fn refused<K, M>(error: RemoteTellError<ToDoor<K, M>>) -> Result<TellError<M>, Letter<K, M>> {
     let is_too_long = matches!(
         error,
         RemoteTellError::TooLarge { .. } | RemoteTellError::Unencodable { .. }
     );
     let is_over = matches!(error, RemoteTellError::ShutDown(_));
-    let (key, message) = handed_back(error);
+    let letter = handed_back(error);
     match (is_too_long, is_over) {
-        (true, _) => Ok(TellError::TooHeavy(message)),
-        (_, true) => Ok(TellError::Gone(message)),
-        _ => Err((key, message)),
+        (true, _) => Ok(TellError::TooHeavy(letter.message)),
+        (_, true) => Ok(TellError::Gone(letter.message)),
+        _ => Err(letter),
     }
 }
 
-fn handed_back<K, M>(error: RemoteTellError<ToDoor<K, M>>) -> (K, M) {
-    let ToDoor::Letter { key, message, .. } = error.into_message() else {
+fn handed_back<K, M>(error: RemoteTellError<ToDoor<K, M>>) -> Letter<K, M> {
+    let ToDoor::Letter {
+        key,
+        message,
+        guard,
+        ..
+    } = error.into_message()
+    else {
         unreachable!("what comes back is what was sent");
     };
-    (key, message)
+    Letter::new(key, message, None).guarded(guard)
 }

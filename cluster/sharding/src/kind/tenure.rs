@@ -12,7 +12,7 @@ use treewarden_base::lease::Token;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::{RemoteMessage, RemoteRef};
 use treewarden_entities::ShardId;
-use treewarden_entities::plumbing::Letter;
+use treewarden_entities::plumbing::{Letter, ReplyGuard};
 use treewarden_runtime::MessageContext;
 
 use super::letter::{HandedOver, Left, Order, Parcel, ToDoor};
@@ -108,6 +108,7 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
             }
         }
         if let Some(stores) = self.stores.as_ref().filter(|_| left.had_store) {
+            stores.expect_store(range);
             // As a part of the move, so that few are opened at a time, and mostly before a caller comes. If it takes longer, entities wait for it themselves.
             let warm = stores.warm(range, Token(token));
             let _ = timeout(WARM_MAX, warm).await;
@@ -260,6 +261,7 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
                 seen: 0,
                 key,
                 message,
+                guard: ReplyGuard::default(),
             };
             let parcel = Parcel {
                 range,

@@ -12,10 +12,12 @@
 //! 1. **What nobody has** is given away at once, all of it: its owner's session is over.
 //! 2. **A move that is done** is noted. One whose next owner didn't take the range in time goes to one that has not tried yet, or else to each in turn. Each
 //!    has twice the time of the one before, so a move that is merely slow is not begun anew for ever.
-//! 3. **What a draining node has** goes to others.
-//! 4. **Balance**: a node that has to do much more than another gives something away, until they are nearly equal.
+//! 3. **A range whose owner refuses its store** goes back to its previous owner, or to another
+//!    node that does not refuse it.
+//! 4. **What a draining node has** goes to others.
+//! 5. **Balance**: a node that has to do much more than another gives something away, until they are nearly equal.
 //!
-//! The last two are planned moves, of which few are under way at a time. While nodes run different versions of the application, what moves goes to the
+//! The last three are planned moves, of which few are under way at a time. While nodes run different versions of the application, what moves goes to the
 //! version that came last, and nothing is balanced: otherwise the same range would move with each node that is updated.
 
 mod scales;
@@ -61,6 +63,8 @@ struct Step {
 pub(crate) struct Planner {
     pace: Pace,
     steps: HashMap<Range, Step>,
+    /// The node that handed each range over last.
+    previous: HashMap<Range, Owner>,
     /// Who is there, and since when.
     members: (Vec<Owner>, Duration),
     is_balancing: bool,
@@ -74,6 +78,7 @@ impl Planner {
         Self {
             pace,
             steps: HashMap::new(),
+            previous: HashMap::new(),
             members: (Vec::new(), Duration::ZERO),
             is_balancing: false,
             weights: Weights::default(),
@@ -91,6 +96,9 @@ impl Planner {
         let mut free = Vec::new();
         let mut steps = HashMap::new();
         for (range, place) in table.places() {
+            if let Some(previous) = place.from.first() {
+                self.previous.insert(range, previous.clone());
+            }
             let may_have_it = |owner: &&Owner| !view.is_over(owner);
             let from: Vec<Owner> = place.from.iter().filter(may_have_it).cloned().collect();
             let Some(owner) = place.owner.as_ref().filter(may_have_it) else {
@@ -125,7 +133,10 @@ impl Planner {
         }
         self.steps = steps;
         for (range, from, why) in free {
-            if let Some(next) = scales.give(range, None) {
+            if let Some(next) = scales
+                .give(range, None)
+                .or_else(|| scales.give_lost(range, None))
+            {
                 changes.push(give(range, next, from, why));
             }
         }
@@ -177,11 +188,23 @@ impl Planner {
         room: usize,
     ) -> Vec<Change> {
         let mut changes = Vec::new();
-        let settled = |range: Range| {
+        let holder = |range: Range| {
             let place = table.place(range);
             let owner = place.owner.as_ref()?;
             let is_settled = place.from.is_empty() && view.has_opened(owner, range, place.token);
-            is_settled.then_some(owner)
+            view.member(owner).filter(|_| is_settled)
+        };
+        for range in Range::all() {
+            if changes.len() < room
+                && let Some(holder) = holder(range).filter(|holder| holder.refuses(range))
+                && let Some(next) = self.next_with_store(view, scales, range, holder)
+            {
+                changes.push(give(range, next, vec![holder.owner.clone()], Why::Overdue));
+            }
+        }
+        let settled = |range: Range| {
+            let holder = holder(range).filter(|holder| !holder.refuses(range));
+            holder.map(|holder| &holder.owner)
         };
         for member in view.members().filter(|member| member.is_to_be_emptied()) {
             for range in Range::all() {
@@ -208,6 +231,29 @@ impl Planner {
             changes.push(give(range, next, vec![from], Why::Balance));
         }
         changes
+    }
+
+    /// Returns the node that gets a range whose store its `holder` refuses.
+    fn next_with_store(
+        &self,
+        view: &View,
+        scales: &mut Scales<'_>,
+        range: Range,
+        holder: &Member,
+    ) -> Option<Owner> {
+        let previous = self
+            .previous
+            .get(&range)
+            .and_then(|owner| view.member(owner));
+        if let Some(previous) = previous.filter(|node| node.takes_ranges() && !node.refuses(range))
+        {
+            return Some(previous.owner.clone());
+        }
+        let not = Some(&holder.owner);
+        match scales.give(range, not) {
+            None if holder.is_to_be_emptied() => scales.give_lost(range, not),
+            next => next,
+        }
     }
 }
 

@@ -21,6 +21,7 @@ const NEAR: f32 = 0.15;
 const SMOOTHED_OVER: Duration = Duration::from_secs(30);
 
 pub(super) struct Scales<'v> {
+    view: &'v View,
     /// Who can be given something, with the weight that it has.
     pans: BTreeMap<&'v Owner, Pan<'v>>,
     weights: Vec<f32>,
@@ -97,6 +98,7 @@ impl<'v> Scales<'v> {
             }
         }
         Self {
+            view,
             pans,
             weights,
             given: BTreeSet::new(),
@@ -115,6 +117,24 @@ impl<'v> Scales<'v> {
         not: Option<&Owner>,
         is_wanted: impl Fn(&Owner) -> bool,
     ) -> Option<Owner> {
+        let view = self.view;
+        self.choose(range, not, |member| {
+            is_wanted(&member.owner) && view.finds_store(member, range)
+        })
+    }
+
+    /// Chooses a node that refuses the range, for a range whose store no node has. That node
+    /// reports the loss, and an operator can accept it there.
+    pub(super) fn give_lost(&mut self, range: Range, not: Option<&Owner>) -> Option<Owner> {
+        self.choose(range, not, |member| member.refuses(range))
+    }
+
+    fn choose(
+        &mut self,
+        range: Range,
+        not: Option<&Owner>,
+        is_wanted: impl Fn(&Member) -> bool,
+    ) -> Option<Owner> {
         let weight = self.weights[range.index()];
         let mut zones: BTreeMap<&str, f32> = BTreeMap::new();
         for pan in self.pans.values() {
@@ -123,7 +143,7 @@ impl<'v> Scales<'v> {
         let others = self
             .pans
             .iter()
-            .filter(|(owner, _)| Some(**owner) != not && is_wanted(owner));
+            .filter(|(owner, pan)| Some(**owner) != not && is_wanted(pan.member));
         let bonus = NEAR * self.weights.iter().sum::<f32>() / self.pans.len() as f32;
         let key = |pan: &Pan<'_>| {
             let is_near = pan.member.near.contains(&range);
@@ -181,6 +201,7 @@ impl<'v> Scales<'v> {
         };
         let best = theirs
             .filter(helps)
+            .filter(|range| self.view.finds_store(empty.member, *range))
             .max_by(|one, other| merit(one).total_cmp(&merit(other)))?;
         let (from, to, weight) = ((*from).clone(), (*to).clone(), weight(&best));
         self.pans.get_mut(&from)?.weight -= weight;

@@ -47,6 +47,7 @@ impl Cluster {
             open: HashMap::new(),
             busy: HashMap::new(),
             near: BTreeSet::new(),
+            refused: Some(BTreeSet::new()),
         };
         self.members.insert(name, member);
     }
@@ -422,4 +423,47 @@ fn a_drain_begins_with_two_moves_and_gets_faster_the_longer_it_takes() {
         cluster.obey();
         cluster.now += Duration::from_secs(1);
     }
+}
+
+impl Cluster {
+    fn owner_of(&self, range: Range) -> String {
+        self.table.place(range).owner.as_ref().unwrap().to_string()
+    }
+}
+
+#[test]
+fn a_refused_range_returns_to_its_previous_owner_and_stays() {
+    let mut cluster = Cluster::new();
+    cluster.join("a", "1");
+    cluster.member("a").refused = None;
+    cluster.rest();
+    cluster.join("b", "1");
+    cluster.rest();
+    let moved = Range::all()
+        .find(|range| cluster.owner_of(*range) == "b")
+        .unwrap();
+    cluster.member("b").refused = Some(BTreeSet::from([moved]));
+    cluster.rest();
+    assert_eq!(cluster.owner_of(moved), "a");
+
+    cluster.member("a").standing = Standing::Draining;
+    cluster.rest();
+    assert_eq!(
+        (cluster.owner_of(moved), cluster.counts()["a"]),
+        ("a".into(), 1)
+    );
+}
+
+#[test]
+fn a_lost_store_is_not_assigned_to_a_node_that_would_start_it_empty() {
+    let mut cluster = Cluster::new();
+    cluster.join("a", "1");
+    cluster.rest();
+    cluster.join("new", "1");
+    cluster.member("new").refused = Some(Range::all().collect());
+    cluster.join("old", "1");
+    cluster.member("old").refused = None;
+    cluster.lose("a");
+    cluster.rest();
+    assert_eq!(cluster.counts(), BTreeMap::from([("new".into(), RANGES)]));
 }

@@ -33,6 +33,10 @@ pub(crate) struct Member {
     pub(crate) busy: HashMap<Range, f32>,
     /// Ranges whose state it has on its own disk, whoever owns them.
     pub(crate) near: BTreeSet<Range>,
+    /// Ranges whose store it refuses to open. `None` for a node of an earlier release, which would
+    /// start such a range empty. It is sent as the last field of the status.
+    #[serde(skip)]
+    pub(crate) refused: Option<BTreeSet<Range>>,
 }
 
 impl Member {
@@ -40,7 +44,13 @@ impl Member {
         self.standing == Standing::Draining || self.health_percent == 0
     }
 
-    fn takes_ranges(&self) -> bool {
+    pub(crate) fn refuses(&self, range: Range) -> bool {
+        self.refused
+            .as_ref()
+            .is_some_and(|refused| refused.contains(&range))
+    }
+
+    pub(super) fn takes_ranges(&self) -> bool {
         self.standing == Standing::Active && self.health_percent > 0
     }
 }
@@ -66,6 +76,19 @@ impl View {
 
     pub(crate) fn members(&self) -> impl Iterator<Item = &Member> {
         self.members.values()
+    }
+
+    pub(crate) fn member(&self, owner: &Owner) -> Option<&Member> {
+        self.members.get(owner)
+    }
+
+    /// Returns whether `member` is expected to find the store of a range. A node that cannot report
+    /// a missing store is trusted only while no other node reports one.
+    pub(crate) fn finds_store(&self, member: &Member, range: Range) -> bool {
+        match member.refused {
+            Some(_) => !member.refuses(range),
+            None => !self.members().any(|other| other.refuses(range)),
+        }
     }
 
     /// Whether this session can own nothing any more: it was found so, or its node has a later one.

@@ -77,7 +77,7 @@ impl Machine {
             }
             // It was over, and somebody else has it or had it.
             (Some(_), Some(Ok(_) | Err(LeaseError::Held))) => {
-                self.has = Some((Token(0), Duration::ZERO));
+                self.has = None;
                 Change::Ended
             }
             _ => {
@@ -97,8 +97,8 @@ impl Machine {
 
     /// From when on others may count the session as over.
     pub(crate) fn lapses_at(&self) -> Duration {
-        let since = self.has.map_or(Duration::ZERO, |(_, since)| since);
-        since + self.ttl - self.ttl / 50
+        let lapse = |(_, since)| since + self.ttl - self.ttl / 50;
+        self.has.map_or(Duration::ZERO, lapse)
     }
 
     fn usable(&self) -> Duration {
@@ -168,7 +168,7 @@ mod tests {
             let mut machine = with_session();
             machine.next(ms(1300));
             assert_eq!(machine.answered(ms(1310), Some(answer)), Change::Ended);
-            assert!(machine.lapses_at() <= TTL);
+            assert_eq!(machine.lapses_at(), Duration::ZERO);
         }
     }
 

@@ -8,24 +8,28 @@
 //! |---|---|
 //! | an eighth of the ttl | it is renewed, again and again until that succeeds |
 //! | seven eighths | the session is over for the node: it closes what it has, and has the rest of the time for that |
-//! | 98 % | it can be over for others, by a clock that is 2 % slower |
+//! | 98 % | it can be over for others, by a clock that is 2 % slower; entities receive no more messages, and their replies are withheld |
 //!
 //! | file | subject |
 //! |---|---|
 //! | `machine` | when to ask, and when it is over; pure |
+//! | `expiry` | the deadline that entities check |
 //! | `mod` | asks, and tells who this node is |
 
+mod expiry;
 pub(crate) mod machine;
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::clock::Clock;
 use treewarden_base::lease::{Lease, Token};
+use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 
+pub(crate) use self::expiry::Expiry;
 use self::machine::{Change, Machine, Next};
 use crate::table::Owner;
 
@@ -67,6 +71,7 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
     (node, leases, space): (&Node, &Arc<dyn Lease>, &str),
     ttl: Duration,
     shown: &watch::Sender<Option<Session>>,
+    latest: &Mutex<Arc<Expiry>>,
     emptied: impl Fn(Instant) -> F,
 ) {
     let clock = Clock::start();
@@ -78,8 +83,9 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
         // Whoever asks again is somebody else: what ran before may still do so.
         let owner = format!("{id}/{number}");
         let mut machine = Machine::new(ttl);
+        let mut expiry: Option<Arc<Expiry>> = None;
         loop {
-            let change = match machine.next(clock.now()) {
+            let mut change = match machine.next(clock.now()) {
                 Next::Ask(within) => {
                     let asked = timeout(within, leases.acquire(&name, &owner, ttl)).await;
                     let answer = asked.ok();
@@ -93,6 +99,10 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
                     machine.look(clock.now())
                 }
             };
+            let left = || machine.lapses_at().saturating_sub(clock.now());
+            if expiry.as_ref().is_some_and(|expiry| !expiry.renew(left)) {
+                change = Change::Ended;
+            }
             match change {
                 Change::None => {}
                 Change::Began(token) => {
@@ -104,6 +114,7 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
                         lease: (name.clone(), owner.clone()),
                     };
                     tracing::info!(space, session = token.0, "this node can own ranges");
+                    *latest.locked() = expiry.insert(Arc::new(Expiry::new(left))).clone();
                     shown.send_replace(Some(session));
                 }
                 Change::Ended => {

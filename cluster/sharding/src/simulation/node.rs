@@ -81,6 +81,7 @@ impl Node {
             open: self.holdings.open().collect(),
             busy: HashMap::new(),
             near: Default::default(),
+            refused: Some(Default::default()),
         })
     }
 

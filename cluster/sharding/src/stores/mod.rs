@@ -2,7 +2,19 @@
 //!
 //! Each range has a store of its own, opened by the token of whoever has the range. So an owner whose time is over can't write any more, even if it has slept
 //! through the loss; and what moves is the right to open the store, not its contents.
+//!
+//! | file | subject |
+//! |---|---|
+//! | `mod` | opens and closes stores, and runs the work of each range |
+//! | `guard` | compares the storage with the catalog |
+//! | `refusal` | the result of that comparison; sans-I/O |
+//! | `keys` | checks the key type across the stores |
 
+mod guard;
+mod keys;
+mod refusal;
+
+use std::any::TypeId;
 use std::fmt;
 use std::panic::AssertUnwindSafe;
 use std::pin::Pin;
@@ -23,6 +35,8 @@ use treewarden_persistence::storage::{Storage, StorageError, StorageErrorKind};
 use treewarden_persistence::{Journal, OpenError, Store, StoreOptions};
 use treewarden_runtime::Failure;
 
+use self::guard::{Guard, OnLoss};
+pub(crate) use self::refusal::Refusal;
 use crate::table::Range;
 
 /// How long the files of an owner that has just died may still be locked.
@@ -43,14 +57,18 @@ type Opening = Pin<Box<dyn Future<Output = Result<Store, OpenError>> + Send>>;
 ///
 /// A store is opened when the first entity of its range asks for its journal. It is closed before the range goes to another node, which opens it at once if it was open. One
 /// that has failed is opened again.
+///
+/// A node refuses to open a range that has had a store if it finds no store, an outdated copy or
+/// another store. See [`Sharding::accept_store_loss`](crate::Sharding::accept_store_loss).
 pub struct Stores(Arc<Inner>);
 
 struct Inner {
     open: Box<dyn Fn(u16, StoreOptions) -> Opening + Send + Sync>,
-    /// Makes a storage that is only asked where its bytes are.
+    /// Creates a storage handle that is only read, and never claimed.
     probe: Box<dyn Fn(u16) -> Box<dyn Storage> + Send + Sync>,
     probes: std::sync::Mutex<Vec<Box<dyn Storage>>>,
     rooms: Vec<Room>,
+    guard: std::sync::Mutex<Option<Arc<Guard>>>,
     works: std::sync::Mutex<Vec<(String, Work)>>,
 }
 
@@ -60,6 +78,13 @@ struct Room {
     store: Arc<Mutex<Option<(Token, Store)>>>,
     /// The last attempt to open it has failed, and not because it is somebody else's.
     is_shut: AtomicBool,
+    /// Whether the store has been opened since the range came here.
+    was_opened: AtomicBool,
+    /// Whether a previous owner had the store open.
+    is_expected: AtomicBool,
+    /// Whether the storage has been compared with the catalog.
+    is_audited: AtomicBool,
+    refusal: std::sync::Mutex<Option<Refusal>>,
     /// The store was closed for another one.
     replaced: watch::Sender<()>,
     working: std::sync::Mutex<JoinSet<()>>,
@@ -76,7 +101,7 @@ pub(crate) struct Health {
 impl Stores {
     /// `storage` says where the store of a range is: somewhere that all nodes reach, such as a schema of a PostgreSQL server, or a folder that they share.
     ///
-    /// It is also called for ranges that are elsewhere, to ask whether their bytes are [near](Storage::is_near). So it should make a handle and do nothing else.
+    /// It is also called for ranges that are elsewhere, to list and read their files and to ask whether their bytes are [near](Storage::is_near). So it should make a handle and do nothing else.
     ///
     /// ```
     /// use treewarden_persistence::storage::Files;
@@ -97,6 +122,7 @@ impl Stores {
             probe: Box::new(move |range| Box::new(probed(range))),
             probes: Default::default(),
             rooms,
+            guard: Default::default(),
             works: Default::default(),
         }))
     }
@@ -110,7 +136,27 @@ impl Stores {
         self.of_range(Range::of(shard), token).await
     }
 
+    fn room(&self, range: Range) -> &Room {
+        &self.0.rooms[range.index()]
+    }
+
     async fn of_range(&self, range: Range, token: Token) -> Result<Store, OpenError> {
+        self.get_or_open(range, token, OnLoss::Refuse).await
+    }
+
+    /// Opens whatever store this node finds for a range, or a new one, and makes it the range's.
+    pub(crate) async fn accept_loss(&self, range: Range, token: Token) -> Result<(), OpenError> {
+        self.get_or_open(range, token, OnLoss::Accept)
+            .await
+            .map(drop)
+    }
+
+    async fn get_or_open(
+        &self,
+        range: Range,
+        token: Token,
+        on_loss: OnLoss,
+    ) -> Result<Store, OpenError> {
         let open = self.0.rooms[range.index()].store.clone().lock_owned().await;
         match &*open {
             Some((seen, _)) if *seen > token => {
@@ -120,11 +166,10 @@ impl Stores {
             _ => {}
         }
         // The thread that opens it goes on if this future is dropped. Whoever comes next has to wait for that, or it would fence him.
-        let opening = tokio::spawn(self.clone().replace(open, range, token));
-        opening.await.unwrap_or_else(|error| {
-            let attempt = format!("open the store of range {range}: {error}");
-            Err(StorageError::new(StorageErrorKind::Failed, attempt).into())
-        })
+        let opening = tokio::spawn(self.clone().replace(open, range, token, on_loss));
+        opening
+            .await
+            .unwrap_or_else(|error| Err(failed(range, error)))
     }
 
     async fn replace(
@@ -132,16 +177,18 @@ impl Stores {
         mut open: OwnedMutexGuard<Option<(Token, Store)>>,
         range: Range,
         token: Token,
+        on_loss: OnLoss,
     ) -> Result<Store, OpenError> {
         let room = &self.0.rooms[range.index()];
         if let Some((_, old)) = open.take() {
             room.replaced.send_replace(());
             close(range, &old).await;
         }
-        let opened = self.open(range, token).await;
+        let opened = self.open_guarded(range, token, on_loss).await;
         let is_shut = !matches!(opened, Ok(_) | Err(OpenError::Fenced { .. }));
         room.is_shut.store(is_shut, Ordering::Relaxed);
         let store = opened?;
+        room.was_opened.store(true, Ordering::Relaxed);
         *open = Some((token, store.clone()));
         Ok(store)
     }
@@ -250,7 +297,20 @@ impl Stores {
     /// [`OpenError::Fenced`]: the entity has another owner by now, and this one ends soon. And whatever else keeps a store from being opened.
     pub async fn journal(&self, key: &impl Key, token: Token) -> Result<Journal, OpenError> {
         let store = self.store(ShardId::of(key), token).await?;
+        self.check_key(&store, key).await?;
         Ok(store.journal(&*key.text()))
+    }
+
+    /// Checks and records the key type, as the persistent entity types do themselves.
+    async fn check_key<K: Key>(&self, store: &Store, key: &K) -> Result<(), OpenError> {
+        let Some((guard, _)) = self.guard() else {
+            return Ok(());
+        };
+        let Some(own) = guard.types.iter().find(|own| own.id == TypeId::of::<K>()) else {
+            return Ok(());
+        };
+        let checked = own.check.run::<K, ()>(store, key).await;
+        checked.map_err(|error| failed(Range::of(ShardId::of(key)), error))
     }
 
     async fn open(&self, range: Range, token: Token) -> Result<Store, OpenError> {
@@ -281,11 +341,13 @@ impl Stores {
     pub(crate) async fn close(&self, range: Range, limit: Duration) -> bool {
         let mut working = std::mem::take(&mut *self.0.rooms[range.index()].working.locked());
         working.shutdown().await;
+        let was_opened = self.room(range).was_opened.load(Ordering::Relaxed);
         let stores = self.clone();
         let mut closing = Box::pin(async move {
             let room = &stores.0.rooms[range.index()];
             let mut open = room.store.lock().await;
             room.is_shut.store(false, Ordering::Relaxed);
+            room.was_opened.store(false, Ordering::Relaxed);
             let Some((_, store)) = open.take() else {
                 return false;
             };
@@ -295,9 +357,15 @@ impl Stores {
         timeout(limit, &mut closing).await.unwrap_or_else(|_| {
             // It has its place before whoever opens the store here again.
             tokio::spawn(closing);
-            true
+            // The next owner takes `true` as proof that the store exists.
+            was_opened
         })
     }
+}
+
+fn failed(range: Range, cause: impl fmt::Display) -> OpenError {
+    let attempt = format!("open the store of range {range}: {cause}");
+    StorageError::new(StorageErrorKind::Failed, attempt).into()
 }
 
 async fn close(range: Range, store: &Store) {

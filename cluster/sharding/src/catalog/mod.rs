@@ -1,0 +1,114 @@
+//! The catalog records, for the whole cluster, which store each range has had.
+//!
+//! The owner of a range writes its entry after it has opened the store and before any entity uses
+//! it. The next owner compares its storage with that entry, so it can tell a missing store from a
+//! range that never had one.
+//!
+//! With a Raft store, each entry is a key in it. With external leases, every node keeps the entries
+//! in memory and `peers` replicates them. Earlier releases ignore both.
+
+mod peers;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
+
+use serde::{Deserialize, Serialize};
+use treewarden_base::sync::MutexExt;
+use treewarden_cluster::membership::NodeId;
+
+pub(crate) use self::peers::expose;
+use crate::board::{Board, BoardError};
+use crate::space::Space;
+use crate::table::Range;
+
+/// The name of an entity type, and one of its ranges.
+pub(crate) type Slot = (String, Range);
+
+/// What is known about the store of one range. Of two entries, the greater one is the newer.
+///
+/// New fields go to the end.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Entry {
+    /// The store has been opened with this fencing token. 0 if that is not known.
+    pub(crate) token: u64,
+    /// Counts the changes to the entry, which orders entries with the same token.
+    pub(crate) revision: u64,
+    /// The ID of the store. `None` until an owner that writes the catalog has opened it.
+    pub(crate) store: Option<u128>,
+}
+
+pub(crate) struct Catalog {
+    pub(crate) space: Arc<Space>,
+    /// The entries, if there is no Raft store.
+    entries: Mutex<BTreeMap<Slot, Entry>>,
+    /// The nodes whose entries have been fetched.
+    synced: Mutex<BTreeSet<NodeId>>,
+}
+
+impl Catalog {
+    pub(crate) fn new(space: Arc<Space>) -> Self {
+        Self {
+            space,
+            entries: Mutex::default(),
+            synced: Mutex::default(),
+        }
+    }
+
+    /// Returns the entry of a range, or `None` if it is not known to have had a store.
+    pub(crate) async fn read(&self, slot: &Slot) -> Result<Option<Entry>, BoardError> {
+        self.update(slot, |_| None).await
+    }
+
+    /// Atomically replaces an entry with what `change` returns, unless that is `None`. Returns the
+    /// entry as it is afterwards.
+    pub(crate) async fn update(
+        &self,
+        slot: &Slot,
+        change: impl Fn(Option<Entry>) -> Option<Entry>,
+    ) -> Result<Option<Entry>, BoardError> {
+        let change = |old: Option<Entry>| {
+            let revision = old.map_or(0, |old| old.revision + 1);
+            change(old).map(|new| Entry { revision, ..new })
+        };
+        let Some(board) = self.board_of(slot) else {
+            let mut entries = self.entries.locked();
+            let old = entries.get(slot).copied();
+            let Some(new) = change(old) else {
+                return Ok(old);
+            };
+            entries.insert(slot.clone(), new);
+            drop(entries);
+            self.announce(slot, new);
+            return Ok(Some(new));
+        };
+        loop {
+            let posted = board.read().await?;
+            let old = posted
+                .as_ref()
+                .map(|posted| postcard::from_bytes(&posted.value));
+            let old = old.transpose().map_err(|_| {
+                BoardError::Failed(format!("the key {:?} holds no catalog entry", board.key))
+            })?;
+            let Some(new) = change(old) else {
+                return Ok(old);
+            };
+            let bytes = postcard::to_allocvec(&new).expect("numbers can be written to memory");
+            match board
+                .write(bytes, posted.map(|posted| posted.revision))
+                .await
+            {
+                Err(BoardError::Conflict) => {}
+                written => return written.map(|_| Some(new)),
+            }
+        }
+    }
+
+    /// The key is outside the prefix that nodes watch for the assignment.
+    fn board_of(&self, (kind, range): &Slot) -> Option<Board> {
+        let config = &self.space.config;
+        Some(Board {
+            consensus: config.board.as_ref()?.consensus.clone(),
+            key: format!("sharding-stores/{}/{kind}/{range}", config.name),
+        })
+    }
+}

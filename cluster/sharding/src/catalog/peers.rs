@@ -1,0 +1,150 @@
+//! Replicates the catalog between the nodes of a cluster that has no Raft store.
+//!
+//! A node announces each entry that it writes, fetches all entries from each node that it meets,
+//! and asks all nodes before it opens a store. With a Raft store, these functions do nothing.
+
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use serde::{Deserialize, Serialize};
+use treewarden_base::sync::MutexExt;
+use treewarden_cluster::membership::NodeId;
+use treewarden_cluster::remote::{RemoteAskError, RemoteMessage, RemoteRef};
+use treewarden_runtime::{Actor, Context, Failure, MessageContext, Reply};
+
+use super::{Catalog, Entry, Slot};
+use crate::service::{Answering, others};
+
+/// How long a node has to send all its entries.
+const SYNC_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// New variants go to the end.
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Request {
+    /// Merges an entry.
+    Announce(Slot, Entry),
+    /// Merges the sender's entry, if it has one, and returns the receiver's.
+    Exchange(Slot, Option<Entry>, Reply<Option<Entry>>),
+    /// Returns all entries.
+    All(Reply<Vec<(Slot, Entry)>>),
+}
+
+impl RemoteMessage for Request {
+    const NAME: &'static str = "treewarden/sharding-catalog";
+    const VERSION: u32 = 1;
+}
+
+/// Serves the requests of other nodes until the result is dropped.
+pub(crate) fn expose(catalog: &Arc<Catalog>) -> Result<Option<Answering<Request>>, Failure> {
+    if catalog.space.config.board.is_some() {
+        return Ok(None);
+    }
+    let node = &catalog.space.node;
+    let server = node.system().spawn(Server(catalog.clone()));
+    let serving = Answering(node.clone(), catalog.target(), server.clone());
+    node.expose(&catalog.target(), &server)?;
+    Ok(Some(serving))
+}
+
+impl Catalog {
+    /// Exchanges one entry with all nodes that respond within `timeout`.
+    pub(crate) async fn exchange(&self, slot: &Slot, timeout: Duration) {
+        let own = self.entries.locked().get(slot).copied();
+        let exchanges = self.peers().into_iter().map(|(_, peer)| async move {
+            let ask = peer.ask(|reply| Request::Exchange(slot.clone(), own, reply));
+            if let Ok(Some(entry)) = ask.context(MessageContext::new()).timeout(timeout).await {
+                self.merge(slot.clone(), entry);
+            }
+        });
+        join_all(exchanges).await;
+    }
+
+    /// Fetches the entries of nodes that were not asked before. Returns whether any was newer.
+    pub(crate) async fn sync(&self) -> bool {
+        let mut peers = self.peers();
+        {
+            let mut synced = self.synced.locked();
+            synced.retain(|node| peers.iter().any(|(peer, _)| peer == node));
+            peers.retain(|(peer, _)| !synced.contains(peer));
+        }
+        let fetches = peers.into_iter().map(|(node, peer)| async move {
+            let ask = peer.ask(Request::All).context(MessageContext::new());
+            let entries = match ask.timeout(SYNC_TIMEOUT).await {
+                Ok(entries) => entries,
+                // It runs an earlier release, or it has just started and knows nothing yet.
+                Err(RemoteAskError::NotOpened(_)) => Vec::new(),
+                Err(_) => return false,
+            };
+            self.synced.locked().insert(node);
+            let merged = entries
+                .into_iter()
+                .map(|(slot, entry)| self.merge(slot, entry));
+            merged.filter(|is_newer| *is_newer).count() > 0
+        });
+        join_all(fetches).await.contains(&true)
+    }
+
+    pub(super) fn announce(&self, slot: &Slot, entry: Entry) {
+        for (node, peer) in self.peers() {
+            if let Err(error) = peer.try_tell(Request::Announce(slot.clone(), entry)) {
+                tracing::debug!(%node, %error, "failed to announce a store; the node asks when it needs it");
+            }
+        }
+    }
+
+    /// Keeps the newer of `entry` and the known entry. Returns whether that is `entry`.
+    fn merge(&self, slot: Slot, entry: Entry) -> bool {
+        let mut entries = self.entries.locked();
+        let is_newer = entries.get(&slot) < Some(&entry);
+        if is_newer {
+            entries.insert(slot, entry);
+        }
+        is_newer
+    }
+
+    fn peers(&self) -> Vec<(NodeId, RemoteRef<Request>)> {
+        if self.space.config.board.is_some() {
+            return Vec::new();
+        }
+        let node = &self.space.node;
+        let peer = |id: NodeId| (id.clone(), node.remote(&id, &self.target()));
+        others(node)
+            .into_iter()
+            .map(|member| peer(member.id))
+            .collect()
+    }
+
+    fn target(&self) -> String {
+        format!("sharding/{}/catalog", self.space.config.name)
+    }
+}
+
+struct Server(Arc<Catalog>);
+
+impl Actor for Server {
+    type Msg = Request;
+    type Error = Infallible;
+
+    async fn handle(&mut self, request: Request, _: &mut Context<Self>) -> Result<(), Infallible> {
+        let catalog = &self.0;
+        match request {
+            Request::Announce(slot, entry) => {
+                catalog.merge(slot, entry);
+            }
+            Request::Exchange(slot, entry, reply) => {
+                if let Some(entry) = entry {
+                    catalog.merge(slot.clone(), entry);
+                }
+                let own = catalog.entries.locked().get(&slot).copied();
+                reply.send(own);
+            }
+            Request::All(reply) => {
+                let entries = catalog.entries.locked().clone();
+                reply.send(entries.into_iter().collect());
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,101 @@
+//! Reports the stores that this node refuses to open, and lets an operator accept their loss.
+
+use std::sync::Arc;
+
+use treewarden_base::lease::Token;
+use treewarden_runtime::{Failure, HealthProblem, System};
+
+use crate::kind::Hosted;
+use crate::shared::Shared;
+use crate::stores::Refusal;
+use crate::table::Range;
+
+/// How many ranges a health problem lists.
+const LISTED_MAX: usize = 16;
+
+/// Registers the health check, which lasts as long as the sharding.
+pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
+    let shared = Arc::downgrade(shared);
+    system.health().add(move || {
+        let shared = shared.upgrade()?;
+        let kinds = shared.kinds();
+        Some(
+            kinds
+                .iter()
+                .filter_map(|kind| problem(&shared, &**kind))
+                .collect(),
+        )
+    });
+}
+
+fn problem(shared: &Shared, kind: &dyn Hosted) -> Option<HealthProblem> {
+    let component = format!("sharding/{}/{}", shared.space.config.name, kind.name());
+    let refusals = kind.stores()?.refusals();
+    if let (_, Refusal::KeyType(error)) = refusals.first()? {
+        let reason = "the key type does not match the stored data";
+        return Some(HealthProblem::not_ready(component, reason).with_detail(error));
+    }
+    let open = kind.open();
+    let is_owned = |(range, _): &(Range, Refusal)| open.iter().any(|(open, _)| open == range);
+    let (owned, others): (Vec<_>, Vec<_>) = refusals.into_iter().partition(is_owned);
+    if !owned.is_empty() {
+        let reason = format!(
+            "this node refuses the stores of {} ranges that it owns",
+            owned.len()
+        );
+        return Some(HealthProblem::not_ready(component, reason).with_detail(describe(&owned)?));
+    }
+    let detail = describe(&others)?;
+    let reason = format!(
+        "this node cannot take over {} ranges, because it refuses their stores",
+        others.len()
+    );
+    Some(HealthProblem::degraded(component, reason).with_detail(detail))
+}
+
+/// Lists the ranges, and explains the first refusal.
+fn describe(refusals: &[(Range, Refusal)]) -> Option<String> {
+    let (first, refusal) = refusals.first()?;
+    let listed = refusals.iter().take(LISTED_MAX);
+    let mut ranges: Vec<_> = listed.map(|(range, _)| range.to_string()).collect();
+    if refusals.len() > LISTED_MAX {
+        ranges.push("...".into());
+    }
+    Some(format!(
+        "ranges {}; range {first}: {refusal}",
+        ranges.join(", ")
+    ))
+}
+
+/// Accepts the loss of the store of one range, or of all refused ranges that this node owns.
+/// Returns the number of ranges.
+pub(crate) async fn accept_store_loss(
+    shared: &Shared,
+    name: &str,
+    only: Option<u16>,
+) -> Result<usize, Failure> {
+    let kinds = shared.kinds();
+    let kind = kinds.iter().find(|kind| kind.name() == name);
+    let Some((kind, stores)) = kind.and_then(|kind| Some((kind, kind.stores()?))) else {
+        return Err(Failure::msg(format!(
+            "there is no entity type {name:?} with stores"
+        )));
+    };
+    let refusals = stores.refusals();
+    let mut lost = kind.open();
+    lost.retain(|(range, _)| {
+        only.is_none_or(|only| only == range.0)
+            && refusals.iter().any(|(refused, _)| refused == range)
+    });
+    if let Some(range) = only.filter(|_| lost.is_empty()) {
+        return Err(Failure::msg(format!(
+            "failed to accept the loss of range {range} of {name:?}: this node does not own the \
+             range, or does not refuse its store; use the node that reports it as not ready"
+        )));
+    }
+    for &(range, token) in &lost {
+        stores.accept_loss(range, Token(token)).await?;
+        tracing::warn!(kind = name, %range, "the loss of a store was accepted; the range continues with the data that this node has");
+    }
+    Ok(lost.len())
+}

@@ -1,0 +1,291 @@
+//! Keeps a range from starting empty: compares this node's storage with the
+//! [catalog](crate::catalog) before a store is opened, and in the background.
+
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use tokio::sync::OnceCell;
+use tokio::task::spawn_blocking;
+use treewarden_base::lease::Token;
+use treewarden_base::sync::MutexExt;
+use treewarden_entities::{Key, KeyTypeError};
+use treewarden_persistence::backup::{BackupError, StoreFiles};
+use treewarden_persistence::{OpenError, Store};
+
+use super::keys::KeyType;
+use super::refusal::{Found, Refusal};
+use super::{Stores, close, failed};
+use crate::catalog::{Catalog, Entry, Slot};
+use crate::table::Range;
+
+/// How long other nodes have to respond about a store that this node finds.
+const EXCHANGE_TIMEOUT: Duration = Duration::from_millis(100);
+/// The same if this node is about to create the store, which is wrong if a response is missed.
+const CREATION_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Connects stores with the sharding that moves them.
+pub(super) struct Guard {
+    catalog: Weak<Catalog>,
+    /// The entity types in the stores. The catalog has the stores under the name of the first.
+    pub(super) types: Vec<KeyType>,
+    keys_verdict: OnceCell<Result<(), KeyTypeError>>,
+}
+
+impl Guard {
+    fn slot(&self, range: Range) -> Slot {
+        (self.types[0].kind.to_string(), range)
+    }
+}
+
+/// What happens if a node does not find the store that a range has had.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum OnLoss {
+    Refuse,
+    /// The range continues with whatever the node finds, or with a new store.
+    Accept,
+}
+
+impl Stores {
+    /// Registers an entity type with keys of type `K` that uses these stores.
+    pub(crate) fn register<K: Key>(&self, catalog: &Arc<Catalog>, kind: &Arc<str>) {
+        let (mut guard, catalog) = (self.0.guard.locked(), Arc::downgrade(catalog));
+        let same = guard
+            .as_ref()
+            .filter(|guard| guard.catalog.ptr_eq(&catalog));
+        let mut types = same.map_or_else(Vec::new, |guard| guard.types.clone());
+        types.push(KeyType::of::<K>(kind));
+        *guard = Some(Arc::new(Guard {
+            catalog,
+            types,
+            keys_verdict: OnceCell::new(),
+        }));
+    }
+
+    /// Notes that the previous owner of a range had its store open. If that owner runs an earlier
+    /// release, the catalog does not show this.
+    pub(crate) fn expect_store(&self, range: Range) {
+        self.room(range).is_expected.store(true, Ordering::Relaxed);
+    }
+
+    /// Returns the ranges whose store this node refuses to open, whether it owns them or not.
+    pub(crate) fn refusals(&self) -> Vec<(Range, Refusal)> {
+        let refusal = |range| Some((range, self.room(range).refusal.locked().clone()?));
+        Range::all().filter_map(refusal).collect()
+    }
+
+    /// Opens the store of a range if it is the one that the range has had, and records it.
+    pub(super) async fn open_guarded(
+        &self,
+        range: Range,
+        token: Token,
+        on_loss: OnLoss,
+    ) -> Result<Store, OpenError> {
+        let Some((guard, catalog)) = self.guard() else {
+            return self.open(range, token).await;
+        };
+        let slot = guard.slot(range);
+        let refuse = |refusal: Refusal| {
+            let error = failed(range, &refusal);
+            self.set_refusal(&catalog, &slot, Some(refusal));
+            error
+        };
+        let mut found = self.find(range).await?;
+        if let Err(error) = self.check_keys(&guard, &catalog, range).await {
+            return Err(failed(range, error));
+        }
+        let timeout = match found {
+            Found::Nothing => CREATION_TIMEOUT,
+            _ => EXCHANGE_TIMEOUT,
+        };
+        catalog.exchange(&slot, timeout).await;
+        let is_expected = self.room(range).is_expected.load(Ordering::Relaxed);
+        let prepare = |entry: Option<Entry>| match entry {
+            None => is_expected.then(Entry::default),
+            // A restored store has a new ID.
+            Some(entry) if found == Found::Restored => Some(Entry {
+                store: None,
+                ..entry
+            }),
+            Some(_) => None,
+        };
+        let entry = catalog.update(&slot, prepare).await;
+        let entry = entry.map_err(|error| {
+            failed(
+                range,
+                format_args!("the catalog of stores is unavailable: {error}"),
+            )
+        })?;
+        check_token(entry, token)?;
+        let expected = entry.filter(|_| on_loss == OnLoss::Refuse);
+        if Refusal::of(expected, found, None).is_some() {
+            // The storage was listed before the entry was read.
+            found = self.find(range).await?;
+            if let Some(refusal) = Refusal::of(expected, found, None) {
+                return Err(refuse(refusal));
+            }
+        }
+        let store = self.open(range, token).await?;
+        let recorded = match expected.and_then(|entry| entry.store) {
+            Some(expected) if expected != store.id().0 => Err(refuse(Refusal::Foreign {
+                found: token.0,
+                expected,
+            })),
+            _ => record(&catalog, &slot, token, &store).await,
+        };
+        if let Err(error) = recorded {
+            close(range, &store).await;
+            return Err(error);
+        }
+        if found == Found::Nothing {
+            // The other nodes must know of the store before it holds acknowledged writes.
+            catalog.exchange(&slot, CREATION_TIMEOUT).await;
+        }
+        self.set_refusal(&catalog, &slot, None);
+        Ok(store)
+    }
+
+    /// Compares the storage with the catalog for all ranges, or only for those that are refused or
+    /// could not be checked before. Stores that the catalog does not have are added to it.
+    pub(crate) async fn audit(&self, audits_all: bool) {
+        let Some((guard, catalog)) = self.guard() else {
+            return;
+        };
+        // The key types are checked as soon as the storage responds, before the first message.
+        let is_available = guard.keys_verdict.initialized() || self.find(Range(0)).await.is_ok();
+        if is_available && self.check_keys(&guard, &catalog, Range(0)).await.is_err() {
+            return;
+        }
+        for range in Range::all() {
+            let room = self.room(range);
+            let is_audited = room.is_audited.load(Ordering::Relaxed) && !audits_all;
+            let earlier = room.refusal.locked().clone();
+            if matches!(earlier, Some(Refusal::KeyType(_))) {
+                return;
+            }
+            if is_audited && earlier.is_none() {
+                continue;
+            }
+            let audited = self.audit_one(&catalog, &guard.slot(range), earlier).await;
+            room.is_audited.store(audited.is_some(), Ordering::Relaxed);
+        }
+    }
+
+    /// Returns `None` if the catalog or the storage is unavailable.
+    async fn audit_one(
+        &self,
+        catalog: &Catalog,
+        slot: &Slot,
+        earlier: Option<Refusal>,
+    ) -> Option<()> {
+        let entry = catalog.read(slot).await.ok()?;
+        let found = self.find(slot.1).await.ok()?;
+        let token = match found {
+            Found::Nothing => None,
+            Found::Restored => Some(0),
+            Found::Opened(token) => Some(token),
+        };
+        let adopt = |entry: Option<Entry>| {
+            let token = token?;
+            let is_newer = entry.is_none_or(|entry| entry.store.is_none() && entry.token < token);
+            is_newer.then(|| Entry {
+                token,
+                ..Entry::default()
+            })
+        };
+        if adopt(entry).is_some() {
+            catalog.update(slot, adopt).await.ok()?;
+        }
+        // An attempt to open the store in the meantime has the more recent result.
+        if *self.room(slot.1).refusal.locked() == earlier {
+            self.set_refusal(catalog, slot, Refusal::of(entry, found, earlier.as_ref()));
+        }
+        Some(())
+    }
+
+    /// Checks the key types once. If one is wrong, this node refuses the stores of all ranges.
+    async fn check_keys(
+        &self,
+        guard: &Guard,
+        catalog: &Catalog,
+        first: Range,
+    ) -> Result<(), KeyTypeError> {
+        let inspect = async || {
+            let verdict = self.inspect_keys(&guard.types, first).await;
+            if let Err(error) = &verdict {
+                tracing::error!("this node refuses all stores: {error}");
+                for room in &self.0.rooms {
+                    *room.refusal.locked() = Some(Refusal::KeyType(error.clone()));
+                }
+                catalog.space.nudge();
+            }
+            verdict
+        };
+        guard.keys_verdict.get_or_init(inspect).await.clone()
+    }
+
+    async fn find(&self, range: Range) -> Result<Found, OpenError> {
+        let mut files = StoreFiles::on((self.0.probe)(range.0));
+        match spawn_blocking(move || files.last_token()).await {
+            Ok(Ok(Some(token))) => Ok(Found::Opened(token.0)),
+            Ok(Ok(None)) => Ok(Found::Restored),
+            Ok(Err(BackupError::NoStore)) => Ok(Found::Nothing),
+            Ok(Err(BackupError::Store(error))) => Err(error.into()),
+            Ok(Err(error)) => Err(failed(range, error)),
+            Err(error) => Err(failed(range, error)),
+        }
+    }
+
+    fn set_refusal(&self, catalog: &Catalog, (kind, range): &Slot, refusal: Option<Refusal>) {
+        let before = std::mem::replace(&mut *self.room(*range).refusal.locked(), refusal.clone());
+        if before == refusal {
+            return;
+        }
+        match refusal {
+            Some(refusal) => {
+                tracing::error!(kind, %range, "this node refuses the store of a range: {refusal}")
+            }
+            None => {
+                tracing::info!(kind, %range, "this node no longer refuses the store of a range")
+            }
+        }
+        catalog.space.nudge();
+    }
+
+    /// Returns `None` for stores that no sharding uses.
+    pub(super) fn guard(&self) -> Option<(Arc<Guard>, Arc<Catalog>)> {
+        let guard = self.0.guard.locked().clone()?;
+        let catalog = guard.catalog.upgrade()?;
+        Some((guard, catalog))
+    }
+}
+
+/// Records that a range has this store, unless a later owner has recorded one.
+async fn record(
+    catalog: &Catalog,
+    slot: &Slot,
+    token: Token,
+    store: &Store,
+) -> Result<(), OpenError> {
+    let new = Entry {
+        token: token.0,
+        store: Some(store.id().0),
+        ..Entry::default()
+    };
+    let replace = |old: Option<Entry>| old.is_none_or(|old| old.token <= token.0).then_some(new);
+    let entry = catalog.update(slot, replace).await;
+    let entry = entry.map_err(|error| {
+        failed(
+            slot.1,
+            format_args!("it cannot be recorded in the catalog of stores: {error}"),
+        )
+    })?;
+    check_token(entry, token)
+}
+
+fn check_token(entry: Option<Entry>, token: Token) -> Result<(), OpenError> {
+    match entry.map(|entry| Token(entry.token)) {
+        Some(seen) if seen > token => Err(OpenError::Fenced { token, seen }),
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,69 @@
+//! A node whose session has expired serves no stale read.
+
+use std::time::Duration;
+
+use futures_util::future::join;
+use tokio::sync::oneshot;
+use treewarden_runtime::{AskError, Reply};
+
+use crate::lab::{ALONE, CounterMsg, Lab, Part, SAFETY_NET, soon, until};
+
+const KEY: u64 = 7;
+
+/// Starts two nodes, and returns the one that owns [`KEY`] first.
+async fn start(lab: &Lab) -> (Part, Part) {
+    let (a, b) = lab.pair(SAFETY_NET).await;
+    until(|| async { a.counters.ask(&KEY, CounterMsg::Where).await.ok() }).await;
+    match a.sharding.locate(&KEY).owner.as_deref() {
+        Some("a") => (a, b),
+        _ => (b, a),
+    }
+}
+
+/// Waits until `part` has taken over [`KEY`], and returns its fencing token.
+async fn takes_over(part: &Part) -> u64 {
+    let name = part.node.id().name.to_string();
+    until(|| async { (part.sharding.locate(&KEY).owner.as_ref() == Some(&name)).then_some(()) })
+        .await;
+    until(|| async { part.counters.ask(&KEY, CounterMsg::Token).await.ok() }).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_paused_owner_does_not_handle_the_requests_that_wait_for_it() {
+    let _alone = ALONE.lock().await;
+    let (old, new) = start(&Lab::with_session(Duration::from_secs(2))).await;
+    let resume = old.pause().await;
+    let token = takes_over(&new).await;
+
+    // A reply inside a tell has no guard, so only the check before the handler protects it.
+    let (replies, replied) = oneshot::channel();
+    let reply = Reply::from_fn(move |token| replies.send(token).unwrap());
+    soon(old.counters.tell(&KEY, CounterMsg::Token(reply)))
+        .await
+        .unwrap();
+    drop(resume);
+    let read = soon(replied).await.unwrap();
+    assert!(
+        read.is_err() || read.is_ok_and(|read| read >= token),
+        "{read:?} after {token}"
+    );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_reply_that_is_released_after_the_session_is_an_error() {
+    let _alone = ALONE.lock().await;
+    let lab = Lab::with_session(Duration::from_secs(2));
+    let (old, new) = start(&lab).await;
+    let asks = join(
+        old.counters.ask(&KEY, CounterMsg::Defer),
+        new.counters.ask(&KEY, CounterMsg::Defer),
+    );
+    let releases = async {
+        let replies = until(|| async { lab.record.take_deferred(2) }).await;
+        old.cut_off(true);
+        takes_over(&new).await;
+        replies.into_iter().for_each(|reply| reply.send(()));
+    };
+    let ((local, remote), ()) = soon(join(asks, releases)).await;
+    assert_eq!([local, remote], [Err(AskError::Disconnected); 2]);
+}
