@@ -140,7 +140,6 @@ async fn audit_stores(shared: &Shared) {
     if stores.is_empty() {
         return std::future::pending().await;
     }
-    let mut is_first = true;
     loop {
         // Without a session, the catalog and the storage are probably unavailable too.
         let _ = shared
@@ -149,9 +148,9 @@ async fn audit_stores(shared: &Shared) {
             .subscribe()
             .wait_for(Option::is_some)
             .await;
-        let audits_all = shared.catalog.sync().await | std::mem::take(&mut is_first);
+        let learned = shared.catalog.sync().await;
         for stores in &stores {
-            stores.audit(audits_all).await;
+            stores.audit(&learned).await;
         }
         sleep(AUDIT_INTERVAL).await;
     }

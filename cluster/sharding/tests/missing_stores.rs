@@ -204,7 +204,8 @@ async fn a_store_of_an_earlier_release_is_protected_before_it_is_opened() {
     let b = Part::start(&config, "b", Some(&a), &Disks::new()).await;
     assert!(b.problem(false).await.contains("finds none"));
     assert_eq!(b.write(1).await, [0, 1]);
-    tokio::join!(a.stop(), b.stop());
+    b.stop().await;
+    a.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

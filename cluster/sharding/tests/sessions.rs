@@ -1,5 +1,6 @@
 //! A node whose session has expired serves no stale read.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join;
@@ -12,8 +13,15 @@ const KEY: u64 = 7;
 
 /// Starts two nodes, and returns the one that owns [`KEY`] first.
 async fn start(lab: &Lab) -> (Part, Part) {
-    let (a, b) = lab.pair(SAFETY_NET).await;
-    until(|| async { a.counters.ask(&KEY, CounterMsg::Where).await.ok() }).await;
+    let start = async |name, seeds: &[&Part]| {
+        let is_cut = Arc::default();
+        let config = lab.config(&is_cut).balance_after(100 * SAFETY_NET);
+        let part = lab.start_with(name, seeds, config, is_cut).await;
+        until(|| async { part.counters.ask(&KEY, CounterMsg::Where).await.ok() }).await;
+        part
+    };
+    let a = start("a", &[]).await;
+    let b = start("b", &[&a]).await;
     match a.sharding.locate(&KEY).owner.as_deref() {
         Some("a") => (a, b),
         _ => (b, a),

@@ -41,6 +41,8 @@ pub(crate) struct Catalog {
     pub(crate) space: Arc<Space>,
     /// The entries, if there is no Raft store.
     entries: Mutex<BTreeMap<Slot, Entry>>,
+    /// Ranges whose first entry has come from another node since the last [`sync`](Self::sync).
+    learned: Mutex<BTreeSet<Slot>>,
     /// The nodes whose entries have been fetched.
     synced: Mutex<BTreeSet<NodeId>>,
 }
@@ -50,6 +52,7 @@ impl Catalog {
         Self {
             space,
             entries: Mutex::default(),
+            learned: Mutex::default(),
             synced: Mutex::default(),
         }
     }

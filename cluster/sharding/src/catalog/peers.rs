@@ -3,6 +3,7 @@
 //! A node announces each entry that it writes, fetches all entries from each node that it meets,
 //! and asks all nodes before it opens a store. With a Raft store, these functions do nothing.
 
+use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
@@ -61,8 +62,9 @@ impl Catalog {
         join_all(exchanges).await;
     }
 
-    /// Fetches the entries of nodes that were not asked before. Returns whether any was newer.
-    pub(crate) async fn sync(&self) -> bool {
+    /// Fetches the entries of nodes that were not asked before. Returns the ranges whose stores
+    /// this node has learned of since the last call.
+    pub(crate) async fn sync(&self) -> BTreeSet<Slot> {
         let mut peers = self.peers();
         {
             let mut synced = self.synced.locked();
@@ -75,15 +77,15 @@ impl Catalog {
                 Ok(entries) => entries,
                 // It runs an earlier release, or it has just started and knows nothing yet.
                 Err(RemoteAskError::NotOpened(_)) => Vec::new(),
-                Err(_) => return false,
+                Err(_) => return,
             };
             self.synced.locked().insert(node);
-            let merged = entries
-                .into_iter()
-                .map(|(slot, entry)| self.merge(slot, entry));
-            merged.filter(|is_newer| *is_newer).count() > 0
+            for (slot, entry) in entries {
+                self.merge(slot, entry);
+            }
         });
-        join_all(fetches).await.contains(&true)
+        join_all(fetches).await;
+        std::mem::take(&mut self.learned.locked())
     }
 
     pub(super) fn announce(&self, slot: &Slot, entry: Entry) {
@@ -94,14 +96,15 @@ impl Catalog {
         }
     }
 
-    /// Keeps the newer of `entry` and the known entry. Returns whether that is `entry`.
-    fn merge(&self, slot: Slot, entry: Entry) -> bool {
+    /// Keeps the newer of `entry` and the known entry.
+    fn merge(&self, slot: Slot, entry: Entry) {
         let mut entries = self.entries.locked();
-        let is_newer = entries.get(&slot) < Some(&entry);
-        if is_newer {
-            entries.insert(slot, entry);
+        if let Some(known) = entries.get_mut(&slot) {
+            *known = entry.max(*known);
+        } else {
+            entries.insert(slot.clone(), entry);
+            self.learned.locked().insert(slot);
         }
-        is_newer
     }
 
     fn peers(&self) -> Vec<(NodeId, RemoteRef<Request>)> {

@@ -1,6 +1,7 @@
 //! Keeps a range from starting empty: compares this node's storage with the
 //! [catalog](crate::catalog) before a store is opened, and in the background.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -145,9 +146,9 @@ impl Stores {
         Ok(store)
     }
 
-    /// Compares the storage with the catalog for all ranges, or only for those that are refused or
-    /// could not be checked before. Stores that the catalog does not have are added to it.
-    pub(crate) async fn audit(&self, audits_all: bool) {
+    /// Compares the storage with the catalog for the ranges that are unchecked, refused or newly
+    /// `learned`. Stores that the catalog does not have are added to it.
+    pub(crate) async fn audit(&self, learned: &BTreeSet<Slot>) {
         let Some((guard, catalog)) = self.guard() else {
             return;
         };
@@ -158,7 +159,8 @@ impl Stores {
         }
         for range in Range::all() {
             let room = self.room(range);
-            let is_audited = room.is_audited.load(Ordering::Relaxed) && !audits_all;
+            let is_audited =
+                room.is_audited.load(Ordering::Relaxed) && !learned.contains(&guard.slot(range));
             let earlier = room.refusal.locked().clone();
             if matches!(earlier, Some(Refusal::KeyType(_))) {
                 return;
