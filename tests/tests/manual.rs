@@ -45,6 +45,19 @@ fn markdown_files(directory: &Path) -> Vec<PathBuf> {
     files
 }
 
+/// Returns the paths of the book's pages, relative to `docs/` and with forward slashes.
+fn book_pages() -> Vec<String> {
+    let docs = root().join("docs");
+    let relative = |page: &PathBuf| {
+        page.strip_prefix(&docs)
+            .unwrap()
+            .display()
+            .to_string()
+            .replace('\\', "/")
+    };
+    markdown_files(&docs).iter().map(relative).collect()
+}
+
 /// Text outside of code blocks.
 fn prose(page: &str) -> String {
     let mut is_code = false;
@@ -148,15 +161,33 @@ fn every_excerpt_in_the_book_matches_its_source_file() {
 }
 
 #[test]
+fn every_rust_block_in_the_book_is_compiled() {
+    let doctests = read(root().join("tests/book/src/lib.rs"));
+    let mut unchecked = Vec::new();
+    for page in book_pages() {
+        let has_doctests = doctests.contains(&format!("\"{page}\""));
+        for (marker, info, code) in rust_blocks(&read(root().join("docs").join(&page))) {
+            let is_doctest = has_doctests && !info.contains("ignore");
+            if !is_doctest && !marker.starts_with("<!-- from: ") {
+                unchecked.push(format!("{page}: {:?}", code.first()));
+            }
+        }
+    }
+    assert!(
+        unchecked.is_empty(),
+        "neither doctests nor excerpts (see CONTRIBUTING.md): {unchecked:#?}"
+    );
+}
+
+#[test]
 fn every_page_is_in_the_table_of_contents() {
     let docs = root().join("docs");
     let summary = read(docs.join("SUMMARY.md"));
-    let mut missing = markdown_files(&docs);
+    let mut missing = book_pages();
     missing.retain(|page| {
-        let path = page.strip_prefix(&docs).unwrap().display().to_string();
-        path != "SUMMARY.md"
-            && !summary.contains(&format!("({})", path.replace('\\', "/")))
-            && !read(page).contains("Released programs still name this path")
+        page != "SUMMARY.md"
+            && !summary.contains(&format!("({page})"))
+            && !read(docs.join(page)).contains("Released programs still name this path")
     });
     assert!(missing.is_empty(), "not in SUMMARY.md: {missing:#?}");
 }
