@@ -132,6 +132,9 @@ spec:
                 voters = ["shop-0", "shop-1", "shop-2"]
                 dir = "/var/lib/shop/consensus"
             - {name: SHOP__VOLUMES, value: /var/lib/shop/volumes}
+            # Each volume is a Raft group with three replicas. The number cannot be changed later,
+            # so choose 16 if the cluster may grow beyond a few nodes.
+            - {name: SHOP__VOLUME_COUNT, value: "3"}
             - {name: SHOP__LISTEN, value: "0.0.0.0:8080"}
             - {name: SHOP__PROBES, value: "0.0.0.0:9464"}
             # The dashboard is reachable with `kubectl port-forward shop-0 9465`.

@@ -32,6 +32,7 @@ const NAME: &str = "shop";
 struct Settings {
     /// The directory for this node's replicas.
     volumes: PathBuf,
+    volume_count: u16,
     listen: SocketAddr,
     probes: SocketAddr,
     dashboard: SocketAddr,
@@ -62,7 +63,7 @@ async fn start() -> Result<Tree, Failure> {
     let node = Arc::new(Node::start(&system, NodeConfig::from_toml(&node_config)?).await?);
     let consensus = Consensus::new(node.clone(), ConsensusConfig::of(&node)?)?;
     let volumes = VolumesConfig::new(NAME, &consensus, &settings.volumes);
-    let volumes = Volumes::new(node.clone(), volumes);
+    let volumes = Volumes::new(node.clone(), volumes.volumes(settings.volume_count));
     let sharding = Sharding::new(node.clone(), ShardingConfig::new(NAME, &consensus))?;
 
     let storage = volumes.clone();
