@@ -60,8 +60,6 @@ pub struct Driver {
     pub(super) random: Random,
     /// The only node whose disk fails. Undetected damage then never adds up to a majority.
     pub(super) bad_disk: usize,
-    /// Whether that node has damaged files, and may therefore refuse to run.
-    pub(super) may_refuse: bool,
     /// The node program of the current version.
     pub(super) program: String,
     /// The node program that the cluster started with.
@@ -89,7 +87,6 @@ impl Driver {
             cluster: Cluster::new(hosts, Vec::new(), name)?.with_log_files(),
             members: Vec::new(),
             bad_disk: random.below(3),
-            may_refuse: false,
             program: program.to_owned(),
             first_program: program.to_owned(),
             clients: Random::new(random.next_u64()),
@@ -315,10 +312,6 @@ impl Driver {
         // The system can lend the port of a stopped node to an outgoing connection.
         if !self.members[node].has_started && reason.contains("InUse") {
             return self.start(&[node]);
-        }
-        if self.may_refuse && node == self.bad_disk {
-            self.note(&format!("  {text}"));
-            return Ok(());
         }
         Err(io::Error::other(text))
     }

@@ -1,7 +1,8 @@
 //! The faults, and the recovery that is required after each.
 //!
 //! A fault function injects its fault and removes it again. While a fault leaves a connected
-//! majority, the function also requires that majority to serve every key.
+//! majority, the function also requires that majority to serve every key. A node with damaged files
+//! must repair itself; only `wipe` needs an operator.
 
 use std::io;
 use std::time::{Duration, Instant};
@@ -17,8 +18,6 @@ use crate::nodes::node_name;
 const CHECKPOINT_BYTES: usize = 17 << 20;
 /// The time after which volumes replace a silent replica and stores stop waiting for a majority.
 const REPLACE_AFTER_S: u64 = 60;
-/// The time that a node with damaged files gets to repair itself before its disk is replaced.
-const SELF_REPAIR: Duration = Duration::from_secs(60);
 
 /// A fault that the driver can inject.
 #[derive(Clone, Copy, Debug)]
@@ -61,7 +60,7 @@ pub const FAULTS: &[Fault] = faults! {
     "shatter", "all links are broken", shatter;
     "bridge", "one link is broken (availability is required only afterwards)", bridge;
     "one-way", "one node can only send, or only receive", one_way;
-    "wipe", "one node loses its disk, and its voter is replaced", replace_disk;
+    "wipe", "one node loses its disk, and its voter is replaced", wipe;
     "wipe-volumes", "one node loses its volume replicas", wipe_volumes;
     "flip-files", "a flipped bit in each replica file of one node", |it| damage_files(it, Damage::FlipBit);
     "zero-files", "a zeroed sector in each replica file of one node", |it| damage_files(it, Damage::ZeroSector);
@@ -122,25 +121,15 @@ impl Driver {
     ///
     /// Fails if that takes too long or a node exits.
     pub fn recover(&mut self) -> io::Result<()> {
-        let intact = match self.may_refuse {
-            true => self.others(&[self.bad_disk]),
-            false => self.nodes(),
-        };
-        self.access(&intact, &Self::hot_keys(), Access::Write(0))?;
-        let mut since = Instant::now();
+        self.access(&self.nodes(), &Self::hot_keys(), Access::Write(0))?;
+        let since = Instant::now();
         while let Some(problem) = self.problem()? {
-            let has_refused = !self.is_running(self.bad_disk) || since.elapsed() > SELF_REPAIR;
-            if self.may_refuse && has_refused {
-                self.note(&format!("  replacing the damaged disk; {problem}"));
-                replace_disk(self)?;
-                since = Instant::now();
-            } else if since.elapsed() > LIMIT {
+            if since.elapsed() > LIMIT {
                 let text = format!("the cluster is still degraded after {LIMIT:?}; {problem}");
                 return Err(io::Error::other(text));
             }
             self.run_for(Duration::from_millis(300))?;
         }
-        self.may_refuse = false;
         self.access(&self.nodes(), &Self::all_keys(), Access::Read)
     }
 
@@ -388,11 +377,10 @@ fn one_way(driver: &mut Driver) -> io::Result<()> {
 }
 
 /// Restarts the node with an empty directory, and replaces its voter as an operator would.
-fn replace_disk(driver: &mut Driver) -> io::Result<()> {
+fn wipe(driver: &mut Driver) -> io::Result<()> {
     let node = driver.bad_disk;
     driver.kill(&[node])?;
     std::fs::remove_dir_all(driver.dir().join(node_name(node)))?;
-    driver.may_refuse = false;
     driver.start(&[node])?;
     let other_voter = driver.dir().join(node_name((node + 1) % 3));
     let replacing = std::thread::spawn(move || {
@@ -430,7 +418,6 @@ fn damage_files(driver: &mut Driver, damage: Damage) -> io::Result<()> {
         Damage::Truncate | Damage::Remove => {
             driver.kill(&[node])?;
             driver.damage(Target::Files, damage)?;
-            driver.may_refuse = true;
             driver.start(&[node])?;
         }
     }
@@ -454,7 +441,6 @@ fn damage_log(driver: &mut Driver, target: Target, damage: Damage) -> io::Result
     }
     driver.kill(&driver.nodes())?;
     driver.damage(target, damage)?;
-    driver.may_refuse = true;
     driver.start(&[node, lagging])?;
     driver.probe(&[node, lagging])?;
     driver.start(&driver.others(&[node, lagging]))
