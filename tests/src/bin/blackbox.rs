@@ -17,6 +17,7 @@ usage: blackbox [options]
                     (default: checkpoints, then all others in an order chosen by the seed)
   --seed N          determines the operations, the victims and the damage (default: random)
   --nodes N         the initial number of nodes, 3 to 5 (default: 3)
+  --slowdown N      multiplies the nodes' timeouts for a busy machine, 1 to 10 (default: 1)
   --program PATH    the node program (default: durable_node, next to this program)
   --previous PATH   the node program of an earlier release, with which the cluster starts
 
@@ -32,6 +33,7 @@ struct Plan {
     faults: Vec<Fault>,
     seed: u64,
     nodes: usize,
+    slowdown: u32,
     program: String,
     previous: Option<String>,
 }
@@ -68,6 +70,7 @@ fn parse() -> Result<Option<Plan>, lexopt::Error> {
         faults: Vec::new(),
         seed: fresh_seed() % 1_000_000,
         nodes: 3,
+        slowdown: 1,
         program: this.with_file_name("durable_node").display().to_string(),
         previous: None,
     };
@@ -78,6 +81,7 @@ fn parse() -> Result<Option<Plan>, lexopt::Error> {
             Long("faults") => plan.faults = args.value()?.parse_with(faults_named)?,
             Long("seed") => plan.seed = args.value()?.parse()?,
             Long("nodes") => plan.nodes = args.value()?.parse()?,
+            Long("slowdown") => plan.slowdown = args.value()?.parse()?,
             Long("program") => plan.program = args.value()?.string()?,
             Long("previous") => plan.previous = Some(args.value()?.string()?),
             other => return Err(other.unexpected()),
@@ -85,6 +89,9 @@ fn parse() -> Result<Option<Plan>, lexopt::Error> {
     }
     if !(3..=5).contains(&plan.nodes) {
         return Err("--nodes must be between 3 and 5".into());
+    }
+    if !(1..=10).contains(&plan.slowdown) {
+        return Err("--slowdown must be between 1 and 10".into());
     }
     if plan.faults.is_empty() {
         plan.faults = FAULTS.to_vec();
@@ -115,6 +122,7 @@ fn faults_named(names: &str) -> Result<Vec<Fault>, String> {
 
 fn run(plan: &Plan) -> io::Result<bool> {
     let mut driver = Driver::new("blackbox", &plan.program, plan.nodes, plan.seed)?;
+    driver.set_slowdown(plan.slowdown);
     if let Some(previous) = &plan.previous {
         driver.start_with(previous);
     }
@@ -164,6 +172,7 @@ fn command(plan: &Plan) -> String {
     let (seed, nodes, faults, program) = (plan.seed, plan.nodes, faults.join(","), &plan.program);
     let mut command =
         format!("{this} --seed {seed} --nodes {nodes} --faults {faults} --program {program}");
+    command += &format!(" --slowdown {}", plan.slowdown);
     if let Some(previous) = &plan.previous {
         command += &format!(" --previous {previous}");
     }

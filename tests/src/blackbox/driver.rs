@@ -12,7 +12,7 @@ use serde::de::DeserializeOwned;
 use treewarden_base::random::Random;
 
 use super::checker::{Operation, check};
-use super::protocol::{Call, Key, Outcome, Request};
+use super::protocol::{Call, Key, Outcome, Request, SLOWDOWN};
 use crate::nodes::{Cluster, Hosts, Said, node_name};
 
 /// The time limit for anything that must happen. It is generous, because the machine may be busy.
@@ -64,6 +64,7 @@ pub struct Driver {
     pub(super) program: String,
     /// The node program that the cluster started with.
     pub(super) first_program: String,
+    slowdown: u32,
     clients: Random,
     next_call: Option<Instant>,
     call_interval: Duration,
@@ -89,6 +90,7 @@ impl Driver {
             bad_disk: random.below(3),
             program: program.to_owned(),
             first_program: program.to_owned(),
+            slowdown: 1,
             clients: Random::new(random.next_u64()),
             random,
             next_call: None,
@@ -110,6 +112,11 @@ impl Driver {
         for node in self.nodes() {
             self.set_program(node, previous.to_owned());
         }
+    }
+
+    /// Multiplies the heartbeat, election and session times of nodes that start from now on.
+    pub fn set_slowdown(&mut self, factor: u32) {
+        self.slowdown = factor;
     }
 
     /// Returns the keys that the background clients use.
@@ -177,7 +184,9 @@ impl Driver {
     pub fn start(&mut self, nodes: &[usize]) -> io::Result<()> {
         for &node in nodes {
             let program = self.members[node].program.clone();
-            self.cluster.set_command(vec![program.clone()]);
+            let slowdown = format!("{SLOWDOWN}={}", self.slowdown);
+            self.cluster
+                .set_command(vec!["env".into(), slowdown, program.clone()]);
             self.cluster
                 .start(node)
                 .map_err(|error| io::Error::other(format!("failed to start {program}: {error}")))?;

@@ -25,4 +25,4 @@ mod protocol;
 pub use checker::{Anomaly, AnomalyKind, Operation, check};
 pub use driver::{Access, Driver};
 pub use faults::{FAULTS, Fault};
-pub use protocol::{Call, Key, Outcome, Request, VOLUMES};
+pub use protocol::{Call, Key, Outcome, Request, SLOWDOWN, VOLUMES};

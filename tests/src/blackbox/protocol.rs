@@ -10,6 +10,10 @@ use serde::{Deserialize, Serialize};
 /// The number of volumes. It is small so that a few megabytes take each volume past a checkpoint.
 pub const VOLUMES: u16 = 3;
 
+/// The environment variable with a factor for a node's heartbeat, election and session times.
+/// Nodes that get too little processor time lose their sessions constantly with the defaults.
+pub const SLOWDOWN: &str = "TREEWARDEN_SLOWDOWN";
+
 /// An object under test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Key {

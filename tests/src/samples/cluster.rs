@@ -55,6 +55,8 @@ pub fn verify(dir: &Path, program: &str) -> io::Result<()> {
     let recorded: Vec<(Key, Outcome)> =
         serde_json::from_slice(&std::fs::read(dir.join("contents.json"))?)?;
     let mut driver = Driver::new("sample", program, 3, 1)?;
+    // Other tests run at the same time.
+    driver.set_slowdown(3);
     move_data(dir, &driver.dir())?;
     let result = verify_contents(&mut driver, &recorded);
     let Err(error) = result else { return Ok(()) };

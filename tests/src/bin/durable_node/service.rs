@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use treewarden::cluster::node::Key as GossipKey;
 use treewarden::cluster::transport::{Credentials, Direction, Gate, Impairment};
 use treewarden::cluster::{Node, NodeConfig};
-use treewarden::consensus::{Consensus, ConsensusConfig, ConsensusError};
+use treewarden::consensus::{Consensus, ConsensusConfig, ConsensusError, Timing};
 use treewarden::entities::{Entities, Kind};
 use treewarden::persistence::actor::{PersistentOptions, Snapshots};
 use treewarden::prelude::*;
@@ -17,7 +17,11 @@ use treewarden::volumes::{Volumes, VolumesConfig};
 
 use crate::entities::{List, Message, Padded, Register};
 use crate::input::NodeSettings;
-use crate::protocol::{Call, Key, Outcome, Request, VOLUMES};
+use crate::protocol::{Call, Key, Outcome, Request, SLOWDOWN, VOLUMES};
+
+/// The defaults of `ShardingConfig`.
+const SESSION: Duration = Duration::from_millis(2800);
+const HAND_OVER: Duration = Duration::from_secs(2);
 
 pub(crate) struct Service {
     pub(crate) node: Arc<Node>,
@@ -42,12 +46,20 @@ impl Service {
             .gate(gate.clone());
         let node = Arc::new(Node::start(&system, config).await?);
 
+        let slowdown: u32 = std::env::var(SLOWDOWN).map_or(Ok(1), |text| text.parse())?;
+        let mut timing = Timing::default();
+        timing.heartbeat *= slowdown;
+        timing.election = (timing.election.0 * slowdown, timing.election.1 * slowdown);
+
         let dir = settings.dir.join(&settings.name);
         let config = ConsensusConfig::new(["n00", "n01", "n02"], dir.join("consensus"));
-        let consensus = Consensus::new(node.clone(), config)?;
+        let consensus = Consensus::new(node.clone(), config.timing(timing))?;
         let config = VolumesConfig::new("lab", &consensus, dir.join("volumes")).volumes(VOLUMES);
-        let volumes = Volumes::new(node.clone(), config);
-        let sharding = Sharding::new(node.clone(), ShardingConfig::new("lab", &consensus))?;
+        let volumes = Volumes::new(node.clone(), config.timing(timing));
+        let config = ShardingConfig::new("lab", &consensus)
+            .session(SESSION * slowdown)
+            .hand_over_within(HAND_OVER * slowdown);
+        let sharding = Sharding::new(node.clone(), config)?;
 
         let stores = stores_in(&volumes, "lists");
         let options = PersistentOptions::new().snapshots(Snapshots::every(16).delete_events());
