@@ -234,7 +234,7 @@ async fn a_manifest_is_compared_with_what_the_service_needs() {
     let file = folder.0.join("shop.yaml").display().to_string();
     let sample = concat!(
         env!("CARGO_MANIFEST_DIR"),
-        "/../operate/deploy/kubernetes.yaml"
+        "/../ops/operate/deploy/kubernetes.yaml"
     );
     let sample = std::fs::read_to_string(sample).expect("it is there");
     let audit = async |manifest: &str| {

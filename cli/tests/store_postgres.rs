@@ -1,7 +1,7 @@
 //! `treewarden store` with a store in PostgreSQL, on a server that this test starts. Without PostgreSQL on the machine it says so, and shows nothing.
 #![cfg(unix)]
 
-#[path = "../../persistence/tests/postgres/server.rs"]
+#[path = "../../state/persistence/tests/postgres/server.rs"]
 #[allow(dead_code, reason = "other tests use the rest")]
 mod server;
 

@@ -1,4 +1,4 @@
-//! What the fuzz targets do with bytes. The targets in `fuzz/` call these functions, and so does a plain test with the stored corpus, so
+//! What the fuzz targets do with bytes. The targets in `tests/fuzz/` call these functions, and so does a plain test with the stored corpus, so
 //! that what a fuzzer once found is tried by everybody.
 //!
 //! Each function panics when a promise does not hold. None has state from one input to the next.

@@ -5,10 +5,10 @@ use std::path::Path;
 
 use treewarden_tests::fuzzing::{TARGETS, Target};
 
-/// The inputs in `fuzz/corpus/NAME`, in the order of their names.
+/// The inputs in `tests/fuzz/corpus/NAME`, in the order of their names.
 fn corpus(name: &str) -> Vec<Vec<u8>> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("../fuzz/corpus")
+        .join("fuzz/corpus")
         .join(name);
     let mut paths: Vec<_> = fs::read_dir(&folder)
         .unwrap_or_else(|error| panic!("{}: {error}", folder.display()))

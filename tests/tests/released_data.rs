@@ -1,7 +1,7 @@
 //! Data that a release wrote opens with the current code, with all of its content.
 
 #[allow(dead_code)]
-#[path = "../../persistence/tests/postgres/server.rs"]
+#[path = "../../state/persistence/tests/postgres/server.rs"]
 mod server;
 
 use std::fs::File;

@@ -11,7 +11,7 @@ use treewarden_tests::processes::{Run, survivors};
 use treewarden_tests::scratch::Scratch;
 
 #[allow(dead_code)] // what other tests need
-#[path = "../../leases/tests/servers/process.rs"]
+#[path = "../../cluster/leases/tests/servers/process.rs"]
 mod process;
 
 use process::{Process, free_port, installed, quoted, skipped};

@@ -50,7 +50,7 @@ impl Drop for Folder {
 
 /// The example in the documents.
 fn example() -> String {
-    let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/node.toml");
+    let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/node.toml");
     fs::read_to_string(example).unwrap()
 }
 

@@ -24,7 +24,7 @@ use crate::lab::{ALONE, Lab, SAFETY_NET, soon, until};
 
 #[cfg(unix)]
 #[allow(dead_code, reason = "only its start is needed here")]
-#[path = "../../../persistence/tests/postgres/server.rs"]
+#[path = "../../../state/persistence/tests/postgres/server.rs"]
 mod server;
 
 const KEYS: u64 = 4;

@@ -2,7 +2,7 @@
 #![allow(missing_docs)]
 
 #[allow(dead_code)] // what other tests need
-#[path = "../../../leases/tests/hold/server.rs"]
+#[path = "../../leases/tests/hold/server.rs"]
 mod server;
 
 use std::io::{Seek, Write};

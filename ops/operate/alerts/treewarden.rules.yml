@@ -3,7 +3,7 @@
 #   rule_files: [treewarden.rules.yml]
 #   scrape_configs: [{job_name: treewarden, scrape_interval: 15s, ...}]
 #
-# Generated from operate/src/alerts/rules.rs; a test compares the two.
+# Generated from ops/operate/src/alerts/rules.rs; a test compares the two.
 groups:
   - name: treewarden
     interval: 15s

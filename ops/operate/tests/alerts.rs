@@ -18,7 +18,7 @@ use treewarden_operate::{
     audit,
 };
 
-const FILE: &str = "operate/alerts/treewarden.rules.yml";
+const FILE: &str = "ops/operate/alerts/treewarden.rules.yml";
 
 /// As often as Prometheus reads, in seconds.
 const STEP: u64 = 15;
@@ -29,7 +29,7 @@ type History = BTreeMap<String, Vec<f64>>;
 #[test]
 fn the_rules_in_the_file_are_those_of_the_program() {
     if std::env::var_os("TREEWARDEN_WRITE").is_some() {
-        let path = format!("{}/../{FILE}", env!("CARGO_MANIFEST_DIR"));
+        let path = format!("{}/../../{FILE}", env!("CARGO_MANIFEST_DIR"));
         std::fs::write(path, prometheus_rules()).unwrap();
     }
     assert!(

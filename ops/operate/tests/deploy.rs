@@ -1,4 +1,4 @@
-//! The files in `operate/deploy` and `operate/dashboards`, as far as they can be checked without
+//! The files in `ops/operate/deploy` and `ops/operate/dashboards`, as far as they can be checked without
 //! Kubernetes and Grafana. `.ci/kubernetes-and-consul` validates the manifest with a real server.
 
 #[cfg(target_os = "linux")]
@@ -15,7 +15,7 @@ use treewarden_operate::edge::Edge;
 use yaml_rust2::{Yaml, YamlLoader};
 
 fn manifests() -> Vec<Yaml> {
-    YamlLoader::load_from_str(&read("operate/deploy/kubernetes.yaml")).expect("it is YAML")
+    YamlLoader::load_from_str(&read("ops/operate/deploy/kubernetes.yaml")).expect("it is YAML")
 }
 
 fn of_kind<'a>(manifests: &'a [Yaml], kind: &str) -> &'a Yaml {
@@ -84,7 +84,7 @@ fn a_pod_has_more_time_to_end_than_it_takes_and_its_probes_ask_what_is_there() {
 #[test]
 fn each_row_of_the_dashboard_is_a_question_that_a_few_panels_answer() {
     let board: Value =
-        serde_json::from_str(&read("operate/dashboards/treewarden.json")).expect("it is JSON");
+        serde_json::from_str(&read("ops/operate/dashboards/treewarden.json")).expect("it is JSON");
     let panels = board["panels"].as_array().expect("it has panels");
     let of = |panel: &Value, name: &str| panel[name].as_str().unwrap_or_default().to_owned();
     let rows: Vec<_> = panels

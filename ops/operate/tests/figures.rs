@@ -123,7 +123,7 @@ async fn rules_and_dashboard_use_only_figures_that_exist() {
         used.extend(metrics.map(|metric| (rule.name.to_owned(), metric)));
     }
     let board: Value =
-        serde_json::from_str(&read("operate/dashboards/treewarden.json")).expect("it is JSON");
+        serde_json::from_str(&read("ops/operate/dashboards/treewarden.json")).expect("it is JSON");
     for panel in board["panels"].as_array().expect("it has panels") {
         for target in panel["targets"].as_array().into_iter().flatten() {
             let found = metrics_in(target["expr"].as_str().expect("it has an expression"));

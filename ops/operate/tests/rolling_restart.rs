@@ -1,4 +1,4 @@
-//! Three nodes behind a real HAProxy and a real NGINX, with the files of `operate/deploy`, restarted one after the other under load.
+//! Three nodes behind a real HAProxy and a real NGINX, with the files of `ops/operate/deploy`, restarted one after the other under load.
 #![cfg(target_os = "linux")]
 
 mod files;
@@ -102,9 +102,9 @@ fn terminate(node: &mut Running) {
     );
 }
 
-/// The file of `operate/deploy` with other addresses, and nothing else changed.
+/// The file of `ops/operate/deploy` with other addresses, and nothing else changed.
 fn deployed(name: &str, net: &str, front: &str) -> String {
-    let file = read(&format!("operate/deploy/{name}"));
+    let file = read(&format!("ops/operate/deploy/{name}"));
     assert_eq!(
         (
             file.matches("10.0.0.").count(),

@@ -103,7 +103,7 @@ async fn what_is_not_met_says_where_and_what_came_instead() {
     let mut silent = Probe::<u8>::spawn(&system, "silent");
     let line = line!() + 1;
     let text = failure(async move { silent.expect(SECOND).await }).await;
-    let place = format!("testkit/tests/probe.rs:{line}:");
+    let place = format!("runtime/testkit/tests/probe.rs:{line}:");
     assert!(text.starts_with(&place), "{text}");
     assert!(
         text.ends_with("the probe /silent got no message within 1s\n  nothing came instead"),

@@ -5,7 +5,7 @@
 //! DIRECTORY must be in the system's temporary directory. PostgreSQL must be installed.
 
 #[allow(dead_code)]
-#[path = "../../../persistence/tests/postgres/server.rs"]
+#[path = "../../../state/persistence/tests/postgres/server.rs"]
 mod server;
 
 use std::path::PathBuf;

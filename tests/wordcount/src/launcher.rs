@@ -136,7 +136,7 @@ fn prepare() -> Result<Option<(Options, Input, Option<Output>)>, BoxError> {
 
 /// The sources and documents of this repository, or of the folder in which this runs if the repository has moved away.
 fn repository() -> Result<Vec<PathBuf>, InputError> {
-    let root = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/.."));
+    let root = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."));
     let root = root.canonicalize().unwrap_or_else(|_| ".".into());
     Input::repository(&root)
 }

@@ -2,7 +2,7 @@
 //! `benches/store-peers` share it.
 
 // The same groups as those of a store.
-#[path = "../../../../persistence/src/store/gathering.rs"]
+#[path = "../../../../state/persistence/src/store/gathering.rs"]
 mod gathering;
 
 use std::sync::atomic::{AtomicUsize, Ordering};

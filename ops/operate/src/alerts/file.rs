@@ -7,7 +7,7 @@ use super::{Rule, expr::short, rules};
 /// Where the runbook is; the section has the name of the alert.
 const RUNBOOK: &str = "https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md";
 
-/// The [rules](super::rules()) in the format of Prometheus 2.42 and later: the content of `operate/alerts/treewarden.rules.yml`.
+/// The [rules](super::rules()) in the format of Prometheus 2.42 and later: the content of `ops/operate/alerts/treewarden.rules.yml`.
 #[must_use]
 pub fn prometheus_rules() -> String {
     let mut file = "\
@@ -16,7 +16,7 @@ pub fn prometheus_rules() -> String {
 #   rule_files: [treewarden.rules.yml]
 #   scrape_configs: [{job_name: treewarden, scrape_interval: 15s, ...}]
 #
-# Generated from operate/src/alerts/rules.rs; a test compares the two.
+# Generated from ops/operate/src/alerts/rules.rs; a test compares the two.
 groups:
   - name: treewarden
     interval: 15s

@@ -1,6 +1,6 @@
 //! Alerts: the same rules for Prometheus and for services without it.
 //!
-//! - **With Prometheus**: take `operate/alerts/treewarden.rules.yml`, or what [`prometheus_rules`] returns.
+//! - **With Prometheus**: take `ops/operate/alerts/treewarden.rules.yml`, or what [`prometheus_rules`] returns.
 //! - **Without**: [`Operate::watch_alerts`](crate::Operate::watch_alerts) says which alerts begin and end, and a `Webhook` (feature `webhook`) sends them
 //!   on. Rules that need days of history, or notice that a node is gone, need Prometheus. Below it is an [`Evaluator`], which also takes the figures of
 //!   several nodes.

@@ -28,7 +28,7 @@
 //!
 //! In a tree, [`Edge::child`] is a server that does this when it is stopped.
 //!
-//! A proxy must therefore end idle connections earlier than `patience`: the files in `operate/deploy` do.
+//! A proxy must therefore end idle connections earlier than `patience`: the files in `ops/operate/deploy` do.
 //!
 //! # Requests
 //!

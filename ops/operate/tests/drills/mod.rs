@@ -11,12 +11,12 @@ use crate::files::read;
 
 /// Where drills are. Those that need certificates, stores or faults are beside what makes them.
 const FILES: [&str; 6] = [
-    "operate/tests/drills/stores.rs",
-    "operate/tests/drills/replication.rs",
-    "operate/tests/drills/alerts.rs",
-    "operate/tests/drills/findings.rs",
+    "ops/operate/tests/drills/stores.rs",
+    "ops/operate/tests/drills/replication.rs",
+    "ops/operate/tests/drills/alerts.rs",
+    "ops/operate/tests/drills/findings.rs",
     "cli/tests/operate.rs",
-    "chaos/tests/faults.rs",
+    "ops/chaos/tests/faults.rs",
 ];
 
 #[test]
