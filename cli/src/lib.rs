@@ -1,5 +1,7 @@
 //! What the `treewarden` command does, as a library: other programs of a project can make the same files.
 //!
+//! **Maturity: beta.** It is complete, but still being hardened.
+//!
 //! | module | command |
 //! |---|---|
 //! | [`member`] | `treewarden member`: a member of a cluster that prints what it sees |

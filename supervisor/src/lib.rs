@@ -1,5 +1,7 @@
 //! Supervision trees for tokio, with the semantics of Erlang/OTP.
 //!
+//! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
+//!
 //! A [`Supervisor`] starts its [children](Child) in order, restarts those that fail, and stops them in reverse order.
 //! Its strategy decides which siblings are restarted too. If children fail too often, the supervisor gives up and fails
 //! itself, and the supervisor above it decides what happens next.

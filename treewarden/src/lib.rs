@@ -1,5 +1,8 @@
 //! An actor runtime with supervision trees for tokio, modelled on Erlang/OTP.
 //!
+//! **Maturity: stable.** This applies to the default build. Each optional feature has the maturity
+//! of its own crate.
+//!
 //! - **Actors** own their state and handle one message at a time, from a bounded mailbox.
 //! - **Supervisors** restart actors, tasks and threads that fail, by the rules you set.
 //! - **Clusters** are optional: gossip membership, and references to actors on other nodes.

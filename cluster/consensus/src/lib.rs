@@ -1,5 +1,7 @@
 //! A small store that a majority of a few nodes agrees on: [leases](treewarden_base::lease) with tokens, and a map.
 //!
+//! **Maturity: beta.** It is complete, but still being hardened.
+//!
 //! ```no_run
 //! use std::{sync::Arc, time::Duration};
 //! use treewarden_cluster::Node;

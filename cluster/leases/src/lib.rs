@@ -1,5 +1,7 @@
 //! Holds [leases](treewarden_base::lease), and asks the servers for them that somebody runs already.
 //!
+//! **Maturity: beta.** It is complete, but still being hardened.
+//!
 //! [`hold()`] waits for a lease and keeps it renewed.
 //!
 //! | module | leases from |

@@ -1,5 +1,7 @@
 //! Who is in the cluster, and who can be reached. Usable without actors: an application starts an [`Agent`] and hears [`Event`]s.
 //!
+//! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
+//!
 //! | module | subject |
 //! |---|---|
 //! | [`swim`] | the members as this node believes them to be: a machine without socket and clock |

@@ -1,5 +1,7 @@
 //! A cluster for Treewarden: nodes that find each other, reach each other's actors, and agree on names.
 //!
+//! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
+//!
 //! A [`Node`] is what an application starts: it takes part in the gossip of its cluster, exposes actors to the other
 //! nodes, and holds references to theirs.
 //!

@@ -1,5 +1,7 @@
 //! Children on other nodes: started there by hand, or kept running on as many nodes as wanted; and [singletons](singleton) as children.
 //!
+//! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
+//!
 //! This stands above `cluster` and `supervisor`, which know nothing of each other: orders go over links, what is started is supervised
 //! where it runs, and where it runs stands in the [directory](treewarden_cluster::groups) of the cluster.
 //!

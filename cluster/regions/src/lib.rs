@@ -1,6 +1,8 @@
 //! [Entities](treewarden_entities) that live in several regions at once (*active-active*). Each region answers from its own disks, also while it is cut off, and
 //! their states are merged when they meet.
 //!
+//! **Maturity: experimental.** It is maintained, but not being extended.
+//!
 //! ```no_run
 //! use serde::{Deserialize, Serialize};
 //! use treewarden_cluster::NodeConfig;

@@ -1,5 +1,7 @@
 //! References to actors on other nodes: tell, ask and monitor over TCP.
 //!
+//! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
+//!
 //! A node [exposes](Links::expose) actors under names; another holds a [`RemoteRef`] to a name at one boot of one node.
 //! What is told is delivered **at most once**, in the order of each sender, and a full mailbox makes its remote senders
 //! wait as it makes local ones wait. Messages are [`RemoteMessage`]s: registered by name and version, encoded with

@@ -1,5 +1,7 @@
 //! [Entities](treewarden_entities) spread over the nodes of a cluster: found by key from any node, and taken over by others when theirs is lost, drained or busy.
 //!
+//! **Maturity: beta.** It is complete, but still being hardened.
+//!
 //! ```no_run
 //! use std::sync::Arc;
 //!

@@ -1,5 +1,7 @@
 //! A store on several nodes of a cluster: one of them writes it, the others follow within moments, and one of those takes over when it is lost.
 //!
+//! **Maturity: experimental.** It is maintained, but not being extended.
+//!
 //! ```no_run
 //! use std::{sync::Arc, time::Duration};
 //! use treewarden_cluster::{Node, singleton::SingletonConfig};

@@ -1,5 +1,7 @@
 //! Raft-replicated storage for the stores of a Treewarden cluster, without a database.
 //!
+//! **Maturity: beta.** It is complete, but still being hardened.
+//!
 //! By default, a write is acknowledged once two of three replicas have it on disk.
 //!
 //! ```no_run

@@ -1,5 +1,7 @@
 //! Breaks a service on purpose, safely: faults that end by themselves, and experiments with them.
 //!
+//! **Maturity: experimental.** It is maintained, but not being extended.
+//!
 //! ```no_run
 //! use treewarden_chaos::{Chaos, Settings};
 //! use treewarden_runtime::{Actor, Context, Failure, System};

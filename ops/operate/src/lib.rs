@@ -1,5 +1,7 @@
 //! Shows a service, and lets people act on it.
 //!
+//! **Maturity: beta.** It is complete, but still being hardened.
+//!
 //! ```no_run
 //! use treewarden_runtime::System;
 //!

@@ -1,5 +1,7 @@
 //! What the crates of Treewarden share, without a dependency of its own unless a feature asks for it.
 //!
+//! **Maturity: internal.** Everything except the `lease` module can change in any version.
+//!
 //! | module | subject |
 //! |---|---|
 //! | [`lease`] | who may do a piece of work, and the token by which a resource can tell |

@@ -1,5 +1,7 @@
 //! The actor runtime of Treewarden: actors, mailboxes and references on tokio.
 //!
+//! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
+//!
 //! - An [`Actor`] has one message type and handles one message at a time.
 //! - A [`System`] spawns actors and owns what they share: names, groups, dead letters.
 //! - An [`ActorRef`] sends messages: [`tell`](ActorRef::tell), [`ask`](ActorRef::ask). It stays valid across restarts.

@@ -1,5 +1,7 @@
 //! The attribute [`actor`]: write an actor as methods, and get its message enum, its dispatch and a typed client.
 //!
+//! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
+//!
 //! Use it as `treewarden::actor`, with the feature `macros`. You could write all of the generated code by hand, and can
 //! mix both: the messages are a normal enum, and the client is an `ActorRef` with methods.
 //!

@@ -1,6 +1,8 @@
 //! Circuit breakers, retries, rate limits and other policies for calls that fail, are slow or are overloaded. They do
 //! not need actors.
 //!
+//! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
+//!
 //! | to | use |
 //! |---|---|
 //! | wait between attempts | [`backoff`] |

@@ -1,5 +1,7 @@
 //! Tools for testing actors and supervision trees.
 //!
+//! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
+//!
 //! | part | for |
 //! |---|---|
 //! | [`Probe`], [`expect_end`], [`DeadLetterProbe`], [`settle`] | expectations: an actor controlled by the test, and failures that say what came instead |

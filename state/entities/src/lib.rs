@@ -1,5 +1,7 @@
 //! Entities: small actors that are found by a key, of which a process can have millions.
 //!
+//! **Maturity: beta.** It is complete, but still being hardened.
+//!
 //! One for each user, order or device: it starts when its first message comes, handles one message at a time, and sleeps when nobody needs it. Whoever
 //! holds [`Entities`] writes to any of them by its key; the rest is done here.
 //!

@@ -1,5 +1,7 @@
 //! Durable state for one process, without a server: journals of events in one log, with group commit.
 //!
+//! **Maturity: beta.** It is complete, but still being hardened.
+//!
 //! A [`Store`] writes all its [`Journal`]s to one log on one [`Storage`](storage::Storage): a directory, usually. Whoever appends while the
 //! disk is busy shares the next sync, so thousands of small journals are as fast as one.
 //!
