@@ -113,7 +113,7 @@ impl Supervisor {
     }
 
     /// The most children that [`Tree::start_child`] accepts.
-    #[deprecated(since = "0.2.0", note = "renamed to `children_max`")]
+    #[deprecated(since = "0.1.0", note = "renamed to `children_max`")]
     pub fn max_children(self, most: usize) -> Self {
         self.children_max(most)
     }

@@ -172,5 +172,5 @@ pub use Dispatcher as Placement;
 
 /// The old name of [`TreeSnapshot`].
 #[doc(hidden)]
-#[deprecated(since = "0.2.0", note = "renamed to `TreeSnapshot`")]
+#[deprecated(since = "0.1.0", note = "renamed to `TreeSnapshot`")]
 pub type NodeSnapshot = TreeSnapshot;

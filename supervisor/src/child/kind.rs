@@ -29,7 +29,7 @@ pub struct ChildContext {
 }
 
 /// Where a child lives, and whom it reports to.
-#[deprecated(since = "0.2.0", note = "renamed to `ChildContext`")]
+#[deprecated(since = "0.1.0", note = "renamed to `ChildContext`")]
 pub type ChildPlace = ChildContext;
 
 /// What only some kinds of children care for.

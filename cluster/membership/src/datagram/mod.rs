@@ -39,9 +39,9 @@ pub use stream::{
 };
 
 /// The earlier name of [`SecureSessions`].
-#[deprecated(since = "0.2.0", note = "renamed to `SecureSessions`")]
+#[deprecated(since = "0.1.0", note = "renamed to `SecureSessions`")]
 pub type Courier = SecureSessions;
 
 /// The earlier name of [`SecureStream`].
-#[deprecated(since = "0.2.0", note = "renamed to `SecureStream`")]
+#[deprecated(since = "0.1.0", note = "renamed to `SecureStream`")]
 pub type Line = SecureStream;

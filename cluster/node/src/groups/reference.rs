@@ -49,7 +49,7 @@ impl<M: RemoteMessage> ClusterRef<M> {
     /// # Errors
     ///
     /// See [`RemoteAskError`]; what befalls a local ask is [`RemoteAskError::Ask`].
-    #[deprecated(since = "0.2.0", note = "use `request(question).timeout(timeout)`")]
+    #[deprecated(since = "0.1.0", note = "use `request(question).timeout(timeout)`")]
     pub async fn ask<T, F>(&self, timeout: Duration, question: F) -> Result<T, RemoteAskError>
     where
         T: Send + 'static,

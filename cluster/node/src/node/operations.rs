@@ -60,7 +60,7 @@ impl Node {
     }
 
     /// The earlier name of [`retire`](Self::retire). To drain is to let others take over what runs here, and to stay.
-    #[deprecated(since = "0.2.0", note = "renamed to `retire`")]
+    #[deprecated(since = "0.1.0", note = "renamed to `retire`")]
     pub async fn drain(&self, patience: Duration) -> Drained {
         self.retire(patience).await
     }

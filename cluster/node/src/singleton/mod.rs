@@ -64,7 +64,7 @@ pub use options::SingletonOptions;
 pub use machine::{Machine, Voter};
 
 /// The earlier name of [`SingletonElection`].
-#[deprecated(since = "0.2.0", note = "renamed to `SingletonElection`")]
+#[deprecated(since = "0.1.0", note = "renamed to `SingletonElection`")]
 pub type Duty = SingletonElection;
 
 // The earlier name. Not a deprecated type alias: through one, programs could not import the variants.

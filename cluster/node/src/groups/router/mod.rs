@@ -180,7 +180,7 @@ impl<M: RemoteMessage> GroupRouter<M> {
     /// # Errors
     ///
     /// See [`GroupAskError`].
-    #[deprecated(since = "0.2.0", note = "use `request(question).timeout(timeout)`")]
+    #[deprecated(since = "0.1.0", note = "use `request(question).timeout(timeout)`")]
     pub async fn ask<T, F>(&self, timeout: Duration, question: F) -> Result<T, GroupAskError>
     where
         T: Send + 'static,
@@ -195,7 +195,7 @@ impl<M: RemoteMessage> GroupRouter<M> {
     ///
     /// See [`GroupAskError`].
     #[deprecated(
-        since = "0.2.0",
+        since = "0.1.0",
         note = "use `request_by(key, question).timeout(timeout)`"
     )]
     pub async fn ask_by<K, T, F>(
@@ -213,7 +213,7 @@ impl<M: RemoteMessage> GroupRouter<M> {
     }
 
     /// [`request_all`](Self::request_all) with a timeout from now.
-    #[deprecated(since = "0.2.0", note = "use `request_all(question).timeout(timeout)`")]
+    #[deprecated(since = "0.1.0", note = "use `request_all(question).timeout(timeout)`")]
     pub fn gather<T, F>(&self, timeout: Duration, question: F) -> GroupGather<'_, M, T, F>
     where
         T: Send + 'static,
