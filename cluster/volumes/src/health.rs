@@ -68,5 +68,9 @@ fn replica_problems(shared: &Shared, place: &LocalCopies) -> Vec<HealthProblem> 
         let reason = format!("damaged blocks that await repair from other replicas: {damaged}");
         problems.push(HealthProblem::degraded(shared.path(), reason));
     }
+    if let Some(damage) = place.store.damages().first() {
+        let reason = "a file of the Raft log is damaged; check the disk and restart this node";
+        problems.push(HealthProblem::degraded(shared.path(), reason).with_detail(damage));
+    }
     problems
 }

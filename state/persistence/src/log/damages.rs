@@ -53,9 +53,13 @@ impl Shared {
 
     /// Returns what an operator can do about damage in a store that is open.
     pub(super) fn remedy(&self) -> &'static str {
-        match self.is_replicated {
-            true => REPLICA_REMEDY,
-            false => "Make a backup now, and restore it: treewarden store check says more",
+        if self.is_replicated {
+            REPLICA_REMEDY
+        } else if self.is_internal {
+            "The store is the Raft log of a cluster node. Check the disk, and restart the node \
+             while the other nodes are healthy: it rebuilds its data if it needs the damaged part"
+        } else {
+            "Make a backup now, and restore it: treewarden store check says more"
         }
     }
 }
