@@ -80,7 +80,10 @@ fn publish(shared: &Shared, volume: u16, (found, repaired): (u64, u64)) {
 }
 
 async fn scrub_daily(shared: &Shared) {
-    while shared.config.scrub_rate > 0 {
+    if shared.config.scrub_rate == 0 {
+        return;
+    }
+    loop {
         let next = Instant::now() + SCRUB_EVERY;
         scrub(shared, shared.config.scrub_rate).await;
         sleep_until(next).await;
