@@ -1,6 +1,6 @@
 //! Alerts for what several nodes or regions keep.
 
-use std::{net::SocketAddr, sync::Arc, time::Duration};
+use std::{fs, net::SocketAddr, sync::Arc, time::Duration};
 
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::{
@@ -13,8 +13,8 @@ use treewarden_regions::{
     Change, Regions, RegionsConfig, Replicated, ReplicatedKind,
     crdt::{Convergent, Counter},
 };
-use treewarden_runtime::Failure;
-use treewarden_supervisor::Supervisor;
+use treewarden_runtime::{Failure, System};
+use treewarden_supervisor::{Supervisor, Tree};
 use treewarden_volumes::{Volumes, VolumesConfig};
 
 use super::watch::{Watch, figures, figures_when, system};
@@ -28,17 +28,17 @@ fn node(name: &str, seed: Option<SocketAddr>) -> NodeConfig {
         .seeds(seed)
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_voter_and_a_copy_that_have_stopped_are_missed_until_they_are_started_again() {
-    const NAMES: [&str; 3] = ["a", "b", "c"];
-    let (folder, systems) = (Scratch::new(), NAMES.map(system));
-    let (mut trees, mut seed) = (Vec::new(), None);
-    for (name, system) in NAMES.iter().zip(&systems) {
+const NODES: [&str; 3] = ["a", "b", "c"];
+
+/// Starts three nodes that replicate one volume.
+async fn start_volumes(folder: &Scratch, systems: &[System; 3]) -> (Vec<Tree>, Vec<Volumes>) {
+    let (mut trees, mut handles, mut seed) = (Vec::new(), Vec::new(), None);
+    for (name, system) in NODES.iter().zip(systems) {
         let node = Arc::new(Node::start(system, node(name, seed)).await.unwrap());
         seed = Some(node.local_addr());
         let dir = folder.0.join(name);
         let consensus =
-            Consensus::new(node.clone(), ConsensusConfig::new(NAMES, dir.join("voter"))).unwrap();
+            Consensus::new(node.clone(), ConsensusConfig::new(NODES, dir.join("voter"))).unwrap();
         let volumes = Volumes::new(
             node,
             VolumesConfig::new("shop", &consensus, dir.join("copies")).volumes(1),
@@ -47,7 +47,72 @@ async fn a_voter_and_a_copy_that_have_stopped_are_missed_until_they_are_started_
             .child(consensus.child())
             .child(volumes.child());
         trees.push(app.start(system).await.unwrap());
+        handles.push(volumes);
     }
+    (trees, handles)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_damaged_replica_raises_alerts_and_is_restored_from_the_others() {
+    let (folder, systems) = (Scratch::new(), NODES.map(system));
+    let (trees, volumes) = start_volumes(&folder, &systems).await;
+    let firing = async |expected: [bool; 3]| {
+        until("the alerts of c are as expected", async || {
+            let mut watch = Watch::new();
+            watch.pass(12, &figures(&systems[2]).await);
+            let alerts = ["ReplicaDamaged", "ReplicaNotRepaired", "VolumeLogDamaged"];
+            alerts.map(|name| watch.fires(name)) == expected
+        })
+        .await;
+    };
+    let in_step = async || {
+        until("all replicas have the same data", async || {
+            let report = volumes[2].report().await;
+            report.volumes.get(&0).is_some_and(|volume| {
+                let is_current = |behind: &Option<u64>| *behind == Some(0);
+                volume.bytes > 0 && !volume.is_changing && volume.copies.values().all(is_current)
+            })
+        })
+        .await;
+    };
+    let store = Store::open(volumes[0].storage("orders")).await.unwrap();
+    store.close().await.unwrap();
+    in_step().await;
+    firing([false, false, false]).await;
+
+    // The damage cannot be repaired while the other replicas are stopped.
+    for tree in &trees[..2] {
+        tree.terminate_child("volumes").await.unwrap();
+    }
+    let dir = folder.0.join("c/copies");
+    let replica = fs::read_dir(dir.join("files")).unwrap().next().unwrap();
+    for file in fs::read_dir(replica.unwrap().path()).unwrap().flatten() {
+        if file.file_name().to_string_lossy().starts_with("f-") {
+            fs::write(file.path(), b"").unwrap();
+        }
+    }
+    volumes[2].scrub().await;
+    firing([true, true, false]).await;
+    for tree in &trees[..2] {
+        tree.restart_child("volumes").await.unwrap();
+    }
+    firing([true, false, false]).await;
+
+    in_step().await;
+    trees[2].terminate_child("volumes").await.unwrap();
+    fs::remove_dir_all(dir.join("log")).unwrap();
+    trees[2].restart_child("volumes").await.unwrap();
+    firing([true, false, true]).await;
+    until("c is ready again", async || systems[2].health().is_ready()).await;
+    for tree in trees {
+        tree.shutdown().await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_voter_and_a_copy_that_have_stopped_are_missed_until_they_are_started_again() {
+    let (folder, systems) = (Scratch::new(), NODES.map(system));
+    let (trees, _) = start_volumes(&folder, &systems).await;
     let firing = async |expected: [bool; 2]| {
         until("the alerts are as expected", async || {
             let [a, b, c] = &systems;
@@ -81,13 +146,12 @@ async fn a_voter_and_a_copy_that_have_stopped_are_missed_until_they_are_started_
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_damaged_voter_raises_an_alert_and_votes_again() {
-    const NAMES: [&str; 3] = ["a", "b", "c"];
-    let (folder, systems) = (Scratch::new(), NAMES.map(system));
+    let (folder, systems) = (Scratch::new(), NODES.map(system));
     let (mut trees, mut seed) = (Vec::new(), None);
-    for (name, system) in NAMES.iter().zip(&systems) {
+    for (name, system) in NODES.iter().zip(&systems) {
         let node = Arc::new(Node::start(system, node(name, seed)).await.unwrap());
         seed = Some(node.local_addr());
-        let config = ConsensusConfig::new(NAMES, folder.0.join(name));
+        let config = ConsensusConfig::new(NODES, folder.0.join(name));
         let consensus = Consensus::new(node, config).unwrap();
         let app = Supervisor::one_for_one("app").child(consensus.child());
         trees.push(app.start(system).await.unwrap());
