@@ -1,9 +1,7 @@
 //! `treewarden store` with a store in PostgreSQL, on a server that this test starts. Without PostgreSQL on the machine it says so, and shows nothing.
 #![cfg(unix)]
 
-#[path = "../../state/persistence/tests/postgres/server.rs"]
-#[allow(dead_code, reason = "other tests use the rest")]
-mod server;
+use treewarden_test_support::postgres as server;
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -35,7 +33,9 @@ fn store(args: &[&str]) -> (i32, String) {
 }
 
 fn open(server: &Server, schema: &str) -> Store {
-    let storage = server.storage(schema);
+    let storage = treewarden_persistence::storage::Postgres::at(server.url())
+        .schema(schema)
+        .file_length(64 << 10);
     StoreOptions::new()
         .open_blocking(storage)
         .expect("it opens")

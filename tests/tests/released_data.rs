@@ -1,8 +1,6 @@
 //! Data that a release wrote opens with the current code, with all of its content.
 
-#[allow(dead_code)]
-#[path = "../../state/persistence/tests/postgres/server.rs"]
-mod server;
+use treewarden_test_support::postgres as server;
 
 use std::fs::File;
 use std::path::Path;
@@ -97,7 +95,12 @@ async fn released_postgresql_tables_open() {
         psql.args(["-X", "-q", "-v", "ON_ERROR_STOP=1", "--file"]);
         let loaded = psql.arg(dump).output().unwrap();
         assert!(loaded.status.success(), "{loaded:?}");
-        verify(server.storage("sample")).await;
+        verify(
+            treewarden::persistence::storage::Postgres::at(server.url())
+                .schema("sample")
+                .file_length(64 << 10),
+        )
+        .await;
     }
 }
 

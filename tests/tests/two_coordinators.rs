@@ -10,11 +10,8 @@ use serde_json::Value;
 use treewarden_tests::processes::{Run, survivors};
 use treewarden_tests::scratch::Scratch;
 
-#[allow(dead_code)] // what other tests need
-#[path = "../../cluster/leases/tests/servers/process.rs"]
-mod process;
-
-use process::{Process, free_port, installed, quoted, skipped};
+use treewarden_test_support::process::{Process, installed, quoted};
+use treewarden_test_support::{free_port, skip};
 
 fn only_the_higher_token_commits(lease: &str) {
     let name = lease.split('=').next().unwrap();
@@ -72,7 +69,7 @@ fn is_healthy(port: u16) -> bool {
 #[test]
 fn the_same_holds_with_a_lease_from_etcd() {
     let Some(etcd) = installed("/usr/bin/etcd") else {
-        return skipped("etcd server");
+        return skip("etcd");
     };
     let (etcd, port, peers) = (quoted(&etcd), free_port(), free_port());
     let server = format!(

@@ -10,9 +10,7 @@ mod node;
 mod node_file;
 mod operations;
 mod partition_by_lease;
-#[allow(dead_code)] // what other tests need
-#[path = "../../leases/tests/hold/server.rs"]
-mod server;
+use treewarden_test_support::lease_server as server;
 mod singleton;
 
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};

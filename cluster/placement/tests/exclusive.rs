@@ -1,9 +1,7 @@
 //! Trees and keepers that need a lease, on a running node of the loopback interface.
 #![allow(missing_docs)]
 
-#[allow(dead_code)] // what other tests need
-#[path = "../../leases/tests/hold/server.rs"]
-mod server;
+use treewarden_test_support::lease_server as server;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

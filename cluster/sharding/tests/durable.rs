@@ -23,9 +23,7 @@ use treewarden_volumes::{Volumes, VolumesConfig};
 use crate::lab::{ALONE, Lab, SAFETY_NET, soon, until};
 
 #[cfg(unix)]
-#[allow(dead_code, reason = "only its start is needed here")]
-#[path = "../../../state/persistence/tests/postgres/server.rs"]
-mod server;
+use treewarden_test_support::postgres as server;
 
 const KEYS: u64 = 4;
 
@@ -182,7 +180,12 @@ async fn stores_in_postgresql_go_from_node_to_node() {
     let Some(server) = server::Server::shared() else {
         return;
     };
-    writes_across_a_move(move |range| server.storage(&format!("ledgers_{range}"))).await;
+    writes_across_a_move(move |range| {
+        treewarden_persistence::storage::Postgres::at(server.url())
+            .schema(&format!("ledgers_{range}"))
+            .file_length(64 << 10)
+    })
+    .await;
 }
 
 /// Leases whose tokens are higher by a constant.
@@ -241,7 +244,12 @@ async fn postgresql_takes_fencing_tokens_of_all_sizes() {
     let Some(server) = server::Server::shared() else {
         return;
     };
-    writes_with_all_sizes_of_tokens(move |range| server.storage(&format!("tokens_{range}"))).await;
+    writes_with_all_sizes_of_tokens(move |range| {
+        treewarden_persistence::storage::Postgres::at(server.url())
+            .schema(&format!("tokens_{range}"))
+            .file_length(64 << 10)
+    })
+    .await;
 }
 
 /// A storage that says where its bytes are, and tells when it is claimed.

@@ -1,9 +1,7 @@
 //! A store on several nodes, over real links on loopback. Each test's name is the promise.
 #![allow(missing_docs)]
 
-#[allow(dead_code)] // what other tests need
-#[path = "../../leases/tests/hold/server.rs"]
-mod server;
+use treewarden_test_support::lease_server as server;
 
 use std::io::{Seek, Write};
 use std::path::{Path, PathBuf};

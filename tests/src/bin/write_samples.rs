@@ -4,9 +4,7 @@
 //!
 //! DIRECTORY must be in the system's temporary directory. PostgreSQL must be installed.
 
-#[allow(dead_code)]
-#[path = "../../../state/persistence/tests/postgres/server.rs"]
-mod server;
+use treewarden_test_support::postgres as server;
 
 use std::path::PathBuf;
 
@@ -26,7 +24,12 @@ async fn main() -> Result<(), Failure> {
     in_files.close().await?;
 
     let server = server::Server::start().ok_or_else(|| Failure::msg("install PostgreSQL"))?;
-    let in_postgres = Store::open(server.storage("sample")).await?;
+    let in_postgres = Store::open(
+        treewarden::persistence::storage::Postgres::at(server.url())
+            .schema("sample")
+            .file_length(64 << 10),
+    )
+    .await?;
     store::write(&in_postgres, None).await?;
     in_postgres.close().await?;
     std::fs::create_dir(dir.join("postgres"))?;

@@ -1,7 +1,7 @@
 //! Holding a lease, with a paused clock. Each test's name is the promise.
 #![allow(missing_docs)]
 
-mod server;
+use treewarden_test_support::lease_server as server;
 
 use std::sync::Arc;
 use std::time::Duration;

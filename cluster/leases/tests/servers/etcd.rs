@@ -8,9 +8,10 @@ use treewarden_leases::conformance::{self, Subject};
 use treewarden_leases::etcd::Etcd;
 use treewarden_leases::{Access, TOKENS_FROM};
 
-use crate::process::{Process, free_port, installed, quoted, skipped};
 use crate::proxy::answers_get_lost;
 use crate::{Coming, eventually};
+use treewarden_test_support::process::{Process, installed, quoted};
+use treewarden_test_support::{free_port, skip};
 
 const TTL: Duration = Duration::from_secs(60);
 
@@ -22,7 +23,7 @@ struct Server {
 impl Server {
     fn start() -> Option<Self> {
         let Some(etcd) = installed("/usr/bin/etcd") else {
-            skipped("etcd server");
+            skip("etcd");
             return None;
         };
         let (etcd, port, peers) = (quoted(&etcd), free_port(), free_port());

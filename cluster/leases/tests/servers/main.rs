@@ -54,7 +54,7 @@ mod etcd;
 mod kubernetes;
 mod mock;
 mod postgres;
-mod process;
+use treewarden_test_support::process;
 mod proxy;
 mod real;
 mod zookeeper;

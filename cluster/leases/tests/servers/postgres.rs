@@ -8,9 +8,10 @@ use treewarden_base::lease::{Lease, LeaseError};
 use treewarden_leases::conformance::{self, Subject};
 use treewarden_leases::postgres::{self, Postgres};
 
-use crate::process::{Process, free_port, postgres_programs, quoted, skipped};
 use crate::proxy::{answers_get_lost, slow_to_connect};
 use crate::{Coming, eventually};
+use treewarden_test_support::process::{Process, postgres_programs, quoted};
+use treewarden_test_support::{free_port, skip};
 
 const TTL: Duration = Duration::from_secs(60);
 
@@ -22,7 +23,7 @@ struct Server {
 impl Server {
     fn start() -> Option<Self> {
         let Some(bin) = postgres_programs() else {
-            skipped("PostgreSQL server");
+            skip("PostgreSQL");
             return None;
         };
         let (bin, port) = (quoted(&bin), free_port());

@@ -14,8 +14,9 @@ use treewarden_leases::conformance::{self, Subject};
 use treewarden_leases::consul::{self, Consul};
 use treewarden_leases::kubernetes::Kubernetes;
 
-use crate::process::{Process, free_port, quoted};
 use crate::{Coming, eventually};
+use treewarden_test_support::free_port;
+use treewarden_test_support::process::{Process, quoted};
 
 fn variable(name: &str) -> String {
     std::env::var(name).unwrap_or_else(|_| panic!("{name} is set by .ci/kubernetes-and-consul"))

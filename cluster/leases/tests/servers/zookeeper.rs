@@ -8,9 +8,10 @@ use treewarden_leases::Access;
 use treewarden_leases::conformance::{self, Subject};
 use treewarden_leases::zookeeper::ZooKeeper;
 
-use crate::process::{Process, free_port, installed, quoted, skipped};
 use crate::proxy::answers_get_lost;
 use crate::{Coming, eventually};
+use treewarden_test_support::process::{Process, installed, quoted};
+use treewarden_test_support::{free_port, skip};
 
 const TTL: Duration = Duration::from_secs(60);
 
@@ -25,7 +26,7 @@ impl Server {
     fn start() -> Option<Self> {
         let jar = installed("/usr/share/java/zookeeper.jar");
         let Some((jar, java)) = jar.zip(installed("/usr/bin/java")) else {
-            skipped("ZooKeeper server");
+            skip("ZooKeeper");
             return None;
         };
         let jars = jar.parent().expect("a folder");

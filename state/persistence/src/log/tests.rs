@@ -1,8 +1,6 @@
 //! The writer and the tidier, with the order of their transactions chosen by the test.
 
-#[allow(dead_code, reason = "what other tests need")]
-#[path = "../../tests/common/seeds.rs"]
-mod seeds;
+use treewarden_test_support::seeds;
 
 use self::seeds::{Random, for_seeds};
 use super::format::entry::{Kind, Record};

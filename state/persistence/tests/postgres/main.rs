@@ -19,7 +19,7 @@ mod pooler;
 mod proxy;
 mod readers;
 mod refusals;
-mod server;
+use treewarden_test_support::postgres as server;
 mod storage;
 
 use treewarden_persistence::storage::Storage;
@@ -50,4 +50,11 @@ fn payloads(journal: &Journal) -> Vec<Vec<u8>> {
         }
     }
     payloads
+}
+
+/// Returns storage in `schema`, with short files.
+fn in_schema(server: &server::Server, schema: &str) -> treewarden_persistence::storage::Postgres {
+    treewarden_persistence::storage::Postgres::at(server.url())
+        .schema(schema)
+        .file_length(64 << 10)
 }

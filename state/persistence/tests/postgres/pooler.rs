@@ -7,8 +7,8 @@ use std::time::Duration;
 use treewarden_persistence::Expected;
 use treewarden_persistence::storage::Postgres;
 
-use super::server::{Server, free_port, skipped, unprivileged};
 use super::{append, open, payloads};
+use treewarden_test_support::{free_port, postgres::Server, process::unprivileged, skip};
 
 /// Ends with its input.
 const POOLER: &str = r#"pgbouncer -q "$1" & read -r _; kill $!"#;
@@ -22,7 +22,7 @@ fn a_pooler_may_give_each_transaction_another_connection() {
         .stdout(Stdio::null())
         .status();
     if !found.expect("a shell").success() {
-        return skipped("pgbouncer");
+        return skip("pgbouncer");
     }
     let (port, directory) = (free_port(), server.directory().display());
     let settings = format!(

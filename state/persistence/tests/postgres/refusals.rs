@@ -81,7 +81,10 @@ fn a_server_that_does_not_wait_for_its_disk_is_refused() {
     };
     server.sql("ALTER SYSTEM SET fsync = off");
     server.control("restart -m fast");
-    refused(server.storage("lost"), &["fsync = off", "power cut"]);
+    refused(
+        crate::in_schema(&server, "lost"),
+        &["fsync = off", "power cut"],
+    );
 }
 
 #[test]
@@ -89,12 +92,15 @@ fn tables_of_a_later_version_are_refused_and_not_changed() {
     let Some(server) = Server::shared() else {
         return;
     };
-    open(server.storage("later"))
+    open(crate::in_schema(&server, "later"))
         .close_blocking()
         .expect("it closes");
     server.sql("UPDATE later.store SET format = 2");
     let epoch = server.sql("SELECT epoch FROM later.store");
-    refused(server.storage("later"), &["later", "reads format 2"]);
+    refused(
+        crate::in_schema(&server, "later"),
+        &["later", "reads format 2"],
+    );
     assert_eq!(server.sql("SELECT epoch FROM later.store"), epoch);
 }
 
@@ -105,12 +111,12 @@ fn a_schema_with_tables_of_somebody_else_is_refused() {
     };
     server.sql("CREATE SCHEMA shop; CREATE TABLE shop.file (path text)");
     refused(
-        server.storage("shop"),
+        crate::in_schema(&server, "shop"),
         &["already exists", "Postgres::schema"],
     );
     server.sql("CREATE SCHEMA chain; CREATE TABLE chain.store (city text)");
     refused(
-        server.storage("chain"),
+        crate::in_schema(&server, "chain"),
         &["does not exist", "Postgres::schema"],
     );
 }
@@ -165,12 +171,12 @@ fn tables_that_lost_their_newest_file_or_all_files_are_refused() {
         return;
     };
     for _ in 0..2 {
-        let store = open(server.storage("emptied"));
+        let store = open(crate::in_schema(&server, "emptied"));
         super::append(&store.journal("a"), Expected::Any, b"one").expect("an append");
         store.close_blocking().expect("it closes");
     }
     let assert_refused = |kind| {
-        let opened = StoreOptions::new().open_blocking(server.storage("emptied"));
+        let opened = StoreOptions::new().open_blocking(crate::in_schema(&server, "emptied"));
         let Err(OpenError::Damaged(damage)) = opened else {
             panic!("{opened:?}");
         };

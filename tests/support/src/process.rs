@@ -1,4 +1,4 @@
-//! Servers of our own: in folders that are removed with them, and ended with this process however that ends.
+//! Servers that a test starts. Each stops and removes its directory when the test process exits.
 
 use std::io::{BufRead, BufReader, Write};
 use std::os::unix::fs::MetadataExt;
@@ -28,7 +28,8 @@ while read -r command; do
 done
 "#;
 
-pub(crate) struct Process {
+/// A server process that a test can crash and restart.
+pub struct Process {
     /// What ends the server as a crash does.
     signal: &'static str,
     keeper: Mutex<Keeper>,
@@ -41,7 +42,7 @@ struct Keeper {
 
 impl Process {
     /// Starts a server. Both scripts find its folder in `$folder`.
-    pub(crate) fn start(prepare: &str, server: &str, signal: &'static str) -> Self {
+    pub fn start(prepare: &str, server: &str, signal: &'static str) -> Self {
         let mut process = unprivileged(KEEPER)
             .args([prepare, server])
             .stdin(Stdio::piped())
@@ -64,7 +65,7 @@ impl Process {
     }
 
     /// Ends the server as a crash does, or starts it again. It takes a moment until it answers.
-    pub(crate) fn set_running(&self, is_running: bool) {
+    pub fn set_running(&self, is_running: bool) {
         let mut keeper = self.keeper.lock().expect("no panic");
         let commands = keeper.process.stdin.as_mut().expect("it is piped");
         let command = match is_running {
@@ -86,7 +87,7 @@ impl Drop for Keeper {
 }
 
 /// A shell that runs this script as somebody who is not root, because servers refuse to run as root.
-fn unprivileged(script: &str) -> Command {
+pub fn unprivileged(script: &str) -> Command {
     let is_root = std::fs::metadata("/proc/self").is_ok_and(|own| own.uid() == 0);
     let mut command = match is_root {
         true => {
@@ -101,22 +102,8 @@ fn unprivileged(script: &str) -> Command {
     command
 }
 
-/// A port that no other test gets, also while its server starts or is away.
-pub(crate) fn free_port() -> u16 {
-    let socket = tokio::net::TcpSocket::new_v4().expect("there are sockets");
-    socket.set_reuseaddr(true).expect("it can be set");
-    let anywhere = std::net::SocketAddr::from(([127, 0, 0, 1], 0));
-    socket.bind(anywhere).expect("there is a port");
-    let addr = socket.local_addr().expect("it has one");
-    // Linux lets a server listen beside a socket that is only bound, and gives the port to nobody who asks for any.
-    if cfg!(target_os = "linux") {
-        std::mem::forget(socket);
-    }
-    addr.port()
-}
-
 /// A file of an installed package. `TREEWARDEN_SERVERS` may name a folder into which packages were unpacked.
-pub(crate) fn installed(file: &str) -> Option<PathBuf> {
+pub fn installed(file: &str) -> Option<PathBuf> {
     let unpacked = std::env::var_os("TREEWARDEN_SERVERS").map(PathBuf::from);
     let roots = unpacked.into_iter().chain([PathBuf::from("/")]);
     let mut files = roots.map(|root| root.join(file.trim_start_matches('/')));
@@ -124,20 +111,13 @@ pub(crate) fn installed(file: &str) -> Option<PathBuf> {
 }
 
 /// Where the programs of the newest PostgreSQL are: Debian has them outside of the path.
-pub(crate) fn postgres_programs() -> Option<PathBuf> {
+pub fn postgres_programs() -> Option<PathBuf> {
     let versions = std::fs::read_dir(installed("/usr/lib/postgresql")?).ok()?;
     let programs = versions.flatten().map(|version| version.path().join("bin"));
     programs.filter(|bin| bin.join("initdb").exists()).max()
 }
 
-/// Says why a test shows nothing here, also where the output of tests that pass is hidden.
-pub(crate) fn skipped(missing: &str) {
-    let line = format!("skipped: there is no {missing} on this machine\n");
-    // Nobody to hear it is no reason to fail.
-    let _ = std::io::stderr().write_all(line.as_bytes());
-}
-
 /// A path in a script.
-pub(crate) fn quoted(path: &Path) -> String {
+pub fn quoted(path: &Path) -> String {
     format!("'{}'", path.display())
 }

@@ -8,25 +8,27 @@ use treewarden_base::random;
 
 /// Numbers from a seed, as `u64`.
 #[derive(Clone, Debug)]
-pub(crate) struct Random(random::Random);
+pub struct Random(random::Random);
 
 impl Random {
-    pub(crate) fn new(seed: u64) -> Self {
+    /// Creates the generator for `seed`.
+    pub fn new(seed: u64) -> Self {
         Self(random::Random::new(seed))
     }
 
     /// From 0 to below `end`.
-    pub(crate) fn below(&mut self, end: u64) -> u64 {
+    pub fn below(&mut self, end: u64) -> u64 {
         self.0.up_to(end - 1)
     }
 
-    pub(crate) fn one_in(&mut self, count: u64) -> bool {
+    /// Returns `true` with a probability of one in `count`.
+    pub fn one_in(&mut self, count: u64) -> bool {
         self.0.one_in(count)
     }
 }
 
 /// Runs `property` with each seed below `count`, on all processors, and names the seed that fails.
-pub(crate) fn for_seeds(count: u64, property: impl Fn(u64) + Sync) {
+pub fn for_seeds(count: u64, property: impl Fn(u64) + Sync) {
     let seeds = match (number("TREEWARDEN_SEED"), number("TREEWARDEN_SEEDS")) {
         (Some(seed), _) => seed..seed + 1,
         (None, Some(count)) => 0..count,

@@ -1,17 +1,15 @@
-//! A PostgreSQL server of our own: in a directory that is removed with it, and ended with this process however that ends.
+//! A PostgreSQL server on loopback. It stops and removes its directory when the test process exits.
 
 use std::io::{BufRead, BufReader, Write};
-use std::net::TcpListener;
-use std::os::unix::fs::MetadataExt;
-use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdout, Command, Stdio};
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Mutex, OnceLock};
 
-use treewarden_persistence::storage::Postgres;
+use crate::process::unprivileged;
+use crate::{free_port, skip};
 
-pub(crate) const PASSWORD: &str = "s3cret";
+/// The password of the role `app`.
+pub const PASSWORD: &str = "s3cret";
 
 /// Runs as the user of the server, which must not be root. Obeys lines until there are no more, and clears up then.
 const KEEPER: &str = r#"
@@ -40,10 +38,12 @@ while read -r command; do
 done
 "#;
 
-pub(crate) struct Server {
+/// A running server.
+pub struct Server {
     bin: PathBuf,
     directory: PathBuf,
-    pub(crate) port: u16,
+    /// The TCP port on 127.0.0.1.
+    pub port: u16,
     keeper: Mutex<Keeper>,
 }
 
@@ -53,16 +53,22 @@ struct Keeper {
 }
 
 impl Server {
-    /// The server that most tests share. `None`, and a line that says so, if there is no PostgreSQL on this machine.
-    pub(crate) fn shared() -> Option<&'static Self> {
+    /// Returns the server that most tests share. Calls [`skip`] if PostgreSQL is not installed.
+    pub fn shared() -> Option<&'static Self> {
         static SHARED: OnceLock<Option<Server>> = OnceLock::new();
-        SHARED.get_or_init(Self::start).as_ref()
+        match programs() {
+            Some(_) => SHARED.get_or_init(Self::start).as_ref(),
+            None => {
+                skip("PostgreSQL");
+                None
+            }
+        }
     }
 
-    /// One that a test may stop.
-    pub(crate) fn start() -> Option<Self> {
+    /// Starts a server that the test may stop. Calls [`skip`] if PostgreSQL is not installed.
+    pub fn start() -> Option<Self> {
         let Some(bin) = programs() else {
-            skipped("PostgreSQL server");
+            skip("PostgreSQL");
             return None;
         };
         let port = free_port();
@@ -86,7 +92,7 @@ impl Server {
     }
 
     /// The address of a database, over the socket in the directory of the server, without a password.
-    pub(crate) fn url(&self) -> String {
+    pub fn url(&self) -> String {
         format!(
             "postgres://app@/postgres?host={}&port={}",
             self.directory.display(),
@@ -95,19 +101,12 @@ impl Server {
     }
 
     /// The same over a port of this machine, which may be another one than the server's own.
-    pub(crate) fn url_at(&self, port: u16) -> String {
+    pub fn url_at(&self, port: u16) -> String {
         format!("postgres://app:{PASSWORD}@127.0.0.1:{port}/postgres?sslmode=disable")
     }
 
-    /// A schema of its own, with short files.
-    pub(crate) fn storage(&self, schema: &str) -> Postgres {
-        Postgres::at(self.url())
-            .schema(schema)
-            .file_length(64 << 10)
-    }
-
     /// Starts, stops or restarts the server, as `pg_ctl` is told.
-    pub(crate) fn control(&self, command: &str) {
+    pub fn control(&self, command: &str) {
         let mut keeper = self.keeper.lock().expect("no panic");
         let commands = keeper.process.stdin.as_mut().expect("it is piped");
         writeln!(commands, "{command}").expect("the keeper listens");
@@ -117,14 +116,14 @@ impl Server {
     }
 
     /// A program of PostgreSQL, connected to this server.
-    pub(crate) fn program(&self, name: &str) -> Command {
+    pub fn program(&self, name: &str) -> Command {
         let mut command = Command::new(self.bin.join(name));
         command.args(["-d", &self.url()]);
         command
     }
 
     /// Runs statements as the owner of the server, and returns what they print.
-    pub(crate) fn sql(&self, statements: &str) -> String {
+    pub fn sql(&self, statements: &str) -> String {
         let mut psql = self.program("psql");
         let psql = psql.args([
             "-X",
@@ -144,49 +143,10 @@ impl Server {
             .to_owned()
     }
 
-    pub(crate) fn directory(&self) -> &Path {
+    /// Returns the directory that holds the socket, the log and `data`.
+    pub fn directory(&self) -> &Path {
         &self.directory
     }
-}
-
-/// Says why a test shows nothing here, also where the output of tests that pass is hidden.
-pub(crate) fn skipped(missing: &str) {
-    let line = format!("skipped: there is no {missing} on this machine\n");
-    // Nobody to hear it is no reason to fail.
-    let _ = std::io::stderr().write_all(line.as_bytes());
-}
-
-/// A port that stays free while its server starts or restarts: each is given out once, and lies below those that the system chooses.
-pub(crate) fn free_port() -> u16 {
-    const FIRST: u32 = 10_000;
-    const PORTS: u32 = 20_000;
-    static TRIED: AtomicU32 = AtomicU32::new(0);
-    // Other runs on this machine begin elsewhere.
-    let begin = std::process::id() % PORTS * 67;
-    loop {
-        let tried = TRIED.fetch_add(1, Ordering::Relaxed);
-        assert!(tried < PORTS, "no port is free");
-        let port = (FIRST + (begin + tried) % PORTS) as u16;
-        if TcpListener::bind(("127.0.0.1", port)).is_ok() {
-            return port;
-        }
-    }
-}
-
-/// A shell that runs this script as somebody who is not root, because servers refuse to run as root.
-pub(crate) fn unprivileged(script: &str) -> Command {
-    let is_root = std::fs::metadata("/proc/self").is_ok_and(|own| own.uid() == 0);
-    let mut command = match is_root {
-        true => {
-            let mut command = Command::new("runuser");
-            command.args(["-u", "nobody", "--", "sh"]);
-            command
-        }
-        false => Command::new("sh"),
-    };
-    // What ends a whole group of processes, as a terminal does, must not keep it from clearing up.
-    command.args(["-c", script, "sh"]).process_group(0);
-    command
 }
 
 impl Drop for Keeper {
@@ -197,7 +157,7 @@ impl Drop for Keeper {
 }
 
 /// Where the programs of the newest server are: Debian has them outside of the path.
-fn programs() -> Option<PathBuf> {
+pub fn programs() -> Option<PathBuf> {
     let versions = std::fs::read_dir("/usr/lib/postgresql")
         .into_iter()
         .flatten();

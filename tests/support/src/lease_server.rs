@@ -8,8 +8,9 @@ use tokio::time::{Instant, sleep};
 use treewarden_base::lease::{Lease, LeaseError, LeaseFuture, Token};
 use treewarden_base::sync::MutexExt;
 
+/// A way in which the server fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Fault {
+pub enum Fault {
     /// It refuses connections.
     Unavailable,
     /// It answers nothing, and does nothing.
@@ -33,23 +34,26 @@ struct State {
     grants: HashMap<String, Grant>,
 }
 
+/// An in-memory lease provider.
 #[derive(Debug, Default)]
-pub(crate) struct Server {
+pub struct Server {
     state: Mutex<State>,
     fault: Mutex<Option<Fault>>,
 }
 
 impl Server {
-    pub(crate) fn new() -> Arc<Self> {
+    /// Creates a healthy server without leases.
+    pub fn new() -> Arc<Self> {
         Arc::default()
     }
 
-    pub(crate) fn set(&self, fault: Option<Fault>) {
+    /// Injects a fault, or removes it.
+    pub fn set(&self, fault: Option<Fault>) {
         *self.fault.locked() = fault;
     }
 
     /// All leases are free, as after a restore.
-    pub(crate) fn forget(&self) {
+    pub fn forget(&self) {
         self.state.locked().grants.clear();
     }
 
