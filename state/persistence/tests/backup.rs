@@ -2,14 +2,12 @@
 //!
 //! `TREEWARDEN_SEED=17` runs that seed alone, and `TREEWARDEN_SEEDS=1000000` that many of them.
 
-mod common;
-#[path = "backup/refusals.rs"]
 mod refusals;
 
 use std::collections::BTreeMap;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use common::seeds::{Random, for_seeds};
+use crate::common::seeds::{Random, for_seeds};
 use treewarden_persistence::backup::{Backup, BackupError, Moment, StoreFiles};
 use treewarden_persistence::storage::{SimulatedDisk, SimulatedStorage};
 use treewarden_persistence::{Expected, NewEvent, OpenError, Store, StoreOptions};

@@ -1,11 +1,9 @@
 //! Backups on real files, while the store is written.
 
-mod common;
-
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use common::Directory;
+use crate::common::Directory;
 use treewarden_persistence::backup::{Backup, Moment, StoreFiles};
 use treewarden_persistence::storage::Files;
 use treewarden_persistence::{Expected, NewEvent, OpenError, Store, StoreOptions};

@@ -1,8 +1,6 @@
 //! The storages of this crate pass the suite that it offers for others. PostgreSQL does so in `postgres/`, beside what needs a server.
 
-mod common;
-
-use common::Directory;
+use crate::common::Directory;
 use treewarden_persistence::conformance;
 use treewarden_persistence::storage::{Files, SimulatedDisk};
 

@@ -2,14 +2,12 @@
 //!
 //! `TREEWARDEN_SEED=17` runs that seed alone, and `TREEWARDEN_SEEDS=1000000` that many of them.
 
-mod common;
-#[path = "crashes/losses.rs"]
 mod losses;
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use common::seeds::{Random, for_seeds};
+use crate::common::seeds::{Random, for_seeds};
 use treewarden_persistence::backup::StoreFiles;
 use treewarden_persistence::storage::{
     Fault, Operation, SimulatedDisk, SimulatedStorage, StorageErrorKind,

@@ -1,13 +1,11 @@
 //! What only real files show.
 
-mod common;
-
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc;
 use std::time::Duration;
 
-use common::Directory;
+use crate::common::Directory;
 use treewarden_persistence::storage::{Files, StorageErrorKind};
 use treewarden_persistence::{
     AppendError, DamageKind, Expected, NewEvent, OpenError, Store, StoreOptions,

@@ -1,12 +1,10 @@
 //! Following the events of a store: each once, in order, or a named error.
 
-mod common;
-
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use common::Directory;
-use common::seeds::{Random, for_seeds};
+use crate::common::Directory;
+use crate::common::seeds::{Random, for_seeds};
 use tokio::runtime;
 use treewarden_persistence::follow::{Cursor, Follow, FollowError, Follower};
 use treewarden_persistence::storage::{Fault, FileName, Files, Operation, SimulatedDisk};

@@ -3,11 +3,9 @@
 //! `TREEWARDEN_GOLDEN=DIR` writes a store and its backup as they are today into that directory, for the day on which the format gets another
 //! version. What is in `golden` stays as it is.
 
-mod common;
-
 use std::path::{Path, PathBuf};
 
-use common::Directory;
+use crate::common::Directory;
 use treewarden_persistence::backup::{Backup, Moment};
 use treewarden_persistence::storage::{Files, SimulatedDisk};
 use treewarden_persistence::{Expected, NewEvent, OpenError, Store, StoreOptions};

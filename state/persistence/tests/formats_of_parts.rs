@@ -2,13 +2,11 @@
 //!
 //! `TREEWARDEN_GOLDEN=DIR` writes such a store into that directory, for the day on which one of their formats gets another version.
 
-mod common;
-
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use common::Directory;
+use crate::common::Directory;
 use tokio::time::sleep;
 use treewarden_persistence::actor::{CodecError, Effects, EventSourced, PersistentOptions, Stored};
 use treewarden_persistence::follow::{Cursor, Follow};

@@ -1,12 +1,9 @@
 //! A real file system that is full, of 2 MiB. Needs root, to mount it where nobody else sees it.
-#![cfg(target_os = "linux")]
-
-mod common;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use common::Directory;
+use crate::common::Directory;
 use treewarden_persistence::storage::{Files, StorageErrorKind};
 use treewarden_persistence::{
     AppendError, Expected, Journal, NewEvent, OpenError, Store, StoreOptions,
@@ -27,7 +24,7 @@ fn a_full_disk_refuses_appends_damages_nothing_and_is_written_again_when_there_i
         .args(["--mount", "sh", "-c", MOUNT])
         .arg(directory.path())
         .arg(program)
-        .args(["--exact", "on_a_small_disk", "--nocapture"])
+        .args(["--exact", "full_disk::on_a_small_disk", "--nocapture"])
         .env(DIRECTORY, directory.path())
         .output();
     let Ok(ran) = ran else {

@@ -1,13 +1,10 @@
 //! `kill -9` of a real process on real files, again and again.
-#![cfg(unix)]
-
-mod common;
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use common::seeds::Random;
-use common::{Directory, killed};
+use crate::common::seeds::Random;
+use crate::common::{Directory, killed};
 use treewarden_persistence::storage::Files;
 use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions};
 
@@ -51,7 +48,7 @@ fn what_was_answered_survives_a_killed_process() {
     for run in 0..killed::times() {
         // Some are killed while they open the store.
         let enough = 1 + random.below(4) * random.below(200);
-        for said in killed::run_and_kill("writer", directory.path(), run, enough) {
+        for said in killed::run_and_kill("kill::writer", directory.path(), run, enough) {
             if let Some((writer, last)) = said.split_once(' ') {
                 answered.insert(writer.to_owned(), last.parse().expect("a number"));
             }

@@ -1,14 +1,11 @@
 //! Durable timers of a real process that is killed with `kill -9`, again and again.
-#![cfg(unix)]
-
-mod common;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Duration;
 
-use common::seeds::Random;
-use common::{Directory, killed};
+use crate::common::seeds::Random;
+use crate::common::{Directory, killed};
 use tokio::time::sleep;
 use treewarden_persistence::actor::{CodecError, Effects, EventSourced, PersistentChild, Stored};
 use treewarden_persistence::storage::Files;
@@ -143,7 +140,7 @@ async fn each_timer_counts_once_however_often_its_process_is_killed() {
     for run in 0..killed::times() {
         let enough = 1 + random.below(4) * random.below(100);
         set.extend(killed::run_and_kill(
-            "setter",
+            "kill_timers::setter",
             directory.path(),
             run,
             enough,

@@ -1,14 +1,12 @@
 //! Outboxes: what is delivered, how often, in which order, and what becomes of the rest.
 
-mod common;
-#[path = "outbox/other_store.rs"]
 mod other_store;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use common::seeds::{Random, for_seeds};
+use crate::common::seeds::{Random, for_seeds};
 use tokio::time::{Instant, sleep};
 use treewarden_persistence::actor::{CodecError, Effects, EventSourced, PersistentChild, Stored};
 use treewarden_persistence::outbox::{

@@ -1,10 +1,8 @@
 //! Two real processes on one store. A program of its own: a process that is being started holds the locks of other tests for a moment.
 
-mod common;
-
 use std::process::Command;
 
-use common::Directory;
+use crate::common::Directory;
 use treewarden_persistence::storage::{Files, StorageErrorKind};
 use treewarden_persistence::{Expected, NewEvent, OpenError, Store, StoreOptions};
 
@@ -40,7 +38,7 @@ fn another_process_is_refused_until_the_first_has_closed_the_store() {
     let directory = Directory::new();
     let second_says = |expected: &str| {
         let ran = Command::new(std::env::current_exe().expect("this program"))
-            .args(["--exact", "second", "--nocapture"])
+            .args(["--exact", "second_process::second", "--nocapture"])
             .env(DIRECTORY, directory.path())
             .output();
         let ran = ran.expect("it starts");

@@ -1,12 +1,9 @@
 //! A copy of a store on another machine. Each test's name is the promise.
-#![allow(missing_docs)]
-
-mod common;
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use common::seeds::for_seeds;
+use crate::common::seeds::for_seeds;
 use treewarden_base::random::Random;
 use treewarden_persistence::standby::{Copy, Source, StandbyError};
 use treewarden_persistence::storage::{

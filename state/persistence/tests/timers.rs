@@ -1,12 +1,10 @@
 //! Durable timers: when they fire, how often, and what they say.
 
-mod common;
-
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use common::seeds::{Random, for_seeds};
+use crate::common::seeds::{Random, for_seeds};
 use tokio::time::{Instant, sleep};
 use treewarden_persistence::actor::{CodecError, Effects, EventSourced, PersistentChild, Stored};
 use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};

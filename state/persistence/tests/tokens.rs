@@ -1,5 +1,4 @@
 //! Stores that are opened by the right of a lease. Several storages on one simulated disk are several processes whose locks don't hold.
-#![allow(missing_docs)]
 
 use treewarden_base::lease::Token;
 use treewarden_persistence::storage::SimulatedDisk;

@@ -41,7 +41,7 @@ fn appends_wait_while_the_server_restarts_and_go_on_by_themselves() {
     let Some(server) = Server::start() else {
         return;
     };
-    let store = open(crate::in_schema(&server, "restarted"));
+    let store = open(super::in_schema(&server, "restarted"));
     let is_over = AtomicBool::new(false);
     std::thread::scope(|scope| {
         for writer in 0..WRITERS {
@@ -60,7 +60,7 @@ fn appends_wait_while_the_server_restarts_and_go_on_by_themselves() {
         .collect();
     assert!(answered.iter().all(|&last| last > 0));
     // Over the connection for readers, which broke as well, and over new ones.
-    for store in [store, open(crate::in_schema(&server, "restarted"))] {
+    for store in [store, open(super::in_schema(&server, "restarted"))] {
         for (writer, &last) in answered.iter().enumerate() {
             assert_eq!(counted(&store, writer), last);
         }
@@ -95,7 +95,7 @@ fn an_append_whose_connection_breaks_is_written_once() {
     assert!(proxy.broken.load(Ordering::Relaxed) >= 24);
     assert_eq!(counted(&store, 0), 24);
     store.close_blocking().expect("it closes");
-    assert_eq!(counted(&open(crate::in_schema(&server, "broken")), 0), 24);
+    assert_eq!(counted(&open(super::in_schema(&server, "broken")), 0), 24);
 }
 
 #[test]
@@ -103,7 +103,7 @@ fn a_server_that_stays_away_ends_the_store_and_the_append_is_unknown() {
     let Some(server) = Server::start() else {
         return;
     };
-    let storage = crate::in_schema(&server, "away").patience(Duration::from_secs(2));
+    let storage = super::in_schema(&server, "away").patience(Duration::from_secs(2));
     // Nothing is written but what is appended here.
     let options = StoreOptions::new().seal_after(Duration::from_secs(60));
     let store = options.open_blocking(storage).expect("it opens");
@@ -124,7 +124,7 @@ fn a_server_that_stays_away_ends_the_store_and_the_append_is_unknown() {
         begun.elapsed()
     );
     server.control("start");
-    let last = counted(&open(crate::in_schema(&server, "away")), 0);
+    let last = counted(&open(super::in_schema(&server, "away")), 0);
     assert!((1..=2).contains(&last));
 }
 
@@ -149,7 +149,7 @@ fn a_server_that_has_lost_what_it_confirmed_is_noticed_at_the_next_append() {
         // Nothing is written but what is appended here.
         let options = StoreOptions::new().seal_after(Duration::from_secs(600));
         let store = options
-            .open_blocking(crate::in_schema(&server, "forgetful"))
+            .open_blocking(super::in_schema(&server, "forgetful"))
             .expect("it opens");
         append(&store, last as u64).expect("an append");
         // The last bytes, which may be lost, are those of another journal.
@@ -159,7 +159,7 @@ fn a_server_that_has_lost_what_it_confirmed_is_noticed_at_the_next_append() {
         assert!(matches!(error, AppendError::Unknown(_)), "{error}");
         assert!(error.to_string().contains("has lost"), "{error}");
     }
-    assert_eq!(counted(&open(crate::in_schema(&server, "forgetful")), 0), 2);
+    assert_eq!(counted(&open(super::in_schema(&server, "forgetful")), 0), 2);
 }
 
 /// What is killed: says which appends were answered.
@@ -195,7 +195,7 @@ fn what_was_answered_survives_a_killed_process() {
         let mut child = Command::new(std::env::current_exe().expect("this program"))
             .args([
                 "--exact",
-                "outages::writer",
+                "postgres::outages::writer",
                 "--nocapture",
                 "--test-threads=1",
             ])
@@ -221,7 +221,7 @@ fn what_was_answered_survives_a_killed_process() {
         child.kill().expect("it lives");
         lines.map_while(Result::ok).for_each(&mut note);
         child.wait().expect("it ends");
-        let store = open(crate::in_schema(&server, "killed"));
+        let store = open(super::in_schema(&server, "killed"));
         for (writer, &last) in answered.iter().enumerate() {
             let found = counted(&store, writer);
             assert!(found >= last, "writer {writer}: {found} of {last}");

@@ -31,7 +31,7 @@ async fn a_reader_sees_each_event_once_over_restarts_of_the_server_and_of_the_se
     let follow = Follow::journals("account/").named("balances");
     let mut cursor = Cursor::start();
     for round in 0..3_u8 {
-        let store = open(crate::in_schema(&server, "followed"));
+        let store = open(super::in_schema(&server, "followed"));
         let mut follower = follow.open(&store, cursor).expect("its cursor");
         let write = |payload: u8| {
             let journal = store.journal("account/anna");
@@ -53,7 +53,7 @@ async fn a_cursor_that_is_newer_than_a_restored_backup_is_refused() {
     let Some(server) = Server::shared() else {
         return;
     };
-    let store = open(crate::in_schema(&server, "ahead"));
+    let store = open(super::in_schema(&server, "ahead"));
     let follow = Follow::all();
     let mut follower = follow.open(&store, Cursor::start()).expect("a start");
     append(&store.journal("a"), Expected::Any, b"1").expect("an append");
@@ -66,10 +66,10 @@ async fn a_cursor_that_is_newer_than_a_restored_backup_is_refused() {
     assert_eq!(next(&mut follower, 1).await, b"2");
 
     let mut backup = Backup::on(disk.storage());
-    let to = crate::in_schema(&server, "behind");
+    let to = super::in_schema(&server, "behind");
     let restored = tokio::task::spawn_blocking(move || backup.restore_to(to, Moment::Newest));
     restored.await.expect("no panic").expect("it is restored");
-    let store = open(crate::in_schema(&server, "behind"));
+    let store = open(super::in_schema(&server, "behind"));
     append(&store.journal("a"), Expected::Any, b"3").expect("an append");
     let refused = follow.open(&store, follower.cursor().clone());
     assert!(matches!(refused, Err(FollowError::OtherHistory { .. })));

@@ -82,7 +82,7 @@ fn a_server_that_does_not_wait_for_its_disk_is_refused() {
     server.sql("ALTER SYSTEM SET fsync = off");
     server.control("restart -m fast");
     refused(
-        crate::in_schema(&server, "lost"),
+        super::in_schema(&server, "lost"),
         &["fsync = off", "power cut"],
     );
 }
@@ -92,13 +92,13 @@ fn tables_of_a_later_version_are_refused_and_not_changed() {
     let Some(server) = Server::shared() else {
         return;
     };
-    open(crate::in_schema(&server, "later"))
+    open(super::in_schema(&server, "later"))
         .close_blocking()
         .expect("it closes");
     server.sql("UPDATE later.store SET format = 2");
     let epoch = server.sql("SELECT epoch FROM later.store");
     refused(
-        crate::in_schema(&server, "later"),
+        super::in_schema(&server, "later"),
         &["later", "reads format 2"],
     );
     assert_eq!(server.sql("SELECT epoch FROM later.store"), epoch);
@@ -111,12 +111,12 @@ fn a_schema_with_tables_of_somebody_else_is_refused() {
     };
     server.sql("CREATE SCHEMA shop; CREATE TABLE shop.file (path text)");
     refused(
-        crate::in_schema(&server, "shop"),
+        super::in_schema(&server, "shop"),
         &["already exists", "Postgres::schema"],
     );
     server.sql("CREATE SCHEMA chain; CREATE TABLE chain.store (city text)");
     refused(
-        crate::in_schema(&server, "chain"),
+        super::in_schema(&server, "chain"),
         &["does not exist", "Postgres::schema"],
     );
 }
@@ -171,12 +171,12 @@ fn tables_that_lost_their_newest_file_or_all_files_are_refused() {
         return;
     };
     for _ in 0..2 {
-        let store = open(crate::in_schema(&server, "emptied"));
+        let store = open(super::in_schema(&server, "emptied"));
         super::append(&store.journal("a"), Expected::Any, b"one").expect("an append");
         store.close_blocking().expect("it closes");
     }
     let assert_refused = |kind| {
-        let opened = StoreOptions::new().open_blocking(crate::in_schema(&server, "emptied"));
+        let opened = StoreOptions::new().open_blocking(super::in_schema(&server, "emptied"));
         let Err(OpenError::Damaged(damage)) = opened else {
             panic!("{opened:?}");
         };

@@ -15,7 +15,7 @@ fn a_schema_conforms() {
     let Some(server) = Server::shared() else {
         return;
     };
-    conformance::run(|case| move || crate::in_schema(&server, &format!("case_{case}")));
+    conformance::run(|case| move || super::in_schema(&server, &format!("case_{case}")));
 }
 
 #[test]
@@ -23,9 +23,9 @@ fn whoever_opens_a_store_last_writes_alone() {
     let Some(server) = Server::shared() else {
         return;
     };
-    let first = open(crate::in_schema(&server, "last"));
+    let first = open(super::in_schema(&server, "last"));
     append(&first.journal("a"), Expected::At(0), b"one").expect("an append");
-    let second = open(crate::in_schema(&server, "last"));
+    let second = open(super::in_schema(&server, "last"));
     let late = append(&first.journal("a"), Expected::At(1), b"too late");
     assert!(matches!(late, Err(AppendError::Fenced(_))), "{late:?}");
     append(&second.journal("a"), Expected::At(1), b"two").expect("an append");
@@ -39,7 +39,7 @@ fn many_may_begin_the_same_store_at_once() {
     };
     let mut epochs: Vec<Epoch> = std::thread::scope(|scope| {
         let claim = || {
-            crate::in_schema(&server, "begun")
+            super::in_schema(&server, "begun")
                 .claim(Epoch(0))
                 .expect("a claim")
         };
@@ -87,7 +87,7 @@ fn a_claimant_does_not_wait_for_ever_for_a_transaction_of_the_last_owner() {
         "{refused}"
     );
     let begun = Instant::now();
-    let second = open(crate::in_schema(&server, "stuck"));
+    let second = open(super::in_schema(&server, "stuck"));
     assert!(
         begun.elapsed() < Duration::from_secs(9),
         "{:?}",
@@ -103,7 +103,7 @@ fn a_full_server_refuses_appends_until_there_is_room_again() {
     let Some(server) = Server::shared() else {
         return;
     };
-    let store = open(crate::in_schema(&server, "filled"));
+    let store = open(super::in_schema(&server, "filled"));
     let journal = store.journal("a");
     append(&journal, Expected::At(0), b"one").expect("an append");
     let table = server.sql("SELECT 'filled.bytes_' || max(number) FROM filled.file");
@@ -152,7 +152,7 @@ fn the_space_of_a_removed_file_is_given_back_also_while_somebody_reads_all_table
     let tables = || {
         server.sql("SELECT count(*) FROM pg_tables WHERE schemaname = 'space' AND tablename LIKE 'bytes_%'")
     };
-    let mut storage = crate::in_schema(&server, "space");
+    let mut storage = super::in_schema(&server, "space");
     storage.claim(Epoch(0)).expect("a claim");
     for name in ["a", "b"] {
         storage.create(&file(name)).expect("a new file");
@@ -211,7 +211,7 @@ fn a_store_knows_that_another_server_took_over() {
     let Some(server) = Server::start() else {
         return;
     };
-    let storage = || crate::in_schema(&server, "promoted");
+    let storage = || super::in_schema(&server, "promoted");
     assert!(!is_copy(storage()));
     server.control("restart -m fast");
     assert!(!is_copy(storage()));
@@ -232,8 +232,8 @@ fn a_backup_by_the_servers_own_programs_is_a_store() {
     let Some(server) = Server::shared() else {
         return;
     };
-    assert!(!is_copy(crate::in_schema(&server, "saved")));
-    let store = open(crate::in_schema(&server, "saved"));
+    assert!(!is_copy(super::in_schema(&server, "saved")));
+    let store = open(super::in_schema(&server, "saved"));
     for last in 0..50 {
         append(&store.journal("a"), Expected::At(last), &[last as u8; 3000]).expect("an append");
     }

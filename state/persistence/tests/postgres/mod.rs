@@ -10,7 +10,6 @@
 //! | `readers` | following the events |
 //! | `pooler` | a pooler between |
 //! | `server`, `proxy` | the server, and a way to it that can be cut |
-#![cfg(all(unix, feature = "postgres"))]
 
 mod actors;
 mod copies;

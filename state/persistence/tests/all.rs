@@ -1,0 +1,27 @@
+//! The integration tests of this crate, in one binary.
+
+mod actors;
+mod backup;
+mod backup_files;
+mod common;
+mod conformance;
+mod crashes;
+mod files;
+mod follow;
+mod follow_projection;
+mod formats;
+mod formats_of_parts;
+#[cfg(target_os = "linux")]
+mod full_disk;
+#[cfg(unix)]
+mod kill;
+#[cfg(unix)]
+mod kill_timers;
+mod old_files;
+mod outbox;
+#[cfg(all(unix, feature = "postgres"))]
+mod postgres;
+mod second_process;
+mod standby;
+mod timers;
+mod tokens;
