@@ -66,6 +66,7 @@ where
 /// # Errors
 ///
 /// If there will be no answer: [`AskError::Dead`]; [`AskError::SelfAsk`]; [`AskError::CrashedWhileHandling`], if that has happened three times.
+/// A request that the actor rejects, for example as [too large](AskError::TooLarge), is not repeated.
 pub async fn insist<T, A>(ask: impl Fn() -> A) -> Result<T, AskError>
 where
     A: IntoFuture<Output = Result<T, AskError>>,
@@ -79,6 +80,9 @@ where
         crashes += u32::from(matches!(answer, Err(AskError::CrashedWhileHandling)));
         match answer {
             Ok(_) | Err(AskError::Dead | AskError::SelfAsk) => return answer,
+            Err(AskError::TooLarge { .. } | AskError::TooMany { .. } | AskError::NotEncoded) => {
+                return answer;
+            }
             Err(_) if crashes == CRASHES_MAX => return answer,
             Err(_) => {}
         }

@@ -369,6 +369,18 @@ pub(crate) fn context_from_wire(wire: &WireContext<'_>, now: Instant) -> Message
     context
 }
 
+// An earlier release closes the link when it receives an unknown `NoAnswer`. So a rejection travels
+// as `NoAnswer::TooLarge`, with a tag in the upper half of the size and its limit in the lower
+// half. No real reply has such a size, and an earlier release reports `AskError::NoReply`.
+const REJECTED_TOO_LARGE: u64 = 0xffff_0001;
+const REJECTED_TOO_MANY: u64 = 0xffff_0002;
+const REJECTED_NOT_ENCODED: u64 = 0xffff_0003;
+
+fn rejection(tag: u64, limit: u32) -> NoAnswer {
+    let bytes = tag << 32 | u64::from(limit);
+    NoAnswer::TooLarge { bytes }
+}
+
 /// What the runtime is told of an answer that will not come.
 pub(crate) fn error_to_wire(error: AskError) -> NoAnswer {
     match error {
@@ -381,6 +393,9 @@ pub(crate) fn error_to_wire(error: AskError) -> NoAnswer {
         AskError::NoReply => NoAnswer::NoReply,
         AskError::SelfAsk => NoAnswer::SelfAsk,
         AskError::Disconnected => NoAnswer::Disconnected,
+        AskError::TooLarge { bytes_max } => rejection(REJECTED_TOO_LARGE, bytes_max),
+        AskError::TooMany { count_max } => rejection(REJECTED_TOO_MANY, count_max),
+        AskError::NotEncoded => rejection(REJECTED_NOT_ENCODED, 0),
         // An error that this version has no number for: that there is no answer is still true.
         _ => NoAnswer::NoReply,
     }
@@ -398,10 +413,15 @@ pub(crate) fn error_from_wire(error: NoAnswer) -> (AskError, Option<RemoteAskErr
         NoAnswer::NoReply => AskError::NoReply,
         NoAnswer::SelfAsk => AskError::SelfAsk,
         NoAnswer::Disconnected => AskError::Disconnected,
-        NoAnswer::TooLarge { bytes } => {
-            let note = RemoteAskError::AnswerTooLarge { bytes };
-            return (AskError::NoReply, Some(note));
-        }
+        NoAnswer::TooLarge { bytes } => match (bytes >> 32, bytes as u32) {
+            (REJECTED_TOO_LARGE, bytes_max) => AskError::TooLarge { bytes_max },
+            (REJECTED_TOO_MANY, count_max) => AskError::TooMany { count_max },
+            (REJECTED_NOT_ENCODED, _) => AskError::NotEncoded,
+            _ => {
+                let note = RemoteAskError::AnswerTooLarge { bytes };
+                return (AskError::NoReply, Some(note));
+            }
+        },
     };
     (plain, None)
 }
@@ -466,5 +486,18 @@ mod tests {
     impl RemoteMessage for Text {
         const NAME: &'static str = "test/text";
         const VERSION: u32 = 1;
+    }
+
+    #[test]
+    fn rejections_cross_a_link_in_a_form_that_releases_decode() {
+        for error in [
+            AskError::TooLarge { bytes_max: 1 << 24 },
+            AskError::TooMany { count_max: 1000 },
+            AskError::NotEncoded,
+        ] {
+            let sent = error_to_wire(error);
+            assert!(matches!(sent, NoAnswer::TooLarge { .. }));
+            assert!(matches!(error_from_wire(sent), (received, None) if received == error));
+        }
     }
 }

@@ -50,6 +50,21 @@ pub enum AskError {
     SelfAsk,
     /// The link to the actor's node was lost. The request may have been handled.
     Disconnected,
+    /// The actor rejected the request because something that it would store exceeds a size limit,
+    /// such as an event or a key. Nothing was stored, and a retry fails in the same way.
+    TooLarge {
+        /// The limit in bytes.
+        bytes_max: u32,
+    },
+    /// The actor rejected the request because it would exceed a limit on a number of items, such
+    /// as durable timers. Nothing was stored.
+    TooMany {
+        /// The limit.
+        count_max: u32,
+    },
+    /// The actor rejected the request because a value that it would store failed to encode.
+    /// Nothing was stored. The actor's node logs the cause.
+    NotEncoded,
 }
 
 impl AskError {
@@ -65,6 +80,8 @@ impl AskError {
             Self::Timeout | Self::CrashedWhileHandling | Self::NoReply | Self::Disconnected => {
                 false
             }
+            // The handler has run, and it would reject the request again.
+            Self::TooLarge { .. } | Self::TooMany { .. } | Self::NotEncoded => false,
         }
     }
 }
@@ -90,6 +107,19 @@ impl fmt::Display for AskError {
             Self::Disconnected => {
                 "the link to the actor's node was lost; the request may have been handled"
             }
+            Self::TooLarge { bytes_max } => {
+                return write!(
+                    f,
+                    "the request exceeds a limit of {bytes_max} bytes; nothing was stored"
+                );
+            }
+            Self::TooMany { count_max } => {
+                return write!(
+                    f,
+                    "the request exceeds a limit of {count_max} items; nothing was stored"
+                );
+            }
+            Self::NotEncoded => "a value of the request failed to encode; nothing was stored",
         })
     }
 }

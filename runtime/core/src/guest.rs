@@ -167,6 +167,16 @@ pub fn current() -> usize {
     scope::current()
 }
 
+/// Rejects the message that is being handled, without failing its handler.
+///
+/// `error` goes to the replies in `remains`, and to those that the handler has dropped during the
+/// current poll.
+#[cold]
+pub fn reject<T>(error: AskError, remains: T) {
+    scope::discarding(error, || drop(remains));
+    scope::settle_unanswered(error);
+}
+
 /// Drops a message that nobody will handle: counts it, and tells its asker. `path` says for whom it was.
 #[cold]
 pub fn discard<M>(

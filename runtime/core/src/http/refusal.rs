@@ -118,6 +118,8 @@ impl From<AskError> for Refusal {
             AskError::Expired | AskError::Timeout => Self::TooLate,
             AskError::Dead | AskError::Disconnected => Self::Gone,
             AskError::CrashedWhileHandling | AskError::NoReply | AskError::SelfAsk => Self::Failed,
+            AskError::TooLarge { .. } | AskError::TooMany { .. } => Self::TooLarge,
+            AskError::NotEncoded => Self::Failed,
         }
     }
 }

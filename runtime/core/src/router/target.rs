@@ -131,7 +131,10 @@ impl Outcome {
             | AskError::Shed
             | AskError::Expired
             | AskError::Dead
-            | AskError::SelfAsk => Self::NotToBlame,
+            | AskError::SelfAsk
+            | AskError::TooLarge { .. }
+            | AskError::TooMany { .. }
+            | AskError::NotEncoded => Self::NotToBlame,
         }
     }
 }
