@@ -1,33 +1,14 @@
 //! `treewarden certs`, as a person calls it.
 
-use std::{
-    fs,
-    path::{Path, PathBuf},
-    process::{Command, Output},
-};
+use std::{fs, path::Path, process::Output};
 
 use treewarden_cluster::{datagram::Key, transport::Credentials};
+use treewarden_test_support::temp_dir;
 
-/// A folder that goes away with it.
-struct Scratch(PathBuf);
-
-impl Scratch {
-    fn new(name: &str) -> Self {
-        let dir =
-            std::env::temp_dir().join(format!("treewarden-certs-{}-{name}", std::process::id()));
-        let _ = fs::remove_dir_all(&dir);
-        Self(dir)
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
-    }
-}
+use crate::common;
 
 fn certs(dir: &Path, args: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_treewarden"))
+    common::command()
         .arg("certs")
         .arg(dir)
         .args(args)
@@ -37,8 +18,8 @@ fn certs(dir: &Path, args: &[&str]) -> Output {
 
 #[test]
 fn it_makes_what_a_cluster_needs_and_adds_nodes_without_touching_what_is_there() {
-    let scratch = Scratch::new("adds");
-    let dir = &scratch.0;
+    let scratch = temp_dir();
+    let dir = &scratch.path().join("certs");
     let made = certs(dir, &["--nodes", "a,b", "--cluster", "prod"]);
     assert!(made.status.success(), "{made:?}");
     let before: Vec<_> = ["ca.pem", "a.pem", "gossip.key"]
@@ -72,10 +53,10 @@ fn it_makes_what_a_cluster_needs_and_adds_nodes_without_touching_what_is_there()
 #[test]
 fn what_is_private_is_readable_by_its_owner_alone() {
     use std::os::unix::fs::PermissionsExt;
-    let scratch = Scratch::new("private");
-    assert!(certs(&scratch.0, &["--nodes", "a"]).status.success());
+    let scratch = temp_dir();
+    assert!(certs(scratch.path(), &["--nodes", "a"]).status.success());
     for file in ["ca-key.pem", "a-key.pem", "gossip.key"] {
-        let mode = fs::metadata(scratch.0.join(file))
+        let mode = fs::metadata(scratch.path().join(file))
             .unwrap()
             .permissions()
             .mode();
@@ -85,8 +66,8 @@ fn what_is_private_is_readable_by_its_owner_alone() {
 
 #[test]
 fn what_makes_no_sense_is_refused_before_anything_is_written() {
-    let scratch = Scratch::new("refused");
-    let dir = &scratch.0;
+    let scratch = temp_dir();
+    let dir = &scratch.path().join("certs");
     for (args, complaint) in [
         (&["--nodes", "a b"][..], "\"a b\""),
         (&["--nodes", "a,"], "\"\""),
@@ -116,8 +97,8 @@ fn what_makes_no_sense_is_refused_before_anything_is_written() {
 
 #[test]
 fn certificates_that_do_not_fit_are_refused_with_the_file_that_is_wrong() {
-    let scratch = Scratch::new("mixed");
-    let dir = &scratch.0;
+    let scratch = temp_dir();
+    let dir = &scratch.path().join("certs");
     assert!(certs(dir, &["--nodes", "a,b"]).status.success());
     let missing = Credentials::from_dir(dir, "c").unwrap_err();
     assert!(missing.to_string().contains("c.pem"), "{missing}");
@@ -136,10 +117,10 @@ fn certificates_that_do_not_fit_are_refused_with_the_file_that_is_wrong() {
         &dir.join("ca-key.pem"),
     );
     assert!(authority.is_err(), "the authority is no node");
-    let elsewhere = Scratch::new("elsewhere");
-    assert!(certs(&elsewhere.0, &["--nodes", "a"]).status.success());
+    let elsewhere = temp_dir();
+    assert!(certs(elsewhere.path(), &["--nodes", "a"]).status.success());
     let foreign = Credentials::from_files(
-        &elsewhere.0.join("ca.pem"),
+        &elsewhere.path().join("ca.pem"),
         &dir.join("a.pem"),
         &dir.join("a-key.pem"),
     );
@@ -149,8 +130,8 @@ fn certificates_that_do_not_fit_are_refused_with_the_file_that_is_wrong() {
 
 #[test]
 fn what_was_not_finished_is_made_anew() {
-    let scratch = Scratch::new("unfinished");
-    let dir = &scratch.0;
+    let scratch = temp_dir();
+    let dir = &scratch.path().join("certs");
     assert!(certs(dir, &["--nodes", "a,b"]).status.success());
     // As it is after a crash or on a full disk: the key was written, and the certificate was not.
     fs::remove_file(dir.join("b.pem")).unwrap();
@@ -164,7 +145,7 @@ fn what_was_not_finished_is_made_anew() {
 #[test]
 fn output_that_cannot_be_written_is_a_failure_that_says_so() {
     let full = fs::File::options().write(true).open("/dev/full").unwrap();
-    let told = Command::new(env!("CARGO_BIN_EXE_treewarden"))
+    let told = common::command()
         .arg("--help")
         .stdout(full)
         .output()
@@ -176,8 +157,8 @@ fn output_that_cannot_be_written_is_a_failure_that_says_so() {
 
 #[test]
 fn a_folder_that_an_editor_has_saved_is_added_to_as_before() {
-    let scratch = Scratch::new("saved");
-    let dir = &scratch.0;
+    let scratch = temp_dir();
+    let dir = &scratch.path().join("certs");
     assert!(
         certs(dir, &["--nodes", "a", "--cluster", "prod"])
             .status
@@ -203,13 +184,13 @@ fn a_folder_that_an_editor_has_saved_is_added_to_as_before() {
 
 #[test]
 fn an_authority_that_cannot_sign_for_the_cluster_is_refused_with_its_file_and_exit_code_two() {
-    let (scratch, other) = (Scratch::new("signs"), Scratch::new("signs-other"));
-    let dir = &scratch.0;
-    for dir in [dir, &other.0] {
+    let (scratch, other) = (temp_dir(), temp_dir());
+    let dir = &scratch.path().join("certs");
+    for dir in [dir, other.path()] {
         assert!(certs(dir, &["--nodes", "a"]).status.success());
     }
     let key = fs::read_to_string(dir.join("ca-key.pem")).unwrap();
-    let foreign = fs::read_to_string(other.0.join("ca-key.pem")).unwrap();
+    let foreign = fs::read_to_string(other.path().join("ca-key.pem")).unwrap();
     for (text, complaint) in [
         (foreign, "ca-key.pem does not belong to ca.pem"),
         (

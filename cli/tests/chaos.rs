@@ -3,9 +3,7 @@
 use std::{
     fs,
     io::{BufRead, BufReader},
-    path::PathBuf,
-    process::{Child, Command, Output, Stdio},
-    thread,
+    process::{Child, Command, Stdio},
     time::Duration,
 };
 
@@ -14,8 +12,11 @@ use treewarden_chaos::{Chaos, Settings};
 use treewarden_operate::Operate;
 use treewarden_runtime::{Actor, Context, Failure, Reply, System};
 use treewarden_supervisor::Supervisor;
+use treewarden_test_support::{TempDir, temp_dir, this_test, until_blocking as until};
 
-/// Says to this program that it is a node, and not a test.
+use crate::common::{self, path_in, said};
+
+/// Makes a test process run a node instead of its test.
 const IS_NODE: &str = "TREEWARDEN_TEST_NODE";
 
 struct Worker;
@@ -30,12 +31,8 @@ impl Actor for Worker {
     }
 }
 
-/// The process of a node, with three workers that are asked all the time. It ends with its standard input.
-#[test]
-fn a_node_for_the_other_tests() {
-    if std::env::var_os(IS_NODE).is_none() {
-        return;
-    }
+/// Runs a node with three busy workers until the standard input is closed.
+fn run_node() -> ! {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
         .enable_all()
@@ -81,10 +78,14 @@ impl Drop for Process {
     }
 }
 
-/// Starts the process of a node, and returns it with the address of its page.
+/// Starts a node in a copy of this test's process, and returns it with its dashboard address.
+///
+/// Call it first: the copy runs the test up to this call.
 fn node() -> (Process, String) {
-    let mut node = Command::new(std::env::current_exe().expect("it is known"))
-        .args(["a_node_for_the_other_tests", "--exact", "--nocapture"])
+    if std::env::var_os(IS_NODE).is_some() {
+        run_node();
+    }
+    let mut node = this_test()
         .env(IS_NODE, "1")
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
@@ -104,57 +105,20 @@ fn metric(addr: &str, name: &str) -> f64 {
     value.unwrap_or_else(|| panic!("no {name} in {text}"))
 }
 
-fn until(what: &str, mut holds: impl FnMut() -> bool) {
-    for _ in 0..1200 {
-        if holds() {
-            return;
-        }
-        thread::sleep(Duration::from_millis(100));
-    }
-    panic!("it does not come to this in time: {what}");
+fn write(directory: &TempDir, name: &str, text: &str) -> String {
+    let path = path_in(directory, name);
+    fs::write(&path, text).expect("there is room");
+    path
 }
 
 fn command(arguments: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_treewarden"));
+    let mut command = common::command();
     command.arg("chaos").args(arguments);
     command
 }
 
-fn said(output: &Output) -> (String, Option<i32>) {
-    let (out, error) = (&output.stdout, &output.stderr);
-    let text = [out, error].map(|bytes| String::from_utf8_lossy(bytes).into_owned());
-    (text.concat(), output.status.code())
-}
-
 fn run(arguments: &[&str]) -> (String, Option<i32>) {
     said(&command(arguments).output().expect("it starts"))
-}
-
-/// A folder that is gone with its test.
-struct Scratch(PathBuf);
-
-impl Scratch {
-    fn new(name: &str) -> Self {
-        let name = format!("treewarden-chaos-{name}-{}", std::process::id());
-        let path = std::env::temp_dir().join(name);
-        fs::create_dir_all(&path).expect("there is room");
-        Self(path)
-    }
-
-    fn file(&self, name: &str, text: &str) -> String {
-        fs::write(self.0.join(name), text).expect("there is room");
-        self.path(name)
-    }
-
-    fn path(&self, name: &str) -> String {
-        self.0.join(name).display().to_string()
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
-    }
 }
 
 const STEADY: &str = r#"
@@ -170,13 +134,13 @@ grace = "1m"
 
 #[test]
 fn an_experiment_that_is_killed_in_the_middle_leaves_no_fault_behind_on_any_node() {
-    let scratch = Scratch::new("killed");
     let nodes = [node(), node()];
+    let scratch = temp_dir();
     let [a, b] = [&nodes[0].1, &nodes[1].1];
     let file = format!(
         "{STEADY}\n[nodes]\na = {a:?}\nb = {b:?}\n\n[[fault]]\nkind = \"hang\"\npath = \"/app/*\"\nfor = \"5m\"\non = \"all\"\n"
     );
-    let file = scratch.file("hang.toml", &file);
+    let file = write(&scratch, "hang.toml", &file);
     let experiment = command(&["run", &file]).stdout(Stdio::null()).spawn();
     let mut experiment = Process(experiment.expect("it starts"));
     let active = |addr: &str| metric(addr, "treewarden_faults_active{fault=\"hang\"}");
@@ -192,12 +156,12 @@ fn an_experiment_that_is_killed_in_the_middle_leaves_no_fault_behind_on_any_node
 
 #[test]
 fn an_experiment_is_planned_run_and_reported() {
-    let scratch = Scratch::new("run");
     let (_node, page) = node();
+    let scratch = temp_dir();
     let file = format!(
         "name = \"a worker crashes\"\n{STEADY}\n[[fault]]\nkind = \"crash\"\npath = \"/app/*\"\n\n[expect]\nevents = [\"child.exited\"]\n"
     );
-    let file = scratch.file("crash.toml", &file);
+    let file = write(&scratch, "crash.toml", &file);
     let (plan, code) = run(&["plan", &file, "--at", &page]);
     assert!(plan.contains("crashes /app/") && code == Some(0), "{plan}");
     assert_eq!(
@@ -205,7 +169,10 @@ fn an_experiment_is_planned_run_and_reported() {
         0.0
     );
 
-    let (markdown, json) = (scratch.path("report.md"), scratch.path("report.json"));
+    let (markdown, json) = (
+        path_in(&scratch, "report.md"),
+        path_in(&scratch, "report.json"),
+    );
     let reports = ["--report", &markdown, "--report", &json];
     let arguments = [&["run", &file, "--at", &page, "--by", "eve"][..], &reports].concat();
     let (text, code) = run(&arguments);
@@ -229,19 +196,20 @@ fn an_experiment_is_planned_run_and_reported() {
 
 #[test]
 fn what_nobody_feels_is_inconclusive_and_what_makes_no_sense_is_refused_before_anything_breaks() {
-    let scratch = Scratch::new("refused");
     let (_node, page) = node();
+    let scratch = temp_dir();
     let unfelt = format!(
         "{STEADY}\n[[fault]]\nkind = \"fail\"\npath = \"/app/*\"\nlabel = \"nobody sends this\"\nfor = \"1s\"\n\n[expect]\nwell_again_within = \"1s\"\n"
     );
-    let unfelt = scratch.file("unfelt.toml", &unfelt);
+    let unfelt = write(&scratch, "unfelt.toml", &unfelt);
     let (text, code) = run(&["run", &unfelt, "--at", &page]);
     assert!(
         text.contains("inconclusive: all stayed well, but nobody felt") && code == Some(1),
         "{text}"
     );
 
-    let wrong = scratch.file(
+    let wrong = write(
+        &scratch,
         "wrong.toml",
         "[[steady]]\nmeasure = \"ready\"\nequals = \"yes\"\n",
     );
@@ -278,14 +246,14 @@ fn state(process: &Process) -> String {
 #[test]
 fn a_paused_process_stands_still_and_goes_on_by_itself() {
     let (node, page) = node();
-    let start = ["act", "faults", "start", "pause for=10s last=true"];
-    let started = Command::new(env!("CARGO_BIN_EXE_treewarden"))
+    let start = ["act", "faults", "start", "pause for=5s last=true"];
+    let started = common::command()
         .args(start)
         .args(["--yes", "--at", &page])
         .output();
     let (text, code) = said(&started.expect("it starts"));
     assert!(
-        text.contains("stands still for 10 s") && code == Some(0),
+        text.contains("stands still for 5 s") && code == Some(0),
         "{text}"
     );
     until("it stands still", || state(&node) == "T");
@@ -296,11 +264,11 @@ fn a_paused_process_stands_still_and_goes_on_by_itself() {
 
 #[test]
 fn the_monkey_runs_an_experiment_while_people_are_at_work() {
-    let scratch = Scratch::new("monkey");
     let (_node, page) = node();
+    let scratch = temp_dir();
     let file =
         format!("name = \"a crash\"\n{STEADY}\n[[fault]]\nkind = \"crash\"\npath = \"/app/*\"\n");
-    let file = scratch.file("crash.toml", &file);
+    let file = write(&scratch, "crash.toml", &file);
     let monkey = [
         "monkey", &file, "--at", &page, "--every", "1s", "--times", "2",
     ];

@@ -4,6 +4,9 @@ use std::io::{BufRead, BufReader};
 use std::process::{Child, ChildStdout, Command, Stdio};
 
 use serde_json::Value;
+use treewarden_test_support::temp_dir;
+
+use crate::common;
 
 /// A member that is killed when a test ends early.
 struct Member {
@@ -13,7 +16,7 @@ struct Member {
 
 impl Member {
     fn start(node: &str, join: &str) -> Self {
-        let mut child = Command::new(env!("CARGO_BIN_EXE_treewarden"))
+        let mut child = common::command()
             .args([
                 "member",
                 "--plaintext",
@@ -93,7 +96,7 @@ fn what_makes_no_sense_is_refused_with_exit_code_two() {
         &["--node=a", "--bind=0.0.0.0:0", "--plaintext"],
         &["--node=a", "--bind=127.0.0.1:0", "--key=/dev/null"],
     ] {
-        let output = Command::new(env!("CARGO_BIN_EXE_treewarden"))
+        let output = common::command()
             .arg("member")
             .args(arguments)
             .output()
@@ -104,14 +107,14 @@ fn what_makes_no_sense_is_refused_with_exit_code_two() {
 
 #[test]
 fn a_member_is_what_a_file_says_and_a_bad_file_is_refused_with_exit_code_two() {
-    let dir = std::env::temp_dir().join(format!("treewarden-member-{}", std::process::id()));
-    std::fs::create_dir_all(&dir).unwrap();
+    let scratch = temp_dir();
+    let dir = scratch.path();
     let (file, key) = (dir.join("node.toml"), dir.join("gossip.key"));
     std::fs::write(&key, "ab".repeat(32)).unwrap();
     let config = "cluster = \"prod\"\nnode = \"filed\"\npreset = \"local\"\n";
     let member = |text: String, more: &[&str]| {
         std::fs::write(&file, text).unwrap();
-        let mut command = Command::new(env!("CARGO_BIN_EXE_treewarden"));
+        let mut command = common::command();
         command.args(["member", "--config"]).arg(&file).args(more);
         command
     };
@@ -151,15 +154,14 @@ fn a_member_is_what_a_file_says_and_a_bad_file_is_refused_with_exit_code_two() {
     let lines = BufReader::new(child.stdout.take().expect("piped")).lines();
     let mut member = Member { child, lines };
     assert_eq!(member.event("started")["node"], "filed");
-    std::fs::remove_dir_all(&dir).unwrap();
 }
 
 #[test]
 fn a_seed_that_is_none_is_told_with_its_file_and_line() {
-    let name = format!("treewarden-member-seeds-{}", std::process::id());
-    let seeds = std::env::temp_dir().join(name);
+    let scratch = temp_dir();
+    let seeds = scratch.path().join("seeds");
     std::fs::write(&seeds, "# rack 1\n127.0.0.1\n").unwrap();
-    let mut child = Command::new(env!("CARGO_BIN_EXE_treewarden"))
+    let mut child = common::command()
         .args(["member", "--plaintext", "--bind=127.0.0.1:0", "--node=a"])
         .arg(format!("--seed=file:{}", seeds.display()))
         .stdout(Stdio::null())
@@ -172,6 +174,5 @@ fn a_seed_that_is_none_is_told_with_its_file_and_line() {
         .find(|line| line.contains("line 2") && line.contains("\"127.0.0.1\""));
     child.kill().unwrap();
     child.wait().unwrap();
-    std::fs::remove_file(&seeds).unwrap();
     assert!(told.is_some());
 }

@@ -1,41 +1,23 @@
 //! `treewarden new`, as a person calls it.
 
-use std::{
-    env, fs,
-    path::{Path, PathBuf},
-    process::{Command, Output},
-};
+use std::{fs, path::Path, process::Output};
 
-/// A folder that goes away with it.
-struct Scratch(PathBuf);
+use treewarden_test_support::temp_dir;
 
-impl Scratch {
-    fn new(name: &str) -> Self {
-        let dir = env::temp_dir().join(format!("treewarden-new-{}-{name}", std::process::id()));
-        let _ = fs::remove_dir_all(&dir);
-        fs::create_dir_all(&dir).unwrap();
-        Self(dir)
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
-    }
-}
+use crate::common;
 
 fn new(dir: &Path, args: &[&str]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_treewarden"));
+    let mut command = common::command();
     command.arg("new").args(args).current_dir(dir);
     command.output().unwrap()
 }
 
 #[test]
 fn a_new_service_comes_from_the_repository_and_has_no_word_of_the_template_left() {
-    let scratch = Scratch::new("repository");
-    let written = new(&scratch.0, &["my-shop", "--rev", "v1"]);
+    let scratch = temp_dir();
+    let written = new(scratch.path(), &["my-shop", "--rev", "v1"]);
     assert!(written.status.success(), "{written:?}");
-    let shop = scratch.0.join("my-shop");
+    let shop = scratch.path().join("my-shop");
     let manifest = fs::read_to_string(shop.join("Cargo.toml")).unwrap();
     let line =
         "treewarden = { git = \"https://github.com/treewarden/treewarden\", rev = \"v1\", features";
@@ -62,10 +44,10 @@ fn a_new_service_comes_from_the_repository_and_has_no_word_of_the_template_left(
 
 #[test]
 fn what_is_there_stays_and_what_makes_no_sense_is_refused() {
-    let scratch = Scratch::new("refused");
-    fs::create_dir(scratch.0.join("full")).unwrap();
-    fs::write(scratch.0.join("full/notes"), "mine").unwrap();
-    fs::create_dir(scratch.0.join("empty")).unwrap();
+    let scratch = temp_dir();
+    fs::create_dir(scratch.path().join("full")).unwrap();
+    fs::write(scratch.path().join("full/notes"), "mine").unwrap();
+    fs::create_dir(scratch.path().join("empty")).unwrap();
     for (args, expected) in [
         (&["full"][..], "exists already"),
         (&["empty"], "exists already"),
@@ -90,32 +72,35 @@ fn what_is_there_stays_and_what_makes_no_sense_is_refused() {
         ),
         (&[], "new needs a folder"),
     ] {
-        let refused = new(&scratch.0, args);
+        let refused = new(scratch.path(), args);
         let errors = String::from_utf8_lossy(&refused.stderr);
         assert_eq!(refused.status.code(), Some(2), "{args:?}: {errors}");
         assert!(errors.contains(expected), "{args:?}: {errors}");
     }
-    let left = fs::read_dir(&scratch.0).unwrap().count();
+    let left = fs::read_dir(scratch.path()).unwrap().count();
     assert_eq!(left, 2, "nothing was written");
-    assert_eq!(fs::read(scratch.0.join("full/notes")).unwrap(), b"mine");
+    assert_eq!(
+        fs::read(scratch.path().join("full/notes")).unwrap(),
+        b"mine"
+    );
 }
 
 #[test]
 fn a_service_that_cannot_be_written_leaves_nothing_behind() {
-    let scratch = Scratch::new("failed");
-    fs::write(scratch.0.join("file"), "mine").unwrap();
-    let failed = new(&scratch.0, &["file/shop"]);
+    let scratch = temp_dir();
+    fs::write(scratch.path().join("file"), "mine").unwrap();
+    let failed = new(scratch.path(), &["file/shop"]);
     let errors = String::from_utf8_lossy(&failed.stderr);
     assert_eq!(failed.status.code(), Some(1), "{errors}");
     assert!(errors.contains("cannot write"), "{errors}");
-    assert_eq!(fs::read_dir(&scratch.0).unwrap().count(), 1);
+    assert_eq!(fs::read_dir(scratch.path()).unwrap().count(), 1);
 }
 
 #[test]
 fn a_service_in_the_folder_of_a_workspace_is_built_by_itself() {
-    let scratch = Scratch::new("workspace");
-    fs::write(scratch.0.join("Cargo.toml"), "[workspace]\n").unwrap();
-    assert!(new(&scratch.0, &["shop"]).status.success());
-    let manifest = fs::read_to_string(scratch.0.join("shop/Cargo.toml")).unwrap();
+    let scratch = temp_dir();
+    fs::write(scratch.path().join("Cargo.toml"), "[workspace]\n").unwrap();
+    assert!(new(scratch.path(), &["shop"]).status.success());
+    let manifest = fs::read_to_string(scratch.path().join("shop/Cargo.toml")).unwrap();
     assert!(manifest.ends_with("\n[workspace]\n"), "{manifest}");
 }

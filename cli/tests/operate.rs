@@ -4,7 +4,7 @@ use std::{
     io::Write,
     net::SocketAddr,
     path::PathBuf,
-    process::{Command, Output, Stdio},
+    process::{Output, Stdio},
     time::Duration,
 };
 
@@ -20,9 +20,12 @@ use treewarden_operate::{Listen, Operate};
 use treewarden_persistence::{Expected, NewEvent, Store, backup, storage::Files};
 use treewarden_runtime::{Action, ActionOrder, Failure, System};
 use treewarden_supervisor::{Child, Shutdown, Supervisor, Tree};
+use treewarden_test_support::{temp_dir, until_async};
+
+use crate::common::{self, said};
 
 fn treewarden(arguments: &[&str], answer: &str) -> Output {
-    let mut child = Command::new(env!("CARGO_BIN_EXE_treewarden"))
+    let mut child = common::command()
         .args(arguments)
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
@@ -34,13 +37,6 @@ fn treewarden(arguments: &[&str], answer: &str) -> Output {
     let _ = stdin.write_all(answer.as_bytes());
     drop(stdin);
     child.wait_with_output().expect("it ends")
-}
-
-/// What it wrote, and its exit code.
-fn said(output: &Output) -> (String, Option<i32>) {
-    let (out, error) = (&output.stdout, &output.stderr);
-    let text = [out, error].map(|bytes| String::from_utf8_lossy(bytes).into_owned());
-    (text.concat(), output.status.code())
 }
 
 async fn service() -> (Tree, String) {
@@ -134,8 +130,8 @@ async fn weak_places_are_told_with_an_exit_code_until_they_are_accepted_or_mende
     );
     assert_eq!(code, Some(1));
 
-    let folder = Folder::new("accepted");
-    let file = folder.0.join("accepted.toml");
+    let folder = temp_dir();
+    let file = folder.path().join("accepted.toml");
     let accept = async |text: &[u8]| {
         std::fs::write(&file, text).expect("it can be written");
         let file = file.display().to_string();
@@ -173,9 +169,12 @@ async fn weak_places_are_told_with_an_exit_code_until_they_are_accepted_or_mende
 
 #[tokio::test]
 async fn a_page_on_another_machine_is_asked_over_tls_and_acts_for_who_has_the_token() {
-    let folder = Folder::new("tls");
+    let folder = temp_dir();
     let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).expect("it signs");
-    let (certificate, key) = (folder.0.join("page.pem"), folder.0.join("page-key.pem"));
+    let (certificate, key) = (
+        folder.path().join("page.pem"),
+        folder.path().join("page-key.pem"),
+    );
     std::fs::write(&certificate, made.cert.pem()).expect("there is room");
     std::fs::write(&key, made.signing_key.serialize_pem()).expect("there is room");
     let anywhere = SocketAddr::from(([127, 0, 0, 1], 0));
@@ -191,8 +190,8 @@ async fn a_page_on_another_machine_is_asked_over_tls_and_acts_for_who_has_the_to
     let _tree = app.start(&system).await.expect("it starts");
     let page = format!("https://localhost:{}", page.expect("there is one").port());
     let ask = async |arguments: &[&str], authority: Option<&PathBuf>| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_treewarden"));
-        command.args(arguments).env_remove("TREEWARDEN_CA");
+        let mut command = common::command();
+        command.args(arguments);
         command.env("TREEWARDEN_TOKEN", "0123456789abcdef\n");
         command.envs(authority.map(|file| ("TREEWARDEN_CA", file)));
         let output = tokio::task::spawn_blocking(move || command.output()).await;
@@ -230,8 +229,8 @@ async fn a_manifest_is_compared_with_what_the_service_needs() {
     let patient = Child::future("patient", || async { std::future::pending::<()>().await });
     let patient = patient.shutdown(Shutdown::Timeout(Duration::from_secs(40)));
     tree.start_child(patient).await.expect("it starts");
-    let folder = Folder::new("manifest");
-    let file = folder.0.join("shop.yaml").display().to_string();
+    let folder = temp_dir();
+    let file = folder.path().join("shop.yaml").display().to_string();
     let sample = concat!(
         env!("CARGO_MANIFEST_DIR"),
         "/../ops/operate/deploy/kubernetes.yaml"
@@ -266,8 +265,8 @@ async fn a_manifest_is_compared_with_what_the_service_needs() {
 #[tokio::test]
 async fn a_backup_is_made_and_restored_when_the_audit_asks_for_it() {
     let (tree, page) = sound().await;
-    let folder = Folder::new("backup");
-    let at = |name: &str| folder.0.join(name).display().to_string();
+    let folder = temp_dir();
+    let at = |name: &str| folder.path().join(name).display().to_string();
     let (data, backups, newest) = (at("data"), at("backups"), at("backups/week-51"));
     let store = Store::open(Files::at(&data)).await.expect("it is new");
     let event = NewEvent::new("ordered", 1, b"tea");
@@ -291,9 +290,9 @@ async fn a_backup_is_made_and_restored_when_the_audit_asks_for_it() {
 #[tokio::test]
 async fn a_certificate_that_ends_soon_is_made_anew_and_the_node_restarted() {
     let (tree, page) = sound().await;
-    let folder = Folder::new("certificate");
-    let certs = folder.0.join("certs").display().to_string();
-    let file = folder.0.join("node.toml");
+    let folder = temp_dir();
+    let certs = folder.path().join("certs").display().to_string();
+    let file = folder.path().join("node.toml");
     std::fs::write(&file, "cluster = 'prod'\nnode = 'a'\nlisten = '127.0.0.1:0'\nkey_file = 'certs/gossip.key'\ncerts = 'certs'\n")
         .expect("it can be written");
     let issue = async |days: &str| {
@@ -317,7 +316,7 @@ async fn a_certificate_that_ends_soon_is_made_anew_and_the_node_restarted() {
     let node = start().await;
     expect(&page, Some("CertificateEnds")).await;
     for name in ["a.pem", "a-key.pem"] {
-        std::fs::remove_file(folder.0.join("certs").join(name)).expect("it is there");
+        std::fs::remove_file(folder.path().join("certs").join(name)).expect("it is there");
     }
     issue("365").await;
     node.shutdown().await;
@@ -329,8 +328,8 @@ async fn a_certificate_that_ends_soon_is_made_anew_and_the_node_restarted() {
 #[tokio::test]
 async fn certificates_that_end_together_are_renewed_on_days_of_their_own() {
     let (tree, page) = sound().await;
-    let folder = Folder::new("together");
-    let certs = folder.0.join("certs");
+    let folder = temp_dir();
+    let certs = folder.path().join("certs");
     let place = certs.display().to_string();
     let issue = ["certs", &place, "--nodes=a,b", "--cluster=prod"];
     let (text, code) = run(&issue, "").await;
@@ -369,13 +368,8 @@ async fn certificates_that_end_together_are_renewed_on_days_of_their_own() {
             let mut setups = tree.system().read_setups().into_iter();
             setups.any(|it| &*it.path == "member/b" && it.moment("certificate_ends").is_some())
         };
-        for _ in 0..6000 {
-            if knows_b() && found().await == expected {
-                return;
-            }
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-        panic!("{:?} is found, and not {expected:?}", found().await);
+        let is_found = async || knows_b() && found().await == expected;
+        until_async(&format!("the findings {expected:?}"), is_found).await;
     };
     let a = start(tree.system(), "a", &[]).await;
     let b = start(&System::new("shop"), "b", &[&a]).await;
@@ -393,9 +387,9 @@ async fn certificates_that_end_together_are_renewed_on_days_of_their_own() {
 async fn a_game_day_is_held_when_the_audit_asks_for_it() {
     let (tree, page) = sound().await;
     Chaos::attach(tree.system(), Settings::on());
-    let folder = Folder::new("game-day");
-    let at = |name: &str| folder.0.join(name).display().to_string();
-    experiment::show_reports(tree.system(), &folder.0);
+    let folder = temp_dir();
+    let at = |name: &str| folder.path().join(name).display().to_string();
+    experiment::show_reports(tree.system(), folder.path());
     expect(&page, Some("NoGameDay")).await;
     let day = r#"
 before = "100ms"
@@ -424,31 +418,13 @@ story = "No letter has arrived since this morning."
     expect(&page, None).await;
 }
 
-struct Folder(PathBuf);
-
-impl Folder {
-    fn new(name: &str) -> Self {
-        let name = format!("treewarden-{name}-{}", std::process::id());
-        let folder = Self(std::env::temp_dir().join(name));
-        std::fs::create_dir_all(&folder.0).expect("there is room");
-        folder
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
-    }
-}
-
 #[test]
 fn a_file_is_checked_as_a_start_would_read_it() {
-    let folder = std::env::temp_dir().join(format!("treewarden-check-{}", std::process::id()));
-    let folder = Folder(folder);
-    let certs = folder.0.join("certs").display().to_string();
+    let folder = temp_dir();
+    let certs = folder.path().join("certs").display().to_string();
     let made = treewarden(&["certs", &certs, "--nodes=a", "--cluster=prod"], "");
     assert!(made.status.success(), "{made:?}");
-    let file = folder.0.join("node.toml");
+    let file = folder.path().join("node.toml");
     let check = |text: &[u8]| {
         std::fs::write(&file, text).expect("it can be written");
         said(&treewarden(&["check", &file.display().to_string()], ""))

@@ -2,37 +2,14 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use serde_json::Value;
 use treewarden_persistence::storage::{DurableEnd, Epoch, FileName, Files, Storage};
 use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions};
+use treewarden_test_support::temp_dir;
 
-/// A directory that is removed with this value.
-struct Directory(PathBuf);
-
-impl Directory {
-    fn new() -> Self {
-        static NUMBER: AtomicU64 = AtomicU64::new(0);
-        let number = NUMBER.fetch_add(1, Ordering::Relaxed);
-        let name = format!("treewarden-store-{}-{number}", std::process::id());
-        let directory = std::env::temp_dir().join(name);
-        fs::create_dir_all(&directory).unwrap();
-        Self(directory)
-    }
-
-    fn join(&self, name: &str) -> String {
-        self.0.join(name).to_str().unwrap().to_owned()
-    }
-}
-
-impl Drop for Directory {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
-    }
-}
+use crate::common::{self, path_in};
 
 struct Said {
     code: i32,
@@ -47,11 +24,7 @@ impl Said {
 }
 
 fn store(args: &[&str]) -> Said {
-    let command = Command::new(env!("CARGO_BIN_EXE_treewarden"))
-        .arg("store")
-        .args(args)
-        .output()
-        .unwrap();
+    let command = common::command().arg("store").args(args).output().unwrap();
     Said {
         code: command.status.code().unwrap(),
         out: String::from_utf8(command.stdout).unwrap(),
@@ -83,8 +56,8 @@ fn files(directory: &str) -> Vec<(PathBuf, Vec<u8>)> {
 
 #[test]
 fn a_store_is_backed_up_restored_and_drilled_while_a_process_writes_it() {
-    let directory = Directory::new();
-    let (data, backup) = (directory.join("data"), directory.join("backup"));
+    let directory = temp_dir();
+    let (data, backup) = (path_in(&directory, "data"), path_in(&directory, "backup"));
     let live = open(&data);
     for _ in 0..30 {
         append(&live, "cart-7", &[b'x'; 5000]);
@@ -103,7 +76,7 @@ fn a_store_is_backed_up_restored_and_drilled_while_a_process_writes_it() {
         "--live",
         &data,
         "--scratch",
-        &directory.join("scratch"),
+        &path_in(&directory, "scratch"),
     ]);
     assert_eq!(said.code, 0, "{}", said.error);
     assert!(
@@ -116,9 +89,9 @@ fn a_store_is_backed_up_restored_and_drilled_while_a_process_writes_it() {
         "{}",
         said.out
     );
-    assert!(!Path::new(&directory.join("scratch")).exists());
+    assert!(!Path::new(&path_in(&directory, "scratch")).exists());
 
-    let restored = directory.join("restored");
+    let restored = path_in(&directory, "restored");
     let said = store(&["restore", &backup, &restored, "--to", &before.to_string()]);
     assert_eq!(said.code, 0, "{}", said.error);
     assert_eq!(open(&restored).journal("cart-7").last_sequence(), 30);
@@ -140,8 +113,8 @@ fn a_store_is_backed_up_restored_and_drilled_while_a_process_writes_it() {
 
 #[test]
 fn a_dump_has_the_wanted_events_and_text_of_users_stays_text() {
-    let directory = Directory::new();
-    let data = directory.join("data");
+    let directory = temp_dir();
+    let data = path_in(&directory, "data");
     let live = open(&data);
     for payload in [&b"apples"[..], b"\x1b[2J", b"\xff\x00", "Käse".as_bytes()] {
         append(&live, "cart\u{1b}7", payload);
@@ -180,8 +153,8 @@ fn a_dump_has_the_wanted_events_and_text_of_users_stays_text() {
 
 #[test]
 fn damage_is_named_and_what_is_whole_is_read_out() {
-    let directory = Directory::new();
-    let (data, backup) = (directory.join("data"), directory.join("backup"));
+    let directory = temp_dir();
+    let (data, backup) = (path_in(&directory, "data"), path_in(&directory, "backup"));
     let live = open(&data);
     for _ in 0..12 {
         append(&live, "large", &[b'x'; 8000]);
@@ -221,18 +194,23 @@ fn damage_is_named_and_what_is_whole_is_read_out() {
         said.out
     );
     assert!(said.out.ends_with("\nsmall 1 added v1 whole\n"));
-    let said = store(&["drill", &backup, "--scratch", &directory.join("scratch")]);
+    let said = store(&[
+        "drill",
+        &backup,
+        "--scratch",
+        &path_in(&directory, "scratch"),
+    ]);
     assert_eq!(said.code, 1);
     assert!(said.error.contains("log-0000000001"), "{}", said.error);
 }
 
 #[test]
 fn what_makes_no_sense_is_refused_with_what_to_do() {
-    let directory = Directory::new();
+    let directory = temp_dir();
     let (data, missing, empty) = (
-        directory.join("data"),
-        directory.join("missing"),
-        directory.join("empty"),
+        path_in(&directory, "data"),
+        path_in(&directory, "missing"),
+        path_in(&directory, "empty"),
     );
     open(&data).close_blocking().unwrap();
     fs::create_dir(&empty).unwrap();
@@ -268,8 +246,8 @@ fn what_makes_no_sense_is_refused_with_what_to_do() {
 
 #[test]
 fn a_store_without_its_newest_file_fails_its_check_and_leaves_its_backup_alone() {
-    let directory = Directory::new();
-    let (data, backup) = (directory.join("data"), directory.join("backup"));
+    let directory = temp_dir();
+    let (data, backup) = (path_in(&directory, "data"), path_in(&directory, "backup"));
     let live = open(&data);
     for _ in 0..12 {
         append(&live, "large", &[b'x'; 8000]);
@@ -303,14 +281,14 @@ fn a_store_without_its_newest_file_fails_its_check_and_leaves_its_backup_alone()
 
 #[test]
 fn the_files_of_one_cluster_node_are_not_reported_as_a_store_or_a_backup() {
-    let directory = Directory::new();
-    let out = directory.join("out");
-    let log = directory.join("volumes/log");
+    let directory = temp_dir();
+    let out = path_in(&directory, "out");
+    let log = path_in(&directory, "volumes/log");
     let live = open(&log);
     append(&live, "volume/00000-00000000000000af", b"raft");
     live.close_blocking().unwrap();
-    let replica = directory.join("volumes/files/00000-00000000000000af");
-    let voter = directory.join("voter/log-00000000000000af");
+    let replica = path_in(&directory, "volumes/files/00000-00000000000000af");
+    let voter = path_in(&directory, "voter/log-00000000000000af");
     for (place, file) in [(&replica, "f-000000000001-0"), (&voter, "raft-0000000001")] {
         let (mut files, file) = (Files::at(place).unreserved(), FileName::new(file).unwrap());
         files.claim(Epoch(0)).unwrap();
@@ -319,7 +297,7 @@ fn the_files_of_one_cluster_node_are_not_reported_as_a_store_or_a_backup() {
         files.sync().unwrap();
         files.record_end(&DurableEnd::new(file, 5)).unwrap();
     }
-    let (volumes, voters) = (directory.join("volumes"), directory.join("voter"));
+    let (volumes, voters) = (path_in(&directory, "volumes"), path_in(&directory, "voter"));
     for place in [&log, &replica, &voter, &volumes, &voters] {
         let complaint = if *place == log {
             "internal Raft log"

@@ -1,26 +1,15 @@
-//! `treewarden store` with a store in PostgreSQL, on a server that this test starts. Without PostgreSQL on the machine it says so, and shows nothing.
+//! `treewarden store` with a store in a real PostgreSQL server.
 #![cfg(unix)]
 
-use treewarden_test_support::postgres as server;
-
-use std::path::PathBuf;
-use std::process::Command;
-
-use server::{PASSWORD, Server};
 use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions};
+use treewarden_test_support::postgres::{PASSWORD, Server};
+use treewarden_test_support::temp_dir;
 
-/// A directory that is removed with this value.
-struct Directory(PathBuf);
-
-impl Drop for Directory {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
-    }
-}
+use crate::common::{self, path_in};
 
 /// Runs the command, and returns its exit code with all that it has printed.
 fn store(args: &[&str]) -> (i32, String) {
-    let ran = Command::new(env!("CARGO_BIN_EXE_treewarden"))
+    let ran = common::command()
         .arg("store")
         .args(args)
         .env("PGPASSWORD", PASSWORD)
@@ -46,9 +35,8 @@ fn a_store_in_postgresql_is_looked_at_backed_up_drilled_and_restored() {
     let Some(server) = Server::shared() else {
         return;
     };
-    let name = format!("treewarden-store-postgres-{}", std::process::id());
-    let directory = Directory(std::env::temp_dir().join(name));
-    let join = |name: &str| directory.0.join(name).display().to_string();
+    let directory = temp_dir();
+    let join = |name: &str| path_in(&directory, name);
     let (backup, scratch, files) = (join("backup"), join("scratch"), join("files"));
     // With a password, which the command takes from its environment.
     let url = server

@@ -1,9 +1,8 @@
 //! `treewarden voters` as a person uses it, beside a process that votes.
 
-use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::path::Path;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::Value;
 use treewarden_cluster::node::{Key, Preset};
@@ -11,24 +10,9 @@ use treewarden_cluster::{Node, NodeConfig};
 use treewarden_consensus::{Consensus, ConsensusConfig};
 use treewarden_runtime::System;
 use treewarden_supervisor::{Supervisor, Tree};
+use treewarden_test_support::{temp_dir, until_some};
 
-struct Scratch(PathBuf);
-
-impl Scratch {
-    fn new(name: &str) -> Self {
-        let name = format!("treewarden-voters-{}-{name}", std::process::id());
-        let dir = std::env::temp_dir().join(name);
-        let _ = std::fs::remove_dir_all(&dir);
-        std::fs::create_dir_all(&dir).unwrap();
-        Self(dir)
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
-    }
-}
+use crate::common;
 
 struct Said {
     code: i32,
@@ -37,11 +21,7 @@ struct Said {
 }
 
 fn voters(args: &[&str]) -> Said {
-    let command = Command::new(env!("CARGO_BIN_EXE_treewarden"))
-        .arg("voters")
-        .args(args)
-        .output()
-        .unwrap();
+    let command = common::command().arg("voters").args(args).output().unwrap();
     Said {
         code: command.status.code().unwrap(),
         out: String::from_utf8(command.stdout).unwrap(),
@@ -89,33 +69,26 @@ impl Part {
     }
 }
 
-/// Nothing here takes long; whoever waits longer waits for ever.
-const SAFETY_NET: Duration = Duration::from_secs(60);
-
-/// Gives a command until it ends like that, and returns what it said.
+/// Repeats a command until it has this exit code and prints `wanted`. Returns its output.
 async fn until(args: &[String], code: i32, wanted: &str) -> String {
-    let begun = Instant::now();
-    loop {
+    until_some(&format!("{args:?} prints {wanted:?}"), async || {
         let said = said(args.to_vec()).await;
         if said.code == code && said.out.contains(wanted) {
-            return said.out;
+            return Some(said.out);
         }
-        assert!(
-            begun.elapsed() < SAFETY_NET,
-            "{args:?}: {}\n{}{}",
-            said.code,
-            said.out,
-            said.error
-        );
+        eprintln!("{}{}", said.out, said.error);
+        // Each attempt starts a process.
         tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+        None
+    })
+    .await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_operator_looks_at_a_voter_and_recovers_its_store_when_it_has_stopped() {
-    let scratch = Scratch::new("looks");
-    let dir = scratch.0.join("consensus");
-    let file = scratch.0.join("node.toml");
+    let scratch = temp_dir();
+    let dir = scratch.path().join("consensus");
+    let file = scratch.path().join("node.toml");
     let settings = "cluster = \"test\"\nnode = \"a\"\n[consensus]\nvoters = [\"a\"]\n";
     std::fs::write(&file, settings).unwrap();
     let with_file = |words: &[&str]| {
@@ -181,8 +154,8 @@ async fn an_operator_looks_at_a_voter_and_recovers_its_store_when_it_has_stopped
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_operator_adds_replaces_and_removes_voters() {
-    let scratch = Scratch::new("changes");
-    let dir = |name: &str| scratch.0.join(name);
+    let scratch = temp_dir();
+    let dir = |name: &str| scratch.path().join(name);
     let at = |place: &str, words: &[&str]| {
         let dir = dir(place).display().to_string();
         let words = words.iter().copied().chain(["--dir", &dir]);
@@ -223,10 +196,13 @@ async fn an_operator_adds_replaces_and_removes_voters() {
 
 #[test]
 fn what_makes_no_sense_is_refused_with_exit_code_two() {
-    let scratch = Scratch::new("nonsense");
-    let file = scratch.0.join("node.toml");
+    let scratch = temp_dir();
+    let file = scratch.path().join("node.toml");
     std::fs::write(&file, "cluster = \"test\"\nnode = \"a\"\n").unwrap();
-    let (dir, file) = (scratch.0.display().to_string(), file.display().to_string());
+    let (dir, file) = (
+        scratch.path().display().to_string(),
+        file.display().to_string(),
+    );
     for (args, complaint) in [
         (&[][..], "say what to do"),
         (&["status"], "say which voter"),

@@ -9,8 +9,9 @@ use treewarden_operate::{
     metrics,
 };
 use treewarden_runtime::{AskError, MessageContext, System};
+use treewarden_test_support::until;
 
-use crate::common::{Service, until};
+use crate::common::Service;
 
 /// Long enough for an answer that comes at all, in a service that has nothing else to do; nothing depends on it where one is expected.
 const SOON: Duration = Duration::from_millis(100);

@@ -7,8 +7,7 @@ use treewarden_cluster::{
     node::{Key, Preset},
 };
 use treewarden_runtime::System;
-
-use crate::common::until;
+use treewarden_test_support::until;
 
 async fn start(name: &str, seeds: &[&Node]) -> (Chaos, Node) {
     let system = System::new(name);

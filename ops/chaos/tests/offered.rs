@@ -1,8 +1,9 @@
 //! What people and experiments do from outside.
 
 use treewarden_runtime::{Action, ActionOrder, System};
+use treewarden_test_support::until;
 
-use crate::common::{Service, until};
+use crate::common::Service;
 
 fn action(system: &System, verb: &str) -> Action {
     let offered = system.actions_at("faults").into_iter();

@@ -73,8 +73,8 @@ mod tests {
         let report = |begun: &str, story: &str, verdict: &str| {
             format!(r#"{{"begun":"{begun}","story":"{story}","verdict":"{verdict}"}}"#)
         };
-        let place = std::env::temp_dir().join(format!("treewarden-kept-{}", std::process::id()));
-        fs::create_dir_all(&place).expect("there is room");
+        let directory = treewarden_test_support::temp_dir();
+        let place = directory.path().to_owned();
         let put = |name: &str, text: String| {
             fs::write(place.join(name), text).expect("there is room");
         };

@@ -93,14 +93,3 @@ impl Service {
         ["a", "b", "c"].map(|id| self.actor(&format!("carts/{id}")).incarnation())
     }
 }
-
-/// Waits until it holds, for a minute and more: other tests run beside this one.
-pub(crate) async fn until(what: &str, mut holds: impl FnMut() -> bool) {
-    for _ in 0..6000 {
-        if holds() {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-    panic!("it does not come to this in time: {what}");
-}
