@@ -1,12 +1,7 @@
 //! What people do to a service, over HTTP and in a browser: what is offered, who may, and what is written down.
 
-mod common;
-#[cfg(feature = "tls")]
-mod tls;
-
 use std::net::SocketAddr;
 
-use common::{Answer, Order, ask, browser::Browser, get, serve, shop, tell, until, worker};
 use serde_json::{Value, json};
 use treewarden_operate::{
     Cursor, Operate,
@@ -14,6 +9,9 @@ use treewarden_operate::{
 };
 use treewarden_runtime::System;
 use treewarden_supervisor::{Child, Pool, Supervisor, Tree};
+use treewarden_test_support::until_async;
+
+use crate::common::{Answer, Order, ask, browser::Browser, get, serve, shop, tell, worker};
 
 /// Sends an order with these lines in its head, beside what each request has.
 async fn order(addr: SocketAddr, head: &str, order: &Value) -> Answer {
@@ -286,10 +284,10 @@ async fn in_a_browser_a_pool_is_resized_after_one_question() {
         let script = format!(
             "const it = document.querySelector({selector:?}); it?.click(); return it != null"
         );
-        until(selector, async || browser.run(&script).await == true).await;
+        until_async(selector, async || browser.run(&script).await == true).await;
     };
     click("[data-act='/app/pool']").await;
-    until("it says what it will do", async || {
+    until_async("it says what it will do", async || {
         browser
             .text("#actions")
             .await
@@ -306,7 +304,7 @@ async fn in_a_browser_a_pool_is_resized_after_one_question() {
         .await;
     assert_eq!(workers.count(), 2, "nobody has confirmed it yet");
     click("#actions .do").await;
-    until("it is done", async || {
+    until_async("it is done", async || {
         browser
             .text("#actions")
             .await
@@ -314,7 +312,7 @@ async fn in_a_browser_a_pool_is_resized_after_one_question() {
     })
     .await;
     assert_eq!(workers.count(), 3);
-    until("it is written down", async || {
+    until_async("it is written down", async || {
         browser.text("#events").await.contains("resize 3, by eve")
     })
     .await;
@@ -324,7 +322,7 @@ async fn in_a_browser_a_pool_is_resized_after_one_question() {
         .await;
     let evil = "[...document.querySelectorAll('[data-act]')].find((it) => it.dataset.act.includes('<img')).click()";
     browser.run(evil).await;
-    until("it is opened", async || {
+    until_async("it is opened", async || {
         browser.text("#actions").await.contains(EVIL)
     })
     .await;

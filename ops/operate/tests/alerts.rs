@@ -1,9 +1,5 @@
 //! Alerts: the same here and in Prometheus, each with a section in the runbook.
 
-mod common;
-mod drills;
-mod files;
-
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt::Write,
@@ -11,12 +7,14 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use files::{Scratch, program, read};
 use treewarden_base::random::Random;
 use treewarden_operate::{
     alerts::{Evaluator, Needs, prometheus_rules, rules},
     audit,
 };
+use treewarden_test_support::temp_dir;
+
+use crate::common::{program, read, write};
 
 const FILE: &str = "ops/operate/alerts/treewarden.rules.yml";
 
@@ -283,14 +281,14 @@ fn prometheus_finds_the_same_alerts_at_the_same_times_in_the_same_series() {
     let given = std::env::var("TREEWARDEN_SEED")
         .ok()
         .map(|seed| seed.parse().expect("a number"));
-    let folder = Scratch::new();
-    folder.write("rules.yml", &prometheus_rules());
+    let folder = temp_dir();
+    write(&folder, "rules.yml", &prometheus_rules());
     let mut seen = BTreeSet::new();
     for seed in given.map_or(1..=2, |seed| seed..=seed) {
         let history = random_history(seed);
         let firing = firing(&history);
         seen.extend(firing.iter().flatten().map(|(name, _)| *name));
-        let test = folder.write("test.yml", &unit_test(&history, firing));
+        let test = write(&folder, "test.yml", &unit_test(&history, firing));
         let output = Command::new(&promtool)
             .args(["test", "rules"])
             .arg(test)

@@ -1,24 +1,19 @@
 //! The files in `ops/operate/deploy` and `ops/operate/dashboards`, as far as they can be checked without
 //! Kubernetes and Grafana. `.ci/kubernetes-and-consul` validates the manifest with a real server.
 
-#[cfg(target_os = "linux")]
-mod common;
-mod files;
-#[cfg(target_os = "linux")]
-mod pods;
-
 use std::{collections::BTreeSet, time::Duration};
 
-use files::read;
 use serde_json::Value;
 use treewarden_operate::edge::Edge;
 use yaml_rust2::{Yaml, YamlLoader};
 
-fn manifests() -> Vec<Yaml> {
+use crate::common::read;
+
+pub(crate) fn manifests() -> Vec<Yaml> {
     YamlLoader::load_from_str(&read("ops/operate/deploy/kubernetes.yaml")).expect("it is YAML")
 }
 
-fn of_kind<'a>(manifests: &'a [Yaml], kind: &str) -> &'a Yaml {
+pub(crate) fn of_kind<'a>(manifests: &'a [Yaml], kind: &str) -> &'a Yaml {
     let found = manifests
         .iter()
         .find(|manifest| manifest["kind"].as_str() == Some(kind));

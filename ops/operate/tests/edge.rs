@@ -12,14 +12,12 @@ use tokio::{
     net::TcpStream,
     sync::Semaphore,
     task::JoinHandle,
-    time::{sleep, timeout},
+    time::timeout,
 };
 use treewarden_operate::{Operate, edge::Edge};
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, MessageContext, Reply, System};
 use treewarden_supervisor::{Child, Supervisor, TaskContext};
-
-/// Nothing here takes long; whoever waits longer waits for ever.
-const SAFETY_NET: Duration = Duration::from_secs(30);
+use treewarden_test_support::{DEADLINE, soon, until_async};
 
 async fn serve(edge: &Edge, router: Router) -> (SocketAddr, JoinHandle<std::io::Result<()>>) {
     let port = edge.listen("127.0.0.1:0").await.unwrap();
@@ -35,7 +33,7 @@ async fn ask(stream: &mut TcpStream) -> String {
         .unwrap();
     let (mut answer, mut buffer) = (String::new(), [0; 1024]);
     while !answer.ends_with("done") {
-        let read = timeout(SAFETY_NET, stream.read(&mut buffer))
+        let read = timeout(DEADLINE, stream.read(&mut buffer))
             .await
             .unwrap()
             .unwrap();
@@ -50,7 +48,7 @@ async fn an_edge_that_leaves_goes_on_answering_and_ends_each_connection_with_an_
     let told = Arc::new(Mutex::new(Vec::new()));
     let (of_leaving, of_answers) = (told.clone(), told.clone());
     let edge = Edge::new()
-        .notice(Duration::from_secs(1))
+        .notice(Duration::from_secs(3600))
         .on_leave(move || of_leaving.lock().unwrap().push("leaves".to_owned()))
         .on_answer(move |status, _| of_answers.lock().unwrap().push(status.to_string()));
     let (address, server) = serve(&edge, Router::new().route("/", get(async || "done"))).await;
@@ -62,9 +60,7 @@ async fn an_edge_that_leaves_goes_on_answering_and_ends_each_connection_with_an_
         let edge = edge.clone();
         async move { edge.leave().await }
     });
-    while !edge.is_leaving() {
-        sleep(Duration::from_millis(1)).await;
-    }
+    until_async("the edge is leaving", async || edge.is_leaving()).await;
     // Also those who come now, and those who had not asked yet.
     let mut new = TcpStream::connect(address).await.unwrap();
     for stream in [&mut new, &mut kept, &mut idle] {
@@ -75,9 +71,11 @@ async fn an_edge_that_leaves_goes_on_answering_and_ends_each_connection_with_an_
             "and it is closed"
         );
     }
-    let left = timeout(SAFETY_NET, leaving).await.unwrap().unwrap();
+    // A second call without notice continues where the first one was cancelled.
+    leaving.abort();
+    let left = soon(edge.clone().notice(Duration::ZERO).leave()).await;
     assert_eq!(left.connections_left, 0);
-    timeout(SAFETY_NET, server).await.unwrap().unwrap().unwrap();
+    timeout(DEADLINE, server).await.unwrap().unwrap().unwrap();
     assert!(
         TcpStream::connect(address).await.is_err(),
         "the port is closed"
@@ -110,22 +108,20 @@ async fn who_does_not_end_a_connection_is_waited_for_only_so_long_and_a_request_
     let _silent = TcpStream::connect(address).await.unwrap();
     let asking =
         tokio::spawn(async move { ask(&mut TcpStream::connect(address).await.unwrap()).await });
-    let came = timeout(SAFETY_NET, arrived.acquire()).await;
+    let came = timeout(DEADLINE, arrived.acquire()).await;
     came.unwrap().unwrap().forget();
-    // Both connections stay until it has left, and that is sooner than with the usual patience.
-    let left = timeout(Duration::from_secs(10), edge.leave())
-        .await
-        .unwrap();
+    // Both connections stay open until the edge has left.
+    let left = soon(edge.leave()).await;
     assert_eq!(left.connections_left, 2);
     goes_on.add_permits(1);
     assert!(
-        timeout(SAFETY_NET, asking)
+        timeout(DEADLINE, asking)
             .await
             .unwrap()
             .unwrap()
             .starts_with("http/1.1 200")
     );
-    timeout(SAFETY_NET, server).await.unwrap().unwrap().unwrap();
+    timeout(DEADLINE, server).await.unwrap().unwrap().unwrap();
 }
 
 #[tokio::test]
@@ -173,18 +169,19 @@ async fn a_server_in_a_tree_answers_what_it_has_before_the_tree_stops() {
     let address = edge.address().unwrap();
     let asking =
         tokio::spawn(async move { ask(&mut TcpStream::connect(address).await.unwrap()).await });
-    let came = timeout(SAFETY_NET, arrived.acquire()).await;
+    let came = timeout(DEADLINE, arrived.acquire()).await;
     came.unwrap().unwrap().forget();
 
     let stopping = tokio::spawn(async move { tree.shutdown().await });
-    while operate.ready().await.is_ready() {
-        sleep(Duration::from_millis(1)).await;
-    }
+    until_async("it is not ready", async || {
+        !operate.ready().await.is_ready()
+    })
+    .await;
     goes_on.add_permits(1);
-    let answer = timeout(SAFETY_NET, asking).await.unwrap().unwrap();
+    let answer = timeout(DEADLINE, asking).await.unwrap().unwrap();
     assert!(answer.starts_with("http/1.1 200"), "{answer}");
     assert!(answer.contains("connection: close"), "{answer}");
-    let report = timeout(SAFETY_NET, stopping).await.unwrap().unwrap();
+    let report = timeout(DEADLINE, stopping).await.unwrap().unwrap();
     assert!(report.is_clean(), "{report}");
 }
 

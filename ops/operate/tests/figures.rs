@@ -1,12 +1,7 @@
 //! Alerts, runbook and dashboard speak only of figures that `/metrics` has.
 
-mod common;
-mod files;
-
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use common::{Order, worker};
-use files::read;
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair, SanType};
 use serde_json::Value;
 use treewarden_chaos::{Chaos, Settings};
@@ -27,6 +22,8 @@ use treewarden_runtime::{
 };
 use treewarden_supervisor::{Pool, Supervisor};
 use treewarden_volumes::{Volumes, VolumesConfig};
+
+use crate::common::{Order, read, worker};
 
 /// As an authority of the cluster issues them.
 fn credentials() -> Credentials {

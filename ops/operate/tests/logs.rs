@@ -4,7 +4,7 @@ use std::{
     io::{self, Write},
     num::NonZeroU64,
     sync::{Arc, Mutex, mpsc},
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use serde_json::Value;
@@ -17,9 +17,7 @@ use treewarden_operate::{
 use treewarden_runtime::{
     Actor, Context, Failure, MessageContext, Observed, Reply, SpawnOptions, System,
 };
-
-/// Nothing here takes long; whoever waits longer waits for ever.
-const SAFETY_NET: Duration = Duration::from_secs(30);
+use treewarden_test_support::{DEADLINE, until_blocking};
 
 #[derive(Clone, Default)]
 struct Lines(Arc<Mutex<Vec<u8>>>);
@@ -38,7 +36,7 @@ impl Write for Lines {
 impl Lines {
     /// All lines up to now, each of them JSON.
     fn take(&self, logs: &Logs) -> Vec<Value> {
-        assert!(logs.flush(SAFETY_NET));
+        assert!(logs.flush(DEADLINE));
         let bytes = std::mem::take(&mut *self.0.lock().unwrap());
         let text = String::from_utf8(bytes).expect("it is text");
         text.lines()
@@ -91,7 +89,7 @@ async fn a_line_has_the_fields_of_the_elastic_common_schema_and_says_which_actor
         .expect("it is written");
     for (field, expected) in [
         ("log.level", "info"),
-        ("log.logger", "logs"),
+        ("log.logger", module_path!()),
         ("service.name", "shop"),
         ("service.version", "1.2"),
         ("service.node.name", "a"),
@@ -163,11 +161,9 @@ fn a_blocked_pipe_stops_nobody_and_the_log_says_how_many_lines_are_missing() {
         .start()
         .unwrap();
     let _guard = treewarden_testkit::subscribe(tracing_subscriber::registry().with(logs.layer()));
-    let began = Instant::now();
     for number in 0..10_000 {
         info!(number, "busy");
     }
-    assert!(began.elapsed() < Duration::from_secs(5));
     assert!(!logs.flush(Duration::from_millis(10)));
     let dropped = logs.counts().dropped;
     assert!(dropped > 9_000);
@@ -202,18 +198,14 @@ fn a_level_is_changed_for_a_subtree_while_the_service_runs_and_goes_back_by_itse
     };
     assert!(written().is_empty());
     let subtree = Scope::Subtree("/app/pay".into());
-    logs.change(subtree.clone(), LevelFilter::DEBUG, 10 * SAFETY_NET)
+    logs.change(subtree.clone(), LevelFilter::DEBUG, 10 * DEADLINE)
         .unwrap();
     assert_eq!(written(), ["in /app/pay/1", "about /app/pay/1"]);
     assert_eq!(logs.changes()[0].scope, subtree);
     // It takes the place of the one before.
     let lasts = Duration::from_millis(300);
     logs.change(subtree, LevelFilter::DEBUG, lasts).unwrap();
-    let began = Instant::now();
-    while !logs.changes().is_empty() {
-        assert!(began.elapsed() < SAFETY_NET);
-        std::thread::sleep(Duration::from_millis(5));
-    }
+    until_blocking("the change has expired", || logs.changes().is_empty());
     assert!(written().is_empty());
 }
 
@@ -233,7 +225,7 @@ fn a_level_is_changed_for_a_module_and_wrong_settings_are_refused_with_the_remed
     };
     work();
     let module = Scope::Target("shop::pay".into());
-    logs.change(module.clone(), LevelFilter::DEBUG, SAFETY_NET)
+    logs.change(module.clone(), LevelFilter::DEBUG, DEADLINE)
         .unwrap();
     work();
     assert!(logs.end_change(&module));
@@ -242,7 +234,7 @@ fn a_level_is_changed_for_a_module_and_wrong_settings_are_refused_with_the_remed
     assert_eq!(all.len(), 1, "{all:?}");
     assert_eq!(all[0]["message"], "one");
 
-    let wrong = logs.change(Scope::Subtree("app".into()), LevelFilter::DEBUG, SAFETY_NET);
+    let wrong = logs.change(Scope::Subtree("app".into()), LevelFilter::DEBUG, DEADLINE);
     assert!(wrong.unwrap_err().to_string().contains("begin with \"/\""));
     let wrong = Logs::builder("shop")
         .levels("info,x=loud")

@@ -17,6 +17,7 @@ use treewarden_operate::{
 };
 use treewarden_runtime::System;
 use treewarden_supervisor::Supervisor;
+use treewarden_test_support::until_async;
 
 type Received = Arc<Mutex<Vec<ExportMetricsServiceRequest>>>;
 
@@ -50,12 +51,7 @@ async fn a_collector_is_sent_the_same_figures_as_prometheus_reads() {
         .endpoint(endpoint)
         .header("x-token", "secret");
     let pushing = tokio::spawn(async move { operate.push_metrics(push).await });
-    for _ in 0..3000 {
-        if !received.lock().unwrap().is_empty() {
-            break;
-        }
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+    until_async("it is sent", async || !received.lock().unwrap().is_empty()).await;
     pushing.abort();
     let received = received.lock().unwrap();
     let resource = &received.first().expect("it was sent").resource_metrics[0];

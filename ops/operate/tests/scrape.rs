@@ -1,17 +1,19 @@
 //! What Prometheus is told: a bounded number of series, all of them from the start, and counters that never fall.
 
-mod common;
-
 use std::{
     io::Write,
     process::{Command, Stdio},
     time::Duration,
 };
 
-use common::{Order, get, program, reserved, samples, scrape, serve, shop, tell, until, worker};
 use treewarden_operate::Operate;
 use treewarden_runtime::{Criticality, Mailbox, Shedding, System};
 use treewarden_supervisor::{Child, Restart, Supervisor};
+use treewarden_test_support::{temp_dir, until_async};
+
+use crate::common::{
+    Order, Worker, get, program, reserved, samples, scrape, serve, shop, tell, worker,
+};
 
 #[tokio::test]
 async fn every_series_is_there_with_0_before_anything_happens() {
@@ -40,7 +42,7 @@ async fn every_series_is_there_with_0_before_anything_happens() {
     tell(&tree, "carts/a", Order::Panic).await;
     tell(&tree, "carts/b", Order::Fail("no".into())).await;
     tell(&tree, "mail", Order::Work).await;
-    until("both have started again", async || {
+    until_async("both have started again", async || {
         operate.reading().await.sum().totals.restarts == 2
     })
     .await;
@@ -68,7 +70,7 @@ async fn no_counter_falls_when_children_subtrees_trees_or_single_actors_leave() 
     let system = System::new("test");
     let operate = Operate::attach(&system);
     let tree = shop(&system).await;
-    let single = system.spawn(common::Worker);
+    let single = system.spawn(Worker);
     single.tell(Order::Work).await.expect("it runs");
     let sessions = tree.supervisor("sessions").expect("it is there");
     let session = || {
@@ -84,7 +86,7 @@ async fn no_counter_falls_when_children_subtrees_trees_or_single_actors_leave() 
         all.push(session);
     }
     tell(&tree, "carts/a", Order::Fail("no".into())).await;
-    until("all have started again", async || {
+    until_async("all have started again", async || {
         operate.reading().await.sum().totals.restarts == 4
     })
     .await;
@@ -138,7 +140,7 @@ async fn no_counter_falls_when_children_subtrees_trees_or_single_actors_leave() 
     // Not only held up: a new tree of the same name goes on counting.
     let tree = shop(&system).await;
     tell(&tree, "carts/a", Order::Work).await;
-    until("it is counted", async || {
+    until_async("it is counted", async || {
         let name = "treewarden_handled_total{group=\"/app/carts\"}";
         value(&read().await, name) == Some(2.0)
     })
@@ -241,19 +243,18 @@ async fn a_real_prometheus_scrapes_it_and_sees_a_counter_rise() {
     let operate = Operate::attach(&system);
     let tree = shop(&system).await;
     let (_server, probes, _) = serve(&operate);
-    let folder = std::env::temp_dir().join(format!("treewarden-prometheus-{}", std::process::id()));
-    std::fs::create_dir_all(&folder).expect("it can be made");
+    let folder = temp_dir();
     let config = format!(
         "global: {{scrape_interval: 1s}}\nscrape_configs:\n- job_name: treewarden\n  static_configs: [{{targets: ['{probes}']}}]\n"
     );
-    let file = folder.join("prometheus.yml");
+    let file = folder.path().join("prometheus.yml");
     std::fs::write(&file, config).expect("it can be written");
     let addr = reserved();
     let server = Command::new(prometheus)
         .arg(format!("--config.file={}", file.display()))
         .arg(format!(
             "--storage.tsdb.path={}",
-            folder.join("data").display()
+            folder.path().join("data").display()
         ))
         .arg(format!("--web.listen-address={addr}"))
         .stdout(Stdio::null())
@@ -269,18 +270,17 @@ async fn a_real_prometheus_scrapes_it_and_sees_a_counter_rise() {
         Err(_) => String::new(),
     };
     let restarts = "treewarden_restarts_total%7Bgroup=%22/app%22%7D";
-    until("it has scraped", async || {
+    until_async("it has scraped", async || {
         ask(restarts).await.contains(",\"0\"]")
     })
     .await;
     tell(&tree, "mail", Order::Panic).await;
-    until("it has seen the restart", async || {
+    until_async("it has seen the restart", async || {
         ask(restarts).await.contains(",\"1\"]")
     })
     .await;
     let up = ask("up").await;
     let _ = server.kill();
     let _ = server.wait();
-    let _ = std::fs::remove_dir_all(&folder);
     assert!(up.contains(",\"1\"]"), "{up}");
 }

@@ -7,8 +7,9 @@ use std::{
 
 use axum::{Json, Router, extract::State, http::StatusCode, routing::post};
 use serde_json::Value;
-use tokio::{net::TcpListener, time::sleep};
+use tokio::net::TcpListener;
 use treewarden_operate::alerts::{Evaluator, Needs, Notice, Webhook, WebhookCounts, rules};
+use treewarden_test_support::until_some;
 
 /// What came, and what is answered: one after the other, and then always the last.
 #[derive(Clone)]
@@ -52,18 +53,10 @@ fn notices() -> Vec<Notice> {
 }
 
 async fn settled(webhook: &Webhook, alerts: u64) -> WebhookCounts {
-    let settled = async {
-        loop {
-            let counts = webhook.counts();
-            if counts.sent + counts.dropped == alerts {
-                return counts;
-            }
-            sleep(Duration::from_millis(5)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_secs(30), settled)
-        .await
-        .expect("it is done soon")
+    until_some("all alerts are sent or dropped", async || {
+        Some(webhook.counts()).filter(|counts| counts.sent + counts.dropped == alerts)
+    })
+    .await
 }
 
 #[tokio::test]

@@ -11,8 +11,9 @@ use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,
 };
+use treewarden_test_support::{soon, until_async};
 
-use super::{program, reserved, until};
+use super::{program, reserved};
 
 /// A window without a screen. Dropping it ends the browser.
 pub(crate) struct Browser {
@@ -37,7 +38,7 @@ impl Browser {
             addr,
             session: String::new(),
         };
-        until("chromedriver listens", async || {
+        until_async("chromedriver listens", async || {
             TcpStream::connect(addr).await.is_ok()
         })
         .await;
@@ -82,9 +83,9 @@ impl Browser {
             .expect("it reads");
         let mut answer = Vec::new();
         let answer = loop {
-            let read = stream.read_buf(&mut answer);
-            let read = tokio::time::timeout(Duration::from_secs(60), read).await;
-            let read = read.expect("it answers in time").expect("it answers");
+            let read = soon(stream.read_buf(&mut answer))
+                .await
+                .expect("it answers");
             let text = String::from_utf8_lossy(&answer);
             if let Some((head, body)) = text.split_once("\r\n\r\n") {
                 let head = head.to_ascii_lowercase();

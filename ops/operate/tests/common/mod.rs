@@ -1,10 +1,14 @@
 //! What the tests share: a service to look at, and a client that says what it sends.
 
-#![allow(dead_code, reason = "each test uses a part")]
-
 pub(crate) mod browser;
 
-use std::{collections::BTreeMap, net::SocketAddr, path::PathBuf, time::Duration};
+use std::{
+    collections::BTreeMap,
+    env, fs,
+    net::SocketAddr,
+    path::{Path, PathBuf},
+    time::Duration,
+};
 
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
@@ -13,6 +17,7 @@ use tokio::{
 use treewarden_operate::{Listen, Operate, Server};
 use treewarden_runtime::{Actor, Context, Failure, System};
 use treewarden_supervisor::{Child, Supervisor, Tree};
+use treewarden_test_support::{TempDir, free_port, skip, soon};
 
 /// An answer of a server.
 #[derive(Debug)]
@@ -39,9 +44,9 @@ pub(crate) async fn ask(addr: SocketAddr, request: &str) -> Answer {
         .await
         .expect("it is read");
     let mut text = String::new();
-    let read = stream.read_to_string(&mut text);
-    let read = tokio::time::timeout(Duration::from_secs(60), read).await;
-    read.expect("it answers in time").expect("it is text");
+    soon(stream.read_to_string(&mut text))
+        .await
+        .expect("it is text");
     let (head, body) = text.split_once("\r\n\r\n").expect("it has a head");
     let status = head
         .split(' ')
@@ -80,18 +85,9 @@ pub(crate) fn anywhere() -> Listen {
     SocketAddr::from(([127, 0, 0, 1], 0)).into()
 }
 
-/// An address that no other test gets, also while nobody listens there.
+/// Returns an address that no other test gets, even while no server listens on it.
 pub(crate) fn reserved() -> SocketAddr {
-    let socket = tokio::net::TcpSocket::new_v4().expect("there are sockets");
-    socket.set_reuseaddr(true).expect("it can be set");
-    let anywhere = SocketAddr::from(([127, 0, 0, 1], 0));
-    socket.bind(anywhere).expect("there is a port");
-    let addr = socket.local_addr().expect("it has one");
-    // Linux lets a server listen beside a socket that is only bound, and gives the port to nobody who asks for any.
-    if cfg!(target_os = "linux") {
-        std::mem::forget(socket);
-    }
-    addr
+    SocketAddr::from(([127, 0, 0, 1], free_port()))
 }
 
 pub(crate) fn serve(operate: &Operate) -> (Server, SocketAddr, SocketAddr) {
@@ -169,24 +165,29 @@ pub(crate) async fn tell(tree: &Tree, path: &str, order: Order) {
     actor.tell(order).await.expect("it takes it");
 }
 
-/// Waits until it holds, for a minute and more: other tests run beside this one.
-pub(crate) async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
-    for _ in 0..3000 {
-        if holds().await {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-    panic!("it does not come to this in time: {what}");
-}
-
-/// A program, if it is installed. Says so if it is not.
+/// Finds an installed program. Skips the test if it is missing.
 pub(crate) fn program(name: &str, package: &str) -> Option<PathBuf> {
-    let folders = std::env::var_os("PATH").unwrap_or_default();
-    let found = std::env::split_paths(&folders).map(|folder| folder.join(name));
-    let found = found.into_iter().find(|program| program.is_file());
+    let path = env::var_os("PATH").unwrap_or_default();
+    // Servers are not on every user's path.
+    let dirs = env::split_paths(&path).chain(["/usr/sbin".into(), "/usr/bin".into()]);
+    let found = dirs.map(|dir| dir.join(name)).find(|path| path.is_file());
     if found.is_none() {
-        println!("skipped: there is no `{name}` here (Debian: apt-get install {package})");
+        skip(&format!("{name} (Debian package {package})"));
     }
     found
+}
+
+/// Reads a file of the repository.
+pub(crate) fn read(path: &str) -> String {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("../..")
+        .join(path);
+    fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+}
+
+/// Writes a file in `dir`, and returns its path.
+pub(crate) fn write(dir: &TempDir, name: &str, text: &str) -> PathBuf {
+    let path = dir.path().join(name);
+    fs::write(&path, text).expect("it can be written");
+    path
 }

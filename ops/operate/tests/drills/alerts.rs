@@ -27,9 +27,10 @@ use treewarden_runtime::{
     protection::{Passage, ProtectionSnapshot},
 };
 use treewarden_supervisor::{Child, Pool, Supervisor, Tree};
+use treewarden_test_support::until_async;
 
 use super::watch::{Watch, figures, figures_when, system};
-use crate::common::{Order, get, reserved, serve, shop, tell, until, worker};
+use crate::common::{Order, get, reserved, serve, shop, tell, worker};
 
 const SECOND: Duration = Duration::from_secs(1);
 const MINUTE: Duration = Duration::from_secs(60);
@@ -272,7 +273,7 @@ async fn a_runtime_whose_threads_are_blocked_is_told_until_they_are_free() {
     assert!(watch.fires("RuntimeLag"));
     drop(let_go);
     let mut text = String::new();
-    until("it turns again", async || {
+    until_async("it turns again", async || {
         let (waited, now) = lag().await;
         text = now;
         waited < SECOND / 10
@@ -315,7 +316,7 @@ async fn a_node_that_is_gone_is_started_again_and_two_that_want_no_work_are_put_
     // Figures are shared for a second.
     let texts = async |ready: f64| {
         let mut texts = Vec::new();
-        until("all have noticed", async || {
+        until_async("all have noticed", async || {
             texts.clear();
             for operate in &operates {
                 texts.push(metrics::text(&*operate.reading().await));

@@ -21,8 +21,7 @@ use treewarden_runtime::{
     protection::{Passage, ProtectionSnapshot},
 };
 use treewarden_supervisor::Supervisor;
-
-use crate::common::until;
+use treewarden_test_support::until_async;
 
 fn config(name: &str) -> NodeConfig {
     NodeConfig::new("test", name)
@@ -34,7 +33,7 @@ fn config(name: &str) -> NodeConfig {
 /// The first event of this kind, as soon as there is one.
 async fn event(operate: &Operate, kind: &str) -> Event {
     let mut found = None;
-    until(kind, async || {
+    until_async(kind, async || {
         let events = operate.events(Cursor::default()).events.into_iter();
         found = events.into_iter().find(|event| event.kind == kind);
         found.is_some()
@@ -109,7 +108,7 @@ async fn a_breaker_is_told_once_when_it_opens_and_once_when_it_closes() {
     operate.reading().await;
     is_open.store(true, Ordering::Relaxed);
     let told = async |kind: &str| {
-        until(kind, async || {
+        until_async(kind, async || {
             // Whoever looks notices it.
             operate.reading().await;
             let events = operate.events(Cursor::default()).events;

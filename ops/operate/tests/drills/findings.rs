@@ -20,8 +20,9 @@ use treewarden_runtime::{
     ActionOrder, Actor, Context, Failure, HandlerBudget, Mailbox, Setup, System,
 };
 use treewarden_supervisor::{Child, Pool, Supervisor, Tree};
+use treewarden_test_support::until_async;
 
-use crate::common::{until, worker};
+use crate::common::worker;
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -174,7 +175,7 @@ async fn join(config: NodeConfig, seeds: &[&Node]) -> Node {
 }
 
 async fn all_see_all(nodes: &[&Node]) {
-    until("all see all", async || {
+    until_async("all see all", async || {
         nodes
             .iter()
             .all(|node| node.members().len() == nodes.len() - 1)
@@ -190,7 +191,7 @@ fn works(node: &Node) {
 
 /// Others hear of it a little later.
 async fn becomes(node: &Node, expected: &[&str]) {
-    until(&expected.join(", "), async || {
+    until_async(&expected.join(", "), async || {
         audit(node.system()).await == expected
     })
     .await;
@@ -254,7 +255,7 @@ async fn a_node_that_knows_one_seed_is_started_again_with_two() {
     becomes(&c, &["OneSeed node"]).await;
     c.shutdown().await;
     let c = join(config("c", ""), &[&a, &b]).await;
-    until("it is back", async || c.members().len() == 2).await;
+    until_async("it is back", async || c.members().len() == 2).await;
     becomes(&c, &[]).await;
 }
 

@@ -7,7 +7,7 @@ mod replication;
 mod stores;
 mod watch;
 
-use crate::files::read;
+use crate::common::read;
 
 /// Where drills are. Those that need certificates, stores or faults are beside what makes them.
 const FILES: [&str; 6] = [

@@ -15,10 +15,10 @@ use treewarden_regions::{
 };
 use treewarden_runtime::{Failure, System};
 use treewarden_supervisor::{Supervisor, Tree};
+use treewarden_test_support::{TempDir, temp_dir, until_async};
 use treewarden_volumes::{Volumes, VolumesConfig};
 
 use super::watch::{Watch, figures, figures_when, system};
-use crate::{common::until, files::Scratch};
 
 fn node(name: &str, seed: Option<SocketAddr>) -> NodeConfig {
     NodeConfig::new("test", name)
@@ -31,12 +31,12 @@ fn node(name: &str, seed: Option<SocketAddr>) -> NodeConfig {
 const NODES: [&str; 3] = ["a", "b", "c"];
 
 /// Starts three nodes that replicate one volume.
-async fn start_volumes(folder: &Scratch, systems: &[System; 3]) -> (Vec<Tree>, Vec<Volumes>) {
+async fn start_volumes(folder: &TempDir, systems: &[System; 3]) -> (Vec<Tree>, Vec<Volumes>) {
     let (mut trees, mut handles, mut seed) = (Vec::new(), Vec::new(), None);
     for (name, system) in NODES.iter().zip(systems) {
         let node = Arc::new(Node::start(system, node(name, seed)).await.unwrap());
         seed = Some(node.local_addr());
-        let dir = folder.0.join(name);
+        let dir = folder.path().join(name);
         let consensus =
             Consensus::new(node.clone(), ConsensusConfig::new(NODES, dir.join("voter"))).unwrap();
         let volumes = Volumes::new(
@@ -54,10 +54,10 @@ async fn start_volumes(folder: &Scratch, systems: &[System; 3]) -> (Vec<Tree>, V
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_damaged_replica_raises_alerts_and_is_restored_from_the_others() {
-    let (folder, systems) = (Scratch::new(), NODES.map(system));
+    let (folder, systems) = (temp_dir(), NODES.map(system));
     let (trees, volumes) = start_volumes(&folder, &systems).await;
     let firing = async |expected: [bool; 3]| {
-        until("the alerts of c are as expected", async || {
+        until_async("the alerts of c are as expected", async || {
             let mut watch = Watch::new();
             watch.pass(12, &figures(&systems[2]).await);
             let alerts = ["ReplicaDamaged", "ReplicaNotRepaired", "VolumeLogDamaged"];
@@ -66,7 +66,7 @@ async fn a_damaged_replica_raises_alerts_and_is_restored_from_the_others() {
         .await;
     };
     let in_step = async || {
-        until("all replicas have the same data", async || {
+        until_async("all replicas have the same data", async || {
             let report = volumes[2].report().await;
             report.volumes.get(&0).is_some_and(|volume| {
                 let is_current = |behind: &Option<u64>| *behind == Some(0);
@@ -84,7 +84,7 @@ async fn a_damaged_replica_raises_alerts_and_is_restored_from_the_others() {
     for tree in &trees[..2] {
         tree.terminate_child("volumes").await.unwrap();
     }
-    let dir = folder.0.join("c/copies");
+    let dir = folder.path().join("c/copies");
     let replica = fs::read_dir(dir.join("files")).unwrap().next().unwrap();
     for file in fs::read_dir(replica.unwrap().path()).unwrap().flatten() {
         if file.file_name().to_string_lossy().starts_with("f-") {
@@ -103,7 +103,7 @@ async fn a_damaged_replica_raises_alerts_and_is_restored_from_the_others() {
     fs::remove_dir_all(dir.join("log")).unwrap();
     trees[2].restart_child("volumes").await.unwrap();
     firing([true, false, true]).await;
-    until("c is ready again", async || systems[2].health().is_ready()).await;
+    until_async("c is ready again", async || systems[2].health().is_ready()).await;
     for tree in trees {
         tree.shutdown().await;
     }
@@ -111,10 +111,10 @@ async fn a_damaged_replica_raises_alerts_and_is_restored_from_the_others() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_voter_and_a_copy_that_have_stopped_are_missed_until_they_are_started_again() {
-    let (folder, systems) = (Scratch::new(), NODES.map(system));
+    let (folder, systems) = (temp_dir(), NODES.map(system));
     let (trees, _) = start_volumes(&folder, &systems).await;
     let firing = async |expected: [bool; 2]| {
-        until("the alerts are as expected", async || {
+        until_async("the alerts are as expected", async || {
             let [a, b, c] = &systems;
             let (a, b, c) = (figures(a).await, figures(b).await, figures(c).await);
             let mut watch = Watch::new();
@@ -146,12 +146,12 @@ async fn a_voter_and_a_copy_that_have_stopped_are_missed_until_they_are_started_
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_damaged_voter_raises_an_alert_and_votes_again() {
-    let (folder, systems) = (Scratch::new(), NODES.map(system));
+    let (folder, systems) = (temp_dir(), NODES.map(system));
     let (mut trees, mut seed) = (Vec::new(), None);
     for (name, system) in NODES.iter().zip(&systems) {
         let node = Arc::new(Node::start(system, node(name, seed)).await.unwrap());
         seed = Some(node.local_addr());
-        let config = ConsensusConfig::new(NODES, folder.0.join(name));
+        let config = ConsensusConfig::new(NODES, folder.path().join(name));
         let consensus = Consensus::new(node, config).unwrap();
         let app = Supervisor::one_for_one("app").child(consensus.child());
         trees.push(app.start(system).await.unwrap());
@@ -164,7 +164,7 @@ async fn a_damaged_voter_raises_an_alert_and_votes_again() {
     };
     assert!(!fires_once_c_votes().await);
     trees[2].terminate_child("consensus").await.unwrap();
-    std::fs::write(folder.0.join("c/voter"), [0; 64]).unwrap();
+    std::fs::write(folder.path().join("c/voter"), [0; 64]).unwrap();
     trees[2].restart_child("consensus").await.unwrap();
     assert!(fires_once_c_votes().await);
     for tree in trees {

@@ -11,8 +11,9 @@ use treewarden_operate::{
     metrics,
 };
 use treewarden_runtime::{EventSink, Occurrence, System};
+use treewarden_test_support::until_async;
 
-use crate::common::{samples, until};
+use crate::common::samples;
 
 /// As often as Prometheus reads.
 const STEP: Duration = Duration::from_secs(15);
@@ -82,7 +83,7 @@ pub(super) async fn figures_when(
     is_so: impl Fn(f64) -> bool,
 ) -> String {
     let mut text = String::new();
-    until(sample, async || {
+    until_async(sample, async || {
         text = figures(system).await;
         samples(&text).get(sample).copied().is_some_and(&is_so)
     })

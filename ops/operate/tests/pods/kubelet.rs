@@ -10,23 +10,22 @@ use std::{
     },
     path::{Path, PathBuf},
     process::{Child, Command},
-    time::{Duration, Instant},
 };
 
 use tokio::net::TcpStream;
 use treewarden_cli::certs::{self, Plan};
+use treewarden_test_support::{TempDir, temp_dir, until_async};
 use yaml_rust2::Yaml;
 
 use crate::{
-    common::{Answer, ask, get},
-    files::Scratch,
-    manifests, of_kind,
+    common::{Answer, ask, get, write},
+    deploy::{manifests, of_kind},
 };
 
 pub(super) struct Kubelet {
     /// The `spec` of the StatefulSet.
     set: Yaml,
-    root: Scratch,
+    root: TempDir,
     /// The user and group of the container, if this process may switch to them.
     user: Option<(u32, u32)>,
     /// The records of the headless service, by ordinal.
@@ -39,18 +38,6 @@ pub(super) struct Pod {
     container: Yaml,
     ip: Ipv4Addr,
     log: PathBuf,
-}
-
-/// Waits until a condition holds. One attempt may take as long as the timeout of a request.
-pub(super) async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
-    let safety_net = Instant::now() + Duration::from_secs(180);
-    while !holds().await {
-        assert!(
-            Instant::now() < safety_net,
-            "timed out waiting until {what}"
-        );
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
 }
 
 fn text(yaml: &Yaml) -> &str {
@@ -75,9 +62,9 @@ fn port(container: &Yaml, name: &str) -> u16 {
 impl Kubelet {
     pub(super) fn new() -> Self {
         let set = of_kind(&manifests(), "StatefulSet")["spec"].clone();
-        let root = Scratch::new();
+        let root = temp_dir();
         let plan = Plan {
-            dir: root.0.join("issued"),
+            dir: root.path().join("issued"),
             cluster: Some("shop".into()),
             nodes: (0..3).map(|ordinal| format!("shop-{ordinal}")).collect(),
             days: 30,
@@ -85,7 +72,10 @@ impl Kubelet {
         certs::write(&plan).expect("certificates are issued");
 
         // Another user may have no access to the build directory.
-        let (built, image) = (env::current_exe().expect("it runs"), root.0.join("image"));
+        let (built, image) = (
+            env::current_exe().expect("it runs"),
+            root.path().join("image"),
+        );
         if fs::hard_link(&built, &image).is_err() {
             fs::copy(&built, &image).expect("the program is copied");
         }
@@ -116,7 +106,7 @@ impl Kubelet {
         let container = self.pod_spec()["containers"][0].clone();
         let gossip = port(&container, "gossip");
         self.records[ordinal] = format!("{ip}:{gossip}\n");
-        let records = self.root.write("records", &self.records.concat());
+        let records = write(&self.root, "records", &self.records.concat());
 
         let service = format!("{}:{gossip}", text(&self.set["serviceName"]));
         let mut substitutions = vec![
@@ -128,7 +118,7 @@ impl Kubelet {
             let dir = self.volume(text(&mount["name"]), ordinal);
             substitutions.push((text(&mount["mountPath"]).into(), dir.display().to_string()));
         }
-        let mut command = Command::new(self.root.0.join("image"));
+        let mut command = Command::new(self.root.path().join("image"));
         command.args(["--exact", "pods::container", "--ignored", "--nocapture"]);
         command.env_clear().current_dir("/");
         for variable in list(&container["env"]) {
@@ -145,7 +135,7 @@ impl Kubelet {
         if let Some((user, group)) = self.user {
             command.uid(user).gid(group);
         }
-        let log = self.root.0.join(format!("shop-{ordinal}@{ip}.log"));
+        let log = self.root.path().join(format!("shop-{ordinal}@{ip}.log"));
         let output = File::create(&log).expect("the log is created");
         command.stdout(output.try_clone().expect("the log is shared"));
         let process = command.stderr(output).spawn().expect("it starts");
@@ -156,7 +146,7 @@ impl Kubelet {
             ip,
             log,
         };
-        until("the startup probe succeeds", async || {
+        until_async("the startup probe succeeds", async || {
             assert_eq!(pod.process.try_wait().expect("it is our child"), None);
             let listens = TcpStream::connect(pod.address("ops")).await.is_ok();
             listens && pod.probe("startupProbe").await.status == 200
@@ -171,7 +161,7 @@ impl Kubelet {
             value = value.replace(from, to);
         }
         for path in value.split('"').filter(|part| part.starts_with('/')) {
-            let is_mounted = Path::new(path).starts_with(&self.root.0);
+            let is_mounted = Path::new(path).starts_with(self.root.path());
             assert!(is_mounted, "{path} is not on a volume of the pod");
         }
         value
@@ -179,7 +169,7 @@ impl Kubelet {
 
     /// Returns the directory of a volume, which is created when a pod first mounts it.
     pub(super) fn volume(&self, name: &str, ordinal: usize) -> PathBuf {
-        let dir = self.root.0.join(format!("{name}-{ordinal}"));
+        let dir = self.root.path().join(format!("{name}-{ordinal}"));
         if dir.exists() {
             return dir;
         }
@@ -202,7 +192,7 @@ impl Kubelet {
     fn mount_secret(&self, dir: &Path, mode: u32) {
         fs::create_dir_all(dir.join("..version")).expect("the volume is created");
         symlink("..version", dir.join("..data")).expect("the link is created");
-        for file in fs::read_dir(self.root.0.join("issued")).expect("it exists") {
+        for file in fs::read_dir(self.root.path().join("issued")).expect("it exists") {
             let file = file.expect("it is readable");
             let name = file.file_name();
             if name != "ca-key.pem" && name != "cluster" {
@@ -249,7 +239,7 @@ impl Pod {
         let kill = Command::new("kill").args(["-s", "TERM", &id]).status();
         assert!(kill.expect("there is a kill").success());
         let mut status = || self.process.try_wait().expect("it is our child");
-        until("the pod exits", async || status().is_some()).await;
+        until_async("the pod exits", async || status().is_some()).await;
         assert!(status().is_some_and(|status| status.success()));
     }
 

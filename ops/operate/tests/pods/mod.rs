@@ -10,8 +10,9 @@ mod kubelet;
 
 use std::process::ExitCode;
 
-use kubelet::{Kubelet, Pod, until};
+use kubelet::{Kubelet, Pod};
 use treewarden_cli::voters;
+use treewarden_test_support::until_async;
 
 const KEYS: [&str; 4] = ["tea", "cups", "milk", "sugar"];
 
@@ -23,14 +24,14 @@ fn container() {
 
 async fn wait_until_ready(pod: &Pod) {
     let is_ready = async || pod.probe("readinessProbe").await.status == 200;
-    until("the pod is ready", is_ready).await;
+    until_async("the pod is ready", is_ready).await;
 }
 
 /// Returns all totals. A request may time out on a loaded machine, so it is retried.
 async fn totals(pod: &Pod) -> Vec<u64> {
     let mut totals = Vec::new();
     for key in KEYS {
-        until("the counter responds", async || {
+        until_async("the counter responds", async || {
             let answer = pod.request("GET", key).await;
             totals.extend(answer.body.parse::<u64>());
             answer.status == 200
@@ -44,7 +45,7 @@ async fn totals(pod: &Pod) -> Vec<u64> {
 async fn increment_all(pod: &Pod) -> Vec<u64> {
     for key in KEYS {
         let is_acknowledged = async || pod.request("POST", key).await.status == 200;
-        until("the write is acknowledged", is_acknowledged).await;
+        until_async("the write is acknowledged", is_acknowledged).await;
     }
     totals(pod).await
 }
@@ -87,7 +88,7 @@ async fn three_pods_keep_their_data_through_a_rolling_update() {
     pods[2].kill();
     kubelet.delete_claim(2);
     pods[2] = kubelet.start(2).await;
-    until("the pod notices that its disk is gone", async || {
+    until_async("the pod notices that its disk is gone", async || {
         pods[2].log().contains("voters replace")
     })
     .await;
@@ -97,7 +98,7 @@ async fn three_pods_keep_their_data_through_a_rolling_update() {
 
     // The documented repair makes it ready again.
     let dir = kubelet.volume("data", 0).join("consensus");
-    until("the voter is replaced", async || {
+    until_async("the voter is replaced", async || {
         let arguments = [
             "replace".into(),
             "shop-2".into(),

@@ -12,23 +12,22 @@ use tokio_rustls::{TlsConnector, rustls::pki_types::ServerName};
 use treewarden_base::tls::client;
 use treewarden_operate::{Listen, Operate};
 use treewarden_runtime::System;
+use treewarden_test_support::{TempDir, temp_dir};
 
 use crate::common::shop;
 
 const TOKEN: &str = "0123456789abcdef";
 
-struct Files(std::path::PathBuf);
+struct Files(TempDir);
 
 impl Files {
     /// A certificate for `localhost`, and its key.
     fn new() -> Self {
-        let name = format!("treewarden-operate-tls-{}", std::process::id());
-        let files = Self(std::env::temp_dir().join(name));
-        std::fs::create_dir_all(&files.0).expect("there is room");
+        let files = Self(temp_dir());
         let made = generate_simple_self_signed(["localhost".to_owned()]).expect("it signs");
-        std::fs::write(files.0.join("page.pem"), made.cert.pem()).expect("there is room");
+        std::fs::write(files.0.path().join("page.pem"), made.cert.pem()).expect("there is room");
         let key = made.signing_key.serialize_pem();
-        std::fs::write(files.0.join("page-key.pem"), key).expect("there is room");
+        std::fs::write(files.0.path().join("page-key.pem"), key).expect("there is room");
         files
     }
 
@@ -36,19 +35,16 @@ impl Files {
     fn listen(&self) -> Listen {
         let anywhere = SocketAddr::from(([127, 0, 0, 1], 0));
         let listen = Listen::from(anywhere).page(anywhere);
-        listen.tls(self.0.join("page.pem"), self.0.join("page-key.pem"))
-    }
-}
-
-impl Drop for Files {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
+        listen.tls(
+            self.0.path().join("page.pem"),
+            self.0.path().join("page-key.pem"),
+        )
     }
 }
 
 /// Sends an order as somebody who trusts that certificate, and returns the status.
 async fn order(files: &Files, page: SocketAddr, head: &str) -> String {
-    let config = client(Some(&files.0.join("page.pem")), None).expect("it is one");
+    let config = client(Some(&files.0.path().join("page.pem")), None).expect("it is one");
     let stream = TcpStream::connect(page).await.expect("somebody listens");
     let name = ServerName::try_from("localhost").expect("it is a name");
     let connector = TlsConnector::from(Arc::new(config));
