@@ -2,8 +2,6 @@
 //!
 //! Without one the nodes keep it themselves: see [`planning`](crate::planning).
 
-use std::fmt;
-
 use treewarden_consensus::{Change, Consensus, ConsensusError};
 
 #[derive(Clone, Debug)]
@@ -19,21 +17,13 @@ pub(crate) struct Posted {
     pub(crate) revision: u64,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum BoardError {
-    /// Somebody else has written meanwhile.
+    #[error("another node has written the key in the meantime")]
     Conflict,
-    /// It wasn't read or written, or there was no answer.
+    /// The read or write failed, or its outcome is unknown.
+    #[error("{0}")]
     Failed(String),
-}
-
-impl fmt::Display for BoardError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Conflict => f.write_str("somebody else has written meanwhile"),
-            Self::Failed(why) => f.write_str(why),
-        }
-    }
 }
 
 impl From<ConsensusError> for BoardError {

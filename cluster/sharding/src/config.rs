@@ -1,6 +1,5 @@
 //! Settings: [`ShardingConfig`].
 
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -123,7 +122,7 @@ impl ShardingConfig {
 
     /// Names of leases and keys are made of it, and of targets on links.
     pub(crate) fn check(&self) -> Result<(), NameError> {
-        check_name("the name of a sharding", &self.name)
+        check_name("sharding", &self.name)
     }
 }
 
@@ -135,43 +134,31 @@ pub(crate) fn check_name(what: &'static str, name: &str) -> Result<(), NameError
         && !name.chars().any(|c| c.is_control() || c == '/');
     match is_good {
         true => Ok(()),
-        false => Err(NameError {
+        false => Err(NameError(NameProblem::Invalid {
             what,
             name: name.chars().take(NAME_BYTES_MAX).collect(),
-            is_taken: false,
-        }),
+        })),
     }
 }
 
-/// A name that can't be used.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NameError {
-    what: &'static str,
-    name: String,
-    is_taken: bool,
+/// The error for an invalid or duplicate name of a sharding or an entity type.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(transparent)]
+pub struct NameError(NameProblem);
+
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+enum NameProblem {
+    #[error(
+        "invalid {what} name {name:?}: a name has 1 to {NAME_BYTES_MAX} bytes, and no slashes or \
+         control characters"
+    )]
+    Invalid { what: &'static str, name: String },
+    #[error("an entity type named {0:?} already exists in this sharding")]
+    Taken(String),
 }
 
 impl NameError {
     pub(crate) fn taken(name: String) -> Self {
-        Self {
-            what: "a kind",
-            name,
-            is_taken: true,
-        }
+        Self(NameProblem::Taken(name))
     }
 }
-
-impl fmt::Display for NameError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.is_taken {
-            return write!(f, "there is {} called {:?} already", self.what, self.name);
-        }
-        write!(
-            f,
-            "{} has 1 to {NAME_BYTES_MAX} bytes without slashes and control characters, and this is {:?}",
-            self.what, self.name
-        )
-    }
-}
-
-impl std::error::Error for NameError {}

@@ -110,7 +110,7 @@ impl Sharding {
         let part = Part::new(self.shared.space.clone(), stores.clone());
         let (entities, child) = kind.child_with(Arc::new(Way(Arc::downgrade(&part))));
         part.attach(&entities);
-        check_name("the name of a kind", entities.kind())?;
+        check_name("entity type", entities.kind())?;
         if !self.shared.add(part) {
             return Err(NameError::taken(entities.kind().to_string()));
         }

@@ -18,9 +18,10 @@ use treewarden_persistence::storage::{
 use treewarden_runtime::{Failure, Reply, System};
 use treewarden_sharding::{Sharding, ShardingConfig, Stores, Whereabouts};
 use treewarden_supervisor::{Supervisor, Tree};
+use treewarden_test_support::temp_dir;
 use treewarden_volumes::{Volumes, VolumesConfig};
 
-use crate::lab::{ALONE, Lab, SAFETY_NET, soon, until};
+use crate::lab::{Lab, SAFETY_NET, soon, until};
 
 #[cfg(unix)]
 use treewarden_test_support::postgres as server;
@@ -131,7 +132,7 @@ async fn writes_across_a_move<S: Storage>(
     all_have("a", 1).await;
 
     let (_b, _, _, tree_of_b) = start("b", Some(a.local_addr())).await;
-    until(|| async { sharding.report().nodes.contains_key("b").then_some(()) }).await;
+    until(async || sharding.report().nodes.contains_key("b").then_some(())).await;
     let draining = tokio::spawn(async move { sharding.drain(SAFETY_NET).await });
     let mut count = 1;
     while !draining.is_finished() {
@@ -148,35 +149,31 @@ async fn writes_across_a_move<S: Storage>(
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_persistent_entity_has_all_that_it_was_told_after_a_move() {
-    let _alone = ALONE.lock().await;
     let disks: Arc<Vec<_>> = Arc::new((0..256).map(SimulatedDisk::seeded).collect());
     writes_across_a_move(move |range| disks[usize::from(range)].storage()).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn stores_in_volumes_go_from_node_to_node() {
-    let _alone = ALONE.lock().await;
-    let dir = std::env::temp_dir().join(format!("treewarden-ledgers-{}", std::process::id()));
+    let dir = temp_dir();
     let system = System::new("keeper");
     let config = NodeConfig::new("files", "keeper")
         .key(Key::from_bytes([8; 32]))
         .plaintext_links_on_loopback();
     let node = Arc::new(Node::start(&system, config).await.unwrap());
-    let voters = ConsensusConfig::new(["keeper"], dir.join("voter"));
+    let voters = ConsensusConfig::new(["keeper"], dir.path().join("voter"));
     let consensus = Consensus::new(node.clone(), voters).unwrap();
-    let config = VolumesConfig::new("ledgers", &consensus, dir.join("volumes"));
+    let config = VolumesConfig::new("ledgers", &consensus, dir.path().join("volumes"));
     let volumes = Volumes::new(node, config.copies(1).volumes(2));
     let tree = Supervisor::one_for_one("app").children([consensus.child(), volumes.child()]);
     let tree = tree.start(&system).await.unwrap();
     writes_across_a_move(move |range| volumes.storage(format!("ledgers/{range}"))).await;
     soon(tree.shutdown()).await;
-    let _ = std::fs::remove_dir_all(&dir);
 }
 
 #[cfg(unix)]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn stores_in_postgresql_go_from_node_to_node() {
-    let _alone = ALONE.lock().await;
     let Some(server) = server::Server::shared() else {
         return;
     };
@@ -232,7 +229,6 @@ async fn writes_with_all_sizes_of_tokens<S: Storage>(
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn fencing_tokens_increase_for_lease_tokens_of_all_sizes() {
-    let _alone = ALONE.lock().await;
     let disks: Arc<Vec<_>> = Arc::new((0..256).map(SimulatedDisk::seeded).collect());
     writes_with_all_sizes_of_tokens(move |range| disks[usize::from(range)].storage()).await;
 }
@@ -240,7 +236,6 @@ async fn fencing_tokens_increase_for_lease_tokens_of_all_sizes() {
 #[cfg(unix)]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn postgresql_takes_fencing_tokens_of_all_sizes() {
-    let _alone = ALONE.lock().await;
     let Some(server) = server::Server::shared() else {
         return;
     };
@@ -300,7 +295,6 @@ impl Storage for Placed {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_range_goes_where_its_bytes_are_and_its_store_is_open_before_anybody_asks() {
-    let _alone = ALONE.lock().await;
     // Without a preference the two would take turns.
     let home = |range: u16| if range % 4 < 2 { "b" } else { "c" };
     let (lab, claims) = (Lab::calm(), Arc::new(Mutex::new(Vec::new())));
@@ -326,7 +320,7 @@ async fn a_range_goes_where_its_bytes_are_and_its_store_is_open_before_anybody_a
     ];
     for (node, sharding, ..) in &others {
         let is_known = || a.member(node.id().name.as_str()).is_some();
-        until(|| async { (is_known() && sharding.report().has_session).then_some(()) }).await;
+        until(async || (is_known() && sharding.report().has_session).then_some(())).await;
     }
     assert_eq!(sharding.drain(SAFETY_NET).await, 0);
 
@@ -336,7 +330,7 @@ async fn a_range_goes_where_its_bytes_are_and_its_store_is_open_before_anybody_a
     let near = ranges.iter().filter(at_home).count();
     assert!(near > 200, "{near}");
     let Whereabouts { range, owner, .. } = sharding.locate(&7_u64);
-    until(|| async { (claims.lock().unwrap().len() > 1).then_some(()) }).await;
+    until(async || (claims.lock().unwrap().len() > 1).then_some(())).await;
     let owner = owner.unwrap();
     assert_eq!(*claims.lock().unwrap(), [("a", range), (&*owner, range)]);
     soon(tree_of_a.shutdown()).await;

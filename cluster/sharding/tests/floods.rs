@@ -6,7 +6,7 @@ use std::time::Duration;
 use treewarden_entities::ShardId;
 use treewarden_runtime::AskError;
 
-use crate::lab::{ALONE, CounterMsg, Lab, Part, SAFETY_NET, soon, until};
+use crate::lab::{CounterMsg, Lab, Part, SAFETY_NET, soon, until};
 
 const REFUSED: &str = "sharding_messages_refused_total";
 
@@ -31,7 +31,7 @@ async fn stuck(a: &Part, b: &Part) -> u64 {
     soon(b.counters.tell(&key, CounterMsg::Hang)).await.unwrap();
     neighbour_answers(b, key).await;
     count(b, key, 0..256).await;
-    until(|| async {
+    until(async || {
         let state = a.counters.locate(&key).await.state?;
         (state.queued == 256).then_some(())
     })
@@ -40,7 +40,7 @@ async fn stuck(a: &Part, b: &Part) -> u64 {
 }
 
 async fn handled(lab: &Lab, key: u64, count: u64) -> Vec<u64> {
-    until(|| async {
+    until(async || {
         let numbers = lab.record.numbers(key, 0);
         (numbers.len() as u64 >= count).then_some(numbers)
     })
@@ -49,7 +49,6 @@ async fn handled(lab: &Lab, key: u64, count: u64) -> Vec<u64> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_full_queue_holds_up_neither_other_keys_nor_a_move_and_what_waits_goes_along() {
-    let _alone = ALONE.lock().await;
     let lab = Lab::calm();
     let (a, b) = lab.pair(SAFETY_NET).await;
     let key = stuck(&a, &b).await;
@@ -63,7 +62,6 @@ async fn a_full_queue_holds_up_neither_other_keys_nor_a_move_and_what_waits_goes
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_exceeds_the_room_for_an_entity_that_hangs_is_refused_and_counted() {
-    let _alone = ALONE.lock().await;
     let lab = Lab::calm();
     let (a, b) = lab.pair(SAFETY_NET).await;
     let key = stuck(&a, &b).await;
@@ -76,7 +74,6 @@ async fn what_exceeds_the_room_for_an_entity_that_hangs_is_refused_and_counted()
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_waits_for_an_entity_that_hangs_is_refused_when_the_patience_is_over() {
-    let _alone = ALONE.lock().await;
     let lab = Lab::calm();
     let (a, b) = lab.pair(Duration::from_secs(1)).await;
     let key = stuck(&a, &b).await;
@@ -87,7 +84,6 @@ async fn what_waits_for_an_entity_that_hangs_is_refused_when_the_patience_is_ove
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_slow_entity_loses_nothing_of_a_flood_also_while_it_moves() {
-    let _alone = ALONE.lock().await;
     let lab = Lab::calm();
     let (a, b) = lab.pair(SAFETY_NET).await;
     // Of those that move first.

@@ -2,7 +2,6 @@
 
 use std::collections::HashMap;
 use std::convert::Infallible;
-use std::future::Future;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -18,12 +17,11 @@ use treewarden_leases::memory::Memory;
 use treewarden_runtime::{Reply, System};
 use treewarden_sharding::{Sharding, ShardingConfig};
 use treewarden_supervisor::{Supervisor, Tree};
+pub(crate) use treewarden_test_support::soon;
+use treewarden_test_support::until_some;
 
-/// Clusters are tried one after the other: several at once, beside compilers, would have no processor to be in time.
-pub(crate) static ALONE: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
-
-/// Nothing here takes long; whoever waits longer waits for ever.
-pub(crate) const SAFETY_NET: Duration = Duration::from_secs(60);
+/// A timeout that only a hung test reaches.
+pub(crate) const SAFETY_NET: Duration = treewarden_test_support::DEADLINE;
 
 #[derive(Serialize, Deserialize)]
 pub(crate) enum CounterMsg {
@@ -236,7 +234,7 @@ impl Lab {
         a.sees(&["a"]).await;
         let b = self.start_with("b", &[&a], config(), Arc::default()).await;
         b.sees(&["a"]).await;
-        until(|| async {
+        until(async || {
             let is_open = a.sharding.report().kinds["counters"].ranges == 256;
             (is_open && b.sharding.report().has_session).then_some(())
         })
@@ -321,7 +319,7 @@ impl Part {
 
     /// Waits until this node knows that these nodes have all ranges, and nothing moves.
     pub(crate) async fn sees(&self, names: &[&str]) {
-        until(|| async {
+        until(async || {
             let report = self.sharding.report();
             let owners: Vec<&str> = report.nodes.keys().map(String::as_str).collect();
             let is_still = report.nodes.values().all(|node| node.arriving == 0);
@@ -360,21 +358,13 @@ impl Drop for Part {
     }
 }
 
-pub(crate) async fn soon<F: IntoFuture>(what: F) -> F::Output {
-    tokio::time::timeout(SAFETY_NET, what.into_future())
-        .await
-        .expect("it takes much longer than it may")
+/// Polls until `poll` returns a value.
+#[track_caller]
+pub(crate) fn until<T>(poll: impl AsyncFnMut() -> Option<T>) -> impl Future<Output = T> {
+    until_some("the state that the test expects", poll)
 }
 
-/// Asks until something holds, and returns it.
-pub(crate) async fn until<T, F: Future<Output = Option<T>>>(mut look: impl FnMut() -> F) -> T {
-    soon(async {
-        loop {
-            if let Some(found) = look().await {
-                return found;
-            }
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-    })
-    .await
+/// Returns whether the tests run with the load and the length of the nightly checks.
+pub(crate) fn is_soak() -> bool {
+    std::env::var_os("TREEWARDEN_SOAK").is_some()
 }

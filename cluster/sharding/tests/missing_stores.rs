@@ -13,9 +13,10 @@ use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions};
 use treewarden_runtime::{ActionOrder, HealthProblem, System};
 use treewarden_sharding::{Sharding, ShardingConfig};
 use treewarden_supervisor::{Supervisor, Tree};
+use treewarden_test_support::{TempDir, temp_dir};
 
 use crate::durable::{self, LedgerMsg};
-use crate::lab::{ALONE, Lab, SAFETY_NET, soon, until};
+use crate::lab::{Lab, SAFETY_NET, soon, until};
 
 const KEY: u64 = 7;
 
@@ -74,7 +75,7 @@ impl Part {
         let storage = move |range| disks.get(range).storage();
         let (node, sharding, ledgers, tree) =
             durable::start(config.clone(), name, seed, storage).await;
-        until(|| async {
+        until(async || {
             let report = sharding.report();
             (report.has_session && report.unowned == 0).then_some(())
         })
@@ -112,7 +113,7 @@ impl Part {
                 .into_iter()
                 .find(is_meant)
         };
-        until(|| async { find()?.detail }).await
+        until(async || find()?.detail).await
     }
 
     /// Sends a request that makes this node open the store, and returns why it refuses to.
@@ -124,7 +125,7 @@ impl Part {
     }
 
     async fn recovers(&self) {
-        until(|| async { self.node.system().health().read().is_empty().then_some(()) }).await;
+        until(async || self.node.system().health().read().is_empty().then_some(())).await;
     }
 
     async fn stop(self) {
@@ -140,25 +141,25 @@ fn by_leases() -> ShardingConfig {
 struct Raft {
     config: ShardingConfig,
     tree: Tree,
-    dir: std::path::PathBuf,
+    _dir: TempDir,
 }
 
 impl Raft {
-    async fn start(test: &str) -> Self {
-        let dir = std::env::temp_dir().join(format!("treewarden-{test}-{}", std::process::id()));
+    async fn start() -> Self {
+        let dir = temp_dir();
         let system = System::new("voter");
         let config = NodeConfig::new("raft", "voter")
             .key(Key::from_bytes([8; 32]))
             .plaintext_links_on_loopback();
         let node = Arc::new(Node::start(&system, config).await.unwrap());
-        let consensus = Consensus::new(node, ConsensusConfig::new(["voter"], dir.clone())).unwrap();
+        let consensus = Consensus::new(node, ConsensusConfig::new(["voter"], dir.path())).unwrap();
         let tree = Supervisor::one_for_one("app").child(consensus.child());
         Self {
             tree: tree.start(&system).await.unwrap(),
             config: ShardingConfig::new("test", &consensus)
                 .session(2 * SAFETY_NET)
                 .patience(SAFETY_NET),
-            dir,
+            _dir: dir,
         }
     }
 
@@ -172,13 +173,11 @@ impl Raft {
 
     async fn stop(self) {
         soon(self.tree.shutdown()).await;
-        let _ = std::fs::remove_dir_all(&self.dir);
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_range_returns_to_the_node_that_has_its_store() {
-    let _alone = ALONE.lock().await;
     // The next coordinator tries to get its lease several times per session.
     let config = by_leases().session(std::time::Duration::from_secs(5));
     let (config, disks) = (config.balance_after(100 * SAFETY_NET), Disks::new());
@@ -190,14 +189,13 @@ async fn a_range_returns_to_the_node_that_has_its_store() {
     assert!(b.refusal().await.contains("finds none"));
 
     let c = Part::start(&config, "c", Some(&b), &disks).await;
-    assert_eq!(until(|| b.read()).await, ("c".into(), vec![0]));
-    assert!(b.node.system().health().is_ready());
+    assert_eq!(until(async || b.read().await).await, ("c".into(), vec![0]));
+    until(async || b.node.system().health().is_ready().then_some(())).await;
     tokio::join!(b.stop(), c.stop());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_store_of_an_earlier_release_is_protected_before_it_is_opened() {
-    let _alone = ALONE.lock().await;
     let (config, disks) = (by_leases().balance_after(100 * SAFETY_NET), Disks::new());
     disks.write_unrecorded(KEY, 5).await.close().await.unwrap();
     let a = Part::start(&config, "a", None, &disks).await;
@@ -210,12 +208,7 @@ async fn a_store_of_an_earlier_release_is_protected_before_it_is_opened() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_lost_store_is_refused_until_an_operator_accepts_the_loss() {
-    let _alone = ALONE.lock().await;
-    let (raft, disks, range) = (
-        Raft::start("lost-store").await,
-        Disks::new(),
-        range_of(&KEY),
-    );
+    let (raft, disks, range) = (Raft::start().await, Disks::new(), range_of(&KEY));
     assert_eq!(raft.write(&disks, 0).await, [0]);
     let empty = Disks::new();
     let a = Part::start(&raft.config, "a", None, &empty).await;
@@ -246,12 +239,7 @@ async fn a_lost_store_is_refused_until_an_operator_accepts_the_loss() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn another_store_is_refused_and_a_restored_backup_is_accepted() {
-    let _alone = ALONE.lock().await;
-    let (raft, disks, range) = (
-        Raft::start("other-store").await,
-        Disks::new(),
-        range_of(&KEY),
-    );
+    let (raft, disks, range) = (Raft::start().await, Disks::new(), range_of(&KEY));
     let a = Part::start(&raft.config, "a", None, &disks).await;
     assert_eq!(a.write(0).await, [0]);
     let token = a.sharding.locate(&KEY).token;
@@ -284,7 +272,6 @@ async fn another_store_is_refused_and_a_restored_backup_is_accepted() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_changed_key_type_is_refused_in_a_range_without_a_store() {
-    let _alone = ALONE.lock().await;
     assert_ne!(range_of(&7_u32), range_of(&KEY));
     for is_recorded in [true, false] {
         let disks = Disks::new();

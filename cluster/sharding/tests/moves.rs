@@ -8,7 +8,7 @@ use futures_util::FutureExt;
 use tokio::task::JoinHandle;
 use treewarden_entities::Entities;
 
-use crate::lab::{ALONE, CounterMsg, Lab, Part, SAFETY_NET, soon, until};
+use crate::lab::{CounterMsg, Lab, Part, SAFETY_NET, is_soak, soon, until};
 
 const KEYS: u64 = 40;
 
@@ -29,7 +29,10 @@ fn count(
                 assert!(told.is_ok(), "{key}, {number}: {told:?}");
             }
             number += 1;
-            tokio::task::yield_now().await;
+            match is_soak() {
+                true => tokio::task::yield_now().await,
+                false => tokio::time::sleep(Duration::from_millis(5)).await,
+            }
         }
         number
     })
@@ -41,7 +44,6 @@ async fn owner(counters: &Entities<u64, CounterMsg>, key: u64) -> Option<String>
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_entity_is_the_same_one_from_every_node() {
-    let _alone = ALONE.lock().await;
     let lab = Lab::calm();
     let a = lab.start("a", &[]).await;
     let b = lab.start("b", &[&a]).await;
@@ -60,7 +62,6 @@ async fn an_entity_is_the_same_one_from_every_node() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_message_is_lost_or_overtaken_while_nodes_join_and_leave_in_order() {
-    let _alone = ALONE.lock().await;
     let lab = Lab::calm();
     let a = lab.start("a", &[]).await;
     a.sees(&["a"]).await;
@@ -78,10 +79,8 @@ async fn no_message_is_lost_or_overtaken_while_nodes_join_and_leave_in_order() {
     for (sender, counting) in [(0, from_a), (1, from_b)] {
         let numbers: Vec<u64> = (0..soon(counting).await.unwrap()).collect();
         for key in 0..KEYS {
-            until(|| async {
-                (lab.record.numbers(key, sender).len() >= numbers.len()).then_some(())
-            })
-            .await;
+            until(async || (lab.record.numbers(key, sender).len() >= numbers.len()).then_some(()))
+                .await;
             assert_eq!(
                 lab.record.numbers(key, sender),
                 numbers,
@@ -95,7 +94,6 @@ async fn no_message_is_lost_or_overtaken_while_nodes_join_and_leave_in_order() {
 /// The messages that `b` was sent go on to `c`, and `c` waits for `a`, which waits to hear that they have arrived.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_a_node_can_not_open_goes_to_the_next_one_with_all_its_messages() {
-    let _alone = ALONE.lock().await;
     let lab = Lab::calm();
     let config = lab.config(&Arc::default()).balance_after(100 * SAFETY_NET);
     let config = config
@@ -105,7 +103,7 @@ async fn what_a_node_can_not_open_goes_to_the_next_one_with_all_its_messages() {
         let started = lab.start_with(name, seeds, config.clone(), Arc::default());
         let part = started.await;
         part.sees(&["a"]).await;
-        until(|| async { part.sharding.report().has_session.then_some(()) }).await;
+        until(async || part.sharding.report().has_session.then_some(())).await;
         part
     };
     let a = start("a", &[]).await;
@@ -121,7 +119,7 @@ async fn what_a_node_can_not_open_goes_to_the_next_one_with_all_its_messages() {
     ends.store(true, Ordering::Relaxed);
     let numbers: Vec<u64> = (0..soon(counting).await.unwrap()).collect();
     for key in 0..KEYS {
-        let has_all = || async {
+        let has_all = async || {
             let mut counted = lab.record.numbers(key, 0);
             counted.sort_unstable();
             (counted.len() >= numbers.len()).then_some(counted)
@@ -139,7 +137,6 @@ async fn what_a_node_can_not_open_goes_to_the_next_one_with_all_its_messages() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn callers_see_no_error_while_their_entities_move() {
-    let _alone = ALONE.lock().await;
     let lab = Lab::calm();
     let a = lab.start("a", &[]).await;
     let b = lab.start("b", &[&a]).await;
@@ -168,7 +165,6 @@ async fn callers_see_no_error_while_their_entities_move() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_keys_of_a_killed_node_answer_again_elsewhere() {
-    let _alone = ALONE.lock().await;
     let lab = Lab::with_short_sessions();
     let a = lab.start("a", &[]).await;
     let b = lab.start("b", &[&a]).await;
@@ -182,7 +178,7 @@ async fn the_keys_of_a_killed_node_answer_again_elsewhere() {
     // It may be the one that plans, and its session is not over yet.
     a.kill();
     for key in 0..KEYS {
-        let now = until(|| owner(&b.counters, key)).await;
+        let now = until(async || owner(&b.counters, key).await).await;
         assert_ne!(now, "a");
     }
     b.sees(&["b", "c"]).await;
@@ -190,7 +186,6 @@ async fn the_keys_of_a_killed_node_answer_again_elsewhere() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_without_a_session_owns_nothing_reaches_all_the_same_and_comes_back() {
-    let _alone = ALONE.lock().await;
     let lab = Lab::with_short_sessions();
     let a = lab.start("a", &[]).await;
     let b = lab.start("b", &[&a]).await;
@@ -203,7 +198,7 @@ async fn a_node_without_a_session_owns_nothing_reaches_all_the_same_and_comes_ba
     for key in 0..KEYS {
         // From there too: it only can't own anything.
         for from in [&a, &b] {
-            assert_eq!(until(|| owner(&from.counters, key)).await, "a");
+            assert_eq!(until(async || owner(&from.counters, key).await).await, "a");
         }
     }
     b.cut_off(false);
@@ -212,13 +207,12 @@ async fn a_node_without_a_session_owns_nothing_reaches_all_the_same_and_comes_ba
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_has_much_more_to_do_gives_busy_ranges_away() {
-    let _alone = ALONE.lock().await;
     let lab = Lab::calm();
     let a = lab.start("a", &[]).await;
     a.sees(&["a"]).await;
     let b = lab.start("b", &[&a]).await;
     // By their numbers they are too close to be worth a move.
-    until(|| async {
+    until(async || {
         a.sharding
             .report()
             .nodes
@@ -229,7 +223,7 @@ async fn a_node_that_has_much_more_to_do_gives_busy_ranges_away() {
     // Of ranges that weigh the same, the last ones go.
     let stays = |key: &u64| a.sharding.locate(key).range < 64;
     let busy: Vec<u64> = a.keys().filter(stays).take(16).collect();
-    let moved = until(|| async {
+    let moved = until(async || {
         for key in busy.iter().cycle().take(320) {
             let (sender, number) = (0, 0);
             let told = a.counters.tell(key, CounterMsg::Count { sender, number });
@@ -239,12 +233,11 @@ async fn a_node_that_has_much_more_to_do_gives_busy_ranges_away() {
         busy.iter().copied().find(is_on_b)
     })
     .await;
-    until(|| async { owner(&b.counters, moved).await.filter(|owner| owner == "b") }).await;
+    until(async || owner(&b.counters, moved).await.filter(|owner| owner == "b")).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn keys_answer_again_when_the_hosts_of_their_entities_were_started_anew() {
-    let _alone = ALONE.lock().await;
     let (a, b) = Lab::calm().pair(SAFETY_NET).await;
     let sharding = a.tree.supervisor("sharding-test").unwrap();
     for from in [&b, &a] {
@@ -259,7 +252,6 @@ async fn keys_answer_again_when_the_hosts_of_their_entities_were_started_anew() 
 /// An ask looks where its entity is when it is made, and is queued when it is first polled: as a tell whose thread is held up in between.
 #[tokio::test]
 async fn a_sender_that_is_held_up_for_a_whole_move_keeps_its_order() {
-    let _alone = ALONE.lock().await;
     let lab = Lab::calm();
     let a = lab.start("a", &[]).await;
     a.sees(&["a"]).await;
@@ -272,6 +264,6 @@ async fn a_sender_that_is_held_up_for_a_whole_move_keeps_its_order() {
     assert_eq!(soon(owner(&a.counters, key)).await.as_deref(), Some("b"));
     let _ = held_up.now_or_never();
     soon(a.counters.tell(&key, count(1))).await.unwrap();
-    let both = until(|| async { Some(lab.record.numbers(key, 0)).filter(|all| all.len() == 2) });
+    let both = until(async || Some(lab.record.numbers(key, 0)).filter(|all| all.len() == 2));
     assert_eq!(both.await, [0, 1]);
 }

@@ -10,7 +10,10 @@ mod nodes;
 use std::process::Command;
 use std::time::Duration;
 
+use treewarden_test_support::{TempDir, temp_dir, until_blocking};
+
 use self::nodes::Nodes;
+use crate::lab::is_soak;
 
 pub(crate) type Outcome<T = ()> = Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
@@ -38,29 +41,36 @@ fn a_node_of_another_test() {
     }
 }
 
-#[test]
-fn no_confirmed_transfer_is_lost_and_no_money_made_whatever_fails_at_once() {
-    let _alone = crate::lab::ALONE.blocking_lock();
-    let parent = std::env::temp_dir();
-    let mut nodes = Nodes::new(program, &parent, ACCOUNTS).unwrap();
-    for name in &nodes::NAMES[..4] {
+/// Starts the first `count` nodes, and the transfers.
+fn start(dir: &TempDir, count: usize) -> Nodes {
+    let mut nodes = Nodes::new(program, dir.path(), ACCOUNTS).unwrap();
+    for name in &nodes::NAMES[..count] {
         nodes.start(name).unwrap();
     }
-    nodes.wait_for_all().unwrap();
     assert_eq!(nodes.total().unwrap(), (ACCOUNTS * account::BEGIN, 0));
     nodes.start_transfers(50).unwrap();
-    // It votes, and may lead.
-    nodes.kill("a").unwrap();
-    nodes.drain("d").unwrap();
-    nodes.wait_for_all().unwrap();
-    nodes.start("a").unwrap();
-    nodes.wait_for_all().unwrap();
-    println!("callers waited {} ms at most", nodes.slowest().unwrap());
-    nodes.start("d").unwrap();
-    nodes.start("e").unwrap();
-    nodes.wait_for_all().unwrap();
-    nodes.start_transfers(50).unwrap();
-    // Two voters are left, so the node that stands still wakes with ranges that others have by then.
+    until_blocking("a confirmed transfer", || {
+        nodes.check_receipts().unwrap() > 0
+    });
+    nodes
+}
+
+#[test]
+fn no_confirmed_transfer_is_lost_and_no_money_made_whatever_fails_at_once() {
+    let dir = temp_dir();
+    let mut nodes = start(&dir, 5);
+    if is_soak() {
+        // The node `a` is a voter, and may be the leader.
+        nodes.kill("a").unwrap();
+        nodes.drain("d").unwrap();
+        nodes.wait_for_all().unwrap();
+        println!("callers waited {} ms at most", nodes.slowest().unwrap());
+        nodes.start("a").unwrap();
+        nodes.start("d").unwrap();
+        nodes.wait_for_all().unwrap();
+        nodes.start_transfers(50).unwrap();
+    }
+    // Two voters are left, so the paused node resumes with ranges that other nodes have taken over.
     nodes
         .storm(["d", "e", "c"], Duration::from_secs(1))
         .unwrap();

@@ -15,7 +15,7 @@ use treewarden_runtime::{Failure, System};
 use treewarden_sharding::{Sharding, Stores};
 use treewarden_supervisor::Supervisor;
 
-use crate::lab::{ALONE, Lab, soon, until};
+use crate::lab::{Lab, soon, until};
 
 #[derive(Serialize, Deserialize)]
 struct Over;
@@ -72,7 +72,6 @@ impl Entity for Trial {
 #[tokio::test]
 async fn reminders_are_set_from_any_node_and_outlive_the_whole_cluster_as_remembered_entities_do() {
     const LATER: Duration = Duration::from_secs(600);
-    let _alone = ALONE.lock().await;
     let lab = Lab::calm();
     let disks: Arc<Vec<_>> = Arc::new((0..256).map(SimulatedDisk::seeded).collect());
     let start = async |name: &str, seed: Option<std::net::SocketAddr>| {
@@ -101,7 +100,7 @@ async fn reminders_are_set_from_any_node_and_outlive_the_whole_cluster_as_rememb
     let (a, sharding, reminders, tree_of_a, _) = start("a", None).await;
     let (b, _, _, tree_of_b, _) = start("b", Some(a.local_addr())).await;
     let is_on_b = |key: u64| sharding.locate(&key).owner.as_deref() == Some("b");
-    until(|| async { (0..20).any(is_on_b).then_some(()) }).await;
+    until(async || (0..20).any(is_on_b).then_some(())).await;
     for key in 0..20 {
         reminders.set(&key, "over", LATER, Over).await.unwrap();
     }
@@ -117,7 +116,7 @@ async fn reminders_are_set_from_any_node_and_outlive_the_whole_cluster_as_rememb
     tokio::join!(a.shutdown(), b.shutdown());
 
     let (_c, _, reminders, tree, seen) = start("c", None).await;
-    until(|| async { seen.keys("started").pop() }).await;
+    until(async || seen.keys("started").pop()).await;
     for key in (0..20).chain([101]) {
         // Its keeper is at work, once it answers.
         assert!(!reminders.cancel(&key, "another one").await.unwrap());
@@ -126,7 +125,7 @@ async fn reminders_are_set_from_any_node_and_outlive_the_whole_cluster_as_rememb
     tokio::time::pause();
     tokio::time::sleep(LATER).await;
     tokio::time::resume();
-    until(|| async { (seen.keys("reminded").len() >= 19).then_some(()) }).await;
+    until(async || (seen.keys("reminded").len() >= 19).then_some(())).await;
     assert_eq!(seen.keys("reminded"), Vec::from_iter(1..20));
     soon(tree.shutdown()).await;
 }

@@ -9,8 +9,9 @@ use treewarden_entities::{Entities, Kind};
 use treewarden_runtime::System;
 use treewarden_sharding::{Sharding, ShardingConfig};
 use treewarden_supervisor::{Supervisor, Tree};
+use treewarden_test_support::temp_dir;
 
-use crate::lab::{ALONE, Counter, CounterMsg, Record, soon, until};
+use crate::lab::{Counter, CounterMsg, Record, soon, until};
 
 const VOTERS: [&str; 3] = ["a", "b", "c"];
 
@@ -50,39 +51,35 @@ async fn start(name: &'static str, dir: &std::path::Path, seeds: &[Part], record
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_agree_through_the_replicated_store_and_go_on_without_one_of_them() {
-    let _alone = ALONE.lock().await;
-    let dir = std::env::temp_dir().join(format!("treewarden-sharding-{}", std::process::id()));
-    std::fs::create_dir_all(&dir).unwrap();
+    let dir = temp_dir();
     let record = Record::default();
     let mut parts = Vec::new();
     for name in VOTERS {
-        let part = start(name, &dir, &parts, &record).await;
+        let part = start(name, dir.path(), &parts, &record).await;
         parts.push(part);
     }
     let place = |part: &Part, key: u64| {
         let counters = part.counters.clone();
         async move { counters.ask(&key, CounterMsg::Where).await.ok() }
     };
-    until(|| async {
+    until(async || {
         let report = parts[0].sharding.report();
         (report.nodes.len() == 3 && report.unowned == 0).then_some(())
     })
     .await;
     for key in 0..20 {
-        let first = until(|| place(&parts[0], key)).await;
-        until(|| async { (place(&parts[2], key).await.as_ref() == Some(&first)).then_some(()) })
-            .await;
+        let first = until(async || place(&parts[0], key).await).await;
+        until(async || (place(&parts[2], key).await.as_ref() == Some(&first)).then_some(())).await;
     }
     let a = parts.remove(0);
     soon(a.tree.shutdown()).await;
     soon(a.node.shutdown()).await;
     for key in 0..20 {
-        let now = until(|| place(&parts[0], key)).await;
+        let now = until(async || place(&parts[0], key).await).await;
         assert_ne!(now, "a");
     }
     for part in parts {
         soon(part.tree.shutdown()).await;
         soon(part.node.shutdown()).await;
     }
-    let _ = std::fs::remove_dir_all(&dir);
 }

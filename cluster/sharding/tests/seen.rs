@@ -3,7 +3,7 @@
 use treewarden_entities::ShardId;
 use treewarden_runtime::ActionOrder;
 
-use crate::lab::{ALONE, CounterMsg, Lab, Part, SAFETY_NET, soon, until};
+use crate::lab::{CounterMsg, Lab, Part, SAFETY_NET, soon, until};
 
 /// What `treewarden entities` prints for an action.
 async fn said(part: &Part, path: &str, verb: &str, value: &str) -> Result<String, String> {
@@ -17,14 +17,13 @@ async fn said(part: &Part, path: &str, verb: &str, value: &str) -> Result<String
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn metrics_and_reports_say_who_has_what_and_where_a_key_lives() {
-    let _alone = ALONE.lock().await;
     let lab = Lab::calm();
     let (a, b) = lab.pair(SAFETY_NET).await;
     let key = a.keys().next().unwrap();
     let count = |number| CounterMsg::Count { sender: 0, number };
     b.counters.tell(&key, count(0)).await.unwrap();
     b.counters.tell(&key, count(1)).await.unwrap();
-    until(|| async { b.counters.try_tell(&key, count(2)).ok() }).await;
+    until(async || b.counters.try_tell(&key, count(2)).ok()).await;
     soon(b.counters.ask(&key, CounterMsg::Where)).await.unwrap();
     assert_eq!(lab.record.numbers(key, 0), [0, 1, 2]);
 

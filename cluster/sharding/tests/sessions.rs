@@ -1,44 +1,41 @@
 //! A node whose session has expired serves no stale read.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use futures_util::future::join;
 use tokio::sync::oneshot;
 use treewarden_runtime::{AskError, Reply};
 
-use crate::lab::{ALONE, CounterMsg, Lab, Part, SAFETY_NET, soon, until};
+use crate::lab::{CounterMsg, Lab, Part, SAFETY_NET, soon, until};
 
 const KEY: u64 = 7;
 
-/// Starts two nodes, and returns the one that owns [`KEY`] first.
+/// Starts the owner of [`KEY`], and a node that has no session until it [`takes_over`].
 async fn start(lab: &Lab) -> (Part, Part) {
-    let start = async |name, seeds: &[&Part]| {
-        let is_cut = Arc::default();
+    let start = async |name, seeds: &[&Part], is_cut| {
+        let is_cut = Arc::new(AtomicBool::new(is_cut));
         let config = lab.config(&is_cut).balance_after(100 * SAFETY_NET);
         let part = lab.start_with(name, seeds, config, is_cut).await;
-        until(|| async { part.counters.ask(&KEY, CounterMsg::Where).await.ok() }).await;
+        until(async || part.counters.ask(&KEY, CounterMsg::Where).await.ok()).await;
         part
     };
-    let a = start("a", &[]).await;
-    let b = start("b", &[&a]).await;
-    match a.sharding.locate(&KEY).owner.as_deref() {
-        Some("a") => (a, b),
-        _ => (b, a),
-    }
+    let a = start("a", &[], false).await;
+    let b = start("b", &[&a], true).await;
+    (a, b)
 }
 
-/// Waits until `part` has taken over [`KEY`], and returns its fencing token.
+/// Lets `part` take over [`KEY`], and returns its fencing token.
 async fn takes_over(part: &Part) -> u64 {
+    part.cut_off(false);
     let name = part.node.id().name.to_string();
-    until(|| async { (part.sharding.locate(&KEY).owner.as_ref() == Some(&name)).then_some(()) })
-        .await;
-    until(|| async { part.counters.ask(&KEY, CounterMsg::Token).await.ok() }).await
+    until(async || (part.sharding.locate(&KEY).owner.as_ref() == Some(&name)).then_some(())).await;
+    until(async || part.counters.ask(&KEY, CounterMsg::Token).await.ok()).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_paused_owner_does_not_handle_the_requests_that_wait_for_it() {
-    let _alone = ALONE.lock().await;
     let (old, new) = start(&Lab::with_session(Duration::from_secs(2))).await;
     let resume = old.pause().await;
     let token = takes_over(&new).await;
@@ -59,7 +56,6 @@ async fn a_paused_owner_does_not_handle_the_requests_that_wait_for_it() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_reply_that_is_released_after_the_session_is_an_error() {
-    let _alone = ALONE.lock().await;
     let lab = Lab::with_session(Duration::from_secs(2));
     let (old, new) = start(&lab).await;
     let asks = join(
@@ -67,7 +63,7 @@ async fn a_reply_that_is_released_after_the_session_is_an_error() {
         new.counters.ask(&KEY, CounterMsg::Defer),
     );
     let releases = async {
-        let replies = until(|| async { lab.record.take_deferred(2) }).await;
+        let replies = until(async || lab.record.take_deferred(2)).await;
         old.cut_off(true);
         takes_over(&new).await;
         replies.into_iter().for_each(|reply| reply.send(()));

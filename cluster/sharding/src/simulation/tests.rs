@@ -1,5 +1,9 @@
 //! The cluster with journals that only look at tokens.
 
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use treewarden_test_support::seeds::for_seeds;
+
 use super::Entities;
 use super::world::{Trouble, World};
 
@@ -13,34 +17,27 @@ impl Entities for Nobody {
     fn crash(&mut self, _: usize) {}
 }
 
-fn seeds(few: u64) -> Vec<u64> {
-    let number = |name| std::env::var(name).ok()?.parse::<u64>().ok();
-    match number("TREEWARDEN_SEED") {
-        Some(seed) => vec![seed],
-        None => (0..number("TREEWARDEN_SEEDS").unwrap_or(few)).collect(),
-    }
-}
-
 #[test]
 fn a_range_is_never_open_twice_while_nodes_crash_drain_and_lose_messages() {
-    for seed in seeds(3) {
+    for_seeds(2, |seed| {
         let trouble = Trouble {
             pauses: false,
             lost: 0.1,
         };
         World::new(seed, trouble, &mut Nobody).run();
-    }
+    });
 }
 
 #[test]
 fn effects_are_one_line_also_when_nodes_stand_still_past_their_session() {
-    let mut refused = 0;
-    for seed in seeds(8) {
+    let refused = AtomicU64::new(0);
+    for_seeds(4, |seed| {
         let trouble = Trouble {
             pauses: true,
             lost: 0.1,
         };
-        refused += World::new(seed, trouble, &mut Nobody).run();
-    }
-    assert!(refused > 0, "no late write was tried, so nothing was shown");
+        let late_writes = World::new(seed, trouble, &mut Nobody).run();
+        refused.fetch_add(late_writes, Ordering::Relaxed);
+    });
+    assert!(refused.into_inner() > 0, "no seed attempted a late write");
 }

@@ -1,7 +1,5 @@
 //! The bytes of a [`Table`]: each owner once, and neighbours that are alike as one.
 
-use std::fmt;
-
 use serde::{Deserialize, Serialize};
 use treewarden_entities::HASH_VERSION;
 
@@ -35,38 +33,22 @@ struct Run {
     why: Why,
 }
 
-/// Why bytes are no table that this program can use.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
+/// The reason why bytes cannot be decoded as an assignment.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum TableError {
-    /// A later version of this library wrote it in another format, or finds keys in another way.
+    /// A later release has written it in another format, or maps keys to ranges differently.
+    #[error(
+        "the range assignment has {what} {found}, but this program supports {known}; run the same \
+         version of treewarden-sharding on all nodes"
+    )]
     OtherVersion {
-        /// What differs.
         what: &'static str,
-        /// Theirs.
         found: u32,
-        /// What this program reads.
         known: u32,
     },
-    /// It is none.
+    #[error("the range assignment is malformed; check whether another program writes to its key")]
     Broken,
 }
-
-impl fmt::Display for TableError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::OtherVersion { what, found, known } => write!(
-                f,
-                "the assignment of ranges has {what} {found}, and this program knows {known}: run the same version of treewarden-sharding on all nodes"
-            ),
-            Self::Broken => f.write_str(
-                "what is stored as the assignment of ranges is none: something else writes to the same key",
-            ),
-        }
-    }
-}
-
-impl std::error::Error for TableError {}
 
 impl Table {
     /// As bytes.
@@ -116,7 +98,7 @@ impl Table {
         for (what, found, known) in [
             ("format", head.format.into(), FORMAT.into()),
             ("hash version", head.hash, HASH_VERSION),
-            ("a number of ranges of", head.ranges.into(), RANGES as u32),
+            ("range count", head.ranges.into(), RANGES as u32),
         ] {
             if found != known {
                 return Err(TableError::OtherVersion { what, found, known });
