@@ -61,6 +61,7 @@ pub struct MessageContext {
     attempt: u32,
     request_id: Option<NonZeroU64>,
     trace_parent: Option<Arc<str>>,
+    trace_state: Option<Arc<str>>,
     sender: Sender,
     /// Is told what became of the message.
     receipt: Option<Receipt>,
@@ -146,6 +147,24 @@ impl MessageContext {
     /// The same context with a W3C `traceparent`.
     pub fn with_trace_parent(mut self, parent: impl Into<Arc<str>>) -> Self {
         self.trace_parent = Some(parent.into());
+        self
+    }
+
+    /// Sets the W3C `tracestate` that accompanies the trace parent, from the values of its headers.
+    ///
+    /// Entries beyond 512 bytes are dropped. The state is inherited within this process, and is not
+    /// sent to other nodes.
+    pub fn with_trace_state<'a>(mut self, headers: impl IntoIterator<Item = &'a str>) -> Self {
+        let entries = headers.into_iter().flat_map(|header| header.split(','));
+        let mut state = String::new();
+        for entry in entries.map(str::trim).filter(|entry| !entry.is_empty()) {
+            let separator = if state.is_empty() { "" } else { "," };
+            if state.len() + separator.len() + entry.len() > 512 {
+                break;
+            }
+            state.extend([separator, entry]);
+        }
+        self.trace_state = (!state.is_empty()).then(|| state.into());
         self
     }
 
@@ -291,6 +310,11 @@ impl MessageContext {
     pub fn trace_parent(&self) -> Option<&str> {
         self.trace_parent.as_deref()
     }
+
+    /// Returns the W3C `tracestate` of the request that the message belongs to.
+    pub fn trace_state(&self) -> Option<&str> {
+        self.trace_state.as_deref()
+    }
 }
 
 impl Clone for MessageContext {
@@ -302,6 +326,7 @@ impl Clone for MessageContext {
             attempt: self.attempt,
             request_id: self.request_id,
             trace_parent: self.trace_parent.clone(),
+            trace_state: self.trace_state.clone(),
             sender: Sender::Tells,
             receipt: None,
             reservation: None,

@@ -17,6 +17,7 @@ const GRPC_TIMEOUT: HeaderName = HeaderName::from_static("grpc-timeout");
 const TIMEOUTS_MS: [&str; 2] = ["connect-timeout-ms", "x-envoy-expected-rq-timeout-ms"];
 const PRIORITY: HeaderName = HeaderName::from_static("priority");
 const TRACE_PARENT: HeaderName = HeaderName::from_static("traceparent");
+const TRACE_STATE: HeaderName = HeaderName::from_static("tracestate");
 
 /// The most digits of `grpc-timeout`.
 const GRPC_DIGITS_MAX: usize = 8;
@@ -97,6 +98,12 @@ pub(super) fn trace_parent(headers: &HeaderMap) -> Option<&str> {
     is_valid.then_some(parent)
 }
 
+/// Returns the values of all `tracestate` headers.
+pub(super) fn trace_state(headers: &HeaderMap) -> impl Iterator<Item = &str> {
+    let values = headers.get_all(TRACE_STATE).into_iter();
+    values.filter_map(|value| value.to_str().ok())
+}
+
 /// Takes what is known of the request or message that is being handled along to another service: what is left of its deadline
 /// (`grpc-timeout`), its criticality (`priority`) and its trace (`traceparent`). Outside of one it does nothing.
 ///
@@ -121,6 +128,9 @@ pub fn outgoing_headers(headers: &mut HeaderMap) {
     }
     if let Some(parent) = context.trace_parent() {
         insert(headers, TRACE_PARENT, parent);
+        if let Some(state) = context.trace_state() {
+            insert(headers, TRACE_STATE, state);
+        }
     }
 }
 

@@ -98,7 +98,9 @@ impl RequestLayer {
         };
         context = context.with_criticality(criticality);
         match headers::trace_parent(headers) {
-            Some(parent) if context.trace_parent().is_none() => context.with_trace_parent(parent),
+            Some(parent) if context.trace_parent().is_none() => context
+                .with_trace_parent(parent)
+                .with_trace_state(headers::trace_state(headers)),
             _ => context,
         }
     }
