@@ -299,6 +299,10 @@ impl SupervisorCell {
     pub(crate) async fn shut_down(&self) -> ShutdownReport {
         if !self.has_ended() {
             self.log.begin_shutdown(&self.path);
+            if self.is_root() {
+                self.system
+                    .tell_event(|| occurrence::tree_stopping(&self.path));
+            }
         }
         let _reader = self.log.await_report(&self.path, self.is_root());
         self.order_shutdown();

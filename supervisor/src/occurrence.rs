@@ -92,6 +92,12 @@ pub(crate) fn tree_started(path: &Arc<str>) -> Occurrence {
     Occurrence::new(path.clone(), "tree.started", "all its children run")
 }
 
+/// A tree was asked to shut down.
+pub(crate) fn tree_stopping(path: &Arc<str>) -> Occurrence {
+    Occurrence::new(path.clone(), "tree.stopping", "the tree is shutting down")
+        .severity(Severity::Debug)
+}
+
 /// A tree has ended.
 pub(crate) fn tree_ended(path: &Arc<str>, reason: &ExitReason) -> Occurrence {
     let severity = match reason.is_orderly() {
