@@ -133,6 +133,7 @@ impl Sharding {
         let kinds = std::mem::take(&mut *self.children.locked());
         let name = format!("sharding-{}", self.shared.space.config.name);
         Supervisor::one_for_one(name)
+            .intensity(4, Duration::from_secs(10))
             .children(kinds)
             .child(service.shutdown(Shutdown::Timeout(limit)))
             .into()

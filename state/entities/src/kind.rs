@@ -218,7 +218,7 @@ impl<E: Entity> Kind<E> {
             // Its entities can have answers to wait for from each other.
             host.drain(true).shutdown(Shutdown::Timeout(shutdown))
         });
-        let hosts = hosts.with(|hosts| hosts.intensity(3, Duration::from_secs(10)));
+        let hosts = hosts.with(|hosts| hosts.intensity(4, Duration::from_secs(10)));
         (entities, hosts.child().into())
     }
 }
