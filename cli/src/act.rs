@@ -7,8 +7,7 @@ use std::{
 };
 
 use serde_json::{Value, json};
-
-use crate::page::{self, encoded, plain};
+use treewarden_chaos::client::{self, encoded, plain, redacted};
 
 /// Saying what there is takes no time, unless the process stands still.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(10);
@@ -39,7 +38,7 @@ impl Act {
         let user = ["USER", "LOGNAME", "USERNAME"].map(std::env::var);
         let user = user.into_iter().find_map(Result::ok);
         Self {
-            addr: page::ADDR.into(),
+            addr: client::ADDR.into(),
             path: path.into(),
             verb: None,
             value: None,
@@ -132,16 +131,9 @@ pub fn run(act: &Act, answers: &mut dyn BufRead, out: &mut dyn Write) -> Result<
         }
     }
     let order = json!({ "path": path, "verb": verb, "value": value, "by": act.by }).to_string();
-    let answer = page::request(&act.addr, "/api/actions", Some(&order), ACTION_TIME_MAX);
-    let answer = answer.map_err(ActError::Lost)?;
-    let said: Value = serde_json::from_str(&answer.body).unwrap_or_default();
-    match said["done"].as_str() {
-        Some(done) => writeln!(out, "{}", plain(done)).map_err(ActError::Terminal),
-        None => {
-            let why = said["error"].as_str().unwrap_or(&answer.first_line);
-            Err(ActError::Refused(plain(why)))
-        }
-    }
+    let answer = client::request(&act.addr, "/api/actions", Some(&order), ACTION_TIME_MAX);
+    let done = answer.map_err(ActError::Lost)?.outcome();
+    writeln!(out, "{}", done.map_err(ActError::Refused)?).map_err(ActError::Terminal)
 }
 
 /// Who has this verb, of those whose path begins with `prefix`: the rest of their paths.
@@ -156,18 +148,18 @@ pub(crate) fn subjects(addr: &str, prefix: &str, verb: &str) -> Result<Vec<Strin
 
 fn offered(act: &Act) -> Result<Vec<Value>, ActError> {
     let away = |why| ActError::Away {
-        addr: act.addr.clone(),
+        addr: redacted(&act.addr),
         why,
     };
     let target = format!("/api/actions?path={}", encoded(&act.path));
-    let answer = page::request(&act.addr, &target, None, ANSWER_TIME_MAX)
+    let answer = client::request(&act.addr, &target, None, ANSWER_TIME_MAX)
         .map_err(|error| away(error.to_string()))?;
     let body: Option<Value> = serde_json::from_str(&answer.body).ok();
     let actions = body.and_then(|mut body| match body["actions"].take() {
         Value::Array(actions) => Some(actions),
         _ => None,
     });
-    actions.ok_or_else(|| away(format!("it says {:?}", answer.first_line)))
+    actions.ok_or_else(|| away(answer.describe()))
 }
 
 fn list(act: &Act, offered: &[Value]) -> String {

@@ -15,12 +15,12 @@ mod report;
 use std::{fmt, io, path::PathBuf, time::Duration};
 
 use serde_json::Value;
+use treewarden_chaos::client::{self, redacted};
 
 pub use self::{
     accepted::{Accepted, AcceptedError},
     report::{Answer, Finding, Report},
 };
-use crate::page;
 
 /// A process that stands still is to be heard of, too.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(30);
@@ -115,17 +115,17 @@ pub fn run(audit: &Audit) -> Result<Report, AuditError> {
 }
 
 fn look(addr: &str, target: &str) -> Result<Answer, AuditError> {
-    let answer = page::request(addr, target, None, ANSWER_TIME_MAX);
+    let answer = client::request(addr, target, None, ANSWER_TIME_MAX);
     let answer = answer.map_err(|error| AuditError::Away {
-        addr: addr.into(),
+        addr: redacted(addr),
         error,
     })?;
     let body = serde_json::from_str::<Value>(&answer.body).ok();
     match body.filter(|body| body["findings"].is_array()) {
         Some(body) => Ok(Answer::new(addr, body)),
         None => Err(AuditError::Foreign {
-            addr: addr.into(),
-            said: answer.first_line,
+            addr: redacted(addr),
+            said: answer.describe(),
         }),
     }
 }

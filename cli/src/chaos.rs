@@ -9,13 +9,13 @@ use std::{
 
 use lexopt::prelude::*;
 use treewarden_chaos::{
-    Experiment, Monkey, MonkeyError, Window,
+    Experiment, Monkey, MonkeyError, Window, client,
     experiment::{FileError, Report, RunError},
 };
 
 use crate::{
     act::{self, Act, ActError},
-    page, words,
+    words,
 };
 
 /// What `treewarden chaos --help` says.
@@ -161,7 +161,7 @@ pub fn run(args: lexopt::Parser, out: &mut dyn Write) -> Result<Ended, ChaosErro
     match &*asked.command {
         "check" => {
             for (file, experiment) in asked.files.iter().zip(&experiments) {
-                let name = page::plain(experiment.name());
+                let name = client::plain(experiment.name());
                 say(out, &format!("{}: \"{name}\" is right\n", file.display()))?;
             }
             Ok(Ended::Fine)
@@ -177,14 +177,17 @@ pub fn run(args: lexopt::Parser, out: &mut dyn Write) -> Result<Ended, ChaosErro
         _ => {
             let mut reports = Vec::new();
             for experiment in &experiments {
-                let mut tell = |line: &str| drop(say(out, &format!("{}\n", page::plain(line))));
+                let mut tell = |line: &str| drop(say(out, &format!("{}\n", client::plain(line))));
                 let report = experiment.run(&asked.by, &mut tell);
                 reports.push(report.map_err(ChaosError::Run)?);
                 write_reports(&asked, &reports)?;
             }
             for report in &reports {
-                let verdict = page::plain(&report.verdict.to_string());
-                say(out, &format!("{}: {verdict}\n", page::plain(&report.name)))?;
+                let verdict = client::plain(&report.verdict.to_string());
+                say(
+                    out,
+                    &format!("{}: {verdict}\n", client::plain(&report.name)),
+                )?;
             }
             Ok(ended(&reports))
         }
@@ -303,7 +306,7 @@ fn monkey(
         monkey = monkey.times(times);
     }
     let mut reports = Vec::new();
-    let mut tell = |line: &str| drop(say(out, &format!("{}\n", page::plain(line))));
+    let mut tell = |line: &str| drop(say(out, &format!("{}\n", client::plain(line))));
     let ran = monkey.run(&asked.by, &mut tell, &mut |report| {
         reports.push(report);
         // It is told at the end; the experiments are not to stop for it.
@@ -318,7 +321,7 @@ fn monkey(
 
 /// Ends all faults of one or several services. All are asked, also if one does not answer.
 fn stop(asked: &Asked, out: &mut dyn Write) -> Result<Ended, ChaosError> {
-    let here = vec![(None, page::ADDR.to_owned())];
+    let here = vec![(None, client::ADDR.to_owned())];
     let at = if asked.at.is_empty() {
         &here
     } else {

@@ -22,7 +22,7 @@ impl Look {
     /// All kinds of the service on this machine.
     pub fn new() -> Self {
         Self {
-            addr: crate::page::ADDR.into(),
+            addr: treewarden_chaos::client::ADDR.into(),
             kind: None,
             key: None,
         }

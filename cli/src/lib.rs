@@ -26,7 +26,6 @@ pub mod check;
 pub mod entities;
 pub mod member;
 pub mod new;
-mod page;
 pub mod store;
 pub mod top;
 pub mod voters;

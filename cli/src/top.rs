@@ -11,9 +11,10 @@ use std::{
 };
 
 use serde_json::Value;
+use treewarden_chaos::client::{self, encoded, redacted};
 
-pub use crate::page::ADDR;
-use crate::page::{self, encoded};
+/// The default address of the dashboard.
+pub const ADDR: &str = client::ADDR;
 
 /// How often it looks.
 pub const EVERY: Duration = Duration::from_secs(2);
@@ -95,18 +96,18 @@ impl std::error::Error for TopError {}
 /// See [`TopError`].
 pub fn look(top: &Top) -> Result<Value, TopError> {
     let away = |error| TopError::Away {
-        addr: top.addr.clone(),
+        addr: redacted(&top.addr),
         error,
     };
     let (below, search) = (encoded(&top.below), encoded(&top.search));
     let target = format!("/api/state?below={below}&search={search}");
-    let answer = page::request(&top.addr, &target, None, ANSWER_TIME_MAX).map_err(away)?;
+    let answer = client::request(&top.addr, &target, None, ANSWER_TIME_MAX).map_err(away)?;
     let state = serde_json::from_str::<Value>(&answer.body).ok();
     state
         .filter(|state| state["verdict"].is_object())
         .ok_or_else(|| TopError::Foreign {
-            addr: top.addr.clone(),
-            said: answer.first_line,
+            addr: redacted(&top.addr),
+            said: answer.describe(),
         })
 }
 
@@ -157,7 +158,7 @@ pub fn picture_of_all(tops: &[Top], states: &[Result<Value, TopError>]) -> Strin
         "NODE", "service", "running", "waiting", "members"
     );
     for (top, state) in tops.iter().zip(states) {
-        let addr = &top.addr;
+        let addr = redacted(&top.addr);
         let state = match state {
             Ok(state) => state,
             Err(error) => {

@@ -7,8 +7,7 @@ use std::{
     time::Duration,
 };
 
-use treewarden_base::page;
-use treewarden_chaos::{Chaos, Settings};
+use treewarden_chaos::{Chaos, Settings, client};
 use treewarden_operate::Operate;
 use treewarden_runtime::{Actor, Context, Failure, Reply, System};
 use treewarden_supervisor::Supervisor;
@@ -98,7 +97,7 @@ fn node() -> (Process, String) {
 }
 
 fn metric(addr: &str, name: &str) -> f64 {
-    let answer = page::request(addr, "/metrics", None, Duration::from_secs(60));
+    let answer = client::request(addr, "/metrics", None, Duration::from_secs(60));
     let text = answer.expect("the node answers").body;
     let line = text.lines().find(|line| line.starts_with(name));
     let value = line.and_then(|line| line.rsplit_once(' ')?.1.parse().ok());

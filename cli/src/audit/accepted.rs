@@ -1,11 +1,11 @@
-//! Findings that somebody has accepted, each with a reason and up to a date: a TOML file that lies beside the code.
+//! Reads the TOML file of accepted findings, each with a reason and an expiry date.
 //!
 //! ```toml
 //! [[accepted]]
 //! finding = "OneWorker"
-//! path = "/app/mail"         # a * at its end stands for all that begin so
+//! path = "/app/mail"         # a final * matches any rest of the path
 //! reason = "mail can wait until it has restarted"
-//! until = 2027-06-30         # from the day after it is new again
+//! until = 2027-06-30         # the finding counts again from the next day
 //! ```
 
 use std::{
@@ -14,45 +14,46 @@ use std::{
 };
 
 use time::{Date, Month};
-use toml::{
-    Spanned,
-    de::{DeTable, DeValue},
+use treewarden_base::{
+    config::{Error, Field, Problem, Section, Value},
+    text,
 };
-use treewarden_base::text;
 
 const FIELDS: [&str; 4] = ["finding", "path", "reason", "until"];
 
-/// A finding that is known, and stays for a time.
+/// An audit finding that is accepted until a given date.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Accepted {
     /// The name of the finding.
     pub finding: String,
-    /// Whom it is about. A `*` at its end stands for all that begin so.
+    /// The affected path. A final `*` matches any rest of the path.
     pub path: String,
-    /// Why it may stay.
+    /// The reason for accepting it.
     pub reason: String,
     /// The last day on which it is accepted.
     pub until: Date,
 }
 
-/// What is wrong with the file.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// An error in a file of accepted findings.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub struct AcceptedError {
-    /// Which file; empty for a text.
+    /// The file's path. It is empty for [`Accepted::from_toml`].
     pub file: PathBuf,
-    /// Where, from 1; 0 for the file as a whole.
+    /// The line, from 1, or 0 for the whole file.
     pub line: usize,
-    /// Which field; empty if it is none.
+    /// The field's name. It is empty if the error is not about a known field.
     pub field: &'static str,
-    /// What is wrong, and what to do.
+    /// The cause and the remedy.
     pub why: String,
 }
 
 impl fmt::Display for AcceptedError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: ", self.file.display())?;
+        if !self.file.as_os_str().is_empty() {
+            write!(f, "{}: ", self.file.display())?;
+        }
         if self.line > 0 {
             write!(f, "line {}: ", self.line)?;
         }
@@ -63,14 +64,12 @@ impl fmt::Display for AcceptedError {
     }
 }
 
-impl std::error::Error for AcceptedError {}
-
 impl Accepted {
     /// Reads a file of accepted findings.
     ///
     /// # Errors
     ///
-    /// The first thing that is wrong, with its line and what to do.
+    /// Returns the first problem, with its line and the remedy.
     pub fn from_file(path: &Path) -> Result<Vec<Self>, AcceptedError> {
         let read = text::read(path).map_err(|error| AcceptedError {
             file: PathBuf::new(),
@@ -85,42 +84,27 @@ impl Accepted {
         })
     }
 
-    /// The same from a text.
+    /// Reads accepted findings from TOML text.
     ///
     /// # Errors
     ///
-    /// As [`from_file`](Self::from_file).
+    /// Returns the first problem, with its line and the remedy.
     pub fn from_toml(text: &str) -> Result<Vec<Self>, AcceptedError> {
-        let source = Source(text);
-        let whole = DeTable::parse(text).map_err(|error| {
-            let at = error.span().map_or(0, |span| span.start);
-            let line = text.lines().nth(source.line(at) - 1);
-            let hint = text::look_alike(line.unwrap_or_default());
-            source.wrong(at, "", format!("{}{hint}", error.message()))
-        })?;
-        let mut all = Vec::new();
-        for (name, value) in whole.get_ref() {
-            if name.get_ref() != "accepted" {
-                let why = format!(
-                    "there is no {:?} here; each accepted finding begins with [[accepted]]",
-                    name.get_ref()
-                );
-                return Err(source.wrong(name.span().start, "", why));
+        read(text).map_err(|error| {
+            let field = FIELDS.into_iter().find(|field| *field == error.name);
+            AcceptedError {
+                file: PathBuf::new(),
+                line: error.place.line().unwrap_or(0),
+                field: field.unwrap_or(""),
+                why: match (field, &*error.name) {
+                    (Some(_), _) | (None, "") => error.message(),
+                    (None, name) => format!("{name}: {}", error.message()),
+                },
             }
-            match value.get_ref() {
-                DeValue::Array(entries) => {
-                    for entry in entries.iter() {
-                        all.push(source.entry(entry)?);
-                    }
-                }
-                // Written once with single brackets, which can mean nothing else.
-                _ => all.push(source.entry(value)?),
-            }
-        }
-        Ok(all)
+        })
     }
 
-    /// Whether it speaks of this finding.
+    /// Returns whether this entry covers a finding.
     pub(super) fn is_about(&self, finding: &str, path: &str) -> bool {
         // The path of children that come and go ends with a star itself.
         let is_path = match self.path.strip_suffix('*') {
@@ -131,90 +115,62 @@ impl Accepted {
     }
 }
 
-/// The text, for the lines of what is wrong.
-struct Source<'t>(&'t str);
-
-impl Source<'_> {
-    fn line(&self, at: usize) -> usize {
-        let before = self.0.get(..at).unwrap_or(self.0);
-        before.matches('\n').count() + 1
-    }
-
-    fn wrong(&self, at: usize, field: &'static str, why: impl Into<String>) -> AcceptedError {
-        AcceptedError {
-            file: PathBuf::new(),
-            line: self.line(at),
-            field,
-            why: why.into(),
-        }
-    }
-
-    fn entry(&self, entry: &Spanned<DeValue<'_>>) -> Result<Accepted, AcceptedError> {
-        let at = entry.span().start;
-        let fields = FIELDS.join(", ");
-        let Some(table) = entry.get_ref().as_table() else {
-            let why = format!("write [[accepted]], and below it {fields}");
-            return Err(self.wrong(at, "accepted", why));
-        };
-        for name in table.keys() {
-            if !FIELDS.contains(&&**name.get_ref()) {
-                let why = format!(
-                    "there is no field {:?}; there are: {fields}",
-                    name.get_ref()
-                );
-                return Err(self.wrong(name.span().start, "", why));
-            }
-        }
-        let text = |field, wanted| self.text(table, at, field, wanted);
-        Ok(Accepted {
-            finding: text("finding", "the name of the finding, as \"OneWorker\"")?,
-            path: text(
-                "path",
-                "whom it is about, as the audit says it; \"*\" for all",
-            )?,
-            reason: text("reason", "why it may stay")?,
-            until: self.date(table, at)?,
-        })
-    }
-
-    fn text(
-        &self,
-        table: &DeTable<'_>,
-        at: usize,
-        field: &'static str,
-        wanted: &str,
-    ) -> Result<String, AcceptedError> {
-        let Some(value) = table.get(field) else {
-            return Err(self.wrong(at, field, format!("it is missing; say {wanted}")));
-        };
-        match value.get_ref().as_str().map(str::trim) {
-            Some(text) if !text.is_empty() => Ok(text.into()),
-            _ => {
-                let why = format!("write in quotes {wanted}");
-                Err(self.wrong(value.span().start, field, why))
-            }
-        }
-    }
-
-    fn date(&self, table: &DeTable<'_>, at: usize) -> Result<Date, AcceptedError> {
-        const WANTED: &str = "the last day on which it is accepted, as 2027-06-30";
-        let Some(value) = table.get("until") else {
-            return Err(self.wrong(at, "until", format!("it is missing; say {WANTED}")));
-        };
-        let found = match value.get_ref() {
-            DeValue::Datetime(moment) => moment.date.map(|date| date.to_string()),
-            DeValue::String(text) => Some(text.trim().to_owned()),
-            _ => None,
-        };
-        found.as_deref().and_then(day).ok_or_else(|| {
-            let found = found.as_deref().unwrap_or("no date");
-            let why = format!("it is {found:?}; write {WANTED}");
-            self.wrong(value.span().start, "until", why)
-        })
-    }
+fn read(text: &str) -> Result<Vec<Accepted>, Error> {
+    let mut whole = Section::new(&Field::parse(text)?);
+    let entries = match whole.section("accepted") {
+        // A single entry may be written as `[accepted]`.
+        Ok(entry) => entry.into_iter().collect(),
+        Err(_) => whole.sections("accepted")?,
+    };
+    whole.finish()?;
+    entries.into_iter().map(entry).collect()
 }
 
-/// A day that there is, as `2027-06-30`.
+fn entry(mut entry: Section) -> Result<Accepted, Error> {
+    // A misspelled field is reported before the one that it leaves missing.
+    for field in FIELDS {
+        entry.field(field);
+    }
+    entry.finish()?;
+    let mut text = |field, wanted: &str| {
+        let text = entry.parsed(field, wanted, |text| {
+            Some(text.trim().to_owned()).filter(|text| !text.is_empty())
+        })?;
+        text.ok_or_else(|| missing(&entry, field, wanted))
+    };
+    Ok(Accepted {
+        finding: text("finding", "the name of the finding, such as \"OneWorker\"")?,
+        path: text("path", "the path that the audit shows, or \"*\" for all")?,
+        reason: text("reason", "the reason why it may stay")?,
+        until: until(&mut entry)?,
+    })
+}
+
+fn until(entry: &mut Section) -> Result<Date, Error> {
+    const WANTED: &str = "the last day on which it is accepted, such as 2027-06-30";
+    let found = match entry.field("until").map(|field| &field.value) {
+        None => return Err(missing(entry, "until", WANTED)),
+        Some(Value::Datetime(moment)) => moment.date.map(|date| date.to_string()),
+        Some(Value::String(text)) => Some(text.trim().to_owned()),
+        Some(_) => None,
+    };
+    found.as_deref().and_then(day).ok_or_else(|| {
+        let found = found.map_or("not a date".to_owned(), |found| format!("{found:?}"));
+        entry.error(
+            "until",
+            Problem::Other(format!("it is {found}; write {WANTED}")),
+        )
+    })
+}
+
+fn missing(entry: &Section, field: &str, wanted: &str) -> Error {
+    entry.error(
+        field,
+        Problem::Other(format!("it is missing; write {wanted}")),
+    )
+}
+
+/// Parses a date such as `2027-06-30`.
 fn day(text: &str) -> Option<Date> {
     let [year, month, day] = text.split('-').collect::<Vec<_>>()[..] else {
         return None;
@@ -265,7 +221,7 @@ until = 2027-06-30
         for (from, to, line, field, why) in [
             ("2027-06-30", "\"30.06.2027\"", 5, "until", "as 2027-06-30"),
             ("2027-06-30", "'2027-02-30'", 5, "until", "as 2027-06-30"),
-            ("2027-06-30", "7", 5, "until", "no date"),
+            ("2027-06-30", "7", 5, "until", "not a date"),
             ("until = 2027-06-30\n", "", 1, "until", "it is missing"),
             ("\"mail can wait\"", "\" \"", 4, "reason", "why it may stay"),
             (
@@ -280,7 +236,7 @@ until = 2027-06-30
                 "[[acepted]]",
                 1,
                 "",
-                "begins with [[accepted]]",
+                "did you mean \"accepted\"?",
             ),
             (
                 "\"OneWorker\"",

@@ -4,9 +4,9 @@ use std::fmt::Write;
 
 use serde_json::{Value, json};
 use time::Date;
+use treewarden_chaos::client::plain;
 
 use super::Accepted;
-use crate::page::plain;
 
 /// What one node has answered.
 #[derive(Clone, Debug)]

@@ -254,10 +254,10 @@ fn what_is_wrong_is_named_with_file_field_and_bound() {
         (
             "listen = 7946",
             "listen",
-            "it has to be a text, and is integer",
+            "it has to be a string, but it is an integer",
         ),
-        ("seeds = \"10.0.0.1:1\"", "seeds", "a list of texts"),
-        ("seeds = [1]", "seeds", "a list of texts"),
+        ("seeds = \"10.0.0.1:1\"", "seeds", "a list of strings"),
+        ("seeds = [1]", "seeds", "a list of strings"),
         ("links = 3", "links", "a table"),
         (
             "plaintext_links_on_loopback = 1",
@@ -282,13 +282,13 @@ fn what_is_wrong_is_named_with_file_field_and_bound() {
         (
             "[metadata]\nvalues = { a = 1 }",
             "metadata.values",
-            "a table of texts",
+            "a table of strings",
         ),
         // Fields that there are not.
         (
             "listens = \"10.0.0.1:1\"",
             "listens",
-            "there are: advertise, certs, cluster",
+            "did you mean \"listen\"?",
         ),
         ("[link]", "link", "links"),
         ("[links]\nping = \"1s\"", "links.ping", "ping_interval"),
@@ -329,7 +329,7 @@ fn what_is_wrong_is_named_with_file_field_and_bound() {
             "-1; it has to be from 1 to",
         ),
         (
-            "[links]\nping_interval = \"2 weeks\"",
+            "[links]\nping_interval = \"5M\"",
             "links.ping_interval",
             "from 1ms to 30d",
         ),
@@ -395,7 +395,7 @@ fn what_is_wrong_is_named_with_file_field_and_bound() {
         (
             "[consensus]\nvoters = \"a,b,c\"",
             "consensus.voters",
-            "a list of texts",
+            "a list of strings",
         ),
         (
             "[consensus]\nvoters = [\"a\", \"b\"]",
@@ -415,7 +415,7 @@ fn what_is_wrong_is_named_with_file_field_and_bound() {
         (
             "[consensus]\nvoters = [\"a\"]\ndirs = \"x\"",
             "consensus.dirs",
-            "there are: dir, voters",
+            "did you mean \"dir\"?",
         ),
         // Values that do not fit together.
         (
@@ -527,6 +527,20 @@ fn a_file_and_the_key_that_it_names_are_the_same_however_an_editor_saves_them() 
             "{number}"
         );
     }
+}
+
+#[test]
+fn texts_passed_to_the_api_are_read_as_tolerantly_as_files() {
+    let saved = |text: &str| format!("\u{feff}{}", text.replace('\n', "\r"));
+    let hex = "ab".repeat(32);
+    assert_eq!(
+        Key::from_hex(&saved(&format!("{hex}\n"))).unwrap().to_hex(),
+        hex
+    );
+    assert_eq!(saved("db:1\n").parse(), Ok(Seed::Host("db:1".into())));
+    let text = "cluster = \"prod\"\nnode = \"a\"\n";
+    let [plain, saved] = [text, &saved(text)].map(|text| NodeConfig::from_toml(text).unwrap());
+    assert_eq!(format!("{saved:?}"), format!("{plain:?}"));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! [`Chaos`]: what begins and ends faults in a system.
+//! The handle that starts and ends faults in a system.
 
 use std::{any::Any, fmt, sync::Arc};
 
@@ -13,7 +13,9 @@ use crate::{
     settings::Settings,
 };
 
-/// Begins and ends faults in a [`System`]. Cheap to clone; a system has one, however often it is attached.
+/// A handle that starts and ends faults in a [`System`].
+///
+/// It is cheap to clone. All handles of one system share their faults.
 ///
 /// ```
 /// use treewarden_chaos::{Chaos, Settings};
@@ -22,7 +24,7 @@ use crate::{
 /// # #[tokio::main]
 /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
 /// let system = System::new("shop");
-/// // Faults can be ordered only where the environment says TREEWARDEN_CHAOS=on.
+/// // Enables faults only if the environment has TREEWARDEN_CHAOS=on.
 /// let chaos = Chaos::attach(&system, Settings::from_env()?);
 /// # assert!(!chaos.is_on());
 /// # Ok(())
@@ -35,34 +37,27 @@ pub struct Chaos {
     shared: Option<Arc<Shared>>,
 }
 
-/// Why a fault did not begin. Nothing is left of it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The reason why a fault did not start. It had no effect.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum BeginError {
-    /// Faults are off in this process: see [`Settings`].
+    /// Fault injection is disabled in this process; see [`Settings`].
+    #[error("fault injection is disabled in this process")]
     Off,
-    /// It can't be done now. The text says why, and what to do about it.
+    /// The fault cannot be injected now. The text gives the cause and the remedy.
+    #[error("{0}")]
     Refused(String),
 }
 
-impl fmt::Display for BeginError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Off => f.write_str("faults are off in this process"),
-            Self::Refused(why) => f.write_str(why),
-        }
-    }
-}
-
-impl std::error::Error for BeginError {}
-
 impl Chaos {
-    /// Lets faults be ordered from now on, if the settings say so: by the program, on the page, with `treewarden act` and by experiments. The settings of
-    /// the first call count.
+    /// Enables fault injection in a system, if `settings` allows it.
+    ///
+    /// Faults can then be started by the program, on the dashboard, with `treewarden act` and by
+    /// experiments. If faults are already enabled, the limits of the first call remain.
     ///
     /// # Panics
     ///
-    /// Outside a tokio runtime, if they are on.
+    /// Panics outside a tokio runtime if faults are enabled.
     pub fn attach(system: &System, settings: Settings) -> Self {
         let shared = settings.is_on.then(|| install(system, settings));
         Self {
@@ -71,8 +66,10 @@ impl Chaos {
         }
     }
 
-    /// Adds a fault that the program itself knows how to make, as `own name=..`: `begin` begins it, and the drop of what that returns ends it. `effect`
-    /// says in words what will happen. Dropping it must not block: it ends on a thread that ends others as well.
+    /// Registers a custom fault, which is started as `own name=NAME`.
+    ///
+    /// `begin` starts the fault, and dropping its result ends it. The drop must not block, because
+    /// one thread ends all faults. `effect` describes the fault to operators.
     ///
     /// ```
     /// # use std::sync::{Arc, atomic::{AtomicBool, Ordering}};
@@ -118,34 +115,35 @@ impl Chaos {
         self.shared.as_ref()
     }
 
-    /// Whether faults can be ordered.
+    /// Returns whether fault injection is enabled.
     #[must_use]
     pub fn is_on(&self) -> bool {
         self.shared.is_some()
     }
 
-    /// Begins a fault, which ends by itself. `by` is told to everybody who looks.
+    /// Starts a fault, which expires automatically. `by` names the operator in events and logs.
     ///
     /// # Errors
     ///
-    /// See [`BeginError`].
+    /// Fails if fault injection is disabled, if the target does not exist, or if a limit would be
+    /// exceeded.
     pub fn begin(&self, order: &Order, by: &str) -> Result<Begun, BeginError> {
         let shared = self.shared.as_ref().ok_or(BeginError::Off)?;
         shared.begin(&self.system, order, by)
     }
 
-    /// Says what an order would do now, and does nothing.
+    /// Returns a description of what a fault would do now. It changes nothing.
     ///
     /// # Errors
     ///
-    /// What [`begin`](Self::begin) would refuse it with, but for the number of faults that are under way.
+    /// Fails as [`begin`](Self::begin) would, except that active faults are not counted.
     pub fn plan(&self, order: &Order) -> Result<String, BeginError> {
         let shared = self.shared.as_ref().ok_or(BeginError::Off)?;
         let plan = effect::plan(shared, &self.system, order).map_err(BeginError::Refused)?;
         Ok(plan.text)
     }
 
-    /// Ends a fault. False: it has ended before.
+    /// Ends a fault. Returns `false` if it has already ended.
     pub fn end(&self, id: FaultId) -> bool {
         self.shared
             .as_ref()
@@ -159,7 +157,7 @@ impl Chaos {
             .map_or(0, |shared| shared.end_all(None))
     }
 
-    /// The faults that are under way, as they were ordered, each with by whom.
+    /// Returns the active faults in their text form, each with its operator.
     #[must_use]
     pub fn active(&self) -> Vec<String> {
         self.shared
@@ -191,7 +189,7 @@ fn install(system: &System, settings: Settings) -> Option<Arc<Shared>> {
         offer::offer(system, shared);
         tracing::warn!(
             system = system.name(),
-            "faults can be ordered in this process"
+            "fault injection is enabled in this process"
         );
     }
     shared

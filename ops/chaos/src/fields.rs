@@ -1,31 +1,20 @@
-//! [`Fields`]: names with their values, from a line of text or a table of a file. Each is taken out once; what is left over at the end is unknown.
+//! Reads the fields of a fault or an experiment, from a line of text or a table of a file.
 
-use std::{collections::BTreeMap, fmt, time::Duration};
+use std::{fmt, time::Duration};
 
-/// The value of a field.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Value {
-    One(String),
-    Many(Vec<String>),
-}
+use treewarden_base::{
+    config::{self, Field, Place, Problem, Section},
+    duration,
+};
 
-/// A field, and where it stands.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Field {
-    pub(crate) name: String,
-    pub(crate) value: Value,
-    /// From 1, if it is in a file.
-    pub(crate) line: Option<usize>,
-}
-
-/// What is wrong with a field, and what it may be.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// An invalid field of a fault or an experiment.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct FieldError {
-    /// The line of the file, from 1, if there is one.
+    /// The line in the file, from 1, if there is one.
     pub line: Option<usize>,
-    /// Which field; empty if it is about the whole.
+    /// The field's name. It is empty if the error is not about one field.
     pub field: String,
-    /// What is wrong, and what to write instead.
+    /// The cause and the remedy.
     pub why: String,
 }
 
@@ -38,107 +27,64 @@ impl fmt::Display for FieldError {
     }
 }
 
-impl std::error::Error for FieldError {}
-
-/// See the [module](self).
-#[derive(Clone, Debug)]
-pub(crate) struct Fields {
-    fields: Vec<Field>,
-    known: Vec<&'static str>,
-    /// Where each stands or stood.
-    lines: BTreeMap<String, usize>,
-    /// Where the whole stands.
-    line: Option<usize>,
+#[doc(hidden)]
+impl From<config::Error> for FieldError {
+    fn from(error: config::Error) -> Self {
+        Self {
+            line: error.place.line(),
+            why: error.message(),
+            field: error.name,
+        }
+    }
 }
 
+/// A lenient [`Section`], with the field types of faults and experiments.
+#[derive(Clone, Debug)]
+pub(crate) struct Fields(pub(crate) Section);
+
 impl Fields {
-    pub(crate) fn new(fields: Vec<Field>, line: Option<usize>) -> Self {
-        let place = |field: &Field| Some((field.name.clone(), field.line?));
-        Self {
-            lines: fields.iter().filter_map(place).collect(),
-            fields,
-            known: Vec::new(),
-            line,
-        }
+    pub(crate) fn new(table: &Field) -> Self {
+        Self(Section::new(table).lenient())
     }
 
     /// Reads `word name=value name="two words"`. The first word becomes the field `first`.
     pub(crate) fn of_line(text: &str, first: &str) -> Result<Self, FieldError> {
-        let mut fields = Vec::new();
+        let mut fields: Vec<Field> = Vec::new();
         for (number, word) in words(text)?.into_iter().enumerate() {
             let (name, value) = match word.split_once('=') {
                 Some((name, value)) => (name, value),
                 None if number == 0 => (first, &*word),
                 None => {
-                    let why = format!("{word:?} has no value; write it as {word}=..");
-                    return Err(wrong(None, "", why));
+                    return Err(wrong(
+                        "",
+                        format!("{word:?} has no value; write {word}=VALUE"),
+                    ));
                 }
             };
-            fields.push(Field {
-                name: name.into(),
-                value: Value::One(value.into()),
-                line: None,
-            });
+            if fields.iter().any(|field| field.name == name) {
+                return Err(wrong(name, "it is given twice; keep one".into()));
+            }
+            fields.push(Field::untyped(name, Place::Whole, value));
         }
-        Ok(Self::new(fields, None))
+        Ok(Self::new(&Field::table("", Place::Whole, fields)))
     }
 
-    /// An error about one field, which was taken out or is missing.
+    /// Returns an error at a field, or at the table if the field is missing.
     pub(crate) fn wrong(&self, name: &str, why: impl Into<String>) -> FieldError {
-        let line = self.lines.get(name).copied();
-        wrong(line.or(self.line), name, why.into())
+        self.0.error(name, Problem::Other(why.into())).into()
     }
 
-    fn take(&mut self, name: &'static str) -> Option<Field> {
-        self.known.push(name);
-        let at = self.fields.iter().position(|field| field.name == name)?;
-        Some(self.fields.remove(at))
-    }
-
-    /// There can be such a field, though nobody takes it out here.
-    pub(crate) fn knows(&mut self, name: &'static str) {
-        self.known.push(name);
-    }
-
-    /// The text of a field that stays.
-    pub(crate) fn peek(&self, name: &str) -> Option<&str> {
-        let field = self.fields.iter().find(|field| field.name == name)?;
-        match &field.value {
-            Value::One(text) => Some(text),
-            Value::Many(_) => None,
-        }
-    }
-
-    /// All that is left, where any name will do.
-    pub(crate) fn into_all(self) -> impl Iterator<Item = (String, Option<usize>, Value)> {
-        let fields = self.fields.into_iter();
-        fields.map(|field| (field.name, field.line, field.value))
-    }
-
-    /// What `read` makes of the text. `bound` says what it may be.
+    /// Reads a field with `read`. `bound` describes what `read` accepts.
     pub(crate) fn read<T>(
         &mut self,
         name: &'static str,
         bound: &str,
         read: impl FnOnce(&str) -> Option<T>,
     ) -> Result<Option<T>, FieldError> {
-        let Some(field) = self.take(name) else {
-            return Ok(None);
-        };
-        let Value::One(text) = &field.value else {
-            let why = format!("it is a list; it has to be {bound}");
-            return Err(wrong(field.line, name, why));
-        };
-        match read(text.trim()) {
-            Some(value) => Ok(Some(value)),
-            None => {
-                let why = format!("it is {text:?}; it has to be {bound}");
-                Err(wrong(field.line, name, why))
-            }
-        }
+        Ok(self.0.parsed(name, bound, read)?)
     }
 
-    /// The same for a field that has to be there.
+    /// Reads a required field with `read`.
     pub(crate) fn needed<T>(
         &mut self,
         name: &'static str,
@@ -150,22 +96,17 @@ impl Fields {
     }
 
     pub(crate) fn text(&mut self, name: &'static str) -> Result<Option<String>, FieldError> {
-        self.read(name, "a text", |text| {
+        self.read(name, "a non-empty string", |text| {
             (!text.is_empty()).then(|| text.to_owned())
         })
     }
 
     pub(crate) fn time(&mut self, name: &'static str) -> Result<Option<Duration>, FieldError> {
-        self.read(
-            name,
-            "a time with its unit, as 200ms, 30s or 2m, and a year at most",
-            time,
-        )
+        Ok(self.0.duration(name, Duration::ZERO..=TIME_MAX)?)
     }
 
-    /// A part of a whole: above 0, and at most 1.
     pub(crate) fn share(&mut self, name: &'static str) -> Result<Option<f64>, FieldError> {
-        self.read(name, "above 0 and at most 1, as 0.25", |text| {
+        self.read(name, "above 0 and at most 1, such as 0.25", |text| {
             let share: f64 = text.parse().ok()?;
             (share > 0.0 && share <= 1.0).then_some(share)
         })
@@ -177,68 +118,49 @@ impl Fields {
         min: u64,
         max: u64,
     ) -> Result<Option<u64>, FieldError> {
-        let bound = format!("a whole number from {min} to {max}");
-        self.read(name, &bound, |text| {
-            let number = text.replace('_', "").parse().ok()?;
-            (min..=max).contains(&number).then_some(number)
-        })
+        Ok(self.0.integer(name, min..=max)?)
     }
 
-    /// True if it is said to be so.
+    /// Reads a flag that is off by default.
     pub(crate) fn is(&mut self, name: &'static str) -> Result<bool, FieldError> {
-        let read = |text: &str| match text {
-            "true" | "yes" => Some(true),
-            "false" | "no" => Some(false),
-            _ => None,
-        };
-        Ok(self.read(name, "true or false", read)?.unwrap_or(false))
+        Ok(self.0.boolean(name)?.unwrap_or(false))
     }
 
-    /// Some texts; one alone may stand without a list.
-    pub(crate) fn list(&mut self, name: &'static str) -> Vec<String> {
-        match self.take(name).map(|field| field.value) {
-            Some(Value::Many(texts)) => texts,
-            Some(Value::One(text)) => vec![text],
-            None => Vec::new(),
-        }
+    pub(crate) fn list(&mut self, name: &'static str) -> Result<Vec<String>, FieldError> {
+        Ok(self.0.strings(name)?.unwrap_or_default())
     }
 
-    /// Everything has been taken out that there can be.
-    pub(crate) fn end(mut self) -> Result<(), FieldError> {
-        let Some(field) = self.fields.first() else {
-            return Ok(());
-        };
-        self.known.sort_unstable();
-        self.known.dedup();
-        let why = match self.known.contains(&&*field.name) {
-            true => "it is there twice; keep one".to_owned(),
-            false => format!(
-                "there is no such field; there are {}",
-                self.known.join(", ")
-            ),
-        };
-        Err(wrong(field.line.or(self.line), &field.name, why))
+    pub(crate) fn table(&mut self, name: &'static str) -> Result<Option<Self>, FieldError> {
+        Ok(self.0.section(name)?.map(Self))
+    }
+
+    pub(crate) fn tables(&mut self, name: &'static str) -> Result<Vec<Self>, FieldError> {
+        Ok(self.0.sections(name)?.into_iter().map(Self).collect())
+    }
+
+    /// Rejects unknown fields.
+    pub(crate) fn end(&self) -> Result<(), FieldError> {
+        Ok(self.0.finish()?)
     }
 }
 
-fn wrong(line: Option<usize>, field: &str, why: String) -> FieldError {
+fn wrong(field: &str, why: String) -> FieldError {
     FieldError {
-        line,
+        line: None,
         field: field.into(),
         why,
     }
 }
 
-/// Nothing here takes longer, and clocks can't count all times that can be written.
+/// The longest duration. It keeps sums of instants and durations from overflowing.
 const TIME_MAX: Duration = Duration::from_secs(366 * 24 * 3600);
 
-/// `200ms`, `1m 30s`; a year at most.
+/// Parses a duration of at most a year.
 pub fn time(text: &str) -> Option<Duration> {
-    let time = humantime::parse_duration(text).ok()?;
-    (time <= TIME_MAX).then_some(time)
+    duration::parse(text).ok().filter(|time| *time <= TIME_MAX)
 }
 
-/// In the form that [`time`] reads, without blanks.
+/// Formats a duration without spaces, to the millisecond.
 pub(crate) fn in_words(time: Duration) -> String {
     let time = Duration::from_millis(time.as_millis() as u64);
     humantime::format_duration(time)
@@ -246,7 +168,7 @@ pub(crate) fn in_words(time: Duration) -> String {
         .replace(' ', "")
 }
 
-/// A value as a word of a line.
+/// Quotes a value if it would not be one word of a line.
 pub(crate) fn quoted(text: &str) -> String {
     let has = |letters: &[char]| text.contains(letters);
     match (
@@ -255,12 +177,11 @@ pub(crate) fn quoted(text: &str) -> String {
     ) {
         (false, _) => text.into(),
         (true, false) => format!("\"{text}\""),
-        // Nothing that can be named has both.
-        (true, true) => format!("'{}'", text.replace('\'', "")),
+        (true, true) => format!("'{}'", text.replace('\'', r#"'"'"'"#)),
     }
 }
 
-/// Words between blanks; quotes keep those in them together.
+/// Splits a line at white space outside of quotes.
 fn words(text: &str) -> Result<Vec<String>, FieldError> {
     let mut words = Vec::new();
     let (mut word, mut quote) = (None::<String>, None);
@@ -277,7 +198,7 @@ fn words(text: &str) -> Result<Vec<String>, FieldError> {
     }
     words.extend(word);
     match quote {
-        Some(open) => Err(wrong(None, "", format!("a quote {open} is never closed"))),
+        Some(open) => Err(wrong("", format!("the quote {open} is never closed"))),
         None => Ok(words),
     }
 }
@@ -304,7 +225,7 @@ mod tests {
         for (error, part) in [
             (
                 fields.time("by").unwrap_err(),
-                "by: it is \"soon\"; it has to be a time",
+                "by: it is \"soon\"; it has to be a duration",
             ),
             (
                 fields.share("share").unwrap_err(),
@@ -321,6 +242,33 @@ mod tests {
         }
         assert!(Fields::of_line("slow mail", "kind").is_err());
         assert!(Fields::of_line("slow path='/a", "kind").is_err());
+    }
+
+    #[test]
+    fn a_quoted_name_is_read_back_unchanged() {
+        for name in ["a b", "it's", "\"a\"", "it's \"a\"", "12 #34"] {
+            let mut fields = Fields::of_line(&format!("name={}", quoted(name)), "kind").unwrap();
+            assert_eq!(fields.text("name"), Ok(Some(name.into())));
+        }
+    }
+
+    #[test]
+    fn durations_of_earlier_releases_keep_their_meaning() {
+        let units = "nanos nsec ns usec us µs millis msec ms seconds second secs sec s minutes minute \
+            min mins m hours hour hr hrs h days day d weeks week wk wks w months month years year yr yrs y";
+        let mut compared = 0;
+        for unit in units.split(' ') {
+            for number in ["0", "7", " 7 ", "1 000", "1.5", "0.025", "2h 3", "1m1"] {
+                let text = format!("{number}{unit}");
+                if let Ok(expected) = humantime::parse_duration(&text) {
+                    assert_eq!(duration::parse(&text), Ok(expected), "{text}");
+                    compared += 1;
+                }
+            }
+        }
+        assert!(compared > 250, "{compared}");
+        let error = Fields::of_line("for=5M", "kind").unwrap().time("for");
+        assert!(error.unwrap_err().why.contains("m for minutes"));
     }
 
     #[test]

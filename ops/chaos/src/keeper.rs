@@ -61,13 +61,13 @@ struct Entry {
     ending: Option<End>,
 }
 
-/// A fault that has begun.
+/// A fault that has started.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Begun {
-    /// Which one.
+    /// The ID to pass to [`Chaos::end`](crate::Chaos::end).
     pub id: FaultId,
-    /// Whom it hits, in words.
+    /// A description of what the fault affects.
     pub text: String,
 }
 
@@ -197,7 +197,7 @@ impl Shared {
         // Whatever happens in the end of one, the others end as well.
         let ended = catch_unwind(AssertUnwindSafe(|| drop(effect)));
         if ended.is_err() {
-            tracing::error!(%path, "the end of a fault panicked: {what}");
+            tracing::error!(%path, "panic while ending a fault: {what}");
         }
         let why = match end {
             End::Over => "its time was over",
@@ -283,7 +283,7 @@ impl Shared {
             Ok(_) => state.has_thread = true,
             Err(error) => {
                 drop(state);
-                tracing::error!(%error, "no thread to end faults: they end now");
+                tracing::error!(%error, "failed to start the thread that expires faults; ending all faults now");
                 self.end_all(None);
             }
         }
@@ -328,13 +328,13 @@ impl Shared {
 fn in_words(refused: &Refused) -> String {
     match refused {
         Refused::TooMany { max } => {
-            format!("{max} faults are under way, and more are not allowed at once; end one first")
+            format!("the limit of {max} active faults is reached; end one first")
         }
         Refused::TooLong { max } => {
             format!("a fault lasts {} at most", crate::fields::in_words(*max))
         }
         Refused::Busy { by } => format!(
-            "an experiment or a fault of {by} is under way, and neither would know what it sees; wait for its end, or end it with `treewarden act faults stop`"
+            "an experiment or a fault of {by} is under way, and another fault would distort it; wait until it ends, or end it with `treewarden chaos stop`"
         ),
     }
 }

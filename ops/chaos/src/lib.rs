@@ -1,4 +1,7 @@
-//! Breaks a service on purpose, safely: faults that end by themselves, and experiments with them.
+//! Fault injection and chaos experiments for Treewarden services.
+//!
+//! [`Chaos`] injects faults into the current process. An [`Experiment`] injects them into running
+//! services and checks that a steady state holds, and a [`Monkey`] runs experiments at random.
 //!
 //! **Maturity: experimental.** It is maintained, but not being extended.
 //!
@@ -20,44 +23,36 @@
 //!
 //! let order = "slow path=/mail by=200ms for=60s last=true".parse()?;
 //! let fault = chaos.begin(&order, "a test")?;
-//! // ... look at how the service takes it
+//! // ... observe how the service copes
 //! chaos.end(fault.id);
 //! # Ok(())
 //! # }
 //! ```
 //!
-//! # What it promises
+//! # Guarantees
 //!
-//! - **Every fault ends by itself**, by a thread where it acts: when its time is over, or when the experiment that it belongs to is gone. It is never
-//!   written to a disk, so a new process has none.
-//! - **Off costs nothing**: no hook is installed, and a message takes the same way as ever.
-//! - **Not too much at once**: so many faults, one experiment, a share of those that are alike, and never the last healthy one unless that is said.
-//! - **Nobody wonders**: each fault is an event before and after, with who ordered it, and `faults_active` among the metrics.
+//! - **Every fault expires.** A dedicated thread in the affected process ends it when its time is
+//!   over, or when its experiment stops renewing it. Faults are never stored, so a new process has
+//!   none.
+//! - **Disabled faults cost nothing.** No hook is installed on the message path.
+//! - **The blast radius is limited.** [`Settings`] bounds the number of faults and the share of
+//!   similar children that they affect. Only one experiment runs at a time, and the last healthy
+//!   child is spared unless the fault has `last=true`.
+//! - **Every fault is visible.** Its start and end are events that name the operator, and the
+//!   `faults_active` metric counts it.
 //!
 //! # Features
 //!
-//! | feature | adds |
+//! | Feature | Faults |
 //! |---|---|
-//! | `cluster` | links between nodes that are cut, slow or throttled: `Chaos::gated` |
-//! | `persistence` | stores whose disk is slow, full or broken: `Chaos::storage` |
-//!
-//! # Files
-//!
-//! | file | subject |
-//! |---|---|
-//! | `attached`, `settings` | what a program has |
-//! | `order/`, `fields`, `pattern` | what can be ordered, as text |
-//! | `lease/`, `targets` | when faults end, and whom they hit: pure |
-//! | `keeper` | the thread that ends them |
-//! | `effect/` | faults at work |
-//! | `offer` | actions and figures |
-//! | [`experiment`] | experiments as files, with a report |
-//! | `window`, `monkey` | when people are there to look, and experiments at random meanwhile |
-//! | `node`, `storage` | what a program wraps, so that it can be hit |
+//! | `cluster` | Cut, delayed or throttled links between nodes: `Chaos::gated` |
+//! | `persistence` | Slow, full or broken disks: `Chaos::storage` |
 
 #![forbid(unsafe_code)]
 
 mod attached;
+#[doc(hidden)]
+pub mod client;
 mod effect;
 pub mod experiment;
 mod fields;
@@ -85,6 +80,6 @@ pub use order::Order;
 pub use settings::{Settings, SettingsError};
 pub use window::{Window, WindowError};
 
-/// A time as people write it: `200ms`, `1m 30s`. For the `treewarden` command.
+/// Parses a duration of at most a year.
 #[doc(hidden)]
 pub use fields::time;

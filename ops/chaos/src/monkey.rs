@@ -1,10 +1,10 @@
-//! [`Monkey`]: runs one of some small experiments now and then, while people are at work, so that nobody forgets how it is.
+//! Runs experiments at random times during working hours.
 //!
-//! Rules. It decides from the time and a seed alone ([`Schedule`]). It never begins twice at the same time of the day, for the wait is drawn anew each
-//! time. When something did not hold it stops: somebody has to look first.
+//! The [`Schedule`] depends only on the time and a seed. Each wait is drawn separately, so the
+//! experiments do not recur at a fixed time of day. The monkey stops after a failure.
 
 use std::{
-    fmt, thread,
+    thread,
     time::{Duration, Instant},
 };
 
@@ -18,7 +18,7 @@ use crate::{
 /// How often it looks at the clock.
 const LOOK: Duration = Duration::from_secs(10);
 
-/// Runs experiments at random.
+/// A chaos monkey: it runs randomly chosen experiments at random times within a [`Window`].
 #[derive(Debug)]
 pub struct Monkey {
     experiments: Vec<Experiment>,
@@ -28,26 +28,17 @@ pub struct Monkey {
     times: Option<u32>,
 }
 
-/// Why it stopped, or did not begin.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The reason why a [`Monkey`] did not start, or stopped early.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum MonkeyError {
-    /// There is nothing to run.
+    /// The list of experiments is empty.
+    #[error("the monkey needs at least one experiment")]
     Nothing,
-    /// The service can't be asked, or does not want to.
+    /// An experiment could not start.
+    #[error(transparent)]
     Run(RunError),
 }
-
-impl fmt::Display for MonkeyError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Nothing => f.write_str("it needs at least one experiment"),
-            Self::Run(error) => error.fmt(f),
-        }
-    }
-}
-
-impl std::error::Error for MonkeyError {}
 
 /// What comes next. Pure: the time since the beginning and whether people are at work in; what to run out.
 #[derive(Debug)]
@@ -87,7 +78,8 @@ impl Schedule {
 }
 
 impl Monkey {
-    /// One of these about once an hour, from Monday to Friday, 9 to 16 o'clock on this machine.
+    /// Creates a monkey that runs one of the experiments about once an hour, Monday to Friday from
+    /// 09:00 to 16:00 local time.
     #[must_use]
     pub fn new(experiments: Vec<Experiment>) -> Self {
         Self {
@@ -99,39 +91,41 @@ impl Monkey {
         }
     }
 
-    /// When people are at work.
+    /// Sets the hours in which experiments may start.
     #[must_use]
     pub fn window(mut self, window: Window) -> Self {
         self.window = window;
         self
     }
 
-    /// How long it waits between two, about.
+    /// Sets the mean wait between experiments. Each wait is 0.5 to 1.5 times as long.
     #[must_use]
     pub fn every(mut self, time: Duration) -> Self {
         self.every = time;
         self
     }
 
-    /// What it does when follows from this.
+    /// Sets the seed that selects the experiments and their times.
     #[must_use]
     pub fn seed(mut self, seed: u64) -> Self {
         self.seed = seed;
         self
     }
 
-    /// It stops after so many.
+    /// Stops the monkey after this number of experiments. By default there is no limit.
     #[must_use]
     pub fn times(mut self, times: u32) -> Self {
         self.times = Some(times);
         self
     }
 
-    /// Goes on until one does not hold, or it has run as often as it was told. Each report is given to `report`.
+    /// Blocks until an experiment fails or the limit is reached. `tell` receives each line of
+    /// progress, and `report` each report.
     ///
     /// # Errors
     ///
-    /// See [`MonkeyError`]. That a fault is under way already is no reason to stop: it tries again later.
+    /// Fails if there are no experiments, or if a node is unreachable or has faults disabled. If
+    /// another fault is active, the monkey tries again later.
     pub fn run(
         &self,
         by: &str,
@@ -145,7 +139,10 @@ impl Monkey {
         let begun = Instant::now();
         let mut left = self.times;
         let mut seed = self.seed;
-        tell(&format!("waits; people are at work {}", self.window));
+        tell(&format!(
+            "running experiments at random during {}",
+            self.window
+        ));
         while left != Some(0) {
             let Some(number) = schedule.look(begun.elapsed(), self.window.is_open()) else {
                 thread::sleep(LOOK.min(self.every / 10));
@@ -160,12 +157,12 @@ impl Monkey {
                     report(ran);
                     left = left.map(|left| left - 1);
                     if matches!(verdict, Conclusion::Failed(_)) {
-                        tell("stops here: somebody has to look first");
+                        tell("stopping, because an experiment failed");
                         return Ok(());
                     }
                 }
                 Err(error @ (RunError::Busy { .. } | RunError::Closed { .. })) => {
-                    tell(&format!("not now: {error}"));
+                    tell(&format!("skipped: {error}"));
                 }
                 Err(error) => return Err(MonkeyError::Run(error)),
             }

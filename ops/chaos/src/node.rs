@@ -5,8 +5,8 @@ use treewarden_cluster::{Node, NodeConfig};
 use crate::Chaos;
 
 impl Chaos {
-    /// The settings of a node whose links can be cut, slowed down and throttled. The same settings if faults are off. Give the node to
-    /// [`node`](Self::node) when it has started.
+    /// Returns a node configuration whose links can be cut, delayed and throttled. If faults are
+    /// disabled, it is unchanged. Pass the started node to [`node`](Self::node).
     pub fn gated(&self, config: NodeConfig) -> NodeConfig {
         match self.shared() {
             None => config,
@@ -14,7 +14,8 @@ impl Chaos {
         }
     }
 
-    /// The node that was started with [`gated`](Self::gated) settings: from now on its links can be hit.
+    /// Registers a node that was started with a [`gated`](Self::gated) configuration, so that
+    /// faults can affect its links.
     pub fn node(&self, node: &Node) {
         if let Some(shared) = self.shared() {
             shared.links.set_node(node);

@@ -18,11 +18,11 @@ pub(crate) const PATH: &str = "faults";
 pub(crate) fn offer(system: &System, shared: &Arc<Shared>) {
     let figures = Arc::downgrade(shared);
     system.metrics().add(move || {
-        let mut active = MetricFamily::gauge(
-            "faults_active",
-            "Faults that were ordered and are under way.",
+        let mut active = MetricFamily::gauge("faults_active", "Injected faults that are active.");
+        let mut felt = MetricFamily::counter(
+            "faults_felt_total",
+            "Times that an injected fault had an effect.",
         );
-        let mut felt = MetricFamily::counter("faults_felt_total", "How often faults were felt.");
         for (kind, count, times) in figures.upgrade()?.figures() {
             active.push([("fault", kind.into())], count as f64);
             felt.push([("fault", kind.into())], times as f64);
@@ -34,20 +34,20 @@ pub(crate) fn offer(system: &System, shared: &Arc<Shared>) {
         let shared = offered.upgrade()?;
         let active = shared.active();
         let (now, under_way) = match active.len() {
-            0 => ("none".to_owned(), "There is none now.".to_owned()),
-            _ => (
-                active.join("; "),
-                format!("Under way: {}.", active.join("; ")),
-            ),
+            0 => ("none".to_owned(), "None is active.".to_owned()),
+            _ => (active.join("; "), format!("Active: {}.", active.join("; "))),
         };
         let start = action(
             &shared,
             "start",
-            "Breaks something on purpose. It ends by itself, and `stop` ends it at once.",
+            "Injects a fault. It expires automatically, and `stop` ends it immediately.",
             start,
         );
-        let start = start.input("a fault, as: slow path=/app/mail by=200ms for=60s", &now);
-        let stop = format!("Ends all faults at once. {under_way}");
+        let start = start.input(
+            "a fault, such as: slow path=/app/mail by=200ms for=60s",
+            &now,
+        );
+        let stop = format!("Ends all faults immediately. {under_way}");
         let stop = action(&shared, "stop", stop, |shared, _| {
             Ok(match shared.end_all(None) {
                 0 => "there was no fault".into(),
@@ -83,7 +83,7 @@ fn action(shared: &Arc<Shared>, verb: &'static str, effect: impl Into<String>, a
 fn start(shared: &Arc<Shared>, order: &ActionOrder) -> Result<String, Failure> {
     let wanted: Order = order.value.parse()?;
     if wanted.run.is_some() {
-        return Err(Failure::msg("run: only experiments say that"));
+        return Err(Failure::msg("run: only experiments may set this field"));
     }
     begin(shared, &wanted, &order.by)
 }

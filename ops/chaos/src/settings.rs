@@ -1,6 +1,6 @@
-//! Whether faults can be ordered at all, and how much may be broken at once.
+//! Enables fault injection and limits its effect.
 
-use std::{fmt, time::Duration};
+use std::time::Duration;
 
 /// The variable that turns faults on.
 const VARIABLE: &str = "TREEWARDEN_CHAOS";
@@ -8,7 +8,7 @@ const VARIABLE: &str = "TREEWARDEN_CHAOS";
 /// No fault lasts longer, whatever the settings say.
 const TIME_MAX: Duration = Duration::from_secs(10 * 60);
 
-/// Whether faults can be ordered, and how much may be broken at once.
+/// The switch and the limits of fault injection.
 #[derive(Clone, Debug)]
 pub struct Settings {
     pub(crate) is_on: bool,
@@ -18,7 +18,8 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// Faults can be ordered: at most 8 at once, for 10 minutes each, at half of the children that are alike.
+    /// Enables faults with the default limits: 8 at a time, 10 minutes each, and half of a group of
+    /// similar children.
     #[must_use]
     pub fn on() -> Self {
         Self {
@@ -29,7 +30,7 @@ impl Settings {
         }
     }
 
-    /// Nothing is installed, and every order is refused.
+    /// Disables faults. No hook is installed, and every fault is rejected.
     #[must_use]
     pub fn off() -> Self {
         Self {
@@ -38,11 +39,12 @@ impl Settings {
         }
     }
 
-    /// On if the environment variable `TREEWARDEN_CHAOS` is `on`. Off if it is `off`, empty or not there.
+    /// Enables faults if the environment variable `TREEWARDEN_CHAOS` is `on`. Disables them if it
+    /// is `off`, empty or not set.
     ///
     /// # Errors
     ///
-    /// It is something else.
+    /// Fails if the variable has another value.
     pub fn from_env() -> Result<Self, SettingsError> {
         match std::env::var_os(VARIABLE) {
             None => Ok(Self::off()),
@@ -58,21 +60,22 @@ impl Settings {
         }
     }
 
-    /// So many faults at once.
+    /// Sets the maximum number of active faults. The default is 8.
     #[must_use]
     pub fn faults_max(mut self, faults: usize) -> Self {
         self.faults_max = faults;
         self
     }
 
-    /// No fault lasts longer; at most 10 minutes.
+    /// Sets the maximum duration of a fault. The default, and the upper limit, is 10 minutes.
     #[must_use]
     pub fn time_max(mut self, time: Duration) -> Self {
         self.time_max = time.min(TIME_MAX);
         self
     }
 
-    /// Of the children that are alike, no more than this share is broken at once; but always one.
+    /// Sets the largest share of similar children that faults may affect at a time. One child may
+    /// always be affected. The default is 0.5.
     #[must_use]
     pub fn share_max(mut self, share: f64) -> Self {
         self.share_max = share.clamp(0.0, 1.0);
@@ -80,17 +83,10 @@ impl Settings {
     }
 }
 
-/// The variable has another value than those that it can have.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The error for an invalid value of `TREEWARDEN_CHAOS`.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{VARIABLE} is {0:?}; it has to be on or off")]
 pub struct SettingsError(String);
-
-impl fmt::Display for SettingsError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{VARIABLE} is {:?}; it has to be on or off", self.0)
-    }
-}
-
-impl std::error::Error for SettingsError {}
 
 #[cfg(test)]
 mod tests {

@@ -12,8 +12,10 @@ use crate::{
 };
 
 impl Chaos {
-    /// The storage of a store whose disk can be slow, full or broken, under this name: `store.open(chaos.storage("orders", Files::at("data")))`. The
-    /// same storage, in a box, if faults are off.
+    /// Wraps a storage so that faults can make it slow, full or broken under `name`:
+    /// `Store::open(chaos.storage("orders", Files::at("data")))`.
+    ///
+    /// If faults are disabled, the storage is only boxed.
     pub fn storage(&self, name: &str, storage: impl Storage) -> Box<dyn Storage> {
         match self.shared() {
             None => Box::new(storage),
@@ -38,7 +40,7 @@ impl<S: Storage> FaultyStorage<S> {
                 DiskRefusal::Full => StorageErrorKind::Full,
                 DiskRefusal::Failed => StorageErrorKind::Failed,
             };
-            StorageError::new(kind, format!("{} (a fault that was ordered)", what()))
+            StorageError::new(kind, format!("{} (injected fault)", what()))
         })
     }
 }

@@ -56,15 +56,15 @@ impl fmt::Display for NoTargets {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Nobody => f.write_str(
-                "nobody has such a path; `treewarden top --search` finds it, and * stands for any name",
+                "no child has this path; find it with `treewarden top --search`, or write * for any name",
             ),
-            Self::NoneHealthy => f.write_str("none of them is healthy just now"),
+            Self::NoneHealthy => f.write_str("none of the matching children is healthy"),
             Self::LastOne { healthy: 1 } => f.write_str(
-                "it is the last healthy one with such a path; say last=true if it is to be hit all the same",
+                "it is the last healthy one with such a path; add last=true to affect it anyway",
             ),
             Self::LastOne { healthy } => write!(
                 f,
-                "all {healthy} healthy ones would be hit; choose a smaller share, or say last=true"
+                "all {healthy} healthy children would be affected; choose a smaller share, or add last=true"
             ),
             Self::TooMany {
                 wanted,
@@ -72,7 +72,7 @@ impl fmt::Display for NoTargets {
                 max,
             } => write!(
                 f,
-                "{wanted} would be hit and {broken} are broken already, of which there may be {max} at once; choose a smaller share"
+                "{wanted} children would be affected and {broken} already are, but the limit is {max}; choose a smaller share"
             ),
         }
     }

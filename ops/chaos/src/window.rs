@@ -1,4 +1,4 @@
-//! [`Window`]: when people are there to look, as `Mon-Fri 09:00-16:00 Europe/Berlin`.
+//! The hours in which experiments may run.
 
 use std::{fmt, str::FromStr};
 
@@ -6,7 +6,9 @@ use jiff::{Timestamp, tz::TimeZone};
 
 const DAYS: [&str; 7] = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"];
 
-/// Hours of some days of the week.
+/// A weekly time window, parsed from a text such as `Mon-Fri 09:00-16:00 Europe/Berlin`.
+///
+/// Without a time zone, the window is in local time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Window {
     text: String,
@@ -19,7 +21,8 @@ pub struct Window {
 }
 
 /// What a window looks like.
-pub(crate) const FORM: &str = "days and hours, as \"Mon-Fri 09:00-16:00\", and a time zone if it is not that of this machine, as Europe/Berlin";
+pub(crate) const FORM: &str =
+    "days, hours and an optional time zone, such as \"Mon-Fri 09:00-16:00 Europe/Berlin\"";
 
 impl Window {
     /// From Monday to Friday, 9 to 16 o'clock on this machine.
@@ -33,7 +36,7 @@ impl Window {
         }
     }
 
-    /// Whether it is open now.
+    /// Returns whether the current time is within the window.
     #[must_use]
     pub fn is_open(&self) -> bool {
         let zone = self.zone.clone().unwrap_or_else(TimeZone::system);
@@ -54,17 +57,10 @@ impl fmt::Display for Window {
     }
 }
 
-/// The text is no window.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The error for a text that is not a [`Window`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("it has to be {FORM}")]
 pub struct WindowError;
-
-impl fmt::Display for WindowError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "it has to be {FORM}")
-    }
-}
-
-impl std::error::Error for WindowError {}
 
 impl FromStr for Window {
     type Err = WindowError;
@@ -112,7 +108,7 @@ fn days(text: &str) -> Option<[bool; 7]> {
 fn minute(text: &str) -> Option<u16> {
     let (hour, minute) = text.split_once(':')?;
     let (hour, minute): (u16, u16) = (hour.parse().ok()?, minute.parse().ok()?);
-    let minutes = 60 * hour + minute;
+    let minutes = hour.checked_mul(60)?.checked_add(minute)?;
     (hour <= 24 && minute < 60 && minutes <= 24 * 60).then_some(minutes)
 }
 
@@ -145,6 +141,7 @@ mod tests {
             "Mon-Fri 9-16",
             "Mon-Fri 16:00-09:00",
             "Mon-Fri 09:00-25:00",
+            "Mon-Fri 0900:00-1600:00",
             "Funday 09:00-16:00",
             "Mon 09:00-16:00 Atlantis/Centre",
             "Mon 09:00-16:00 UTC x",

@@ -12,7 +12,6 @@
 //! | [`local`] | thread-local cells on the paths of messages |
 //! | [`clock`] | the time of day, and clocks that count through the suspension of a machine (feature `clock`; `skewed-clocks` for tests) |
 //! | [`text`] | text files as people save them |
-//! | `page` | asks the page of a running service (feature `tls`) |
 //! | `tls` | TLS for connections to servers that somebody else runs (feature `tls`) |
 //! | `postgres` | PostgreSQL as all crates reach it (feature `postgres`) |
 //!
@@ -24,14 +23,14 @@
 pub mod backoff;
 #[doc(hidden)]
 pub mod clock;
+#[cfg(feature = "config")]
+#[doc(hidden)]
+pub mod config;
 #[doc(hidden)]
 pub mod duration;
 pub mod lease;
 #[doc(hidden)]
 pub mod local;
-#[cfg(feature = "tls")]
-#[doc(hidden)]
-pub mod page;
 #[cfg(feature = "postgres")]
 #[doc(hidden)]
 pub mod postgres;

@@ -1,8 +1,8 @@
-//! Text files as people's editors save them: in UTF-8 or UTF-16, with a byte order mark or without one, with the line ends of any system.
+//! Reads text files as editors save them: in UTF-8 or UTF-16, with or without a byte order mark,
+//! and with any line endings.
 //!
-//! Settings, keys, certificates and lists of seeds are all read here, and so are the files of the `treewarden` command. What the text
-//! means is not looked at, and it stays as it was written but for its encoding: only a file whose lines all end with a carriage return
-//! alone gets other line ends.
+//! Configuration, keys, certificates and seed lists are all read here. The text is only decoded,
+//! with one exception: if all lines end with a bare carriage return, they get line feeds.
 
 use std::{
     fmt,
@@ -11,21 +11,23 @@ use std::{
     path::Path,
 };
 
-/// Longer files are not read: settings, keys and certificates have some KiB, a bundle of many authorities some hundred.
+/// The size limit of a text file. Configuration and keys take a few KiB, and a CA bundle a few
+/// hundred.
 pub const FILE_BYTES_MAX: u64 = 4 << 20;
 
 const BYTE_ORDER_MARK: char = '\u{feff}';
 
-/// The text of a file.
+/// Reads a text file of at most [`FILE_BYTES_MAX`] bytes.
 ///
 /// # Errors
 ///
-/// What the operating system says; [`io::ErrorKind::InvalidData`] with a [`TextError`] for a file that is no text.
+/// Returns the I/O error, or [`io::ErrorKind::InvalidData`] with a [`TextError`] if the file is not
+/// text.
 pub fn read(path: &Path) -> io::Result<String> {
     decode(read_bytes(path, FILE_BYTES_MAX)?).map_err(into_io)
 }
 
-/// What is in a file, if that is no more than `bytes_max`.
+/// Reads a file of at most `bytes_max` bytes.
 ///
 /// # Errors
 ///
@@ -41,32 +43,32 @@ pub fn read_bytes(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
     }
 }
 
-/// What to add to the complaint of a parser about this line, if there is a character in it that only looks like a plain blank or quote. Word processors and
-/// web pages put them in, and nobody sees them.
+/// Returns a hint to append to a syntax error if the line has a character that only looks like a
+/// space or a quote. Word processors and web pages insert such characters.
 pub fn look_alike(line: &str) -> String {
-    let is_false_friend =
+    let is_look_alike =
         |c: char| "\u{a0}\u{202f}\u{200b}\u{feff}\u{201c}\u{201d}\u{2018}\u{2019}".contains(c);
-    match line.chars().find(|c| is_false_friend(*c)) {
+    match line.chars().find(|c| is_look_alike(*c)) {
         Some(found) => {
             let code = u32::from(found);
-            format!("; the line has U+{code:04X}, which only looks like a plain blank or quote")
+            format!("; the line has U+{code:04X}, which only looks like a plain space or quote")
         }
         None => String::new(),
     }
 }
 
-/// What to log of a file with a secret that [every user can read](is_open_to_all). It is used all the same: some systems hand out secrets so.
-pub const SECRET_IS_OPEN: &str =
-    "a secret can be read by every user of this machine; allow its owner alone (chmod 600)";
+/// The warning for a secret file that [every user can read](is_open_to_all). The file is still
+/// used, because some platforms provide secrets that way.
+pub const SECRET_IS_OPEN: &str = "a secret can be read by every user of this machine; restrict the file to its owner (chmod 600)";
 
-/// Whether every user of this machine can read the file.
+/// Returns whether every user of this machine can read the file.
 #[cfg(unix)]
 pub fn is_open_to_all(path: &Path) -> bool {
     use std::os::unix::fs::PermissionsExt;
     std::fs::metadata(path).is_ok_and(|file| file.permissions().mode() & 0o004 != 0)
 }
 
-/// Whether every user of this machine can read the file: not known here.
+/// Returns `false`, because the permissions are not known on this platform.
 #[cfg(not(unix))]
 pub fn is_open_to_all(_path: &Path) -> bool {
     false
@@ -76,11 +78,11 @@ fn into_io(error: TextError) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, error)
 }
 
-/// The text that these bytes are.
+/// Decodes the contents of a text file.
 ///
 /// # Errors
 ///
-/// Bytes that are no text in UTF-8 or UTF-16. What they mean in another encoding cannot be known, so it is not guessed.
+/// Fails if the bytes are neither UTF-8 nor UTF-16. Other encodings are not guessed.
 pub fn decode(bytes: Vec<u8>) -> Result<String, TextError> {
     let text = match Encoding::of(&bytes)? {
         Encoding::Utf8 => String::from_utf8(bytes).map_err(|error| {
@@ -99,14 +101,14 @@ pub fn decode(bytes: Vec<u8>) -> Result<String, TextError> {
             }
         }
     };
-    Ok(tidy(text))
+    Ok(normalize(text))
 }
 
-/// The same for text of which only the ASCII part counts: what cannot be read becomes U+FFFD.
+/// Decodes a file of which only the ASCII part matters. Invalid bytes become U+FFFD.
 ///
 /// # Errors
 ///
-/// An encoding in which not even ASCII can be read.
+/// Fails if the file is in UTF-32.
 pub fn decode_ascii(bytes: &[u8]) -> Result<String, TextError> {
     let text = match Encoding::of(bytes)? {
         Encoding::Utf8 => String::from_utf8_lossy(bytes).into_owned(),
@@ -114,11 +116,11 @@ pub fn decode_ascii(bytes: &[u8]) -> Result<String, TextError> {
             .map(|c| c.unwrap_or(char::REPLACEMENT_CHARACTER))
             .collect(),
     };
-    Ok(tidy(text))
+    Ok(normalize(text))
 }
 
-/// Without the mark at its beginning, and with line ends that everybody knows.
-fn tidy(mut text: String) -> String {
+/// Removes a leading byte order mark, and converts line endings that are bare carriage returns.
+pub fn normalize(mut text: String) -> String {
     if text.starts_with(BYTE_ORDER_MARK) {
         text.remove(0);
     }
@@ -128,15 +130,22 @@ fn tidy(mut text: String) -> String {
     }
 }
 
+/// Removes white space and byte order marks around a key, token or other single value.
+///
+/// A value that a program has read from a file itself then means the same as that file.
+pub fn trim(text: &str) -> &str {
+    text.trim_matches(|c: char| c.is_whitespace() || c == BYTE_ORDER_MARK)
+}
+
 enum Encoding {
     Utf8,
-    /// With what makes a unit of two bytes.
+    /// Holds the function that joins two bytes into a code unit.
     Utf16(fn(&[u8]) -> u16),
 }
 
 impl Encoding {
-    /// By the mark at the beginning. Without one, a zero beside the first character tells: no text that is read here begins with one that
-    /// needs two bytes.
+    /// Detects the encoding from the byte order mark, or else from a zero byte in the first
+    /// character, which is ASCII in all of our formats.
     fn of(bytes: &[u8]) -> Result<Self, TextError> {
         let little = |unit: &[u8]| u16::from(unit[0]) | u16::from(*unit.get(1).unwrap_or(&0)) << 8;
         let big = |unit: &[u8]| u16::from(unit[0]) << 8 | u16::from(*unit.get(1).unwrap_or(&0));
@@ -155,22 +164,22 @@ impl Encoding {
     }
 }
 
-/// Why a file is no text.
+/// The reason why a file is not text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum TextError {
-    /// There are bytes in it that UTF-8 does not have.
+    /// The file has bytes that are not UTF-8.
     NotUtf8 {
-        /// Where the first of them is, from 1.
+        /// The line of the first such byte, from 1.
         line: usize,
     },
-    /// It is in UTF-16, and damaged.
+    /// The file is damaged UTF-16.
     BrokenUtf16,
-    /// It is in UTF-32.
+    /// The file is UTF-32.
     Utf32,
-    /// It is longer than such files may be.
+    /// The file exceeds the size limit.
     TooLong {
-        /// How many bytes that is.
+        /// The limit, in bytes.
         bytes_max: u64,
     },
 }
@@ -183,7 +192,7 @@ impl fmt::Display for TextError {
                 "line {line} has a character that is not in UTF-8, but probably in a code page such as Windows-1252; save the file as UTF-8"
             ),
             Self::BrokenUtf16 => {
-                f.write_str("it is in UTF-16, and cut off or damaged; save it again, best as UTF-8")
+                f.write_str("it is in UTF-16, but truncated or damaged; save it again as UTF-8")
             }
             Self::Utf32 => f.write_str("it is in UTF-32; save it as UTF-8"),
             Self::TooLong { bytes_max } => {

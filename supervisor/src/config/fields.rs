@@ -2,10 +2,11 @@
 
 use std::{ops::RangeInclusive, sync::Arc, time::Duration};
 
-use toml::Value;
-use treewarden_base::duration;
+use treewarden_base::{
+    config::{Error, Place, Section},
+    duration,
+};
 
-use super::time;
 use crate::{
     child::Child,
     machine::{Backoff, ChildRole, Shutdown},
@@ -131,7 +132,7 @@ pub(super) static OF_CHILD: [Field<Child>; 5] = [
     Field {
         name: "shutdown",
         bounds: Bounds::Time(Duration::ZERO..=LONG),
-        none: "as long as it takes",
+        none: "no limit",
         is_there: |_| true,
         get: |child| match child.spec.shutdown {
             Shutdown::BrutalKill => Some(Setting::Time(Duration::ZERO)),
@@ -143,7 +144,7 @@ pub(super) static OF_CHILD: [Field<Child>; 5] = [
     Field {
         name: "start_timeout",
         bounds: Bounds::Time(MILLISECOND..=LONG),
-        none: "as long as it takes",
+        none: "no limit",
         is_there: |_| true,
         get: |child| Some(Setting::Time(child.spec.start_timeout?)),
         set: |child, time| child.spec.start_timeout = Some(time.time()),
@@ -151,7 +152,7 @@ pub(super) static OF_CHILD: [Field<Child>; 5] = [
     Field {
         name: "restart_delay",
         bounds: Bounds::Time(Duration::ZERO..=LONG),
-        none: "at once",
+        none: "none",
         is_there: |_| true,
         get: |child| Some(Setting::Time(child.spec.backoff.as_ref()?.first)),
         set: |child, delay| {
@@ -163,7 +164,7 @@ pub(super) static OF_CHILD: [Field<Child>; 5] = [
     Field {
         name: "restart_delay_max",
         bounds: Bounds::Time(Duration::ZERO..=LONG),
-        none: "as the first",
+        none: "the same as restart_delay",
         is_there: |_| true,
         get: |child| Some(Setting::Time(child.spec.backoff.as_ref()?.cap)),
         set: |child, delay| {
@@ -197,60 +198,20 @@ pub(super) fn kind_of(child: &Child) -> &'static str {
     }
 }
 
-/// The names of all fields.
-pub(super) fn names() -> impl Iterator<Item = &'static str> {
-    let of_supervisor = OF_SUPERVISOR.iter().map(|field| field.name);
-    of_supervisor.chain(OF_CHILD.iter().map(|field| field.name))
-}
-
-fn bounds_of(name: &str) -> Option<(&'static str, &'static Bounds)> {
-    let of_supervisor = OF_SUPERVISOR
-        .iter()
-        .map(|field| (field.name, &field.bounds));
-    let mut all = of_supervisor.chain(OF_CHILD.iter().map(|field| (field.name, &field.bounds)));
-    all.find(|(known, _)| *known == name)
-}
-
-/// The field with this name, and its value.
-///
-/// # Errors
-///
-/// `None`: there is no such field. Otherwise what is wrong with the value.
-pub(super) fn read(name: &str, value: &Value) -> Result<(&'static str, Setting), Option<String>> {
-    let (name, bounds) = bounds_of(name).ok_or(None::<String>)?;
-    let setting = match bounds {
-        Bounds::Count(bounds) => {
-            let count = value
-                .as_integer()
-                .and_then(|count| u64::try_from(count).ok());
-            let count = count.filter(|count| bounds.contains(count));
-            count.map(Setting::Count).ok_or_else(|| {
-                let wanted = format!("from {} to {}", bounds.start(), bounds.end());
-                wrong(value, "a whole number", value.is_integer(), &wanted)
-            })
+/// Reads the settings of one path, and rejects unknown fields.
+pub(super) fn read(section: &mut Section) -> Result<Vec<(&'static str, Setting, Place)>, Error> {
+    let of_supervisor = OF_SUPERVISOR.iter().map(|it| (it.name, &it.bounds));
+    let of_child = OF_CHILD.iter().map(|it| (it.name, &it.bounds));
+    let mut settings = Vec::new();
+    for (name, bounds) in of_supervisor.chain(of_child) {
+        let setting = match bounds.clone() {
+            Bounds::Count(bounds) => section.integer(name, bounds)?.map(Setting::Count),
+            Bounds::Time(bounds) => section.duration(name, bounds)?.map(Setting::Time),
+        };
+        if let Some((setting, field)) = setting.zip(section.field(name)) {
+            settings.push((name, setting, field.place.clone()));
         }
-        Bounds::Time(bounds) => {
-            let time = value.as_str().and_then(duration::parse);
-            let time = time.filter(|time| bounds.contains(time));
-            time.map(Setting::Time).ok_or_else(|| {
-                let (start, end) = (bounds.start(), bounds.end());
-                let (start, end) = (duration::print(*start), duration::print(*end));
-                let wanted = format!("{}, from {start} to {end}", time::WANTED);
-                wrong(
-                    value,
-                    "a text such as \"500ms\" or \"2s\"",
-                    value.is_str(),
-                    &wanted,
-                )
-            })
-        }
-    };
-    Ok((name, setting.map_err(Some)?))
-}
-
-fn wrong(value: &Value, kind: &str, is_of_kind: bool, wanted: &str) -> String {
-    match is_of_kind {
-        true => format!("it is {value}; it has to be {wanted}"),
-        false => format!("it has to be {kind}, and is {}", value.type_str()),
     }
+    section.finish()?;
+    Ok(settings)
 }

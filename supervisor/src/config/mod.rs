@@ -1,5 +1,8 @@
-//! One configuration for a program and its whole tree (feature `config`): limits, restart intensities and sizes of pools by path, beside the program's
-//! own settings, from a TOML file and the environment.
+//! One typed configuration for a program and its supervision tree, from a TOML file and environment
+//! variables (feature `config`).
+//!
+//! It holds the program's own settings, and overrides mailbox sizes, restart intensities and pool
+//! sizes by path.
 //!
 //! ```
 //! use std::time::Duration;
@@ -39,50 +42,47 @@
 //! # Ok(()) }
 //! ```
 //!
-//! # What can be said
+//! # Tree settings
 //!
-//! | of | field | is |
+//! | Applies to | Field | Meaning |
 //! |---|---|---|
 //! | a supervisor | `restarts`, `within` | its [intensity](crate::Supervisor::intensity) |
-//! | | `children_max` | the most children that can be [added](crate::Tree::start_child) |
-//! | a [pool](crate::Pool), [partitions](crate::PartitionSupervisor) | `workers` | how many there are at the start |
-//! | a child | `shutdown` | how long it may take to stop |
-//! | | `start_timeout` | how long it may take to start |
+//! | | `children_max` | the number of children that can be [added](crate::Tree::start_child) |
+//! | a [pool](crate::Pool), [partitions](crate::PartitionSupervisor) | `workers` | the initial size |
+//! | a child | `shutdown` | the time allowed to stop |
+//! | | `start_timeout` | the time allowed to start |
 //! | | `restart_delay`, `restart_delay_max` | its [backoff](crate::Child::backoff) |
-//! | an actor | `mailbox` | the most messages that wait |
+//! | an actor | `mailbox` | the capacity, in messages |
 //!
-//! A path is that of snapshots and logs: `[tree."/shop/payments"]`. A `*` stands for any one name: `"/shop/payments/*"`. Where several fit, the one
-//! with the most names counts, and the environment before the file.
+//! A path is written as it appears in snapshots and logs: `[tree."/shop/payments"]`. A `*` matches
+//! any one name, as in `"/shop/payments/*"`. If several paths match, the one with the most literal
+//! names wins, and among those a variable overrides the file.
 //!
-//! In the environment, `__` is between names, all in capitals and with `_` for other characters; `ANY` is `*`: `SHOP__BANK_TIMEOUT=5s`,
+//! # Environment variables
+//!
+//! A variable's name is the prefix followed by the field's path, in upper case and separated by
+//! `__`. Write `_` for other characters and `ANY` for `*`: `SHOP__BANK_TIMEOUT=5s`,
 //! `SHOP__TREE__SHOP__PAYMENTS__WORKERS=8`.
 //!
-//! What it is *not*: strategies, kinds of restarts and policies of mailboxes are part of the program.
+//! A string field receives the value exactly as it was written, including quotes and spaces. For
+//! other types the value is read as TOML, so a list is written as `["a", "b"]`.
+//!
+//! Strategies, restart types and mailbox policies can be set only in code.
 //!
 //! # Errors
 //!
-//! Everything is checked before anything is started. An error says the place, the field, and what would be right:
+//! The whole configuration is validated before any child starts. An error gives the location, the
+//! field and the expected value:
 //!
 //! ```text
 //! shop.toml:7: tree."/shop/paymnts": there is no such child; did you mean "/shop/payments"?
 //! SHOP__TREE__SHOP__PAYMENTS__WORKERS: it is 0; it has to be from 1 to 4096
 //! ```
-//!
-//! | file | subject |
-//! |---|---|
-//! | `sources` | reads the file and the environment; the only one that does |
-//! | `document` | what they say, and where |
-//! | `typed` | the program's own settings, through serde |
-//! | `fields` | what can be said of supervisors and children, with bounds |
-//! | `rules` | which setting is for which path |
-//! | `tuner` | brings settings into a tree while it is made |
-//! | `show` | all settings as a file |
-//! | `place`, `near`, `time` | errors and their places; names that are nearly right; durations for serde |
 
 mod document;
 mod fields;
-mod near;
 mod place;
+mod reader;
 mod rules;
 mod show;
 mod sources;
@@ -102,7 +102,9 @@ pub use self::sources::Sources;
 use self::{document::Places, rules::Rule, tuner::Tuner};
 use crate::{error::StartError, supervisor::Supervisor, tree};
 
-/// The settings of a program: its own, which this dereferences to, and those of its tree. Made by [`Sources::read`].
+/// The configuration of a program and its tree, as returned by [`Sources::read`].
+///
+/// It dereferences to the program's own settings.
 #[derive(Clone, Debug)]
 pub struct Config<T> {
     own: T,
@@ -111,7 +113,7 @@ pub struct Config<T> {
 }
 
 impl<T> Config<T> {
-    /// The program's own settings.
+    /// Returns the program's own settings.
     pub fn into_own(self) -> T {
         self.own
     }
@@ -126,18 +128,19 @@ impl<T> Deref for Config<T> {
 }
 
 impl<T: Serialize> Config<T> {
-    /// All settings of the program and of a tree that is [configured](Supervisor::configured) with them, as a file: what was said with its place,
-    /// and defaults commented out. Nothing is started.
+    /// Returns the effective configuration of the program and of `tree` as TOML, without starting
+    /// anything. Each overridden value has a comment with its origin, and defaults are commented
+    /// out.
     ///
-    /// Secrets don't belong into it: mark them `#[serde(skip_serializing)]`.
+    /// Mark secrets with `#[serde(skip_serializing)]` to keep them out of the result.
     ///
     /// # Errors
     ///
-    /// What a start would say of the tree.
+    /// Returns the error that starting the [configured](Supervisor::configured) tree would return.
     ///
     /// # Panics
     ///
-    /// Outside a tokio runtime, as [`Supervisor::start`].
+    /// Panics outside a tokio runtime, as [`Supervisor::start`] does.
     pub fn show(&self, tree: &Supervisor) -> Result<String, StartError> {
         let tuner = Arc::new(Tuner::new(self.rules.clone()));
         let mut tree = tree.clone();
@@ -149,15 +152,16 @@ impl<T: Serialize> Config<T> {
     }
 }
 
-/// For programs that have no settings of their own: `read::<TreeOnly>()`.
+/// The settings type of a program that configures only its tree: `read::<TreeOnly>()`.
 #[derive(Clone, Copy, Debug, Default, serde::Serialize, serde::Deserialize)]
 #[non_exhaustive]
 pub struct TreeOnly {}
 
 impl Supervisor {
-    /// Has the settings of a [configuration](crate::config) in this tree, before those of the program. For the root.
+    /// Applies a [configuration](crate::config) to this tree, overriding the values in the code.
+    /// Call it on the root supervisor.
     ///
-    /// They are checked when the tree is started: a path or field that it does not have is an error.
+    /// The tree fails to start if the configuration names a path or field that it does not have.
     pub fn configured<T>(mut self, config: &Config<T>) -> Self {
         self.tune = Some(Arc::new(Tuner::new(config.rules.clone())));
         self

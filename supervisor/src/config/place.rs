@@ -1,19 +1,19 @@
-//! What is wrong with a setting, and where it was said.
+//! Configuration errors and their locations.
 
 use std::{error::Error, fmt, path::Path, sync::Arc};
 
-/// Where a setting was said.
+/// The location of a setting.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Origin {
-    /// In a file.
+    /// A configuration file.
     File {
-        /// Which; empty for a text.
+        /// The file's path. It is empty for [`Sources::text`](super::Sources::text).
         path: Arc<Path>,
         /// The line, from 1; 0 for the file as a whole.
         line: usize,
     },
-    /// In a variable of the environment.
+    /// An environment variable, by name.
     Variable(Arc<str>),
 }
 
@@ -31,7 +31,7 @@ impl fmt::Display for Origin {
     }
 }
 
-/// A setting that cannot be used. Nothing was started.
+/// An invalid setting. Nothing was started.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfigError {
     place: Origin,
@@ -40,7 +40,8 @@ pub struct ConfigError {
 }
 
 impl ConfigError {
-    /// `field` is empty for the whole, and for variables, which have its name.
+    /// `field` is empty for the whole file, and where a variable's name already identifies the
+    /// field.
     pub(super) fn new(place: Origin, field: impl Into<String>, wrong: impl Into<String>) -> Self {
         Self {
             place,
@@ -49,13 +50,14 @@ impl ConfigError {
         }
     }
 
-    /// Where it was said.
+    /// Returns the location of the setting.
     #[must_use]
     pub fn place(&self) -> &Origin {
         &self.place
     }
 
-    /// Which one, with the sections that it lies in, as `bank.timeout`; empty if it is the whole file, or a variable.
+    /// Returns the field's full name, such as `bank.timeout`. It is empty if the error is about the
+    /// whole file, or about a variable that configures the tree.
     #[must_use]
     pub fn field(&self) -> &str {
         &self.field

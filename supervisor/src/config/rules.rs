@@ -1,11 +1,10 @@
 //! Which setting is for which path. Pure.
 
-use toml::{Table, Value};
+use treewarden_base::config::{Field, Place, Section, Value};
 
 use super::{
     document::Document,
     fields::{self, Setting},
-    near::no_such,
     place::{ConfigError, Origin},
 };
 
@@ -139,60 +138,64 @@ impl Pattern {
     }
 }
 
-/// Takes the settings of the tree out of a document.
+/// Removes the settings of the tree from a document, and returns them.
 pub(super) fn take(document: &mut Document) -> Result<Vec<Rule>, ConfigError> {
-    let mut rules = Vec::new();
-    let sections = match document.table.remove("tree") {
-        None => Table::new(),
-        Some(Value::Table(sections)) => sections,
-        Some(_) => {
-            let place = document.place_of(&["tree".to_owned()]);
-            let wrong = "it has to be a section for each path, as [tree.\"/shop/payments\"]";
-            return Err(ConfigError::new(place, "tree", wrong));
-        }
+    let tree = match &mut document.root.value {
+        Value::Table(fields) => fields.extract_if(.., |field| field.name == "tree").next(),
+        _ => None,
     };
-    for (path, section) in sections {
-        let names = ["tree".to_owned(), path.clone()];
-        let complaint = |wrong: &str| {
-            let field = format!("tree.{path:?}");
-            ConfigError::new(document.place_of(&names), field, wrong)
-        };
-        let pattern = Pattern::of_text(&path)
-            .ok_or_else(|| complaint("a path begins with a slash, as \"/shop/payments\""))?;
-        let Value::Table(section) = section else {
-            return Err(complaint("it has to be a section with fields"));
-        };
-        for (name, value) in section {
-            let place = document.place_of(&[&names[..], std::slice::from_ref(&name)].concat());
-            let (field, setting) = fields::read(&name, &value).map_err(|wrong| {
-                let wrong = wrong.unwrap_or_else(|| no_such("field", &name, fields::names()));
-                ConfigError::new(place.clone(), format!("tree.{path:?}.{name}"), wrong)
-            })?;
-            rules.push(Rule {
-                path: pattern.clone(),
-                field,
-                setting,
-                place,
-            });
-        }
+    let error = |at: &Field, field: &str, message: &str| {
+        ConfigError::new(document.origin(&at.place), field, message)
+    };
+    let is_table = |field: &Field| matches!(field.value, Value::Table(_));
+    if let Some(tree) = tree.as_ref().filter(|tree| !is_table(tree)) {
+        let message = "it has to have a table for each path, such as [tree.\"/shop/payments\"]";
+        return Err(error(tree, "tree", message));
     }
-    // After those of the file, so that they count before them.
-    for (names, text, place) in std::mem::take(&mut document.of_tree) {
-        let (name, path) = names
-            .split_last()
-            .map_or(("", &names[..]), |(name, path)| (&**name, path));
-        let number = text.trim().parse().map(Value::Integer);
-        let value = number.unwrap_or(Value::String(text));
-        let (field, setting) = fields::read(name, &value).map_err(|wrong| {
-            let wrong = wrong.unwrap_or_else(|| no_such("field", name, fields::names()));
-            ConfigError::new(place.clone(), "", wrong)
+    let mut rules = Vec::new();
+    for table in tree.iter().flat_map(Field::children) {
+        let name = format!("tree.{:?}", table.name);
+        let pattern = Pattern::of_text(&table.name).ok_or_else(|| {
+            error(
+                table,
+                &name,
+                "a path starts with a slash, such as \"/shop/payments\"",
+            )
         })?;
-        rules.push(Rule {
-            path: Pattern::of_variable(path),
-            field,
-            setting,
-            place,
-        });
+        if !is_table(table) {
+            return Err(error(table, &name, "it has to be a table"));
+        }
+        read(document, &pattern, Section::new(table), &mut rules)?;
+    }
+    // The variables come last, so that they override the file.
+    for (path, field) in &document.tree_variables {
+        let section = Section::new(&Field::table("", Place::Whole, vec![field.clone()]));
+        read(
+            document,
+            &Pattern::of_variable(path),
+            section.lenient(),
+            &mut rules,
+        )?;
     }
     Ok(rules)
+}
+
+/// Adds a rule for each field of a section.
+fn read(
+    document: &Document,
+    path: &Pattern,
+    mut section: Section,
+    rules: &mut Vec<Rule>,
+) -> Result<(), ConfigError> {
+    let settings = fields::read(&mut section).map_err(|error| match path.written {
+        Some(_) => document.error(&error, &format!("{}.{}", path.section(), error.name)),
+        None => document.error(&error, ""),
+    })?;
+    rules.extend(settings.into_iter().map(|(field, setting, place)| Rule {
+        path: path.clone(),
+        field,
+        setting,
+        place: document.origin(&place),
+    }));
+    Ok(())
 }

@@ -1,7 +1,8 @@
-//! Reads the file and the environment. Nothing else here does.
+//! Reads the file and the environment. No other part of the module does I/O.
 
 use std::{
     ffi::OsString,
+    fmt,
     path::{Path, PathBuf},
 };
 
@@ -15,8 +16,10 @@ use super::{
     rules, typed,
 };
 
-/// Where settings come from: a file, the environment, or both, which then counts before the file. See [the module](crate::config).
-#[derive(Clone, Debug, Default)]
+/// The sources of a [configuration](crate::config): a file, environment variables, or both.
+///
+/// The variables override the file.
+#[derive(Clone, Default)]
 #[must_use = "nothing is read before `read`"]
 pub struct Sources {
     file: Option<File>,
@@ -24,37 +27,51 @@ pub struct Sources {
     environment: Option<(String, Vec<(OsString, OsString)>)>,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 enum File {
     At(PathBuf),
     Text(String),
 }
 
+/// Shows no values, because the text and the variables may contain secrets.
+impl fmt::Debug for Sources {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut sources = f.debug_struct("Sources");
+        if let Some(File::At(path)) = &self.file {
+            sources.field("file", path);
+        }
+        if let Some((prefix, _)) = &self.environment {
+            sources.field("prefix", prefix);
+        }
+        sources.finish_non_exhaustive()
+    }
+}
+
 impl Sources {
-    /// None: everything is as the program has it.
+    /// Creates an empty set of sources, which leaves every setting at its default.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// A TOML file, in any encoding and with any line ends that editors save.
+    /// Reads a TOML file of at most 4 MiB, in UTF-8 or UTF-16 and with any line endings.
     pub fn file(mut self, path: impl Into<PathBuf>) -> Self {
         self.file = Some(File::At(path.into()));
         self
     }
 
-    /// The text of such a file.
+    /// Reads this TOML text instead of a file.
     pub fn text(mut self, toml: impl Into<String>) -> Self {
         self.file = Some(File::Text(toml.into()));
         self
     }
 
-    /// The variables of this process that begin with `prefix` and two underscores.
+    /// Reads the environment variables whose names start with `prefix` and two underscores.
     pub fn env(mut self, prefix: impl Into<String>) -> Self {
         self.environment = Some((prefix.into(), std::env::vars_os().collect()));
         self
     }
 
-    /// The same with variables that are given, for tests.
+    /// Reads the given variables instead of the environment. This is useful in tests.
     pub fn variables<N, V>(
         mut self,
         prefix: impl Into<String>,
@@ -70,18 +87,19 @@ impl Sources {
         self
     }
 
-    /// Reads and checks all settings but those of the tree that depend on the tree: these are checked when it is started.
+    /// Reads and validates the configuration. The paths under `tree` are validated when the tree
+    /// starts.
     ///
     /// # Errors
     ///
-    /// The first thing that is wrong.
+    /// Returns the first invalid setting, or the reason why the file cannot be read.
     pub fn read<T>(self) -> Result<Config<T>, ConfigError>
     where
         T: DeserializeOwned + Serialize,
     {
         let mut document = match self.file {
-            None => Document::default(),
-            Some(File::Text(text)) => Document::of_text(&text, Path::new(""))?,
+            None => Document::empty(),
+            Some(File::Text(text)) => Document::parse(&text, Path::new(""))?,
             Some(File::At(path)) => {
                 let text = text::read(&path).map_err(|error| {
                     let place = Origin::File {
@@ -90,7 +108,7 @@ impl Sources {
                     };
                     ConfigError::new(place, "", format!("cannot be read: {error}"))
                 })?;
-                Document::of_text(&text, &path)?
+                Document::parse(&text, &path)?
             }
         };
         if let Some((prefix, variables)) = self.environment {
@@ -98,14 +116,14 @@ impl Sources {
         }
         let rules = rules::take(&mut document)?;
         Ok(Config {
-            own: typed::read(&mut document)?,
-            places: document.places,
+            own: typed::read(&document)?,
+            places: document.places(),
             rules: rules.into(),
         })
     }
 }
 
-/// Variables that are no text are of no interest, unless they are ours.
+/// Drops the variables that are not UTF-8. Fails if one of them has the prefix.
 fn readable(
     prefix: &str,
     variables: Vec<(OsString, OsString)>,
@@ -117,14 +135,14 @@ fn readable(
         };
         match value.into_string() {
             Ok(value) => readable.push((name, value)),
-            Err(_) if name.starts_with(prefix) => {
+            Err(_) if name.starts_with(&format!("{prefix}__")) => {
                 let place = Origin::Variable(name.into());
-                return Err(ConfigError::new(place, "", "it is no text in UTF-8"));
+                return Err(ConfigError::new(place, "", "the value is not valid UTF-8"));
             }
             Err(_) => {}
         }
     }
-    // The order of the environment is nobody's choice. Of two with the same name, the last counts.
+    // The environment has no meaningful order. Of two equal names, the later one wins.
     readable.sort_by(|(one, _), (other, _)| one.cmp(other));
     Ok(readable)
 }

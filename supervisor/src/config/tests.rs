@@ -116,6 +116,105 @@ fn the_environment_counts_before_the_file_and_that_before_the_program() {
     assert_eq!(*read("", &[]).expect("nothing is right"), Shop::default());
 }
 
+/// Texts that TOML would read as something else.
+const AMBIGUOUS: [&str; 9] = [
+    "'s3cret'",
+    "\"a\\tb\"",
+    " pad ",
+    "007",
+    "1e3",
+    "true",
+    "2026-12-26 10:00:00",
+    "[1]",
+    "{}",
+];
+
+#[test]
+fn a_string_from_the_environment_arrives_as_written() {
+    #[derive(Debug, Serialize, Deserialize)]
+    struct Inner {
+        port: u16,
+        user: String,
+        password: String,
+    }
+    #[derive(Debug, Serialize, Deserialize)]
+    struct Outer {
+        optional: Option<String>,
+        path: std::path::PathBuf,
+        map: std::collections::BTreeMap<String, String>,
+        #[serde(flatten)]
+        inner: Inner,
+    }
+    for text in AMBIGUOUS {
+        let names = ["OPTIONAL", "PATH", "MAP__KEY", "USER", "PASSWORD"];
+        let variables = names.map(|name| (format!("A__{name}"), text));
+        let variables = variables.into_iter().chain([("A__PORT".into(), "80")]);
+        let config = Sources::new().variables("A", variables).read::<Outer>();
+        let outer = config.expect(text).into_own();
+        let Inner {
+            port,
+            user,
+            password,
+        } = outer.inner;
+        let path = outer.path.display().to_string();
+        let texts = [
+            outer.optional.unwrap(),
+            path,
+            outer.map["key"].clone(),
+            user,
+            password,
+        ];
+        assert_eq!((texts, port), ([text; 5].map(String::from), 80));
+    }
+}
+
+#[test]
+fn other_types_from_the_environment_are_read_as_toml() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    enum Mode {
+        Fast,
+        Named(String),
+    }
+    #[derive(Debug, Serialize, Deserialize)]
+    struct Typed {
+        mode: Mode,
+        other: Mode,
+        bank: Bank,
+        listen: std::net::SocketAddr,
+    }
+    let variables = [
+        ("A__MODE", "'Fast'"),
+        ("A__OTHER", "{ Named = 'x' }"),
+        ("A__BANK", "{ tries = 1 }"),
+        ("A__BANK__TIMEOUT", "\"1.5s\""),
+        ("A__LISTEN", "'127.0.0.1:80'"),
+    ];
+    let typed = Sources::new().variables("A", variables).read::<Typed>();
+    let typed = typed.expect("it is right").into_own();
+    assert_eq!(
+        (typed.mode, typed.other),
+        (Mode::Fast, Mode::Named("x".into()))
+    );
+    assert_eq!(
+        (typed.bank.tries, typed.bank.timeout.as_millis()),
+        (1, 1500)
+    );
+    assert_eq!(typed.listen.port(), 80);
+}
+
+#[test]
+fn the_debug_output_of_sources_has_no_values() {
+    let sources = Sources::new().text("secret = 's3cret'");
+    let shown = format!(
+        "{:?}",
+        sources.variables("SHOP", [("SHOP__SECRET", "s3cret")])
+    );
+    assert!(
+        shown.contains("SHOP") && !shown.contains("s3cret"),
+        "{shown}"
+    );
+}
+
 #[test]
 fn what_is_wrong_is_named_with_its_place_and_what_would_be_right() {
     for (toml, expected) in [
@@ -136,16 +235,16 @@ fn what_is_wrong_is_named_with_its_place_and_what_would_be_right() {
             "line 3: tags.1: invalid type: integer `2`, expected a string",
         ),
         (
-            "[bank]\ntimeout = \"2 weeks\"",
-            "line 2: bank.timeout: it is \"2 weeks\"; it has to be a whole number of ms, s, m, h or d, as \"500ms\" or \"2s\"",
+            "[bank]\ntimeout = \"5M\"",
+            "line 2: bank.timeout: \"5M\" is not a duration; the unit M is ambiguous: write m for minutes, or months",
         ),
         (
             "tree = 1",
-            "line 1: tree: it has to be a section for each path, as [tree.\"/shop/payments\"]",
+            "line 1: tree: it has to have a table for each path, such as [tree.\"/shop/payments\"]",
         ),
         (
             "[tree.shop]\nrestarts = 1",
-            "line 1: tree.\"shop\": a path begins with a slash, as \"/shop/payments\"",
+            "line 1: tree.\"shop\": a path starts with a slash, such as \"/shop/payments\"",
         ),
         (
             "[tree.\"/shop\"]\nrestart = 1",
@@ -157,7 +256,7 @@ fn what_is_wrong_is_named_with_its_place_and_what_would_be_right() {
         ),
         (
             "[tree.\"/shop\"]\nwithin = 5",
-            "line 2: tree.\"/shop\".within: it has to be a text such as \"500ms\" or \"2s\", and is integer",
+            "line 2: tree.\"/shop\".within: it has to be a duration such as \"500ms\" or \"2s\", but it is an integer",
         ),
     ] {
         assert_eq!(error(toml, &[]), expected, "{toml}");
@@ -181,7 +280,7 @@ fn what_is_wrong_is_named_with_its_place_and_what_would_be_right() {
         (
             "SHOP__LISTEN__PORT",
             "1",
-            "SHOP__LISTEN__PORT: it lies in a field that is no section",
+            "SHOP__LISTEN__PORT: listen is not a table, so it has no field port",
         ),
         (
             "SHOP__TREE__SHOP__WORKERS",
@@ -216,7 +315,8 @@ fn a_file_is_the_same_in_every_encoding_and_with_all_line_ends() {
     let toml = "listen = \"Zürich:80\"\n\n[bank]\ntries = 9";
     let marked = format!("\u{feff}{toml}");
     let utf16 = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
-    let path = std::env::temp_dir().join(format!("treewarden-config-{}.toml", std::process::id()));
+    let directory = treewarden_test_support::temp_dir();
+    let path = directory.path().join("shop.toml");
     for bytes in [
         toml.as_bytes().to_vec(),
         marked.as_bytes().to_vec(),
@@ -231,7 +331,6 @@ fn a_file_is_the_same_in_every_encoding_and_with_all_line_ends() {
             .expect("it is right");
         assert_eq!((&*config.listen, config.bank.tries), ("Zürich:80", 9));
     }
-    std::fs::remove_file(&path).expect("it is there");
 }
 
 #[tokio::test(start_paused = true)]
@@ -342,10 +441,10 @@ tries = 7                                # SHOP__BANK__TRIES
 # children_max: no limit
 
 [tree."/shop/payments"]
-# shutdown: as long as it takes
-# start_timeout: as long as it takes
-# restart_delay: at once
-# restart_delay_max: as the first
+# shutdown: no limit
+# start_timeout: no limit
+# restart_delay: none
+# restart_delay_max: the same as restart_delay
 workers = 3                              # line 3
 # restarts = 1
 # within = "5s"
@@ -354,24 +453,24 @@ workers = 3                              # line 3
 [tree."/shop/payments/*"]
 mailbox = 5                              # SHOP__TREE__SHOP__PAYMENTS__ANY__MAILBOX
 # shutdown = "0s"
-# start_timeout: as long as it takes
-# restart_delay: at once
-# restart_delay_max: as the first
+# start_timeout: no limit
+# restart_delay: none
+# restart_delay_max: the same as restart_delay
 
 [tree."/shop/sessions"]
-# shutdown: as long as it takes
-# start_timeout: as long as it takes
-# restart_delay: at once
-# restart_delay_max: as the first
+# shutdown: no limit
+# start_timeout: no limit
+# restart_delay: none
+# restart_delay_max: the same as restart_delay
 # restarts = 1
 # within = "5s"
 # children_max: no limit
 
 [tree."/shop/heart-beat"]
 # shutdown = "5s"
-# start_timeout: as long as it takes
-# restart_delay: at once
-# restart_delay_max: as the first
+# start_timeout: no limit
+# restart_delay: none
+# restart_delay_max: the same as restart_delay
 "#;
     assert_eq!(shown, expected);
     // What is active in it is what was said, and nothing more.

@@ -9,12 +9,11 @@ use std::{
     sync::{Arc, Mutex},
 };
 
-use treewarden_base::sync::MutexExt;
+use treewarden_base::{config::no_such, sync::MutexExt};
 use treewarden_runtime::Failure;
 
 use super::{
     fields::{self, Field, OF_CHILD, OF_SUPERVISOR, Setting, WORKERS},
-    near::no_such,
     place::{ConfigError, Origin},
     rules::Rule,
 };
@@ -126,7 +125,7 @@ impl Tuner {
                 child.spec.role == ChildRole::Supervisor || OF_CHILD.iter().any(is_of_child);
             if rule.path.fits(path) && !is_in_place && self.told.locked().insert(number) {
                 let kind = fields::kind_of(child);
-                tracing::warn!(path, place = %rule.place, "{kind} has no {}: this setting does nothing here", rule.field);
+                tracing::warn!(path, place = %rule.place, "{kind} has no {}: the setting is ignored for this child", rule.field);
             }
         }
     }

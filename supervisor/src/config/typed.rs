@@ -4,38 +4,79 @@ use serde::{Serialize, de::DeserializeOwned};
 use serde_ignored::Path as IgnoredPath;
 use serde_path_to_error::{Segment, Track};
 use toml::{Table, Value};
+use treewarden_base::config::{Field, Place, no_such};
 
 use super::{
     document::{Document, Names},
-    near::no_such,
     place::ConfigError,
+    reader::{Reader, variables_in},
 };
 
-/// Reads all fields, and refuses those that the type does not have.
-pub(super) fn read<T>(document: &mut Document) -> Result<T, ConfigError>
+/// The largest number of variables whose reading is changed to resolve one error.
+const FLIPS_MAX: usize = 3;
+
+/// The value with the fields that its type ignored, or the path and message of the first error.
+type Attempt<T> = Result<(T, Vec<Names>), (Names, String)>;
+
+/// Reads all fields, and rejects those that the type does not have.
+///
+/// A variable can be read as written or as TOML; see [`Reader`]. If the type rejects the usual
+/// reading, the other one is tried. So a duration may be quoted, and a string in a flattened
+/// struct may look like a number.
+pub(super) fn read<T>(document: &Document) -> Result<T, ConfigError>
 where
     T: DeserializeOwned + Serialize,
 {
+    let mut flipped = Vec::new();
     loop {
-        let (mut track, mut ignored) = (Track::new(), Vec::new());
-        let table = document.table.clone();
-        let fields = serde_path_to_error::Deserializer::new(table, &mut track);
-        let note = |path: IgnoredPath<'_>| ignored.push(names_of(&path));
-        let read: Result<T, _> = serde_ignored::deserialize(fields, note);
-        match read {
-            Ok(own) => match ignored.into_iter().next() {
-                Some(names) => return Err(unknown(document, &names, &own)),
+        let (names, message) = match attempt::<T>(&document.root, &flipped) {
+            Ok((own, ignored)) => match ignored.first() {
+                Some(names) => return Err(unknown(document, names, &own)),
                 None => return Ok(own),
             },
-            Err(error) => {
-                let names = names_to(track);
-                if document.take_as_text(&names) {
-                    continue;
-                }
-                let place = document.place_of(&names);
-                return Err(ConfigError::new(place, names.join("."), error.message()));
-            }
+            Err(error) => error,
+        };
+        let field = document.nearest(&names);
+        let mut suspects = variables_in(field);
+        suspects.retain(|variable| !flipped.contains(variable));
+        let is_resolved = |flipped: &[Place]| match attempt::<T>(&document.root, flipped) {
+            Ok(_) => true,
+            Err((next, _)) => !next.starts_with(&names),
+        };
+        if !(1..=FLIPS_MAX).any(|count| flip(&mut flipped, &suspects, count, &is_resolved)) {
+            let place = document.origin(&field.place);
+            return Err(ConfigError::new(place, names.join("."), message));
         }
+    }
+}
+
+/// Adds `count` of the suspects to `flipped`, if some choice of them resolves the error.
+fn flip(
+    flipped: &mut Vec<Place>,
+    suspects: &[Place],
+    count: usize,
+    is_resolved: &dyn Fn(&[Place]) -> bool,
+) -> bool {
+    if count == 0 {
+        return is_resolved(flipped);
+    }
+    for (index, suspect) in suspects.iter().enumerate() {
+        flipped.push(suspect.clone());
+        if flip(flipped, &suspects[index + 1..], count - 1, is_resolved) {
+            return true;
+        }
+        flipped.pop();
+    }
+    false
+}
+
+fn attempt<T: DeserializeOwned>(field: &Field, flipped: &[Place]) -> Attempt<T> {
+    let (mut track, mut ignored) = (Track::new(), Vec::new());
+    let fields = serde_path_to_error::Deserializer::new(Reader { field, flipped }, &mut track);
+    let note = |path: IgnoredPath<'_>| ignored.push(names_of(&path));
+    match serde_ignored::deserialize(fields, note) {
+        Ok(own) => Ok((own, ignored)),
+        Err(error) => Err((names_to(track), error.message().to_owned())),
     }
 }
 
@@ -52,7 +93,8 @@ fn unknown(document: &Document, names: &[String], own: &impl Serialize) -> Confi
     let tree = sections.is_empty().then_some("tree");
     let known = section.into_iter().flat_map(|section| section.keys());
     let wrong = no_such("field", name, known.map(|name| &**name).chain(tree));
-    ConfigError::new(document.place_of(names), names.join("."), wrong)
+    let place = document.origin(&document.nearest(names).place);
+    ConfigError::new(place, names.join("."), wrong)
 }
 
 fn names_of(path: &IgnoredPath<'_>) -> Names {

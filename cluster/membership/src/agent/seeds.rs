@@ -49,7 +49,7 @@ impl FromStr for Seed {
     type Err = SeedError;
 
     fn from_str(text: &str) -> Result<Self, SeedError> {
-        let text = text.trim();
+        let text = treewarden_base::text::trim(text);
         if let Ok(addr) = text.parse() {
             return Ok(Self::Addr(addr));
         }

@@ -32,7 +32,7 @@ impl Key {
     /// # Errors
     /// [`KeyError`] for anything else.
     pub fn from_hex(text: &str) -> Result<Self, KeyError> {
-        let digits = text.trim().as_bytes();
+        let digits = treewarden_base::text::trim(text).as_bytes();
         if digits.len() != 64 {
             return Err(KeyError::Length {
                 digits: digits.len(),

@@ -1,26 +1,18 @@
-//! A node's settings from a TOML file, with the same checks as in code, and each complaint at its field.
+//! Reads a node's configuration from a TOML file, with the same validation as in code.
 //!
-//! What is not said has the value that it has in [`NodeConfig`]. What a program has to bring itself cannot be said: a lease, a gate, a
-//! partition policy of one's own. Secrets are not in the file but in those that it names, and paths in it begin at the folder it lies in.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `section` | one table, field by field, with types and bounds |
-//! | `reload` | what another version of the file changes while the node runs |
-//! | `error` | what can be wrong |
+//! An omitted field keeps its default from [`NodeConfig`]. A lease, a gate or a custom partition
+//! policy can only be set in code. Secrets are in separate files that the file names. Relative
+//! paths start at the file's directory.
 
 mod error;
 mod reload;
-mod section;
 
-use std::{net::SocketAddr, path::Path, time::Duration};
+use std::{net::SocketAddr, ops::RangeInclusive, path::Path, time::Duration};
 
-use toml::Table;
-use treewarden_base::text::look_alike;
+use treewarden_base::config::{Field, Section};
 
 pub use error::{NodeFileError, Wrong};
 pub(super) use reload::{Kept, Origin};
-use section::Section;
 
 use super::{ConsensusSettings, NodeConfig, consensus::VOTERS_BOUND};
 use crate::{
@@ -39,19 +31,22 @@ use crate::{
     transport::Credentials,
 };
 
-/// What an address looks like.
-const ADDR: &str = "an address with a port, as \"10.0.0.1:7946\"";
-const MILLISECOND: Duration = Duration::from_millis(1);
+/// The description of an address in error messages.
+const ADDR: &str = "an address with a port, such as \"10.0.0.1:7946\"";
+const DURATION_MAX: Duration = Duration::from_secs(30 * 24 * 3600);
+const POSITIVE: RangeInclusive<Duration> = Duration::from_millis(1)..=DURATION_MAX;
+const ZERO_OR_MORE: RangeInclusive<Duration> = Duration::ZERO..=DURATION_MAX;
 
 impl NodeConfig {
-    /// Reads settings from a TOML file. `docs/node.toml` is one with all fields.
+    /// Reads the configuration from a TOML file. `docs/node.toml` lists all fields.
     ///
-    /// The file has to say `cluster` and `node`. A key or the protection of links may be missing, for a program that adds them; [`Node::start`](super::Node::start)
-    /// checks that they are there in the end. Files that it names (`key_file`, `certs`) are read now.
+    /// The fields `cluster` and `node` are required. The file may omit the key and the link
+    /// security if the program adds them; [`Node::start`](super::Node::start) checks that both are
+    /// set. The files named by `key_file` and `certs` are read immediately.
     ///
     /// # Errors
     ///
-    /// The first thing that is wrong: [`NodeFileError`] says the file, the field, and what it may be.
+    /// Returns the first problem, with the file, the field and its allowed values.
     pub fn from_file(path: impl AsRef<Path>) -> Result<Self, NodeFileError> {
         let path = path.as_ref();
         let (mut config, table) = reload::load(path)?;
@@ -59,28 +54,33 @@ impl NodeConfig {
         Ok(config)
     }
 
-    /// The same from a text. Paths in it begin at the folder that the process runs in.
+    /// Reads the configuration from TOML text. Relative paths start at the working directory.
     ///
     /// # Errors
     ///
     /// As [`from_file`](Self::from_file).
     pub fn from_toml(text: &str) -> Result<Self, NodeFileError> {
-        read(text, Path::new(""))
+        read(&parse(text)?, Path::new(""))
     }
 }
 
-fn read(text: &str, folder: &Path) -> Result<NodeConfig, NodeFileError> {
-    let table: Table = text.parse().map_err(|error| syntax(text, &error))?;
-    let mut whole = Section::whole(table);
+fn parse(text: &str) -> Result<Field, NodeFileError> {
+    Ok(Field::parse(text)?)
+}
 
-    let cluster = whole.needed("cluster")?;
+fn read(document: &Field, folder: &Path) -> Result<NodeConfig, NodeFileError> {
+    let mut whole = Section::new(document);
+
+    let cluster = whole.string("cluster")?.ok_or_else(|| missing("cluster"))?;
     if cluster.is_empty() {
-        return Err(value(&whole, "cluster", "\"\"", "a name"));
+        return Err(whole.invalid("cluster", "\"\"", "a name").into());
     }
-    let node = whole.needed("node")?;
+    let node = whole.string("node")?.ok_or_else(|| missing("node"))?;
     if let Err(error) = NodeName::new(&node) {
         let bound = format!("1 to 64 bytes without control characters ({error})");
-        return Err(value(&whole, "node", &format!("{node:?}"), &bound));
+        return Err(whole
+            .invalid("node", format_args!("{node:?}"), bound)
+            .into());
     }
     let presets = [
         ("local", Preset::Local),
@@ -89,100 +89,103 @@ fn read(text: &str, folder: &Path) -> Result<NodeConfig, NodeFileError> {
     ];
     let preset = whole.word("preset", &presets)?.unwrap_or(Preset::Lan);
     let mut config = NodeConfig::new(cluster, node).preset(preset);
-    if let Some(addr) = whole.parsed::<SocketAddr>("listen", ADDR)? {
+    let address = |text: &str| text.parse::<SocketAddr>().ok();
+    if let Some(addr) = whole.parsed("listen", ADDR, address)? {
         config = config.listen(addr);
     }
-    config.advertise = whole.parsed("advertise", ADDR)?;
-    let seeds = "address:port, host:port or file:path";
-    config.seeds = whole
-        .parsed_list("seeds", seeds)?
-        .into_iter()
-        .map(|seed| match seed {
+    config.advertise = whole.parsed("advertise", ADDR, address)?;
+    for seed in whole.strings("seeds")?.unwrap_or_default() {
+        let bound = "address:port, host:port or file:path";
+        let invalid = |_| whole.invalid("seeds", format_args!("{seed:?}"), bound);
+        config.seeds.push(match seed.parse().map_err(invalid)? {
             Seed::File(path) => Seed::File(folder.join(path)),
             other => other,
-        })
-        .collect();
+        });
+    }
     let rejoin = [
         ("automatically", Rejoin::Automatically),
         ("never", Rejoin::Never),
     ];
     config.rejoin = whole.word("rejoin", &rejoin)?;
     config = secrets(config, &mut whole, folder)?;
-    config.metadata = metadata(whole.section("metadata")?)?;
+    config.metadata = metadata(whole.section_or_empty("metadata")?)?;
     config.membership = Some(membership(
-        whole.section("membership")?,
+        whole.section_or_empty("membership")?,
         preset.membership(),
     )?);
-    config.links = links(whole.section("links")?)?;
-    config = partition(config, whole.section("partition")?)?;
-    if whole.has("consensus") {
-        config = config.consensus(consensus(whole.section("consensus")?, folder)?);
+    config.links = links(whole.section_or_empty("links")?)?;
+    config = partition(config, whole.section_or_empty("partition")?)?;
+    if let Some(section) = whole.section("consensus")? {
+        config = config.consensus(consensus(section, folder)?);
     }
-    whole.knows("consensus");
-    whole.end()?;
+    whole.finish()?;
     Ok(config)
 }
 
-fn value(section: &Section, name: &str, found: &str, bound: &str) -> NodeFileError {
-    let (found, bound) = (found.to_owned(), bound.to_owned());
-    section.wrong(name, Wrong::Value { found, bound })
+fn missing(field: &str) -> NodeFileError {
+    NodeFileError::new(field, Wrong::Missing)
 }
 
-fn syntax(text: &str, error: &toml::de::Error) -> NodeFileError {
-    let before = error.span().and_then(|span| text.get(..span.start));
-    let line = before.unwrap_or_default().matches('\n').count() + 1;
-    let text = text.lines().nth(line - 1).unwrap_or_default();
-    let message = format!("{}{}", error.message(), look_alike(text));
-    NodeFileError::new("", Wrong::Syntax { line, message })
+/// Overrides a default with the value from the file, if there is one.
+fn set<T>(field: &mut T, value: Option<T>) {
+    if let Some(value) = value {
+        *field = value;
+    }
 }
 
-/// The key of the gossip, and how links are protected.
+/// Reads the gossip key and the link security.
 fn secrets(
     mut config: NodeConfig,
     whole: &mut Section,
     folder: &Path,
 ) -> Result<NodeConfig, NodeFileError> {
-    if let Some(path) = whole.text("key_file")? {
+    if let Some(path) = whole.string("key_file")? {
         let key = Key::from_file(folder.join(path)).map_err(|error| {
             let wrong = match error {
                 KeyFileError::Read { path, source } => Wrong::Unreadable { path, source },
                 KeyFileError::Key { path, source } => Wrong::Key { path, source },
             };
-            whole.wrong("key_file", wrong)
+            NodeFileError::new("key_file", wrong)
         })?;
         config = config.key(key);
     }
     let mut field = "plaintext_links_on_loopback";
     let mut is_plaintext = false;
-    whole.is(field, &mut is_plaintext)?;
+    set(&mut is_plaintext, whole.boolean(field)?);
     if is_plaintext {
         config = config.plaintext_links_on_loopback();
     }
-    if let Some(certs) = whole.text("certs")? {
+    if let Some(certs) = whole.string("certs")? {
         if is_plaintext {
-            return Err(whole.wrong(field, Wrong::Conflict { other: "certs" }));
+            return Err(NodeFileError::new(
+                field,
+                Wrong::Conflict { other: "certs" },
+            ));
         }
         field = "certs";
         let credentials = Credentials::from_dir(folder.join(certs), &config.name)
-            .map_err(|error| whole.wrong(field, Wrong::Credentials(error)))?;
+            .map_err(|error| NodeFileError::new(field, Wrong::Credentials(error)))?;
         config = config.credentials(credentials);
     }
     if config.security.is_some() {
         config
             .checked_security()
-            .map_err(|error| whole.wrong(field, Wrong::Node(error)))?;
+            .map_err(|error| NodeFileError::new(field, Wrong::Node(error)))?;
     }
     Ok(config)
 }
 
 fn metadata(mut section: Section) -> Result<Metadata, NodeFileError> {
     let mut metadata = Metadata {
-        zone: section.text("zone")?.unwrap_or_default(),
-        roles: section.parsed_list("roles", "a text")?,
-        values: section.pairs("values")?,
+        zone: section.string("zone")?.unwrap_or_default(),
+        roles: section.strings("roles")?.unwrap_or_default(),
+        values: section.pairs("values")?.into_iter().flatten().collect(),
         ..Metadata::default()
     };
-    section.count("health_percent", &mut metadata.health_percent, 0..=100)?;
+    set(
+        &mut metadata.health_percent,
+        section.integer("health_percent", 0..=100)?,
+    );
     // With the longest addresses that a node can have.
     let addr = SocketAddr::from(([0xffff; 8], u16::MAX));
     let record = Record {
@@ -202,8 +205,8 @@ fn metadata(mut section: Section) -> Result<Metadata, NodeFileError> {
                 format!("at most {RECORD_BYTES_MAX}"),
             ),
             MetadataError::TooLong => (
-                "too much".to_owned(),
-                "texts of at most 255 bytes, and at most 255 roles and values".to_owned(),
+                "too long".to_owned(),
+                "strings of at most 255 bytes, and at most 255 roles and values".to_owned(),
             ),
             other => (other.to_string(), "what a record may hold".to_owned()),
         };
@@ -212,51 +215,99 @@ fn metadata(mut section: Section) -> Result<Metadata, NodeFileError> {
             Wrong::Value { found, bound },
         ));
     }
-    section.end()?;
+    section.finish()?;
     Ok(metadata)
 }
 
 fn membership(mut section: Section, mut config: Config) -> Result<Config, NodeFileError> {
     let c = &mut config;
-    section.time("probe_interval", &mut c.probe_interval, MILLISECOND)?;
-    section.time("probe_timeout", &mut c.probe_timeout, MILLISECOND)?;
-    section.count("indirect_probes", &mut c.indirect_probes, 0..=255)?;
-    section.is("stream_fallback", &mut c.stream_fallback)?;
-    section.time("gossip_interval", &mut c.gossip_interval, MILLISECOND)?;
-    section.count("gossip_fanout", &mut c.gossip_fanout, 1..=255)?;
-    section.count("retransmit_factor", &mut c.retransmit_factor, 1..=255)?;
-    section.factor("suspicion_alpha", &mut c.suspicion_alpha, 0.001..=1000.0)?;
-    section.factor("suspicion_beta", &mut c.suspicion_beta, 1.0..=1000.0)?;
-    section.count(
-        "suspicion_confirmations",
+    set(
+        &mut c.probe_interval,
+        section.duration("probe_interval", POSITIVE)?,
+    );
+    set(
+        &mut c.probe_timeout,
+        section.duration("probe_timeout", POSITIVE)?,
+    );
+    set(
+        &mut c.indirect_probes,
+        section.integer("indirect_probes", 0..=255)?,
+    );
+    set(&mut c.stream_fallback, section.boolean("stream_fallback")?);
+    set(
+        &mut c.gossip_interval,
+        section.duration("gossip_interval", POSITIVE)?,
+    );
+    set(
+        &mut c.gossip_fanout,
+        section.integer("gossip_fanout", 1..=255)?,
+    );
+    set(
+        &mut c.retransmit_factor,
+        section.integer("retransmit_factor", 1..=255)?,
+    );
+    set(
+        &mut c.suspicion_alpha,
+        section.float("suspicion_alpha", 0.001..=1000.0)?,
+    );
+    set(
+        &mut c.suspicion_beta,
+        section.float("suspicion_beta", 1.0..=1000.0)?,
+    );
+    set(
         &mut c.suspicion_confirmations,
-        0..=255,
-    )?;
-    section.count("health_max", &mut c.health_max, 0..=255)?;
-    section.time("sync_interval", &mut c.sync_interval, MILLISECOND)?;
-    section.count("sync_packets_max", &mut c.sync_packets_max, 1..=65_536)?;
-    section.time("contact_interval", &mut c.contact_interval, MILLISECOND)?;
-    section.time("pause_threshold", &mut c.pause_threshold, MILLISECOND)?;
-    section.time("tombstone_for", &mut c.tombstone_for, Duration::ZERO)?;
-    section.time("leave_linger", &mut c.leave_linger, Duration::ZERO)?;
+        section.integer("suspicion_confirmations", 0..=255)?,
+    );
+    set(&mut c.health_max, section.integer("health_max", 0..=255)?);
+    set(
+        &mut c.sync_interval,
+        section.duration("sync_interval", POSITIVE)?,
+    );
+    set(
+        &mut c.sync_packets_max,
+        section.integer("sync_packets_max", 1..=65_536)?,
+    );
+    set(
+        &mut c.contact_interval,
+        section.duration("contact_interval", POSITIVE)?,
+    );
+    set(
+        &mut c.pause_threshold,
+        section.duration("pause_threshold", POSITIVE)?,
+    );
+    set(
+        &mut c.tombstone_for,
+        section.duration("tombstone_for", ZERO_OR_MORE)?,
+    );
+    set(
+        &mut c.leave_linger,
+        section.duration("leave_linger", ZERO_OR_MORE)?,
+    );
     let packet_bytes_min = PACKET_BYTES_MIN + OVERHEAD_BYTES_MAX;
-    section.count(
-        "packet_bytes_max",
+    set(
         &mut c.packet_bytes_max,
-        packet_bytes_min..=65_000,
-    )?;
-    section.count("members_max", &mut c.members_max, 1..=1 << 24)?;
-    section.count(
-        "wire_version_max",
+        section.integer("packet_bytes_max", packet_bytes_min..=65_000)?,
+    );
+    set(
+        &mut c.members_max,
+        section.integer("members_max", 1..=1 << 24)?,
+    );
+    set(
         &mut c.wire_version_max,
-        VERSION_MIN..=VERSION_MAX,
-    )?;
-    let mut lifeguard = section.section("lifeguard")?;
-    lifeguard.is("local_health", &mut c.lifeguard.local_health)?;
-    lifeguard.is("dynamic_suspicion", &mut c.lifeguard.dynamic_suspicion)?;
-    lifeguard.is("buddy", &mut c.lifeguard.buddy)?;
-    lifeguard.end()?;
-    section.end()?;
+        section.integer("wire_version_max", VERSION_MIN..=VERSION_MAX)?,
+    );
+    let mut lifeguard = section.section_or_empty("lifeguard")?;
+    set(
+        &mut c.lifeguard.local_health,
+        lifeguard.boolean("local_health")?,
+    );
+    set(
+        &mut c.lifeguard.dynamic_suspicion,
+        lifeguard.boolean("dynamic_suspicion")?,
+    );
+    set(&mut c.lifeguard.buddy, lifeguard.boolean("buddy")?);
+    lifeguard.finish()?;
+    section.finish()?;
     config
         .validate()
         .map_err(|error| NodeFileError::new("membership", Wrong::Membership(error)))?;
@@ -264,45 +315,84 @@ fn membership(mut section: Section, mut config: Config) -> Result<Config, NodeFi
 }
 
 fn links(mut section: Section) -> Result<LinkConfig, NodeFileError> {
-    /// A gibibyte, and most of anything that is counted.
+    /// The upper bound of sizes and counts.
     const MANY: usize = 1 << 30;
     let mut links = LinkConfig::default();
     let l = &mut links;
-    section.count("message_bytes_max", &mut l.message_bytes_max, 4096..=MANY)?;
-    section.count("window_messages", &mut l.window.messages, 1..=1 << 30)?;
-    section.count("window_bytes", &mut l.window.bytes, 1..=1 << 30)?;
-    section.count("queue_bytes_max", &mut l.queue_bytes_max, 1..=MANY)?;
-    section.count("asks_max", &mut l.asks_max, 1..=MANY)?;
-    section.count("channels_max", &mut l.channels_max, 1..=MANY)?;
-    section.time("connect_timeout", &mut l.connect_timeout, MILLISECOND)?;
-    section.count("handshakes_max", &mut l.handshakes_max, 1..=MANY)?;
-    section.time("ping_interval", &mut l.ping_interval, MILLISECOND)?;
-    section.time("silence_max", &mut l.silence_max, MILLISECOND)?;
-    section.time("frame_timeout", &mut l.frame_timeout, MILLISECOND)?;
-    section.time("backoff_min", &mut l.backoff_min, MILLISECOND)?;
-    section.time("backoff_max", &mut l.backoff_max, MILLISECOND)?;
-    section.time("close_timeout", &mut l.close_timeout, MILLISECOND)?;
-    section.end()?;
+    set(
+        &mut l.message_bytes_max,
+        section.integer("message_bytes_max", 4096..=MANY)?,
+    );
+    set(
+        &mut l.window.messages,
+        section.integer("window_messages", 1..=1 << 30)?,
+    );
+    set(
+        &mut l.window.bytes,
+        section.integer("window_bytes", 1..=1 << 30)?,
+    );
+    set(
+        &mut l.queue_bytes_max,
+        section.integer("queue_bytes_max", 1..=MANY)?,
+    );
+    set(&mut l.asks_max, section.integer("asks_max", 1..=MANY)?);
+    set(
+        &mut l.channels_max,
+        section.integer("channels_max", 1..=MANY)?,
+    );
+    set(
+        &mut l.connect_timeout,
+        section.duration("connect_timeout", POSITIVE)?,
+    );
+    set(
+        &mut l.handshakes_max,
+        section.integer("handshakes_max", 1..=MANY)?,
+    );
+    set(
+        &mut l.ping_interval,
+        section.duration("ping_interval", POSITIVE)?,
+    );
+    set(
+        &mut l.silence_max,
+        section.duration("silence_max", POSITIVE)?,
+    );
+    set(
+        &mut l.frame_timeout,
+        section.duration("frame_timeout", POSITIVE)?,
+    );
+    set(
+        &mut l.backoff_min,
+        section.duration("backoff_min", POSITIVE)?,
+    );
+    set(
+        &mut l.backoff_max,
+        section.duration("backoff_max", POSITIVE)?,
+    );
+    set(
+        &mut l.close_timeout,
+        section.duration("close_timeout", POSITIVE)?,
+    );
+    section.finish()?;
     links
         .validate()
         .map_err(|error| NodeFileError::new("links", Wrong::Links(error)))?;
     Ok(links)
 }
 
-/// Which nodes vote on the replicated store. Only a file that says so has one.
+/// Reads the voters of the Raft store.
 fn consensus(mut section: Section, folder: &Path) -> Result<ConsensusSettings, NodeFileError> {
-    let Some(voters) = section.list("voters")? else {
-        return Err(section.wrong("voters", Wrong::Missing));
+    let Some(voters) = section.strings("voters")? else {
+        return Err(missing("consensus.voters"));
     };
-    let dir = section.text("dir")?;
+    let dir = section.string("dir")?;
     let dir = folder.join(dir.as_deref().unwrap_or("consensus"));
     let settings = ConsensusSettings::new(voters, dir)
-        .map_err(|error| value(&section, "voters", &error.found(), VOTERS_BOUND))?;
-    section.end()?;
+        .map_err(|error| section.invalid("voters", error.found(), VOTERS_BOUND))?;
+    section.finish()?;
     Ok(settings)
 }
 
-/// Which of the policies that come with the crate.
+/// The built-in partition policies.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Policy {
     KeepMajority,
@@ -313,7 +403,7 @@ enum Policy {
     DownAfter,
 }
 
-/// A section with fields of all policies: what does not belong to the chosen one is unknown.
+/// Reads the partition policy. The fields of the other policies are rejected as unknown.
 fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, NodeFileError> {
     let policies = [
         ("keep_majority", Policy::KeepMajority),
@@ -327,7 +417,10 @@ fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, Nod
         .word("policy", &policies)?
         .unwrap_or(Policy::KeepMajority);
     let mut patience = Patience::new(config.preset.stable_after());
-    section.time("stable_after", &mut patience.stable_after, MILLISECOND)?;
+    set(
+        &mut patience.stable_after,
+        section.duration("stable_after", POSITIVE)?,
+    );
     let restless = [
         ("decide", OnFlapping::Decide),
         ("down_all", OnFlapping::DownAll),
@@ -337,7 +430,7 @@ fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, Nod
         .unwrap_or(patience.restless);
     let role = match policy {
         Policy::DownAll | Policy::DownAfter => None,
-        _ => section.text("role")?,
+        _ => section.string("role")?,
     };
     // Whatever follows the `match` has the role, if there is one.
     macro_rules! with_role {
@@ -360,16 +453,13 @@ fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, Nod
             config.policy(with_role!(KeepMajority::new(patience).of_two(of_two)))
         }
         Policy::StaticQuorum => {
-            let mut size = 0;
-            section.count("size", &mut size, 1..=1 << 24)?;
-            if size == 0 {
-                return Err(section.wrong("size", Wrong::Missing));
-            }
+            let size = section.integer("size", 1..=1 << 24)?;
+            let size = size.ok_or_else(|| missing("partition.size"))?;
             config.policy(with_role!(StaticQuorum::new(size, patience)))
         }
         Policy::KeepOldest => {
             let mut even_if_alone = false;
-            section.is("even_if_alone", &mut even_if_alone)?;
+            set(&mut even_if_alone, section.boolean("even_if_alone")?);
             let policy = with_role!(KeepOldest::new(patience));
             config.policy(match even_if_alone {
                 true => policy.even_if_alone(),
@@ -378,13 +468,16 @@ fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, Nod
         }
         Policy::LeaseMajority => {
             let mut minority_waits = Duration::from_secs(2);
-            section.time("minority_waits", &mut minority_waits, MILLISECOND)?;
+            set(
+                &mut minority_waits,
+                section.duration("minority_waits", POSITIVE)?,
+            );
             let policy = LeaseMajority::new(patience).minority_waits(minority_waits);
             config.policy(with_role!(policy))
         }
         Policy::DownAll => config.policy(DownAll::new(patience)),
         Policy::DownAfter => config.policy(DownAfter::new(patience)),
     };
-    section.end()?;
+    section.finish()?;
     Ok(config)
 }

@@ -25,7 +25,7 @@ pub(super) fn plan(shared: &Arc<Shared>, system: &System, name: &str) -> Result<
     };
     let (Some(open), Some(release)) = (take("open"), take("release")) else {
         return Err(format!(
-            "no breaker {name:?} can be opened: the program has to show it with protection::show_adjustable"
+            "no breaker {name:?} can be opened: the program has to register it with protection::show_adjustable"
         ));
     };
     let shown = system.protections().snapshot();
@@ -34,7 +34,7 @@ pub(super) fn plan(shared: &Arc<Shared>, system: &System, name: &str) -> Result<
         .find(|seen| seen.kind == "breaker" && *seen.name == *name);
     if now.is_some_and(|now| now.state.starts_with("forced")) {
         return Err(format!(
-            "somebody has forced the breaker {name:?}; `treewarden act '{path}' release` ends that"
+            "an operator has forced the breaker {name:?}; release it with `treewarden act '{path}' release`"
         ));
     }
     let runtime = shared.runtime.clone();

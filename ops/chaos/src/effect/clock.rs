@@ -42,14 +42,14 @@ impl Drop for Wrong {
 pub(super) fn plan(by: Duration, is_ahead: bool) -> Plan {
     let direction = if is_ahead { "ahead" } else { "behind" };
     let text = format!(
-        "puts the clock of this process {} {direction}; what it writes meanwhile keeps that time",
+        "puts the clock of this process {} {direction}; timestamps written in the meantime keep the wrong time",
         in_words(by)
     );
     Plan::new("node", text, move |felt| {
         let by_ms = by.as_millis() as i64;
         let ahead_ms = if is_ahead { by_ms } else { -by_ms };
         // All systems of a process have one clock.
-        let off = clock::set_off(ahead_ms).ok_or("a fault is at the clock already")?;
+        let off = clock::set_off(ahead_ms).ok_or("a clock fault is already active")?;
         Ok(Box::new(Wrong {
             off,
             felt,

@@ -48,14 +48,14 @@ impl Disks {
             return Err(format!("no disk is called {name:?}; {known}"));
         };
         if disk.harm.locked().is_some() {
-            return Err(format!("a fault is at the disk {name:?} already"));
+            return Err(format!("a fault is already active on the disk {name:?}"));
         }
         let text = match harm {
             DiskHarm::Slow(_) => "slows down the disk",
             DiskHarm::Full => "fills the disk",
             DiskHarm::Fails => "breaks the disk",
         };
-        let text = format!("{text} {name:?}; reading goes on");
+        let text = format!("{text} {name:?}; reads still work");
         Ok(Plan::new(format!("disk/{name}"), text, move |felt| {
             *disk.harm.locked() = Some((harm, felt));
             Ok(Box::new(Broken(disk)))

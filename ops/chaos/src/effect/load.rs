@@ -46,7 +46,7 @@ pub(super) fn cpu(threads: u64) -> Plan {
             let begun = std::thread::Builder::new()
                 .name("chaos-cpu".into())
                 .spawn(burn);
-            begun.map_err(|error| format!("no thread for it: {error}"))?;
+            begun.map_err(|error| format!("failed to start a thread: {error}"))?;
             felt.note();
         }
         Ok(Box::new(busy))
@@ -74,7 +74,7 @@ pub(super) fn workers(threads: u64, runtime: Handle) -> Plan {
 }
 
 pub(super) fn memory(mebibytes: u64) -> Result<Plan, String> {
-    let room = room().ok_or("how much memory there is can only be found out on Linux")?;
+    let room = room().ok_or("the memory fault is only supported on Linux")?;
     if mebibytes > room / MEBIBYTE {
         return Err(format!(
             "no more than {} MiB can be taken away now, so that a fifth of the memory stays free",
@@ -96,7 +96,7 @@ pub(super) fn memory(mebibytes: u64) -> Result<Plan, String> {
         let begun = std::thread::Builder::new()
             .name("chaos-memory".into())
             .spawn(hold);
-        begun.map_err(|error| format!("no thread for it: {error}"))?;
+        begun.map_err(|error| format!("failed to start a thread: {error}"))?;
         Ok(Box::new(busy))
     }))
 }

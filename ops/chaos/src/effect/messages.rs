@@ -98,7 +98,7 @@ impl MessageFault {
             Harm::Fail => return Fate::Dropped,
             Harm::Lose => return Fate::Lost,
             Harm::Panic => {
-                return Fate::Panics("a fault that was ordered: see the events".into());
+                return Fate::Panics("injected fault; see the events".into());
             }
         }
         Fate::Handled
@@ -195,9 +195,8 @@ pub(super) fn plan(
     let mut hosts = Vec::new();
     for path in &paths {
         let host = system.host_at(path);
-        let host = host.ok_or_else(|| {
-            format!("{path} is no actor and has no messages; only `crash` can hit it")
-        })?;
+        let host =
+            host.ok_or_else(|| format!("{path} is not an actor; only `crash` can affect it"))?;
         hosts.push((path.clone(), host));
     }
     let verb = match fault.harm {

@@ -47,7 +47,7 @@ impl Drop for Helper {
 
 pub(super) fn pause(system: &System, order: &Order) -> Result<Plan, String> {
     if order.lasts > PAUSE_MAX {
-        return Err("a pause lasts 60s at most: nobody can call it off".into());
+        return Err("a pause lasts 60s at most, because it cannot be ended early".into());
     }
     check(system, order)?;
     let seconds = order.lasts.as_secs().max(1);
@@ -61,7 +61,7 @@ pub(super) fn pause(system: &System, order: &Order) -> Result<Plan, String> {
 
 pub(super) fn kill(system: &System, order: &Order) -> Result<Plan, String> {
     check(system, order)?;
-    let text = "kills this process in a second; whoever started it has to start it again";
+    let text = "kills this process in a second; its process manager has to restart it";
     Ok(Plan::new("node", text, |felt| {
         let helper = help("KILL", 0)?;
         felt.note();
@@ -82,8 +82,7 @@ fn check(system: &System, order: &Order) -> Result<(), String> {
     }
     if others_alive(system) == 0 && !order.may_hit_last {
         return Err(
-            "no other node would go on meanwhile; say last=true if it is to be hit all the same"
-                .into(),
+            "no other node would keep running; add last=true to affect this one anyway".into(),
         );
     }
     Ok(())
@@ -113,5 +112,5 @@ fn help(signal: &str, seconds: u64) -> Result<Helper, String> {
     let started = command.spawn();
     started
         .map(|helper| Helper(Some(helper)))
-        .map_err(|error| format!("there has to be a shell that ends it again: {error}"))
+        .map_err(|error| format!("failed to start the helper shell: {error}"))
 }

@@ -97,11 +97,11 @@ impl Condition {
         let text = text.ok_or_else(|| {
             fields.wrong(
                 "measure",
-                "it is missing; write a figure of /metrics, as max(queue_fullness_ratio)",
+                "it is missing; write an expression over /metrics, such as max(queue_fullness_ratio)",
             )
         })?;
         let measure = text.parse::<Expr>().map_err(|error| {
-            let why = format!("{error}; it is read as Prometheus writes it");
+            let why = format!("{error}; the syntax is a subset of PromQL");
             fields.wrong("measure", why)
         })?;
         let number = |text: &str| text.parse::<f64>().ok().filter(|number| number.is_finite());
@@ -112,10 +112,7 @@ impl Condition {
             .map(Bound::Equals);
         let mut bounds = [below, above, equals].into_iter().flatten();
         let (Some(bound), None) = (bounds.next(), bounds.next()) else {
-            return Err(fields.wrong(
-                "measure",
-                "say what it has to be, with one of below, above, equals",
-            ));
+            return Err(fields.wrong("measure", "set exactly one of below, above or equals"));
         };
         Ok(Self {
             name: fields.text("name")?.unwrap_or(text),

@@ -1,75 +1,50 @@
-//! Experiments from files in TOML. Each complaint names the file, the line, the field, and what to write instead.
+//! Reads experiments from TOML. Each error names the file, the line, the field and the remedy.
 
 use std::{
-    collections::BTreeMap,
-    fmt, io,
+    io,
     path::{Path, PathBuf},
     time::Duration,
 };
 
-use toml::{Spanned, de::DeTable, de::DeValue};
-use treewarden_base::text;
+use treewarden_base::{config::Field, text};
 
 use super::{Endpoint, Experiment, GameDay, On, Planned, Steady, condition::Condition};
 use crate::{
-    fields::{Field, FieldError, Fields, Value},
+    client::{ADDR, Address, AddressError},
+    fields::{FieldError, Fields},
     order::{Fault, LinkHarm, Order, Way},
     window::{FORM, Window},
 };
 
-/// Where the page of a service is, unless the file says otherwise.
-const ADDR: &str = "127.0.0.1:9465";
-
-/// Why a file is no experiment.
-#[derive(Debug)]
+/// The reason why an experiment file is invalid.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum FileError {
-    /// It can't be read, or is no text.
+    /// The file cannot be read, or is not text.
+    #[error("{}: {source}", path.display())]
     Unreadable {
-        /// Which file.
+        /// The file's path.
         path: PathBuf,
-        /// What the operating system says.
+        /// The I/O error.
         source: io::Error,
     },
-    /// Something in it makes no sense.
+    /// The file has a syntax error or an invalid field.
+    #[error("{}:{} {wrong}", path.display(), wrong.line.map(|line| format!("{line}:")).unwrap_or_default())]
     Wrong {
-        /// Which file.
+        /// The file's path.
         path: PathBuf,
-        /// Where in it, what, and what to write instead.
+        /// The line, the field and the remedy.
+        #[source]
         wrong: FieldError,
     },
 }
 
-impl fmt::Display for FileError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unreadable { path, source } => write!(f, "{}: {source}", path.display()),
-            Self::Wrong { path, wrong } => {
-                write!(f, "{}:", path.display())?;
-                if let Some(line) = wrong.line {
-                    write!(f, "{line}:")?;
-                }
-                write!(f, " {wrong}")
-            }
-        }
-    }
-}
-
-impl std::error::Error for FileError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match self {
-            Self::Unreadable { source, .. } => Some(source),
-            Self::Wrong { wrong, .. } => Some(wrong),
-        }
-    }
-}
-
 impl Experiment {
-    /// Reads an experiment from a file.
+    /// Reads an experiment from a TOML file.
     ///
     /// # Errors
     ///
-    /// The first thing that is wrong: see [`FileError`].
+    /// Returns the first problem in the file.
     pub fn from_file(path: impl AsRef<Path>) -> Result<Self, FileError> {
         let path = path.as_ref();
         let text = text::read(path).map_err(|source| FileError::Unreadable {
@@ -83,49 +58,25 @@ impl Experiment {
         })
     }
 
-    /// The same from a text.
+    /// Reads an experiment from TOML text.
     ///
     /// # Errors
     ///
-    /// The first thing that is wrong, with its line.
+    /// Returns the first problem, with its line.
     pub fn from_toml(text: &str) -> Result<Self, FieldError> {
         read(text, "experiment")
     }
 }
 
-/// The tables of a file.
-struct Tables {
-    top: Fields,
-    nodes: Option<Fields>,
-    expect: Option<Fields>,
-    day: Option<Fields>,
-    steady: Vec<Fields>,
-    faults: Vec<Fields>,
-    aborts: Vec<Fields>,
-    hints: Vec<Fields>,
-}
-
 fn read(written: &str, name: &str) -> Result<Experiment, FieldError> {
-    let lines = Lines(written);
-    let table = DeTable::parse(written).map_err(|error| {
-        let line = error.span().map(|span| lines.of(span.start));
-        let wrong = line.and_then(|line| written.lines().nth(line - 1));
-        let hint = text::look_alike(wrong.unwrap_or_default());
-        FieldError {
-            line,
-            field: String::new(),
-            why: format!("{}{hint}", error.message()),
-        }
-    })?;
-    let mut tables = lines.tables(table.get_ref())?;
-    let nodes = match tables.nodes.take() {
+    let mut top = Fields::new(&Field::parse(written)?);
+    let nodes = match top.table("nodes")? {
         Some(nodes) => places(nodes)?,
         None => vec![Endpoint {
             name: "service".into(),
             addr: ADDR.into(),
         }],
     };
-    let top = &mut tables.top;
     let mut experiment = Experiment {
         name: top.text("name")?.unwrap_or_else(|| name.to_owned()),
         seed: top.number("seed", 0, u64::MAX)?.unwrap_or(1),
@@ -138,55 +89,57 @@ fn read(written: &str, name: &str) -> Result<Experiment, FieldError> {
         aborts: Vec::new(),
         events: Vec::new(),
         well_again_within: Duration::from_secs(30),
-        day: game_day(tables.day, tables.hints)?,
+        day: game_day(top.table("day")?, top.tables("hint")?)?,
     };
-    for mut fields in tables.steady {
+    for mut fields in top.tables("steady")? {
         experiment.steady.push(Steady {
             condition: Condition::read(&mut fields)?,
             grace: fields.time("grace")?.unwrap_or_default(),
         });
         fields.end()?;
     }
-    for fields in tables.faults {
+    for fields in top.tables("fault")? {
         let planned = faults(fields, &experiment.nodes)?;
         experiment.faults.extend(planned);
     }
-    for mut fields in tables.aborts {
+    for mut fields in top.tables("abort")? {
         experiment.aborts.push(Condition::read(&mut fields)?);
         fields.end()?;
     }
-    if let Some(mut fields) = tables.expect {
-        experiment.events = fields.list("events");
+    if let Some(mut fields) = top.table("expect")? {
+        experiment.events = fields.list("events")?;
         if let Some(time) = fields.time("well_again_within")? {
             experiment.well_again_within = time;
         }
         fields.end()?;
     }
+    top.end()?;
     if experiment.steady.is_empty() {
-        let why = "say what is normal, or nobody learns anything: [[steady]] with measure and below, above or equals";
-        return Err(tables.top.wrong("steady", why));
+        let why =
+            "it is missing; add a [[steady]] table with measure and one of below, above or equals";
+        return Err(top.wrong("steady", why));
     }
     if experiment.faults.is_empty() {
-        let why = "say what is broken: [[fault]] with kind, for example \"crash\"";
-        return Err(tables.top.wrong("fault", why));
+        let why = "it is missing; add a [[fault]] table with a kind, such as \"crash\"";
+        return Err(top.wrong("fault", why));
     }
-    for table in ["abort", "day", "expect", "fault", "hint", "nodes", "steady"] {
-        tables.top.knows(table);
-    }
-    tables.top.end()?;
     Ok(experiment)
 }
 
-/// What is for people. Hints without a story make no exercise.
+/// Reads the game day. Hints without a story are an error.
 fn game_day(day: Option<Fields>, hints: Vec<Fields>) -> Result<Option<GameDay>, FieldError> {
     let mut told = Vec::new();
     let mut first = None;
     for mut fields in hints {
         let at = fields.time("at")?;
-        let at =
-            at.ok_or_else(|| fields.wrong("at", "say how long after the first fault, as 2m"))?;
+        let at = at.ok_or_else(|| {
+            fields.wrong(
+                "at",
+                "it is missing; set the time after the first fault, such as 2m",
+            )
+        })?;
         let text = fields.text("text")?;
-        let text = text.ok_or_else(|| fields.wrong("text", "say what people are told"))?;
+        let text = text.ok_or_else(|| fields.wrong("text", "it is missing; write the hint"))?;
         first.get_or_insert_with(|| fields.wrong("", "hints need a [day] with a story"));
         fields.end()?;
         told.push((at, text));
@@ -197,8 +150,13 @@ fn game_day(day: Option<Fields>, hints: Vec<Fields>) -> Result<Option<GameDay>, 
     };
     let story = fields.text("story")?;
     let day = GameDay {
-        story: story.ok_or_else(|| fields.wrong("story", "say what everybody is told first"))?,
-        roles: fields.list("roles"),
+        story: story.ok_or_else(|| {
+            fields.wrong(
+                "story",
+                "it is missing; write the scenario for the participants",
+            )
+        })?,
+        roles: fields.list("roles")?,
         solution: fields.text("solution")?.unwrap_or_default(),
         hints: told,
     };
@@ -207,44 +165,44 @@ fn game_day(day: Option<Fields>, hints: Vec<Fields>) -> Result<Option<GameDay>, 
 }
 
 fn places(fields: Fields) -> Result<Vec<Endpoint>, FieldError> {
-    let mut places = Vec::new();
-    let mut all: Vec<_> = fields.into_all().collect();
-    all.sort_by_key(|(_, line, _)| *line);
-    for (name, line, value) in all {
-        match value {
-            Value::One(addr) if addr.contains(':') => places.push(Endpoint { name, addr }),
-            _ => {
-                return Err(FieldError {
-                    line,
-                    field: name,
-                    why: "it has to be the address of the node's page, as \"127.0.0.1:9465\""
-                        .into(),
-                });
-            }
-        }
+    let mut nodes: Vec<_> = fields.0.fields().iter().collect();
+    nodes.sort_by_key(|node| node.place.line());
+    if nodes.is_empty() {
+        return Err(fields.wrong("nodes", "it is empty; list a node, or remove the table"));
     }
-    Ok(places)
+    let endpoint = |node: &Field| {
+        let addr = node.text.clone().unwrap_or_default();
+        match addr.parse::<Address>() {
+            Ok(_) => {}
+            // A placeholder such as HOST:PORT can be replaced when the experiment is run.
+            Err(AddressError::Syntax) if addr.contains(':') => {}
+            Err(error) => return Err(fields.wrong(&node.name, error.to_string())),
+        }
+        let name = node.name.clone();
+        Ok(Endpoint { name, addr })
+    };
+    nodes.into_iter().map(endpoint).collect()
 }
 
-/// A fault of a file may be several: a node that is cut off is cut off on both sides.
+/// Reads one `[[fault]]`. Isolating a node takes several faults, because both sides cut the link.
 fn faults(mut fields: Fields, nodes: &[Endpoint]) -> Result<Vec<Planned>, FieldError> {
     let at = fields.time("at")?.unwrap_or_default();
     let on = on(&mut fields, nodes)?;
-    let is_isolation = fields.peek("kind") == Some("isolate");
+    let is_isolation =
+        fields.read("kind", "a string", |kind| Some(kind == "isolate"))? == Some(true);
     if !is_isolation {
         let order = Order::read(&mut fields)?;
         if order.run.is_some() {
-            return Err(fields.wrong("run", "leave it out: the experiment says it"));
+            return Err(fields.wrong("run", "remove it; the experiment sets it"));
         }
         fields.end()?;
         return Ok(vec![Planned { at, order, on }]);
     }
-    let _ = fields.text("kind");
     let On::These(cut) = &on else {
-        return Err(fields.wrong("on", "say which node is cut off from all others"));
+        return Err(fields.wrong("on", "name the node to isolate"));
     };
     let lasts = fields.time("for")?.filter(|time| !time.is_zero());
-    let lasts = lasts.ok_or_else(|| fields.wrong("for", "say how long it lasts, as 20s"))?;
+    let lasts = lasts.ok_or_else(|| fields.wrong("for", "say how long it lasts, such as 20s"))?;
     fields.end()?;
     let order = |member: &str| Order {
         fault: Fault::Link {
@@ -274,7 +232,7 @@ fn faults(mut fields: Fields, nodes: &[Endpoint]) -> Result<Vec<Planned>, FieldE
 }
 
 fn on(fields: &mut Fields, nodes: &[Endpoint]) -> Result<On, FieldError> {
-    let names = fields.list("on");
+    let names = fields.list("on")?;
     match &names[..] {
         [] => return Ok(On::Any),
         [all] if all == "all" => return Ok(On::All),
@@ -293,115 +251,6 @@ fn on(fields: &mut Fields, nodes: &[Endpoint]) -> Result<On, FieldError> {
     };
     let numbers: Result<Vec<_>, _> = names.iter().map(number).collect();
     Ok(On::These(numbers?))
-}
-
-/// Where something stands in the text.
-struct Lines<'t>(&'t str);
-
-impl Lines<'_> {
-    fn of(&self, at: usize) -> usize {
-        let before = self.0.get(..at).unwrap_or(self.0);
-        before.matches('\n').count() + 1
-    }
-
-    fn wrong(&self, at: usize, field: &str, why: &str) -> FieldError {
-        FieldError {
-            line: Some(self.of(at)),
-            field: field.into(),
-            why: why.into(),
-        }
-    }
-
-    fn tables(&self, table: &DeTable<'_>) -> Result<Tables, FieldError> {
-        let mut top = Vec::new();
-        let mut single: BTreeMap<&str, Fields> = BTreeMap::new();
-        let mut lists: BTreeMap<&str, Vec<Fields>> = BTreeMap::new();
-        for (name, value) in table {
-            let (at, name) = (name.span().start, &**name.get_ref());
-            match (name, value.get_ref()) {
-                ("nodes" | "expect" | "day", DeValue::Table(table)) => {
-                    single.insert(name, self.fields(table, at)?);
-                }
-                ("nodes" | "expect" | "day", _) => {
-                    return Err(self.wrong(at, name, &format!("it has to be a table: [{name}]")));
-                }
-                ("steady" | "fault" | "abort" | "hint", DeValue::Array(items)) => {
-                    for item in items.iter() {
-                        let DeValue::Table(table) = item.get_ref() else {
-                            let why = format!("it has to be a table: [[{name}]]");
-                            return Err(self.wrong(item.span().start, name, &why));
-                        };
-                        let fields = self.fields(table, item.span().start)?;
-                        lists.entry(name).or_default().push(fields);
-                    }
-                }
-                ("steady" | "fault" | "abort" | "hint", _) => {
-                    let why = format!("there can be several: write [[{name}]]");
-                    return Err(self.wrong(at, name, &why));
-                }
-                // It is told that there is none, with those that there are.
-                (_, DeValue::Table(_)) => top.push(Field {
-                    name: name.into(),
-                    value: Value::Many(Vec::new()),
-                    line: Some(self.of(at)),
-                }),
-                _ => top.push(self.field(name, at, value)?),
-            }
-        }
-        let mut list = |name: &str| lists.remove(name).unwrap_or_default();
-        Ok(Tables {
-            top: Fields::new(top, None),
-            steady: list("steady"),
-            faults: list("fault"),
-            aborts: list("abort"),
-            hints: list("hint"),
-            nodes: single.remove("nodes"),
-            expect: single.remove("expect"),
-            day: single.remove("day"),
-        })
-    }
-
-    fn fields(&self, table: &DeTable<'_>, at: usize) -> Result<Fields, FieldError> {
-        let fields = table
-            .iter()
-            .map(|(name, value)| self.field(name.get_ref(), name.span().start, value));
-        let fields: Result<Vec<_>, _> = fields.collect();
-        Ok(Fields::new(fields?, Some(self.of(at))))
-    }
-
-    fn field(
-        &self,
-        name: &str,
-        at: usize,
-        value: &Spanned<DeValue<'_>>,
-    ) -> Result<Field, FieldError> {
-        let one = |value: &DeValue<'_>| match value {
-            DeValue::String(text) => Some(text.to_string()),
-            DeValue::Integer(number) => Some(number.to_string()),
-            DeValue::Float(number) => Some(number.to_string()),
-            DeValue::Boolean(is) => Some(is.to_string()),
-            _ => None,
-        };
-        let read = match value.get_ref() {
-            DeValue::Array(items) => {
-                let texts = items.iter().map(|item| one(item.get_ref()));
-                texts.collect::<Option<Vec<_>>>().map(Value::Many)
-            }
-            other => one(other).map(Value::One),
-        };
-        let value = read.ok_or_else(|| {
-            self.wrong(
-                at,
-                name,
-                "it has to be a text, a number, true or false, or a list of those",
-            )
-        })?;
-        Ok(Field {
-            name: name.into(),
-            value,
-            line: Some(self.of(at)),
-        })
-    }
 }
 
 #[cfg(test)]
@@ -508,7 +357,7 @@ text = "Who has restarted?"
             (
                 "share = 0.34",
                 "shar = 0.34",
-                "19: shar: there is no such field; there are ",
+                "19: shar: there is no such field; did you mean \"share\"?",
             ),
             (
                 "equals = 4",
@@ -529,12 +378,17 @@ text = "Who has restarted?"
             (
                 "[[steady]]",
                 "[steady]",
-                "10: steady: there can be several: write [[steady]]",
+                "10: steady: it has to be a list of tables; start each with [[steady]]",
             ),
             (
                 "[expect]",
                 "[expects]",
-                "34: expects: there is no such field; there are ",
+                "34: expects: there is no such field; did you mean \"expect\"?",
+            ),
+            (
+                "\"127.0.0.1:9475\"",
+                "\"http://u:pw@b:1\"",
+                "8: b: an address cannot contain credentials",
             ),
             ("seed = 7", "seed = 7 7", "4: "),
             ("seed = 7", "seed =\u{a0}7", "4: "),

@@ -1,4 +1,4 @@
-//! Reports that are kept: what a service says of them, for `treewarden audit`.
+//! Reports the last game day of a service to `treewarden audit`.
 
 use std::{
     fs,
@@ -13,10 +13,11 @@ use treewarden_runtime::{Setup, System};
 /// A report has the events of its experiment, and no more than a few thousand.
 const REPORT_BYTES_MAX: u64 = 16 << 20;
 
-/// Tells when the last game day was held, as long as the system exists. `place` is a directory with reports in JSON, or one such file. It is looked at only
-/// when somebody asks.
+/// Lets `treewarden audit` check when the last game day was held, for as long as the system exists.
 ///
-/// A game day is an experiment with a story for people. One that failed was held as well; one that was inconclusive was not.
+/// `place` is a JSON report or a directory of them. It is read only during an audit.
+///
+/// A game day is an experiment with a story. A failed one counts, and an inconclusive one does not.
 ///
 /// ```no_run
 /// use treewarden_chaos::experiment;

@@ -156,7 +156,7 @@ impl Machine {
         if now >= self.terms.before + PATIENCE {
             let why = match self.first_broken(seen) {
                 Some(what) => format!("it did not begin: {what}"),
-                None => "it did not begin: it was never well for long enough".into(),
+                None => "it did not begin: the steady state never held for long enough".into(),
             };
             return self.end(Conclusion::Inconclusive(why));
         }
@@ -261,7 +261,7 @@ impl Machine {
         {
             Some(value) => format!("{name} was {}", rounded(value)),
             None => format!(
-                "{name} could not be measured: there is no such figure, or nothing to count"
+                "{name} could not be measured: the metric does not exist, or has no samples"
             ),
         }
     }

@@ -28,7 +28,7 @@ fn write(report: &Report, page: &mut String) -> std::fmt::Result {
         .collect();
     writeln!(
         page,
-        "{}, by {}, on {}; it took {}. The same again: seed {}.\n",
+        "{}, by {}, on {}; it took {}. To repeat it, use seed {}.\n",
         plain(&report.begun),
         plain(&report.by),
         nodes.join(", "),
@@ -52,7 +52,7 @@ fn write(report: &Report, page: &mut String) -> std::fmt::Result {
     writeln!(page, "| noticed after | {} |", time(report.noticed_after))?;
     writeln!(
         page,
-        "| well again after | {} |",
+        "| recovered after | {} |",
         time(report.well_again_after)
     )?;
     for (event, is_seen) in &report.events_expected {
@@ -72,7 +72,7 @@ fn write(report: &Report, page: &mut String) -> std::fmt::Result {
 
     writeln!(
         page,
-        "\n## What was broken\n\n| at | for | node | what |\n|---|---|---|---|"
+        "\n## Faults\n\n| at | for | node | effect |\n|---|---|---|---|"
     )?;
     for fault in &report.faults {
         let (at, lasts) = (words(fault.at), words(fault.lasts));
@@ -82,7 +82,7 @@ fn write(report: &Report, page: &mut String) -> std::fmt::Result {
 
     writeln!(
         page,
-        "\n## What was measured\n\n| | expected | before | during | after |\n|---|---|---|---|---|"
+        "\n## Measurements\n\n| | expected | before | during | after |\n|---|---|---|---|---|"
     )?;
     for measure in &report.measures {
         let [before, during, after] = [measure.before, measure.during, measure.after].map(spread);
@@ -92,7 +92,7 @@ fn write(report: &Report, page: &mut String) -> std::fmt::Result {
 
     writeln!(
         page,
-        "\n## What happened\n\n| at | node | to whom | what |\n|---|---|---|---|"
+        "\n## Events\n\n| at | node | path | event |\n|---|---|---|---|"
     )?;
     for event in report.events.iter().take(EVENTS_MAX) {
         let (at, node) = (event.at_seconds.round(), plain(&event.node));
@@ -105,7 +105,7 @@ fn write(report: &Report, page: &mut String) -> std::fmt::Result {
     }
     writeln!(
         page,
-        "\n## What follows from it\n\n| what is to be done | by whom | until |\n|---|---|---|\n| | | |"
+        "\n## Action items\n\n| action | owner | due |\n|---|---|---|\n| | | |"
     )
 }
 

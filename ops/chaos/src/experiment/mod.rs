@@ -1,17 +1,9 @@
-//! Experiments as files: what is normal, what is broken, and what is expected. `docs/operations/chaos.md` has all fields.
+//! Chaos experiments: a steady state, the faults to inject, and the expected outcome.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `mod` | what an experiment says |
-//! | `file` | the same from a file, with a complaint at its line and field |
-//! | `condition` | a figure with a bound |
-//! | `machine` | what follows what, and the verdict: pure |
-//! | `service` | the pages of the nodes |
-//! | `run` | the shell: looks each second, and does what the machine says |
-//! | `report`, `markdown` | what is handed round afterwards |
-//! | `kept` | what a service says of reports that are kept |
+//! Experiments are read from TOML files; `docs/operations/chaos.md` lists the fields.
 //!
-//! Rules. It begins only if all is well, and stops at once if it is not. Whoever runs it says each second that it is there: its faults end without it.
+//! An experiment starts only once the steady state holds, and stops as soon as it is violated. The
+//! runner renews the faults every second, so they expire if it dies.
 
 mod condition;
 mod file;
@@ -35,7 +27,7 @@ use crate::{
 };
 use condition::Condition;
 
-/// An experiment: what is normal, what is broken, and what is expected.
+/// A chaos experiment: a steady state, the faults to inject, and the expected outcome.
 #[derive(Clone, Debug)]
 pub struct Experiment {
     name: String,
@@ -101,24 +93,25 @@ enum On {
 }
 
 impl Experiment {
-    /// What it is called.
+    /// Returns the experiment's name.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// The same with another seed: other children and nodes may be hit.
+    /// Sets the seed, which selects the affected children and nodes.
     #[must_use]
     pub fn seed(mut self, seed: u64) -> Self {
         self.seed = seed;
         self
     }
 
-    /// The same at other addresses: of the nodes of these names, or of the first ones if they have none.
+    /// Overrides the dashboard addresses of nodes. An address without a name applies to the node at
+    /// the same position.
     ///
     /// # Errors
     ///
-    /// There is no such node; the error names those that there are.
+    /// Fails if there is no such node. The message lists the experiment's nodes.
     pub fn at<N: Into<String>>(
         mut self,
         addrs: impl IntoIterator<Item = (Option<String>, N)>,
@@ -144,7 +137,8 @@ impl Experiment {
         Ok(self)
     }
 
-    /// The same, so many times as short: to try it, or in CI. Bounds and rates stay as they are.
+    /// Divides all durations by `times`, down to 100 ms, for a trial or for CI. Bounds and rates do
+    /// not change.
     #[must_use]
     pub fn faster(mut self, times: u32) -> Self {
         let shorten = |time: &mut Duration| {

@@ -1,18 +1,18 @@
-//! What an experiment leaves behind: [`Report`], as a value, as JSON, and as a page in Markdown to hand round.
+//! The [`Report`] of an experiment, as a value, as JSON and as Markdown.
 
 use std::{collections::BTreeMap, fmt, time::Duration};
 
 use serde::{Serialize, Serializer};
 
-/// What came of an experiment.
+/// The outcome of an experiment.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case", tag = "verdict", content = "why")]
 pub enum Conclusion {
-    /// What was normal stayed so, or was so again in time; and the faults were felt.
+    /// The faults had an effect, and the steady state held or was restored in time.
     Held,
-    /// It did not. The text says what.
+    /// The steady state was violated. The text says how.
     Failed(String),
-    /// Nobody can tell: it did not begin, or the faults were not felt.
+    /// The experiment did not start, or its faults had no effect. The text says which.
     Inconclusive(String),
 }
 
@@ -26,97 +26,97 @@ impl fmt::Display for Conclusion {
     }
 }
 
-/// The report of an experiment. Times are seconds since its beginning.
+/// The report of an experiment. In JSON, times are seconds since its start.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Report {
-    /// What it is called.
+    /// The experiment's name.
     pub name: String,
-    /// What came of it.
+    /// The outcome.
     #[serde(flatten)]
     pub verdict: Conclusion,
-    /// What people were told in the beginning, if it was a game day.
+    /// The scenario of a game day. It is empty for other experiments.
     pub story: String,
-    /// Who did what.
+    /// The roles of the participants.
     pub roles: Vec<String>,
-    /// The hints that people needed.
+    /// The hints that were given.
     pub hints_given: Vec<String>,
-    /// What people were told in the end.
+    /// The solution of a game day.
     pub solution: String,
-    /// When it began, as in `2026-12-21T09:30:00Z`.
+    /// The start time, such as `2026-12-21T09:30:00Z`.
     pub begun: String,
-    /// Who ran it.
+    /// The operator's name.
     pub by: String,
-    /// What chose children and nodes.
+    /// The seed that selected the children and nodes.
     pub seed: u64,
-    /// Names and addresses of the nodes.
+    /// The dashboard address of each node, by name.
     pub nodes: BTreeMap<String, String>,
-    /// How long it took.
+    /// The total duration.
     #[serde(serialize_with = "seconds")]
     pub took: Duration,
-    /// What was broken.
+    /// The injected faults.
     pub faults: Vec<FaultReport>,
-    /// What was measured.
+    /// The measurements of each steady-state condition.
     pub measures: Vec<MeasureReport>,
-    /// Kinds of events that were expected, with whether each was seen.
+    /// The expected event kinds, and whether each occurred.
     pub events_expected: BTreeMap<String, bool>,
-    /// From the first fault until anything showed it: an event, or a condition that was broken.
+    /// The time from the first fault to the first event or violated condition that showed it.
     #[serde(serialize_with = "seconds_if_any")]
     pub noticed_after: Option<Duration>,
-    /// From the end of the last fault until all was well.
+    /// The time from the end of the last fault until the steady state held again.
     #[serde(serialize_with = "seconds_if_any")]
     pub well_again_after: Option<Duration>,
-    /// How many messages and requests were lost, by what became of them.
+    /// The number of lost messages and failed requests, by reason.
     pub lost: BTreeMap<String, u64>,
-    /// What happened, in order.
+    /// The events of all nodes, in order. There are at most 1,000.
     pub events: Vec<Moment>,
-    /// Events that found no room here.
+    /// The number of events that are not in the report.
     pub events_left_out: u64,
 }
 
-/// A fault, as it was.
+/// A fault that an experiment injected.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct FaultReport {
-    /// What was ordered.
+    /// The fault in its text form.
     pub order: String,
-    /// On which node.
+    /// The node's name.
     pub node: String,
-    /// Whom it hit, in words.
+    /// A description of what it affected.
     pub text: String,
-    /// When it began.
+    /// The time from the start of the experiment to the start of the fault.
     #[serde(serialize_with = "seconds")]
     pub at: Duration,
-    /// How long it was to last.
+    /// The planned duration.
     #[serde(serialize_with = "seconds")]
     pub lasts: Duration,
 }
 
-/// What was measured for a condition.
+/// The measurements of one steady-state condition.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct MeasureReport {
-    /// What it is called.
+    /// The condition's name.
     pub name: String,
-    /// What was measured.
+    /// The measured expression.
     pub measure: String,
-    /// What it had to be.
+    /// The expected value or bound.
     pub bound: String,
-    /// Before the faults.
+    /// The values before the faults.
     pub before: Option<Spread>,
-    /// While they lasted.
+    /// The values during the faults.
     pub during: Option<Spread>,
-    /// After them.
+    /// The values after the faults.
     pub after: Option<Spread>,
 }
 
-/// The lowest and the highest value.
+/// The range of the measured values.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 #[allow(clippy::exhaustive_structs, reason = "there is no more to it")]
 pub struct Spread {
-    /// The lowest.
+    /// The minimum.
     pub min: f64,
-    /// The highest.
+    /// The maximum.
     pub max: f64,
 }
 
@@ -130,37 +130,37 @@ impl Spread {
     }
 }
 
-/// Something that happened.
+/// An event that a node emitted during an experiment.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Moment {
-    /// When. Before 0 if a clock is off.
+    /// The seconds since the start. It can be negative if the node's clock is behind.
     pub at_seconds: f64,
-    /// On which node.
+    /// The node's name.
     pub node: String,
-    /// What, as `child.exited`.
+    /// The event kind, such as `child.exited`.
     pub kind: String,
-    /// To whom.
+    /// The path of the affected child or component.
     pub path: String,
-    /// In words; it may quote errors.
+    /// The event's message, which may quote errors.
     pub text: String,
 }
 
 impl Report {
-    /// As one JSON object.
+    /// Returns the report as a JSON object.
     #[must_use]
     pub fn to_json(&self) -> String {
         serde_json::to_string_pretty(self)
             .unwrap_or_else(|error| format!("{{\"error\":\"{error}\"}}"))
     }
 
-    /// As a page in Markdown.
+    /// Returns the report as a Markdown document.
     #[must_use]
     pub fn to_markdown(&self) -> String {
         super::markdown::page(self)
     }
 
-    /// Whether it held.
+    /// Returns whether the outcome is [`Conclusion::Held`].
     #[must_use]
     pub fn has_held(&self) -> bool {
         self.verdict == Conclusion::Held

@@ -1,8 +1,9 @@
-//! The shell of an experiment: looks at all nodes each second, tells the [machine](super::machine), and does what it says.
+//! The driver of an experiment. It polls all nodes once a second, feeds the [state
+//! machine](super::machine), and executes its commands.
 
 use std::{
     collections::BTreeMap,
-    fmt, thread,
+    thread,
     time::{Duration, Instant, SystemTime},
 };
 
@@ -29,66 +30,50 @@ const RANGE_MAX: Duration = Duration::from_secs(10 * 60);
 /// So many events are in a report.
 const EVENTS_MAX: usize = 1000;
 
-/// Why an experiment was not run, and nothing was broken.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The reason why an experiment did not start. No fault was injected.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RunError {
-    /// Its window is closed now.
+    /// The experiment's time window is closed.
+    #[error("the experiment may only run {window}")]
     Closed {
-        /// When it is open.
+        /// The window in which it may run.
         window: String,
     },
-    /// The page of a node does not answer.
+    /// A node's dashboard did not respond as expected.
+    #[error(
+        "no answer from node {node}: {why}; set the address of its dashboard in [nodes] or with --at (by default, the port after the metrics port, on loopback)"
+    )]
     Away {
-        /// Which node, and where.
+        /// The node's name and address.
         node: String,
-        /// What was found instead.
+        /// The cause.
         why: String,
     },
-    /// Faults are off there.
+    /// Fault injection is disabled on a node.
+    #[error(
+        "fault injection is disabled on node {node}; start it with TREEWARDEN_CHAOS=on, and make sure that it calls `Chaos::attach`"
+    )]
     Off {
-        /// Which node.
+        /// The node's name.
         node: String,
     },
-    /// Somebody else is breaking something.
+    /// Another fault is active on a node.
+    #[error(
+        "another fault is active on node {node} and would distort the result; wait until it ends, or end it with `treewarden chaos stop`"
+    )]
     Busy {
-        /// Which node.
+        /// The node's name.
         node: String,
     },
 }
-
-impl fmt::Display for RunError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Closed { window } => write!(
-                f,
-                "its window is closed: it is run {window} only, when people are there to look"
-            ),
-            Self::Away { node, why } => write!(
-                f,
-                "{node} does not answer: {why}. Say in [nodes] or with --at where its page is: by default the port after that of the metrics, on \
-                 the machine itself"
-            ),
-            Self::Off { node } => write!(
-                f,
-                "faults are off in {node}: start it with TREEWARDEN_CHAOS=on, if its program has `Chaos::attach`"
-            ),
-            Self::Busy { node } => write!(
-                f,
-                "a fault is under way in {node}, and nobody would know what comes from what; wait for its end, or end it with `treewarden act faults stop`"
-            ),
-        }
-    }
-}
-
-impl std::error::Error for RunError {}
 
 impl Experiment {
-    /// Says what each fault would hit now. Nothing is changed.
+    /// Returns a description of what each fault would affect now. It changes nothing.
     ///
     /// # Errors
     ///
-    /// [`RunError::Away`].
+    /// Returns [`RunError::Away`] if a node does not respond.
     pub fn plan(&self) -> Result<String, RunError> {
         let mut text = String::new();
         for (number, planned) in self.faults.iter().enumerate() {
@@ -98,7 +83,7 @@ impl Experiment {
                 place.look(None).map_err(|why| away(place, why))?;
                 let said = match place.order("plan", &order.to_string(), "") {
                     Ok(said) => said,
-                    Err(why) => format!("would not begin: {why}"),
+                    Err(why) => format!("would not start: {why}"),
                 };
                 let at = planned.at.as_secs();
                 text += &format!("{at:>4} s  {}  {said}\n", place.name);
@@ -107,12 +92,14 @@ impl Experiment {
         Ok(text)
     }
 
-    /// Runs it, and returns when it is over. `tell` is told what happens meanwhile, a line each. If whoever runs it is killed, its faults end by
-    /// themselves within seconds.
+    /// Runs the experiment, and blocks until it is over. `by` names the operator in the service's
+    /// events, and `tell` receives each line of progress.
+    ///
+    /// If the calling process is killed, the faults expire within five seconds.
     ///
     /// # Errors
     ///
-    /// [`RunError`]; then nothing was broken.
+    /// Fails if the experiment cannot start. No fault was injected in that case.
     pub fn run(&self, by: &str, tell: &mut dyn FnMut(&str)) -> Result<Report, RunError> {
         if let Some(window) = &self.window
             && !window.is_open()
@@ -123,7 +110,7 @@ impl Experiment {
         }
         let mut run = Run::begin(self, by)?;
         tell(&format!(
-            "{}: waits until all was well for {}",
+            "{}: waits for the steady state to hold for {}",
             self.name,
             in_words(self.before)
         ));
@@ -144,7 +131,7 @@ impl Experiment {
 
 fn away(place: &super::Endpoint, why: String) -> RunError {
     RunError::Away {
-        node: format!("{} ({})", place.name, place.addr),
+        node: format!("{} ({})", place.name, crate::client::redacted(&place.addr)),
         why,
     }
 }
@@ -246,7 +233,7 @@ impl<'e> Run<'e> {
                 .collect();
             let looks = looks.into_iter().map(|look| look.join());
             looks
-                .map(|look| look.unwrap_or_else(|_| Err("the look panicked".into())))
+                .map(|look| look.unwrap_or_else(|_| Err("the request panicked".into())))
                 .collect()
         });
         let (now, at) = (SystemTime::now(), self.begun.elapsed());
@@ -463,7 +450,7 @@ impl<'e> Run<'e> {
             solution: day.solution,
             name: self.experiment.name.clone(),
             verdict: verdict.unwrap_or_else(|| {
-                super::Conclusion::Inconclusive("it was not run to its end".into())
+                super::Conclusion::Inconclusive("the experiment did not finish".into())
             }),
             begun: humantime::format_rfc3339_seconds(self.begun_at).to_string(),
             by: self.by,

@@ -1,13 +1,13 @@
-//! The page of a node, as an experiment asks it. Plain HTTP, in whatever thread calls.
+//! The blocking requests that an experiment sends to the dashboard of a node.
 
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use treewarden_base::page;
 
 use super::Endpoint;
+use crate::client;
 
-/// A node that stands still is not waited for: the faults of the others have to be renewed.
+/// A paused node must not delay the renewal of the faults on other nodes.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(2);
 /// A fault begins at once, but the node may be busy.
 const ORDER_TIME_MAX: Duration = Duration::from_secs(4);
@@ -44,7 +44,7 @@ impl Endpoint {
         }
         let metrics = self.get("/metrics")?;
         if !metrics.contains("\ntreewarden_") {
-            return Err("it is no page of a service on Treewarden".into());
+            return Err("it is not a Treewarden dashboard".into());
         }
         let events = self.get("/api/events?severity=info")?;
         let events: Value = serde_json::from_str(&events).map_err(|error| error.to_string())?;
@@ -57,35 +57,29 @@ impl Endpoint {
     }
 
     fn get(&self, target: &str) -> Result<String, String> {
-        let answer = page::request(&self.addr, target, None, ANSWER_TIME_MAX);
+        let answer = client::request(&self.addr, target, None, ANSWER_TIME_MAX);
         let answer = answer.map_err(|error| error.to_string())?;
-        match answer.first_line.contains(" 200 ") {
+        match answer.status.is_success() {
             true => Ok(answer.body),
-            false => Err(format!("it says {:?}", answer.first_line)),
+            false => Err(answer.describe()),
         }
     }
 
     /// Does one of the actions for experiments, and returns what was said.
     pub(super) fn order(&self, verb: &str, value: &str, by: &str) -> Result<String, String> {
         let order = json!({ "path": crate::offer::PATH, "verb": verb, "value": value, "by": by });
-        let answer = page::request(
+        let answer = client::request(
             &self.addr,
             "/api/actions",
             Some(&order.to_string()),
             ORDER_TIME_MAX,
         );
-        let answer = answer.map_err(|error| error.to_string())?;
-        let said: Value = serde_json::from_str(&answer.body).unwrap_or_default();
-        match (said["done"].as_str(), said["error"].as_str()) {
-            (Some(done), _) => Ok(page::plain(done)),
-            (None, Some(why)) => Err(page::plain(why)),
-            (None, None) => Err(format!("it says {:?}", answer.first_line)),
-        }
+        answer.map_err(|error| error.to_string())?.outcome()
     }
 }
 
 fn told_of(event: &Value) -> Told {
-    let text = |name: &str| page::plain(event[name].as_str().unwrap_or(""));
+    let text = |name: &str| client::plain(event[name].as_str().unwrap_or(""));
     Told {
         number: event["number"].as_u64().unwrap_or(0),
         at: event["at"].as_u64().unwrap_or(0),

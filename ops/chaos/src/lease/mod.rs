@@ -21,7 +21,7 @@ use std::{
 /// Whoever drives a run has to say within this time that it is still there. It does so each second.
 pub(crate) const RENEWED_WITHIN: Duration = Duration::from_secs(5);
 
-/// Which fault of this process.
+/// The ID of a fault, unique within its system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct FaultId(pub(crate) u64);
 

@@ -1,10 +1,4 @@
-//! [`Order`]: what is to be broken, how, and for how long, as a line of text: `slow path=/app/mail by=200ms for=60s`.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `mod` | what can be ordered |
-//! | `read` | the same from fields: of a line, or of a file |
-//! | `text` | the same as a line |
+//! The description of a fault, and its text form: `slow path=/app/mail by=200ms for=60s`.
 
 mod read;
 #[cfg(test)]
@@ -15,7 +9,10 @@ use std::{sync::Arc, time::Duration};
 
 use crate::pattern::Pattern;
 
-/// A fault to begin. Read it from a line, as `"slow path=/app/mail by=200ms for=60s".parse()`; `docs/operations/chaos.md` has all kinds with their fields.
+/// A fault to inject, with its target and duration.
+///
+/// Parse it from a line such as `slow path=/app/mail by=200ms for=60s`. `docs/operations/chaos.md`
+/// lists all kinds and their fields.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Order {
     pub(crate) fault: Fault,

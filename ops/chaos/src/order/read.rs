@@ -45,13 +45,13 @@ impl Order {
             (None, true) => Duration::ZERO,
             (Some(_), true) => {
                 let why = match kind {
-                    "crash" => "a single crash is over at once; say with every=10s how often",
-                    _ => "it is over at once: leave it out",
+                    "crash" => "a single crash is over at once; to repeat it, add every=10s",
+                    _ => "this fault has no duration; remove the field",
                 };
                 return Err(fields.wrong("for", why));
             }
             (_, false) => {
-                return Err(fields.wrong("for", "say how long it lasts, as 60s"));
+                return Err(fields.wrong("for", "say how long it lasts, such as 60s"));
             }
         };
         Ok(Self {
@@ -80,7 +80,12 @@ fn fault(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
                 _ => DiskHarm::Slow(by(fields, "each write")?),
             };
             let name = fields.text("name")?;
-            let missing = || fields.wrong("name", "say which, as the program calls it");
+            let missing = || {
+                fields.wrong(
+                    "name",
+                    "it is missing; give the name under which the program registered it",
+                )
+            };
             return Ok(Fault::Disk {
                 name: name.ok_or_else(missing)?,
                 harm,
@@ -88,7 +93,12 @@ fn fault(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
         }
         "breaker" | "own" => {
             let name = fields.text("name")?;
-            let missing = || fields.wrong("name", "say which, as the program calls it");
+            let missing = || {
+                fields.wrong(
+                    "name",
+                    "it is missing; give the name under which the program registered it",
+                )
+            };
             let name = name.ok_or_else(missing)?;
             return Ok(match kind {
                 "own" => Fault::Own { name },
@@ -106,7 +116,12 @@ fn fault(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
         }
         "memory" => {
             let mebibytes = fields.number("mebibytes", 1, MEBIBYTES_MAX)?;
-            let missing = || fields.wrong("mebibytes", "say how much, as 512");
+            let missing = || {
+                fields.wrong(
+                    "mebibytes",
+                    "it is missing; set how much memory to take, such as 512",
+                )
+            };
             return Ok(Fault::Memory {
                 mebibytes: mebibytes.ok_or_else(missing)?,
             });
@@ -133,7 +148,7 @@ fn fault(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
 /// How much longer something takes.
 fn by(fields: &mut Fields, what: &str) -> Result<Duration, FieldError> {
     let by = fields.time("by")?.filter(|by| !by.is_zero());
-    let missing = || fields.wrong("by", format!("say for how long {what} waits, as 200ms"));
+    let missing = || fields.wrong("by", format!("set how long {what} waits, such as 200ms"));
     by.ok_or_else(missing)
 }
 
@@ -142,14 +157,14 @@ fn clock(fields: &mut Fields) -> Result<Fault, FieldError> {
         (Some(by), None) => ("ahead", by),
         (None, Some(by)) => ("behind", by),
         (Some(_), Some(_)) => {
-            return Err(fields.wrong("behind", "it is ahead or behind; keep one"));
+            return Err(fields.wrong("behind", "the clock is either ahead or behind; keep one"));
         }
         (None, None) => {
-            return Err(fields.wrong("ahead", "say by how much, as ahead=1h or behind=10m"));
+            return Err(fields.wrong("ahead", "set the offset, such as ahead=1h or behind=10m"));
         }
     };
     if by < Duration::from_millis(1) || by > CLOCK_OFF_MAX {
-        return Err(fields.wrong(name, "it has to lie between 1ms and 24h"));
+        return Err(fields.wrong(name, "it has to be between 1ms and 24h"));
     }
     Ok(Fault::Clock {
         by,
@@ -163,7 +178,12 @@ fn link(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
         "lag" => LinkHarm::Lag(by(fields, "what is sent")?),
         _ => {
             let rate = fields.number("bytes_per_second", 1, u64::MAX)?;
-            let missing = || fields.wrong("bytes_per_second", "say how many, as 10000");
+            let missing = || {
+                fields.wrong(
+                    "bytes_per_second",
+                    "it is missing; set the rate, such as 10000",
+                )
+            };
             LinkHarm::Throttle(rate.ok_or_else(missing)?)
         }
     };
@@ -186,7 +206,7 @@ fn link(kind: &str, fields: &mut Fields) -> Result<Fault, FieldError> {
 }
 
 fn children(fields: &mut Fields) -> Result<Children, FieldError> {
-    let bound = "a path as treewarden top shows it, as /app/mail or /app/payments/*";
+    let bound = "a path as treewarden top shows it, such as /app/mail or /app/payments/*";
     Ok(Children {
         pattern: fields.needed("path", bound, Pattern::new)?,
         share: fields.share("share")?,
@@ -196,7 +216,7 @@ fn children(fields: &mut Fields) -> Result<Children, FieldError> {
 fn every(fields: &mut Fields) -> Result<Option<Duration>, FieldError> {
     match fields.time("every")? {
         Some(every) if every < Duration::from_millis(100) => {
-            Err(fields.wrong("every", "at least 100ms have to lie between two"))
+            Err(fields.wrong("every", "it has to be at least 100ms"))
         }
         every => Ok(every),
     }

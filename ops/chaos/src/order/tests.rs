@@ -56,7 +56,7 @@ fn what_makes_no_sense_is_refused_with_the_field_and_what_to_write() {
         ("hang path=/a path=/b for=10s", "path", "twice"),
         ("lose path=/a/b for=10s trace=xyz", "trace", "hexadecimal"),
         ("memory for=10s", "mebibytes", "how much"),
-        ("breaker for=10s", "name", "which"),
+        ("breaker for=10s", "name", "missing"),
         ("cut for=10s", "member", "* for all others"),
         ("cut member=b way=up for=10s", "way", "both, in or out"),
         ("throttle member=b for=10s", "bytes_per_second", "10000"),

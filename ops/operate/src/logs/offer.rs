@@ -3,6 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use tracing::level_filters::LevelFilter;
+use treewarden_base::duration;
 use treewarden_runtime::{Action, ActionOrder, Failure, System};
 
 use super::{Logs, Scope};
@@ -44,6 +45,9 @@ impl Logs {
 fn change(logs: &Logs, text: &str) -> Result<String, Failure> {
     let (scope, level, lasts) = parsed(text)
         .ok_or_else(|| Failure::msg(format!("{text:?} makes no sense; write {LABEL}")))?;
+    let lasts = lasts.map_or(Ok(LASTS), duration::parse);
+    let lasts =
+        lasts.map_err(|error| Failure::msg(format!("invalid duration in {text:?}: {error}")))?;
     let Some(level) = level else {
         return match logs.end_change(&scope) {
             true => Ok("is as it was before".into()),
@@ -56,15 +60,15 @@ fn change(logs: &Logs, text: &str) -> Result<String, Failure> {
 }
 
 /// `SCOPE=LEVEL [TIME]`. No level: the change ends.
-fn parsed(text: &str) -> Option<(Scope, Option<LevelFilter>, Duration)> {
+fn parsed(text: &str) -> Option<(Scope, Option<LevelFilter>, Option<&str>)> {
     let (scope, rest) = text.trim().rsplit_once('=')?;
     let scope = match scope.trim() {
         path if path.starts_with('/') => Scope::Subtree(path.into()),
         name => Scope::Target(name.into()),
     };
     let (level, lasts) = match rest.trim().split_once(' ') {
-        Some((level, lasts)) => (level, humantime::parse_duration(lasts.trim()).ok()?),
-        None => (rest.trim(), LASTS),
+        Some((level, lasts)) => (level, Some(lasts)),
+        None => (rest.trim(), None),
     };
     let level = match level {
         "" => return None,

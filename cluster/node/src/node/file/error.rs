@@ -1,84 +1,86 @@
-//! What is wrong with a file of settings: [`NodeFileError`].
+//! Errors in a node's configuration file.
 
 use std::{
     fmt, io,
     path::{Path, PathBuf},
 };
 
+use treewarden_base::config::{self, Problem};
+
 use crate::{
     datagram::KeyError, membership::ConfigError, node::NodeError, remote::LinkConfigError,
     transport::CredentialsError,
 };
 
-/// Settings in a file that cannot be used. Nothing was started.
+/// An invalid node configuration file. Nothing was started.
 #[derive(Debug)]
 pub struct NodeFileError {
-    /// Which file; `None` for a text.
+    /// The file's path, or `None` for [`NodeConfig::from_toml`](crate::NodeConfig::from_toml).
     pub file: Option<PathBuf>,
-    /// Which field, with the sections that it lies in, as `links.ping_interval`; empty if it is the whole.
+    /// The field's full name, such as `links.ping_interval`. It is empty for the whole file.
     pub field: String,
-    /// What is wrong with it.
+    /// The cause.
     pub wrong: Wrong,
 }
 
-/// What is wrong with a field.
+/// The cause of a [`NodeFileError`].
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Wrong {
     /// The file, or one that the field names, cannot be read.
     Unreadable {
-        /// Which.
+        /// The file's path.
         path: PathBuf,
-        /// Why.
+        /// The I/O error.
         source: io::Error,
     },
-    /// It is not TOML.
+    /// The file is not valid TOML.
     Syntax {
         /// The line, from 1.
         line: usize,
-        /// What the parser says.
+        /// The parser's message.
         message: String,
     },
-    /// There is no such field.
+    /// The field does not exist.
     Unknown {
-        /// Those that there are.
+        /// The fields of the same section.
         known: Vec<&'static str>,
     },
-    /// It has to be there.
+    /// A required field is missing.
     Missing,
-    /// It has another type.
+    /// The value has the wrong type.
     Type {
-        /// What it should be.
+        /// The expected type.
         wanted: &'static str,
-        /// What it is.
+        /// The actual type.
         found: &'static str,
     },
-    /// The value is outside its bounds, or none of those that there are.
+    /// The value is not allowed.
     Value {
-        /// What was said.
+        /// The value in the file.
         found: String,
-        /// What it may be.
+        /// The allowed values.
         bound: String,
     },
-    /// It cannot be said together with another field.
+    /// The field conflicts with another field.
     Conflict {
-        /// The other one.
+        /// The other field's name.
         other: &'static str,
     },
-    /// The file that it names has no key.
+    /// The key file does not contain a key.
     Key {
-        /// Which file.
+        /// The key file's path.
         path: PathBuf,
-        /// Why.
+        /// The reason why its contents are not a key.
         source: KeyError,
     },
-    /// Certificates cannot be used.
+    /// The certificates are invalid.
     Credentials(CredentialsError),
-    /// The timing of membership does not fit together.
+    /// The membership settings contradict each other.
     Membership(ConfigError),
-    /// The settings of links do not fit together.
+    /// The link settings contradict each other.
     Links(LinkConfigError),
-    /// The node cannot be what the whole says.
+    /// The configuration as a whole is invalid.
     Node(NodeError),
 }
 
@@ -97,6 +99,23 @@ impl NodeFileError {
     }
 }
 
+#[doc(hidden)]
+impl From<config::Error> for NodeFileError {
+    fn from(error: config::Error) -> Self {
+        let field = error.field();
+        let wrong = match error.problem {
+            Problem::Unknown { known } => Wrong::Unknown { known },
+            Problem::Type { wanted, found } => Wrong::Type { wanted, found },
+            Problem::Value { found, bound } => Wrong::Value { found, bound },
+            Problem::Other(message) => Wrong::Syntax {
+                line: error.place.line().unwrap_or(1),
+                message,
+            },
+        };
+        Self::new(field, wrong)
+    }
+}
+
 impl fmt::Display for NodeFileError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Some(file) = &self.file {
@@ -105,7 +124,13 @@ impl fmt::Display for NodeFileError {
         if !self.field.is_empty() {
             write!(f, "{}: ", self.field)?;
         }
-        self.wrong.fmt(f)
+        match &self.wrong {
+            Wrong::Unknown { known } => {
+                let name = self.field.rsplit('.').next().unwrap_or_default();
+                f.write_str(&config::no_such("field", name, known.iter().copied()))
+            }
+            wrong => wrong.fmt(f),
+        }
     }
 }
 
@@ -120,9 +145,11 @@ impl fmt::Display for Wrong {
                 write!(f, "there is no such field; there are: {}", known.join(", "))
             }
             Self::Missing => f.write_str("this field is needed"),
-            Self::Type { wanted, found } => write!(f, "it has to be {wanted}, and is {found}"),
+            Self::Type { wanted, found } => {
+                f.write_str(&Problem::Type { wanted, found }.message(""))
+            }
             Self::Value { found, bound } => write!(f, "it is {found}; it has to be {bound}"),
-            Self::Conflict { other } => write!(f, "it cannot be said together with {other}"),
+            Self::Conflict { other } => write!(f, "it cannot be set together with {other}"),
             Self::Key { path, source } => write!(f, "{}: {source}", path.display()),
             Self::Credentials(error) => error.fmt(f),
             Self::Membership(error) => error.fmt(f),

@@ -1,6 +1,7 @@
-//! What another version of a node's file changes while the node runs, and what waits for its next start.
+//! Reloads a node's configuration file.
 //!
-//! What others see of the node (`[metadata]`) changes at once. All else is what sockets, links and the machine of membership were made with.
+//! Changes to `[metadata]` apply immediately. All other fields were used to create the sockets, the
+//! links and the membership state machine, so they need a restart.
 
 use std::{
     collections::BTreeMap,
@@ -9,14 +10,20 @@ use std::{
     sync::Mutex,
 };
 
-use toml::{Table, Value};
-use treewarden_base::{sync::MutexExt, text};
+use treewarden_base::{
+    config::{Field, Value},
+    sync::MutexExt,
+    text,
+};
 
-use super::{NodeConfig, NodeFileError, Wrong, read};
+use super::{NodeConfig, NodeFileError, Wrong, parse, read};
 use crate::membership::Metadata;
 
 /// The section that changes at once.
-const LIVE: &str = "metadata";
+const LIVE: &str = "metadata.";
+
+/// The values of a file by their full names, as text.
+type Table = BTreeMap<String, String>;
 
 /// The file that a node was started with, and what of it holds.
 #[derive(Debug)]
@@ -51,9 +58,9 @@ pub(super) fn load(path: &Path) -> Result<(NodeConfig, Table), NodeFileError> {
         NodeFileError::new("", Wrong::Unreadable { path, source })
     })?;
     let folder = path.parent().unwrap_or(Path::new(""));
-    let config = read(&text, folder).map_err(|error| error.in_file(path))?;
-    // It was read as one just now.
-    Ok((config, text.parse().unwrap_or_default()))
+    let document = parse(&text).map_err(|error| error.in_file(path))?;
+    let config = read(&document, folder).map_err(|error| error.in_file(path))?;
+    Ok((config, flattened(&document)))
 }
 
 impl Kept {
@@ -86,10 +93,11 @@ impl Kept {
     /// stays.
     pub(in crate::node) fn adopt(&self, version: Version) -> impl FnOnce(&mut Metadata) + use<> {
         let mut holds = self.holds.locked();
-        match version.table.get(LIVE) {
-            Some(live) => drop(holds.0.insert(LIVE.into(), live.clone())),
-            None => drop(holds.0.remove(LIVE)),
-        }
+        holds.0.retain(|name, _| !name.starts_with(LIVE));
+        let fields = version.table.into_iter();
+        holds
+            .0
+            .extend(fields.filter(|(name, _)| name.starts_with(LIVE)));
         let after = version.metadata;
         let before = std::mem::replace(&mut holds.1, after.clone());
         move |metadata| change(metadata, &before, after)
@@ -119,10 +127,7 @@ fn change(metadata: &mut Metadata, before: &Metadata, after: Metadata) {
 }
 
 /// `links.asks_max: 100 becomes 200`, by field.
-fn differences(before: &Table, after: &Table) -> Vec<String> {
-    let (mut old, mut new) = (BTreeMap::new(), BTreeMap::new());
-    flatten("", before, &mut old);
-    flatten("", after, &mut new);
+fn differences(old: &Table, new: &Table) -> Vec<String> {
     let names: std::collections::BTreeSet<_> = old.keys().chain(new.keys()).collect();
     let changed = names
         .into_iter()
@@ -145,7 +150,7 @@ fn shown(value: &Value) -> String {
         Value::Boolean(is) => is.to_string(),
         Value::Datetime(time) => time.to_string(),
         Value::Array(values) => {
-            let values: Vec<_> = values.iter().map(shown).collect();
+            let values: Vec<_> = values.iter().map(|item| shown(&item.value)).collect();
             format!("[{}]", values.join(", "))
         }
         // Only in a list, where no field has one.
@@ -153,13 +158,17 @@ fn shown(value: &Value) -> String {
     }
 }
 
-fn flatten(prefix: &str, table: &Table, fields: &mut BTreeMap<String, String>) {
-    for (name, value) in table {
-        match value {
-            Value::Table(table) => flatten(&format!("{prefix}{name}."), table, fields),
-            value => drop(fields.insert(format!("{prefix}{name}"), shown(value))),
+fn flattened(table: &Field) -> Table {
+    let mut values = Table::new();
+    for field in table.children() {
+        if let Value::Table(_) = field.value {
+            let nested = flattened(field).into_iter();
+            values.extend(nested.map(|(name, value)| (format!("{}.{name}", field.name), value)));
+        } else {
+            values.insert(field.name.clone(), shown(&field.value));
         }
     }
+    values
 }
 
 #[cfg(test)]
@@ -167,7 +176,7 @@ mod tests {
     use super::*;
 
     fn table(text: &str) -> Table {
-        text.parse().expect("it is TOML")
+        flattened(&parse(text).expect("it is TOML"))
     }
 
     #[test]
