@@ -208,6 +208,12 @@ impl MessageContext {
         }
     }
 
+    /// Returns the tag of the receipt, if it has one of this type.
+    #[doc(hidden)]
+    pub fn receipt_tag<T: Send + Sync + 'static>(&self) -> Option<Arc<T>> {
+        self.receipt.as_ref()?.tag.clone()?.downcast().ok()
+    }
+
     pub(crate) fn sender(&self) -> Sender {
         self.sender
     }

@@ -1,9 +1,10 @@
 //! [`Receipt`]: hears whether a message was handled.
 
 use std::{
+    any::Any,
     fmt,
     panic::{AssertUnwindSafe, catch_unwind},
-    sync::Mutex,
+    sync::{Arc, Mutex},
 };
 
 use treewarden_base::sync::MutexExt;
@@ -13,7 +14,10 @@ use treewarden_base::sync::MutexExt;
 /// For those who acknowledge messages, such as links to other nodes. It says *handled* when the handler has returned `Ok`; whatever else
 /// becomes of the message (it is dropped from the queue, expires, its handler fails, panics or is killed) says *not handled*. It is called on
 /// whatever thread that happens, and must not block.
-pub struct Receipt(Mutex<Option<Tell>>);
+pub struct Receipt {
+    tell: Mutex<Option<Tell>>,
+    pub(crate) tag: Option<Arc<dyn Any + Send + Sync>>,
+}
 
 type Tell = Box<dyn FnOnce(bool) + Send>;
 
@@ -21,17 +25,32 @@ impl Receipt {
     /// `tell` is called with true if the message was handled, with false if it will not be.
     #[must_use]
     pub fn new(tell: impl FnOnce(bool) + Send + 'static) -> Self {
-        Self(Mutex::new(Some(Box::new(tell))))
+        Self {
+            tell: Mutex::new(Some(Box::new(tell))),
+            tag: None,
+        }
+    }
+
+    /// Attaches a value that the receiver can read with `MessageContext::receipt_tag`. Like the
+    /// receipt, it stays with this message and this process.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn tagged(mut self, tag: Arc<dyn Any + Send + Sync>) -> Self {
+        self.tag = Some(tag);
+        self
     }
 
     /// Moves the right to tell out; what is said here from now on is not heard.
     pub(crate) fn take(&self) -> Self {
-        Self(Mutex::new(self.0.locked().take()))
+        Self {
+            tell: Mutex::new(self.tell.locked().take()),
+            tag: self.tag.clone(),
+        }
     }
 
     /// Only the first word counts.
     pub(crate) fn settle(&self, handled: bool) {
-        let tell = self.0.locked().take();
+        let tell = self.tell.locked().take();
         if let Some(tell) = tell
             && catch_unwind(AssertUnwindSafe(|| tell(handled))).is_err()
         {
