@@ -46,6 +46,18 @@ async fn a_key_that_floods_its_host_with_long_work_takes_turns_with_others() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn entity_on_a_slow_host_stops_without_a_further_message() {
+    let puppets = puppets(|kind| kind.hosts(1)).await;
+    for number in 0..20 {
+        let told = puppets.entities.tell(&1, Msg::Compute(number)).await;
+        told.unwrap();
+    }
+    puppets.entities.tell(&1, Msg::Stop).await.unwrap();
+    tokio::time::sleep(SECOND).await;
+    assert_eq!(puppets.log.take().last().unwrap(), "1 ends: stopped");
+}
+
+#[tokio::test(start_paused = true)]
 async fn senders_that_wait_for_room_get_in_one_after_the_other() {
     let puppets = puppets(|kind| kind.queue(1)).await;
     let release = puppets.hold(1).await;

@@ -110,9 +110,18 @@ impl<E: Entity> Resident<E> {
         extra.is_some_and(|extra| !extra.queue.is_empty())
     }
 
-    /// Whether messages wait that it could handle now.
+    /// Returns whether the entity can handle a queued message or run a requested stop now.
     pub(super) fn can_go_on(&self) -> bool {
-        self.has_queue() && matches!(self.stage, Stage::Asleep | Stage::Idle(_))
+        let must_stop = || {
+            self.extra
+                .as_ref()
+                .is_some_and(|extra| extra.ends.is_some())
+        };
+        match self.stage {
+            Stage::Idle(_) => self.has_queue() || must_stop(),
+            Stage::Asleep => self.has_queue(),
+            Stage::Waiting | Stage::Retrying | Stage::Down => false,
+        }
     }
 
     /// Lets go of the box if there is nothing in it.
