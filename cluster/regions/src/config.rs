@@ -1,7 +1,6 @@
 //! Settings: [`RegionsConfig`].
 
 use std::collections::BTreeSet;
-use std::fmt;
 use std::time::Duration;
 
 use treewarden_cluster::NodeError;
@@ -68,23 +67,14 @@ impl RegionsConfig {
     }
 }
 
-/// Why a process has no part in the regions. Nothing was started.
-#[derive(Debug)]
+/// The reason why [`Regions::join`](crate::Regions::join) failed. Nothing was started.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum JoinError {
-    /// A setting can't be as it is.
+    /// The configuration is invalid.
+    #[error("{0}")]
     Setting(String),
-    /// Its node did not start.
+    /// The node did not start.
+    #[error("failed to start the node that connects to other regions: {0}")]
     Node(NodeError),
 }
-
-impl fmt::Display for JoinError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Setting(why) => f.write_str(why),
-            Self::Node(error) => write!(f, "the node that meets other regions: {error}"),
-        }
-    }
-}
-
-impl std::error::Error for JoinError {}

@@ -1,7 +1,7 @@
 //! Regions as nodes on loopback, each in a runtime of its own, with simulated disks and cables that can be cut.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use tokio::runtime::Runtime;
@@ -22,9 +22,7 @@ use treewarden_regions::{
 use treewarden_runtime::{AskError, Failure, Reply, System};
 use treewarden_sharding::{Sharding, ShardingConfig, Stores};
 use treewarden_supervisor::{Supervisor, Tree};
-
-/// Nothing here takes long; whoever waits longer waits for ever.
-const SAFETY_NET: Duration = Duration::from_secs(90);
+use treewarden_test_support::{DEADLINE, until_blocking};
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct Cart<const VERSION: u32> {
@@ -139,7 +137,7 @@ impl<const VERSION: u32> Process<VERSION> {
         self.runtime.block_on(async {
             self.carts
                 .ask(&key, |reply| Msg(what, reply))
-                .timeout(SAFETY_NET)
+                .timeout(DEADLINE)
                 .await
         })
     }
@@ -150,29 +148,16 @@ impl<const VERSION: u32> Process<VERSION> {
 
     #[track_caller]
     fn gets(&self, key: u64, expected: &str) {
-        self.until(
-            || self.ask(key, Do::Look),
-            |seen| seen.as_deref() == Ok(expected),
-        );
+        until_blocking(&format!("key {key} has the state {expected:.40}"), || {
+            self.ask(key, Do::Look).as_deref() == Ok(expected)
+        });
     }
 
     #[track_caller]
     fn sees(&self, region: &str, holds: impl Fn(&RegionReport) -> bool) {
-        self.until(|| self.regions.report().regions[region].clone(), holds);
-    }
-
-    #[track_caller]
-    fn until<T: std::fmt::Debug>(&self, look: impl Fn() -> T, holds: impl Fn(&T) -> bool) {
-        let begun = Instant::now();
-        while !holds(&look()) {
-            assert!(
-                begun.elapsed() < SAFETY_NET,
-                "{:?}\n{}",
-                look(),
-                self.regions.report()
-            );
-            std::thread::sleep(Duration::from_millis(10));
-        }
+        until_blocking(&format!("the expected report on {region}"), || {
+            holds(&self.regions.report().regions[region])
+        });
     }
 
     fn cut(&self, other: &Self) {
@@ -237,7 +222,7 @@ fn every_answered_change_counts_once_whichever_region_loses_power() {
             all[random.below(3)].add(change % 5, "a");
         }
         disks[round % 3].cut_power();
-        all.remove(round % 3).runtime.shutdown_timeout(SAFETY_NET);
+        all.remove(round % 3).runtime.shutdown_timeout(DEADLINE);
         start(&mut all, round % 3);
     }
     for process in &all {
@@ -368,9 +353,9 @@ fn in_a_region_that_is_a_cluster_the_next_owner_sends_what_the_one_before_could_
                 .unwrap();
             seed = Some(node.local_addr());
             let config = ShardingConfig::by_leases("shop", Arc::new(leases.clone()))
-                .session(SAFETY_NET)
-                .patience(SAFETY_NET)
-                .hand_over_within(SAFETY_NET);
+                .session(DEADLINE)
+                .patience(DEADLINE)
+                .hand_over_within(DEADLINE);
             let sharding = Sharding::new(Arc::new(node), config).unwrap();
             let disks = disks.clone();
             let stores = Stores::new(move |range| disks[usize::from(range)].storage());

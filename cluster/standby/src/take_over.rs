@@ -1,7 +1,6 @@
 //! Begins to write: with everything that any replica has, and after whoever wrote before.
 
 use std::cmp::Reverse;
-use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,56 +24,45 @@ const GREET_MAX: Duration = Duration::from_secs(1);
 /// What another replica has and this one lacks comes in pieces; each may take so long.
 const PIECE_MAX: Duration = Duration::from_secs(10);
 
-/// Why this node did not begin to write. The replica has lost nothing; an earlier writer may have ended all the same.
-#[derive(Debug)]
+/// The reason why this node did not become the primary.
+///
+/// The replica has lost no data. The previous primary may have been fenced nevertheless.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum TakeOverError {
-    /// Another node writes in this term, or in a later one.
+    /// Another node is the primary in this epoch or in a later one.
+    #[error("failed to take over the store: another node writes it in epoch {epoch}")]
     Late {
-        /// The epoch of its term.
+        /// The epoch of the other node.
         epoch: u64,
     },
-    /// Another replica has more than this one, or the log of a later writer, and it could not be fetched. Try again, or take over there. To go on without it, stop that replica.
+    /// Another replica has a longer log, or the log of a later primary, and fetching it failed.
+    ///
+    /// Retry, or take over on that replica. To continue without its data, stop that replica.
+    #[error(
+        "failed to take over the store: another replica has a later log, up to position {ahead}, \
+         than this one, up to {position}, and it could not be fetched; retry, take over on that \
+         replica, or stop it to continue without its data"
+    )]
     Behind {
-        /// Behind the last entry that this one has.
+        /// The log position after the last entry of this replica.
         position: u64,
-        /// The same for the other one.
+        /// The log position after the last entry of the other replica.
         ahead: u64,
     },
-    /// Another replica answers and cannot open its files, which may have what this one lacks. Try again. To go on without them, stop that replica.
+    /// Another replica responds but cannot open its files, which may hold data that this replica
+    /// lacks. Retry. To continue without those files, stop that replica.
+    #[error(
+        "failed to take over the store: another replica cannot open its files, which may hold \
+         data that this one lacks; retry, or stop that replica to continue without them"
+    )]
     Unopened,
-    /// The files of the copy.
-    Copy(StandbyError),
-    /// The store did not open.
-    Open(OpenError),
-}
-
-impl fmt::Display for TakeOverError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Late { epoch } => write!(f, "another node writes the store in epoch {epoch}"),
-            Self::Behind { position, ahead } => write!(
-                f,
-                "another replica has a later log, up to position {ahead}, than this one, up to {position}, and it could not be fetched; try again, take over there, \
-                 or stop that replica to go on without what it has"
-            ),
-            Self::Unopened => f.write_str(
-                "another replica cannot open its files, which may have what this one lacks; try again, or stop that replica to go on without them",
-            ),
-            Self::Copy(error) => error.fmt(f),
-            Self::Open(error) => error.fmt(f),
-        }
-    }
-}
-
-impl std::error::Error for TakeOverError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match self {
-            Self::Late { .. } | Self::Behind { .. } | Self::Unopened => None,
-            Self::Copy(error) => Some(error),
-            Self::Open(error) => Some(error),
-        }
-    }
+    /// Reading or writing the files of this replica failed.
+    #[error("{0}")]
+    Copy(#[source] StandbyError),
+    /// The store failed to open.
+    #[error("{0}")]
+    Open(#[source] OpenError),
 }
 
 impl Replica {

@@ -1,14 +1,11 @@
 //! A store on several nodes, over real links on loopback. Each test's name is the promise.
 #![allow(missing_docs)]
 
-use treewarden_test_support::lease_server as server;
-
 use std::io::{Seek, Write};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::{sleep, timeout};
 use treewarden_base::lease::Token;
 use treewarden_cluster::node::{Key, Preset};
 use treewarden_cluster::singleton::{SingletonConfig, SingletonOptions};
@@ -20,27 +17,8 @@ use treewarden_persistence::{AppendError, Expected, NewEvent, OpenError, Store, 
 use treewarden_runtime::{Actor, Context, Failure, Reply, System};
 use treewarden_standby::{Replica, Role, TakeOverError};
 use treewarden_supervisor::{Child, Supervisor, Tree};
-
-use server::Server;
-
-/// Nothing here takes long; whoever waits longer waits for ever.
-const SAFETY_NET: Duration = Duration::from_secs(30);
-
-/// A directory that is removed with this value.
-struct Directory(PathBuf);
-
-impl Directory {
-    fn new(name: &str) -> Self {
-        let name = format!("treewarden-standby-{}-{name}", std::process::id());
-        Self(std::env::temp_dir().join(name))
-    }
-}
-
-impl Drop for Directory {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
-    }
-}
+use treewarden_test_support::lease_server::Server;
+use treewarden_test_support::{DEADLINE, TempDir, soon, temp_dir, until_async, until_some};
 
 async fn node(name: &str, seeds: &[&Arc<Node>]) -> Arc<Node> {
     node_behind(&Gate::new(), name, seeds).await
@@ -56,20 +34,10 @@ async fn node_behind(gate: &Gate, name: &str, seeds: &[&Arc<Node>]) -> Arc<Node>
     Arc::new(Node::start(&System::new(name), config).await.unwrap())
 }
 
-async fn until<F: Future<Output = bool>>(what: &str, mut is_so: impl FnMut() -> F) {
-    let waiting = async {
-        while !is_so().await {
-            sleep(Duration::from_millis(10)).await;
-        }
-    };
-    let waited = timeout(SAFETY_NET, waiting).await;
-    waited.unwrap_or_else(|_| panic!("{what}: it takes much longer than it may"));
-}
-
 async fn append(store: &Store, number: u8) {
     let event = NewEvent::new("number", 1, std::slice::from_ref(&number));
     let appended = store.journal("numbers").append(Expected::Any, &[event]);
-    timeout(SAFETY_NET, appended).await.unwrap().unwrap();
+    soon(appended).await.unwrap();
 }
 
 async fn numbers(store: &Store) -> Vec<u8> {
@@ -92,12 +60,13 @@ fn replica_system() -> System {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn by_hand_another_node_takes_over_with_all_that_was_answered_and_the_writer_before_ends() {
-    let (one, two) = (Directory::new("hand-1"), Directory::new("hand-2"));
+    let directory = temp_dir();
+    let [one, two] = ["a", "b"].map(|name| directory.path().join(name));
     let a = node("a", &[]).await;
     let b = node("b", &[&a]).await;
     let options = || StoreOptions::new().standby(None);
-    let first = Replica::with(a.clone(), "orders", &one.0, options());
-    let second = Replica::with(b.clone(), "orders", &two.0, options());
+    let first = Replica::with(a.clone(), "orders", &one, options());
+    let second = Replica::with(b.clone(), "orders", &two, options());
     let _following = (follow(&first).await, follow(&second).await);
 
     let store = first.open(1).await.unwrap();
@@ -115,13 +84,13 @@ async fn by_hand_another_node_takes_over_with_all_that_was_answered_and_the_writ
     assert_eq!(numbers(&taken_over).await, (0..20).collect::<Vec<_>>());
     let event = NewEvent::new("number", 1, b"!");
     let refused = store.journal("numbers").append(Expected::Any, &[event]);
-    let refused = timeout(SAFETY_NET, refused).await.unwrap();
+    let refused = soon(refused).await;
     assert!(refused.is_err(), "two write: {refused:?}");
 
     // The node before becomes a copy, and the new writer's answers wait for it.
     drop(store);
     append(&taken_over, 20).await;
-    until("the first follows", async || {
+    until_async("the first follows", async || {
         let status = first.status().await;
         status.role == Role::Copy && status.lag.is_some_and(|lag| lag.entries == 0)
     })
@@ -154,7 +123,7 @@ impl Actor for Ledger {
 }
 
 async fn service(node: &Arc<Node>, directory: &Path, config: impl Into<SingletonOptions>) -> Tree {
-    let options = StoreOptions::new().standby(Duration::from_secs(5));
+    let options = StoreOptions::new().standby(Duration::from_millis(500));
     let replica = Replica::with(node.clone(), "ledger", directory, options);
     let child = replica.child(config, |store, _| {
         let store = store.clone();
@@ -172,28 +141,22 @@ async fn ask<T: Send + 'static>(
     node: &Node,
     question: impl Fn(Reply<T>) -> Msg + Send + Unpin,
 ) -> T {
-    let asking = async {
-        loop {
-            if let Ok(ledger) = node.system().actor::<Msg>("/ledger-service/actor") {
-                let answer = ledger.ask(&question).timeout(SAFETY_NET).await;
-                if let Ok(answer) = answer {
-                    return answer;
-                }
-            }
-            sleep(Duration::from_millis(10)).await;
-        }
-    };
-    timeout(SAFETY_NET, asking).await.expect("nobody answers")
+    until_some("the ledger replies", async || {
+        let ledger = node.system().actor::<Msg>("/ledger-service/actor").ok()?;
+        ledger.ask(&question).timeout(DEADLINE).await.ok()
+    })
+    .await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_service_goes_on_elsewhere_with_its_state_when_its_node_leaves() {
-    let (one, two) = (Directory::new("leave-1"), Directory::new("leave-2"));
+    let directory = temp_dir();
+    let [one, two] = ["a", "b"].map(|name| directory.path().join(name));
     let a = node("a", &[]).await;
     let config = || SingletonConfig::new(Duration::from_secs(1));
-    let first = service(&a, &one.0, config()).await;
+    let first = service(&a, &one, config()).await;
     let b = node("b", &[&a]).await;
-    let _second = service(&b, &two.0, config()).await;
+    let _second = service(&b, &two, config()).await;
     for number in 0..5 {
         ask(&a, |reply| Msg::Add(number, reply)).await;
     }
@@ -205,13 +168,14 @@ async fn a_service_goes_on_elsewhere_with_its_state_when_its_node_leaves() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_exclusive_service_writes_by_the_token_of_its_lease_and_nobody_with_a_lower_one() {
-    let (one, two) = (Directory::new("lease-1"), Directory::new("lease-2"));
+    let directory = temp_dir();
+    let [one, two] = ["a", "b"].map(|name| directory.path().join(name));
     let leases = Server::new();
     let config = || SingletonConfig::new(Duration::from_secs(1)).exclusive(leases.clone());
     let a = node("a", &[]).await;
-    let first = service(&a, &one.0, config()).await;
+    let first = service(&a, &one, config()).await;
     let b = node("b", &[&a]).await;
-    let second = service(&b, &two.0, config()).await;
+    let second = service(&b, &two, config()).await;
     ask(&a, |reply| Msg::Add(0, reply)).await;
     first.shutdown().await;
     a.shutdown().await;
@@ -220,7 +184,7 @@ async fn an_exclusive_service_writes_by_the_token_of_its_lease_and_nobody_with_a
     second.shutdown().await;
 
     let late = StoreOptions::new().token(Token(1));
-    let late = late.open(Files::at(&two.0)).await.map(drop);
+    let late = late.open(Files::at(&two)).await.map(drop);
     assert!(
         matches!(late, Err(OpenError::Fenced { seen: Token(2), .. })),
         "{late:?}"
@@ -229,7 +193,7 @@ async fn an_exclusive_service_writes_by_the_token_of_its_lease_and_nobody_with_a
 
 /// Waits until a node knows of so many replicas.
 async fn knows(node: &Node, replicas: usize) {
-    until("the replicas are known", async || {
+    until_async("the replicas are known", async || {
         let found = node.groups().addresses("treewarden/standby/orders");
         found.iter().filter(|found| found.is_reachable).count() == replicas
     })
@@ -238,14 +202,15 @@ async fn knows(node: &Node, replicas: usize) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_copy_that_has_heard_of_a_later_writer_confirms_nothing_to_the_one_before() {
-    let directories = ["cut-1", "cut-2", "cut-3"].map(Directory::new);
+    let directory = temp_dir();
+    let directories = ["a", "b", "c"].map(|name| directory.path().join(name));
     let (gate_a, gate_b) = (Gate::new(), Gate::new());
     let a = node_behind(&gate_a, "a", &[]).await;
     let b = node_behind(&gate_b, "b", &[&a]).await;
     let c = node("c", &[&a]).await;
     let [first, second, third] = [(&a, 0), (&b, 1), (&c, 2)].map(|(node, at)| {
         let options = StoreOptions::new().standby(None);
-        Replica::with(node.clone(), "orders", &directories[at].0, options)
+        Replica::with(node.clone(), "orders", &directories[at], options)
     });
     // The second has no files, so all that it will have comes from the third.
     let _following = (follow(&first).await, follow(&third).await);
@@ -259,7 +224,7 @@ async fn a_copy_that_has_heard_of_a_later_writer_confirms_nothing_to_the_one_bef
     assert_eq!(numbers(&taken_over).await, [0]);
     let event = NewEvent::new("number", 1, b"!");
     let refused = store.journal("numbers").append(Expected::Any, &[event]);
-    let refused = timeout(SAFETY_NET, refused).await.unwrap();
+    let refused = soon(refused).await;
     assert!(
         matches!(refused, Err(AppendError::Fenced(_))),
         "two write: {refused:?}"
@@ -273,19 +238,20 @@ async fn a_copy_that_has_heard_of_a_later_writer_confirms_nothing_to_the_one_bef
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_does_not_take_over_without_what_another_is_known_to_have() {
-    let (one, two) = (Directory::new("behind-1"), Directory::new("behind-2"));
+    let directory = temp_dir();
+    let [one, two] = ["a", "b"].map(|name| directory.path().join(name));
     let a = node("a", &[]).await;
     let b = node("b", &[&a]).await;
-    let first = Replica::new(a.clone(), "orders", &one.0);
-    let second = Replica::new(b.clone(), "orders", &two.0);
+    let first = Replica::new(a.clone(), "orders", &one);
+    let second = Replica::new(b.clone(), "orders", &two);
     let _following = follow(&first).await;
     let store = first.open(1).await.unwrap();
     append(&store, 0).await;
     knows(&b, 1).await;
 
-    let file = one.0.join("log-0000000001");
+    let file = one.join("log-0000000001");
     let mut file = std::fs::File::options().write(true).open(file).unwrap();
-    let header = std::fs::read(one.0.join("log-0000000001")).unwrap();
+    let header = std::fs::read(one.join("log-0000000001")).unwrap();
     file.write_all(&[0; 4096]).unwrap();
     let refused = second.open(2).await.map(drop).unwrap_err();
     assert!(refused.to_string().contains("not be fetched"), "{refused}");
@@ -296,12 +262,11 @@ async fn a_node_does_not_take_over_without_what_another_is_known_to_have() {
 }
 
 /// Three nodes with a replica each, in a directory that also takes what is put aside. Nobody follows yet.
-async fn three(directory: &Directory) -> ([Arc<Node>; 3], [Replica; 3]) {
-    std::fs::create_dir_all(&directory.0).unwrap();
+async fn three(directory: &TempDir) -> ([Arc<Node>; 3], [Replica; 3]) {
     let a = node("a", &[]).await;
     let (b, c) = (node("b", &[&a]).await, node("c", &[&a]).await);
     let replicas = [(&a, "a"), (&b, "b"), (&c, "c")]
-        .map(|(node, name)| Replica::new(node.clone(), "orders", directory.0.join(name)));
+        .map(|(node, name)| Replica::new(node.clone(), "orders", directory.path().join(name)));
     ([a, b, c], replicas)
 }
 
@@ -315,16 +280,16 @@ async fn copy_to(store: &Store, directory: &Path) {
 }
 
 /// The first replica has gone on alone, and has the longer log. The second has taken over without hearing of it.
-async fn two_writers(directory: &Directory) -> ([Arc<Node>; 3], [Replica; 3], Store) {
+async fn two_writers(directory: &TempDir) -> ([Arc<Node>; 3], [Replica; 3], Store) {
     let (nodes, replicas) = three(directory).await;
     let store = replicas[0].open(1).await.unwrap();
     append(&store, 0).await;
-    copy_to(&store, &directory.0.join("b")).await;
+    copy_to(&store, &directory.path().join("b")).await;
     store.close().await.unwrap();
     drop(store);
     // How often files were opened says nothing about who wrote last.
     for _ in 0..10 {
-        drop(Copy::open(Files::at(directory.0.join("a"))).unwrap());
+        drop(Copy::open(Files::at(directory.path().join("a"))).unwrap());
     }
     let store = replicas[0].open(2).await.unwrap();
     for number in 10..20 {
@@ -340,15 +305,15 @@ async fn two_writers(directory: &Directory) -> ([Arc<Node>; 3], [Replica; 3], St
 /// Follows, and waits until its files are open, so that it answers a greeting at once.
 async fn follow_as_copy(replica: &Replica) -> Tree {
     let tree = follow(replica).await;
-    until("it is a copy", async || {
+    until_async("it is a copy", async || {
         replica.status().await.role == Role::Copy
     })
     .await;
     tree
 }
 
-async fn take_over_after_two_writers(name: &str, by: usize) -> Vec<u8> {
-    let directory = Directory::new(name);
+async fn take_over_after_two_writers(by: usize) -> Vec<u8> {
+    let directory = temp_dir();
     let (nodes, replicas, store) = two_writers(&directory).await;
     store.close().await.unwrap();
     drop(store);
@@ -362,18 +327,18 @@ async fn take_over_after_two_writers(name: &str, by: usize) -> Vec<u8> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_take_over_prefers_the_log_of_the_later_writer_to_a_longer_one() {
-    assert_eq!(take_over_after_two_writers("later-1", 1).await, [0, 1]);
-    assert_eq!(take_over_after_two_writers("later-2", 2).await, [0, 1]);
+    assert_eq!(take_over_after_two_writers(1).await, [0, 1]);
+    assert_eq!(take_over_after_two_writers(2).await, [0, 1]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_writer_that_went_on_alone_takes_over_with_the_log_of_the_later_one() {
-    assert_eq!(take_over_after_two_writers("alone", 0).await, [0, 1]);
+    assert_eq!(take_over_after_two_writers(0).await, [0, 1]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_that_starts_learns_of_the_latest_writer_from_the_others() {
-    let directory = Directory::new("learn");
+    let directory = temp_dir();
     let (nodes, [first, second, _]) = three(&directory).await;
     // Nobody is told of this term, and its writer is gone.
     second.open(5).await.unwrap().close().await.unwrap();
@@ -388,11 +353,11 @@ async fn a_replica_that_starts_learns_of_the_latest_writer_from_the_others() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_keeps_its_files_until_it_has_all_of_the_later_log() {
-    let directory = Directory::new("keep");
+    let directory = temp_dir();
     let (nodes, replicas, _store) = two_writers(&directory).await;
     let later = follow(&replicas[1]).await;
     knows(&nodes[0], 1).await;
-    let file = directory.0.join("b/log-0000000002");
+    let file = directory.path().join("b/log-0000000002");
     let mut file = std::fs::File::options().write(true).open(file).unwrap();
     file.seek(std::io::SeekFrom::Start(4096)).unwrap();
     file.write_all(&[0; 64]).unwrap();
@@ -409,13 +374,13 @@ async fn a_node_keeps_its_files_until_it_has_all_of_the_later_log() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_that_cannot_open_its_files_is_not_taken_for_empty() {
-    let directory = Directory::new("locked");
+    let directory = temp_dir();
     let (nodes, [first, second, _]) = three(&directory).await;
     let store = first.open(1).await.unwrap();
     append(&store, 0).await;
     store.close().await.unwrap();
     drop(store);
-    let lock = Copy::open(Files::at(directory.0.join("a"))).unwrap();
+    let lock = Copy::open(Files::at(directory.path().join("a"))).unwrap();
     let _following = follow(&first).await;
     knows(&nodes[1], 1).await;
     let refused = second.open(2).await.map(drop);
@@ -425,7 +390,7 @@ async fn a_replica_that_cannot_open_its_files_is_not_taken_for_empty() {
     );
 
     drop(lock);
-    until("it is a copy", async || {
+    until_async("it is a copy", async || {
         first.status().await.role == Role::Copy
     })
     .await;
@@ -434,10 +399,10 @@ async fn a_replica_that_cannot_open_its_files_is_not_taken_for_empty() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_directory_that_is_named_with_a_slash_at_its_end_is_put_aside_too() {
-    let directory = Directory::new("slash");
+    let directory = temp_dir();
     let (nodes, replicas, _store) = two_writers(&directory).await;
     let _following = follow(&replicas[1]).await;
     knows(&nodes[0], 1).await;
-    let first = Replica::new(nodes[0].clone(), "orders", directory.0.join("a/"));
+    let first = Replica::new(nodes[0].clone(), "orders", directory.path().join("a/"));
     assert_eq!(numbers(&first.open(4).await.unwrap()).await, [0, 1]);
 }

@@ -1,6 +1,5 @@
 //! How entities of a kind are kept: what [`Kind`](crate::Kind) collects, with its bounds.
 
-use std::fmt;
 use std::time::Duration;
 
 use crate::failures::FailureLimit;
@@ -77,16 +76,9 @@ impl Config {
 }
 
 /// A setting of a [`Kind`](crate::Kind) makes no sense. Nothing was started.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("Kind::{setting} {must}")]
 pub struct ConfigError {
     setting: &'static str,
     must: &'static str,
 }
-
-impl fmt::Display for ConfigError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Kind::{} {}", self.setting, self.must)
-    }
-}
-
-impl std::error::Error for ConfigError {}

@@ -116,37 +116,25 @@ pub trait Elsewhere<K, M>: Send + Sync + 'static {
 /// Which shards this process has. Made by [`Entities::shards`].
 pub struct Shards<K, M>(Entities<K, M>);
 
-/// Why a shard was not opened.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The reason why a shard was not opened.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum OpenShardError {
-    /// This process has had it by a higher right.
+    /// This process has already opened the shard with a higher fencing token.
+    #[error("failed to open the shard with token {token}: it has had the newer token {seen}")]
     Stale {
-        /// What was shown.
+        /// The token of this attempt.
         token: Token,
-        /// The highest one so far.
+        /// The highest token so far.
         seen: Token,
     },
-    /// It is still being given up. Try again when [`Shards::close`] has returned.
+    /// The shard is still closing. Retry after [`Shards::close`] has returned.
+    #[error("failed to open the shard: it is still closing; retry when it is closed")]
     StillClosing,
-    /// The hosts do not run.
+    /// The hosts are not running.
+    #[error("failed to open the shard: the tree with the entities is not running")]
     Stopped,
 }
-
-impl fmt::Display for OpenShardError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Stale { token, seen } => write!(
-                f,
-                "the shard was taken over with token {token}, but token {seen} has been seen: somebody else has it by now"
-            ),
-            Self::StillClosing => f.write_str("the shard is still being given up"),
-            Self::Stopped => f.write_str("the tree with the entities is not running"),
-        }
-    }
-}
-
-impl std::error::Error for OpenShardError {}
 
 /// What became of a shard that was given up.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -36,7 +36,8 @@ pub async fn accept_key_type<K: Key>(store: &Store, kind: &str) -> Result<(), Ap
 }
 
 /// The reason why a persistent entity was not activated: its key does not fit the stored data.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
 pub struct KeyTypeError(String);
 
 impl KeyTypeError {
@@ -63,11 +64,3 @@ impl KeyTypeError {
         ))
     }
 }
-
-impl fmt::Display for KeyTypeError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for KeyTypeError {}
