@@ -7,6 +7,7 @@ use treewarden_cluster::{
     groups::{Address, ClusterGroups},
     remote::RemoteMessage,
 };
+use treewarden_runtime::wire::codec;
 use treewarden_supervisor::{Child, ChildHandle};
 
 /// Makes a child of a kind from its id and the encoded arguments; `None`: they are not the arguments of this kind.
@@ -65,7 +66,7 @@ impl Kinds {
         make: impl Fn(&str, A) -> Child + Send + Sync + 'static,
     ) -> Self {
         let make = move |id: &str, arguments: &[u8]| {
-            let arguments = postcard::from_bytes(arguments).ok()?;
+            let arguments = codec::from_bytes(arguments).ok()?;
             Some(make(id, arguments))
         };
         let kind_of_actor = Kind {
@@ -116,5 +117,5 @@ fn enter<M: RemoteMessage>(
 
 /// Arguments as they travel.
 pub(super) fn encode(arguments: &impl Serialize) -> Result<Vec<u8>, String> {
-    postcard::to_allocvec(arguments).map_err(|error| error.to_string())
+    codec::to_vec(arguments).map_err(|error| error.to_string())
 }

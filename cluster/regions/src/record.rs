@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_persistence::{Event, Journal, NewEvent, ReadError};
-use treewarden_runtime::Failure;
+use treewarden_runtime::{Failure, wire::codec};
 
 use crate::replicated::Replicated;
 
@@ -20,7 +20,7 @@ pub(crate) struct Record {
 
 impl Record {
     pub(crate) fn new<S: Replicated>(key: &S::Key, state: &S) -> Result<Self, Failure> {
-        let bytes = postcard::to_allocvec(&(key, state))?.into();
+        let bytes = codec::to_vec(&(key, state))?.into();
         Ok(Self {
             version: S::VERSION,
             bytes,
@@ -64,16 +64,17 @@ impl Record {
     }
 
     pub(crate) fn key<S: Replicated>(&self) -> Result<S::Key, Failure> {
-        Ok(postcard::take_from_bytes(&self.bytes)?.0)
+        Ok(codec::take_from_bytes(&self.bytes)?.0)
     }
 
     pub(crate) fn state<S: Replicated>(&self) -> Result<S, Failure> {
-        let (_, fields) = postcard::take_from_bytes::<S::Key>(&self.bytes)?;
+        let (_, fields) = codec::take_from_bytes::<S::Key>(&self.bytes)?;
         let (version, known) = (self.version, S::VERSION);
         match version.cmp(&known) {
             Ordering::Less => S::upgrade(version, fields),
-            Ordering::Equal => match postcard::take_from_bytes(fields) {
+            Ordering::Equal => match codec::take_from_bytes(fields) {
                 Ok((state, [])) => Ok(state),
+                Err(error @ codec::Error::TooDeep) => Err(error.into()),
                 _ => Err(Failure::msg(format!(
                     "a state of version {version} has other fields than this program's: raise Replicated::VERSION when they change"
                 ))),

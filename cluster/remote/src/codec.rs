@@ -4,6 +4,7 @@ use std::{cell::Cell, fmt, io};
 
 use bytes::Bytes;
 use serde::{Serialize, de::DeserializeOwned};
+use treewarden_runtime::wire::codec;
 
 use super::shared_bytes::{UNCOPIED_BYTES, leaving};
 
@@ -142,11 +143,12 @@ impl Payload {
     ///
     /// # Errors
     ///
-    /// [`CodecError`]: it does not fit, or its `Serialize` failed.
+    /// [`CodecError`]: the value does not fit, is nested deeper than
+    /// [`DEPTH_MAX`](crate::DEPTH_MAX), or its `Serialize` failed.
     #[inline]
     pub fn postcard(&mut self, value: &impl Serialize) -> Result<(), CodecError> {
-        postcard::serialize_with_flavor(value, Appending(self)).map_err(|error| match error {
-            postcard::Error::SerializeBufferFull => CodecError::TooLarge {
+        codec::to_flavor(value, Appending(self)).map_err(|error| match error {
+            codec::Error::Postcard(postcard::Error::SerializeBufferFull) => CodecError::TooLarge {
                 bytes_max: self.bytes_max,
             },
             error => CodecError::Failed(error.to_string()),
@@ -215,10 +217,11 @@ pub(crate) fn recycle(bytes: Vec<u8>) {
 ///
 /// # Errors
 ///
-/// [`CodecError::Failed`].
+/// [`CodecError::Failed`] if the bytes are not exactly one `T`, or if the value is nested deeper
+/// than [`DEPTH_MAX`](crate::DEPTH_MAX).
 #[inline]
 pub fn from_postcard<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
-    match postcard::take_from_bytes(bytes) {
+    match codec::take_from_bytes(bytes) {
         Ok((value, [])) => Ok(value),
         Ok((value, rest)) => {
             drop(value);

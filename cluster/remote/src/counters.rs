@@ -37,7 +37,7 @@ pub enum LinkCount {
     MessagesNacked,
     /// Messages that arrived for a name under which nothing is exposed, or of a type or version that it does not take.
     MessagesMisdirected,
-    /// Messages that arrived and could not be decoded.
+    /// Messages and replies that arrived and could not be decoded.
     MessagesUndecodable,
     /// Messages that arrived and that the mailbox did not take: it refuses, or is stopped or gone.
     MessagesRefused,
@@ -47,7 +47,7 @@ pub enum LinkCount {
     DuplicatesDropped,
     /// Answers that came after their ask had ended.
     RepliesLate,
-    /// Answers of actors here that could not be sent back: the link had ended, or they were too long or too many.
+    /// Answers of actors here that could not be sent back: the link had ended, or they were too long, too many or not encodable.
     RepliesUnsent,
 }
 

@@ -91,5 +91,12 @@ pub use monitor::RemoteMonitor;
 pub use reference::{RemoteAsk, RemoteRef, RemoteTell};
 pub use shared_bytes::SharedBytes;
 
+/// The deepest nesting of a message or a reply, in levels.
+///
+/// Each struct, tuple, sequence, map, `Some` and enum variant with data is one level. A deeper
+/// value is refused by its sender, and by a receiver that gets it anyway. A value is also refused
+/// if its levels need more than 1 MiB of stack, which only very large recursive types do.
+pub const DEPTH_MAX: usize = treewarden_runtime::wire::codec::DEPTH_MAX;
+
 /// Longest name under which an actor can be exposed, in bytes.
 pub const TARGET_BYTES_MAX: usize = 255;

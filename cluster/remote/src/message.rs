@@ -131,19 +131,21 @@ impl Sink {
         }
     }
 
-    pub(crate) fn answer(mut self, answer: Result<Vec<u8>, AskError>) {
-        if let Some(sink) = self.sink.take() {
-            sink(answer);
-        }
+    /// Passes the answer to the asker. Returns `false` if it could not be decoded.
+    pub(crate) fn answer(mut self, answer: Vec<u8>) -> bool {
+        let sink = self.sink.take();
+        sink.is_none_or(|sink| wire::deliver_answer(sink, answer))
     }
 
     /// There will be no answer: `error` for everybody, `note` for those who can hear it.
-    pub(crate) fn fail(self, error: AskError, note: Option<RemoteAskError>) {
+    pub(crate) fn fail(mut self, error: AskError, note: Option<RemoteAskError>) {
         if let (Some(place), Some(note)) = (&self.note, note) {
             // Only the first word counts.
             let _ = place.set(note);
         }
-        self.answer(Err(error));
+        if let Some(sink) = self.sink.take() {
+            sink(Err(error));
+        }
     }
 
     /// Somebody else answers: the message was handed back, or its asker has gone.

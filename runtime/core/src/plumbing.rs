@@ -9,7 +9,7 @@
 //! | [`injection`] | messages that go wrong on purpose |
 //! | [`Root`], [`RootAttachment`] | trees in the snapshots and the shutdown of a system |
 //! | [`routing`] | routers over other things than local actors |
-//! | `wire` | replies that travel to other nodes |
+//! | `wire` | replies that travel to other nodes; postcard with a limit on nesting |
 //! | [`spans`] | layers of a subscriber that give identities to spans, and those who make spans |
 //! | [`TaskScheduler`] | test kits that choose the order in which tasks run |
 

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, Weak};
 
 use treewarden_runtime::{
     AskError,
-    wire::{Import, ReplySource},
+    wire::{self, Import, ReplySource},
 };
 
 use super::{LinkEnvironment, receipts::Awaited};
@@ -106,7 +106,11 @@ impl Answering {
                 error: error_to_wire(verdict_over(error)),
             }),
         });
-        if !is_queued && is_answer {
+        let is_unsent = match is_answer {
+            true => !is_queued,
+            false => wire::is_answer_unencodable(),
+        };
+        if is_unsent {
             self.counters.add(LinkCount::RepliesUnsent, 1);
         }
     }

@@ -355,9 +355,9 @@ impl Peer {
                     // Nobody waits for an answer that takes long to decode but the one who asked.
                     Some((answer, ())) if answer.len() >= LONG_BYTES => {
                         if let Some(ask) = self.take_ask(number) {
-                            let node = self.id.clone();
+                            let (node, counters) = (self.id.clone(), self.counters.clone());
                             tokio::task::spawn_blocking(move || {
-                                settle(&node, ask, Ok(answer), None);
+                                settle(&node, &counters, ask, Ok(answer), None);
                             });
                         }
                     }
@@ -463,7 +463,7 @@ impl Peer {
         note: Option<RemoteAskError>,
     ) {
         if let Some(ask) = self.take_ask(number) {
-            settle(&self.id, ask, answer, note);
+            settle(&self.id, &self.counters, ask, answer, note);
         }
     }
 
@@ -509,16 +509,24 @@ impl HasQueue for Peer {
 /// Tells an asker. The `Deserialize` of an answer is foreign code, and its panic must not end the link of others.
 fn settle(
     node: &NodeId,
+    counters: &LinkCounters,
     ask: AskInFlight,
     answer: Result<Vec<u8>, AskError>,
     note: Option<RemoteAskError>,
 ) {
-    let settled = catch_unwind(AssertUnwindSafe(|| match answer {
-        Ok(payload) => ask.sink.answer(Ok(payload)),
-        Err(error) => ask.sink.fail(error, note),
+    let is_decoded = catch_unwind(AssertUnwindSafe(|| match answer {
+        Ok(payload) => ask.sink.answer(payload),
+        Err(error) => {
+            ask.sink.fail(error, note);
+            true
+        }
     }));
-    if settled.is_err() {
+    let is_decoded = is_decoded.unwrap_or_else(|_panic| {
         tracing::error!(%node, "decoding an answer panicked");
+        false
+    });
+    if !is_decoded {
+        counters.add(LinkCount::MessagesUndecodable, 1);
     }
 }
 

@@ -101,8 +101,8 @@ where
     }
 
     fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        let failed = |error: postcard::Error| CodecError::Failed(error.to_string());
-        let (head, rest) = postcard::take_from_bytes::<Head<K>>(bytes).map_err(failed)?;
+        let failed = |error: wire::codec::Error| CodecError::Failed(error.to_string());
+        let (head, rest) = wire::codec::take_from_bytes::<Head<K>>(bytes).map_err(failed)?;
         match head {
             Head::Letter { seen, key } => {
                 let message = wire::intercept(guard_reply, || M::decode(rest));

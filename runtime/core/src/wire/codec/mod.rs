@@ -1,0 +1,158 @@
+//! Postcard encoding and decoding of user types, with a limit on nesting.
+//!
+//! Serde recurses once for each level of a value and postcard sets no limit, so a deeply nested
+//! value overflows the stack, which aborts the process. Use these functions instead of postcard's
+//! for every type that a user defines. The bytes are the same.
+//!
+//! Each struct, tuple, sequence, map, `Some` and enum variant with data is one level. Encoding and
+//! decoding count alike, so a value is refused where it is written, before it is sent or stored.
+
+mod de;
+mod ser;
+#[cfg(test)]
+mod tests;
+
+use std::{cell::Cell, fmt};
+
+use postcard::ser_flavors::{AllocVec, Flavor};
+use serde::{Deserialize, Serialize};
+
+/// The deepest nesting that is encoded or decoded.
+pub const DEPTH_MAX: usize = 512;
+
+/// The most stack that the levels of one value may use: half of a tokio worker's stack. Only very
+/// large recursive types reach this before [`DEPTH_MAX`].
+const STACK_BYTES_MAX: usize = 1 << 20;
+
+/// The first levels are only counted, which the compiler does for a type that is not recursive.
+const UNCHECKED_LEVELS: usize = 8;
+
+/// Why a value was not encoded or decoded.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Error {
+    /// The value has more than [`DEPTH_MAX`] levels, or its levels need too much stack.
+    TooDeep,
+    /// Postcard, or the type's `Serialize` or `Deserialize`, failed.
+    Postcard(postcard::Error),
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::TooDeep => write!(
+                f,
+                "the value is nested too deeply: the limit is {DEPTH_MAX} levels and {} MiB of stack",
+                STACK_BYTES_MAX >> 20
+            ),
+            Self::Postcard(error) => error.fmt(f),
+        }
+    }
+}
+
+impl std::error::Error for Error {}
+
+/// Encodes `value` into a new buffer.
+pub fn to_vec<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>, Error> {
+    to_flavor(value, AllocVec::new())
+}
+
+/// Encodes `value` into `output`.
+#[inline]
+pub fn to_flavor<T: Serialize + ?Sized, F: Flavor>(
+    value: &T,
+    output: F,
+) -> Result<F::Output, Error> {
+    let guard = Guard::default();
+    postcard::serialize_with_flavor(&guard.root().limit(value), output)
+        .map_err(|error| guard.explain(error))
+}
+
+/// Decodes a value from the start of `bytes`, and ignores the rest.
+#[inline]
+pub fn from_bytes<'de, T: Deserialize<'de>>(bytes: &'de [u8]) -> Result<T, Error> {
+    take_from_bytes(bytes).map(|(value, _rest)| value)
+}
+
+/// Decodes a value from the start of `bytes`, and returns it with the rest.
+#[inline]
+pub fn take_from_bytes<'de, T: Deserialize<'de>>(
+    bytes: &'de [u8],
+) -> Result<(T, &'de [u8]), Error> {
+    let guard = Guard::default();
+    let mut deserializer = postcard::Deserializer::from_bytes(bytes);
+    match T::deserialize(guard.root().limit(&mut deserializer)) {
+        Ok(value) => Ok((value, deserializer.finalize().map_err(Error::Postcard)?)),
+        Err(error) => Err(guard.explain(error)),
+    }
+}
+
+/// The state that all levels of one value share.
+#[derive(Default)]
+struct Guard {
+    /// The stack address at the first checked level.
+    stack_start: Cell<usize>,
+    /// Postcard's errors carry no message, so the cause is recorded here.
+    is_exceeded: Cell<bool>,
+}
+
+impl Guard {
+    #[inline]
+    fn root(&self) -> Depth<'_> {
+        Depth {
+            guard: self,
+            level: 0,
+        }
+    }
+
+    #[inline(never)]
+    fn allows(&self, level: usize) -> bool {
+        let here = std::ptr::from_ref(&level).addr();
+        if level == UNCHECKED_LEVELS + 1 {
+            self.stack_start.set(here);
+        }
+        let fits = level <= DEPTH_MAX && self.stack_start.get().abs_diff(here) <= STACK_BYTES_MAX;
+        if !fits {
+            self.is_exceeded.set(true);
+        }
+        fits
+    }
+
+    #[cold]
+    fn explain(&self, error: postcard::Error) -> Error {
+        match self.is_exceeded.get() {
+            true => Error::TooDeep,
+            false => Error::Postcard(error),
+        }
+    }
+}
+
+/// The position of a value inside the outermost value.
+#[derive(Clone, Copy)]
+struct Depth<'g> {
+    guard: &'g Guard,
+    level: usize,
+}
+
+impl<'g> Depth<'g> {
+    /// Returns the next level, or an error made by `refuse` if that level exceeds the limit.
+    #[inline]
+    fn enter<E>(self, refuse: fn(Error) -> E) -> Result<Self, E> {
+        let level = self.level + 1;
+        if level > UNCHECKED_LEVELS && !self.guard.allows(level) {
+            return Err(refuse(Error::TooDeep));
+        }
+        Ok(Self { level, ..self })
+    }
+
+    #[inline]
+    fn limit<T>(self, inner: T) -> Limited<'g, T> {
+        Limited { inner, depth: self }
+    }
+}
+
+/// Wraps any of serde's traits, and passes the depth on to everything that `inner` hands out.
+struct Limited<'g, T> {
+    inner: T,
+    depth: Depth<'g>,
+}

@@ -1,0 +1,101 @@
+use std::{collections::BTreeMap, net::Ipv4Addr, thread};
+
+use serde::{Deserialize, Serialize};
+
+use super::*;
+
+/// Recurses through each of serde's containers.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+enum Value {
+    End,
+    Newtype(Box<Value>),
+    Tuple(u8, Box<Value>),
+    Struct { next: Box<Value> },
+    InOption(Option<Box<Value>>),
+    InSeq(Vec<Value>),
+    InTuple((u8, Box<Value>)),
+    InKey(BTreeMap<Value, u8>),
+    InValue(BTreeMap<u8, Value>),
+    InNewtype(Newtype),
+    InTupleStruct(Pair),
+    InStruct(Named),
+}
+
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+struct Newtype(Box<Value>);
+
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+struct Pair(u8, Box<Value>);
+
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+struct Named {
+    next: Box<Value>,
+}
+
+type Wrap = fn(Value) -> Value;
+
+/// Each way to nest a value, with the levels that it adds.
+const SHAPES: [(usize, Wrap); 11] = [
+    (1, |it| Value::Newtype(it.into())),
+    (1, |it| Value::Tuple(0, it.into())),
+    (1, |it| Value::Struct { next: it.into() }),
+    (2, |it| Value::InOption(Some(it.into()))),
+    (2, |it| Value::InSeq(vec![it])),
+    (2, |it| Value::InTuple((0, it.into()))),
+    (2, |it| Value::InKey([(it, 0)].into())),
+    (2, |it| Value::InValue([(0, it)].into())),
+    (2, |it| Value::InNewtype(Newtype(it.into()))),
+    (2, |it| Value::InTupleStruct(Pair(0, it.into()))),
+    (2, |it| Value::InStruct(Named { next: it.into() })),
+];
+
+/// Runs `test` with the stack size of a tokio worker.
+fn on_worker_stack(test: impl FnOnce() + Send + 'static) {
+    let worker = thread::Builder::new().stack_size(2 << 20).spawn(test);
+    worker.unwrap().join().unwrap();
+}
+
+#[test]
+fn encoding_and_decoding_refuse_the_same_level() {
+    on_worker_stack(|| {
+        for (shape, (levels, wrap)) in SHAPES.into_iter().enumerate() {
+            let deepest = (0..DEPTH_MAX / levels).fold(Value::End, |value, _| wrap(value));
+            let bytes = to_vec(&deepest).unwrap();
+            assert_eq!(bytes, postcard::to_allocvec(&deepest).unwrap());
+            let decoded = from_bytes::<Value>(&bytes).map(|value| value == deepest);
+            assert_eq!(decoded, Ok(true), "shape {shape}");
+
+            let too_deep = Value::Newtype(deepest.into());
+            assert_eq!(to_vec(&too_deep), Err(Error::TooDeep), "shape {shape}");
+            let bytes = postcard::to_allocvec(&too_deep).unwrap();
+            let refusal = from_bytes::<Value>(&bytes).err();
+            assert_eq!(refusal, Some(Error::TooDeep), "shape {shape}");
+        }
+    });
+}
+
+#[test]
+fn large_recursive_type_is_refused_before_the_stack_overflows() {
+    #[derive(Deserialize)]
+    struct Large {
+        _next: Option<Box<Large>>,
+        _data: [[u64; 32]; 8],
+    }
+    on_worker_stack(|| {
+        let refusal = from_bytes::<Large>(&[1; 100_000]).err();
+        assert_eq!(refusal, Some(Error::TooDeep));
+    });
+}
+
+#[test]
+fn flat_values_are_encoded_as_postcard_encodes_them() {
+    let numbers = (-1_i8, u128::MAX, i128::MIN, 0.5_f32, 'ß', true, ());
+    // An address has another form in human-readable formats.
+    let value = (numbers, "text", None::<u8>, Ipv4Addr::LOCALHOST);
+    let mut bytes = to_vec(&value).unwrap();
+    assert_eq!(bytes, postcard::to_allocvec(&value).unwrap());
+    bytes.push(7);
+    assert_eq!(take_from_bytes(&bytes), Ok((value, &[7][..])));
+    let cut_off = postcard::Error::DeserializeUnexpectedEnd;
+    assert_eq!(from_bytes::<u8>(&[]), Err(Error::Postcard(cut_off)));
+}

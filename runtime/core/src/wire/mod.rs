@@ -1,0 +1,249 @@
+//! Replies that cross the network (feature `wire`), so that one type of message serves local and remote asks.
+//!
+//! A [`Reply`] inside a message is serialized as a number. Which number, and what it stands for, is known to the two ends of the link: the
+//! asking side [exports](Export) the reply, which means that it will be answered with bytes; the answering side [imports](Import) the number
+//! as a reply that ships bytes back. Answers are encoded with postcard, through [`codec`].
+//!
+//! Serializing a reply anywhere else than in [`ship`], or deserializing one anywhere else than in [`receive`], is an
+//! error of the serializer.
+
+pub mod codec;
+
+use std::{
+    any::type_name,
+    cell::{Cell, RefCell},
+    sync::Arc,
+};
+
+use serde::{
+    Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned, de::Error as _,
+    ser::Error as _,
+};
+use treewarden_base::local::LocalExt;
+
+use crate::{ask::AskError, reply::Reply};
+
+/// Takes the encoded answer, or the reason why there is none, on the asking node.
+pub type ReplySink = Box<dyn FnOnce(Result<Vec<u8>, AskError>) + Send>;
+
+/// Takes the encoded answer, or the reason why there is none, on the answering node, to ship it back.
+pub type ReplySource = Box<dyn FnOnce(Result<Vec<u8>, AskError>) + Send>;
+
+/// A reply leaves this node; the sink is to be called once. The number goes over the wire. A function and not an object: each message that
+/// leaves is encoded under one, and few have a reply.
+pub type Export = fn(ReplySink) -> u64;
+
+/// Wraps the function that ships an imported reply's answer. See [`intercept`].
+pub type Interceptor = fn(ReplySource) -> ReplySource;
+
+/// The answering end of a link, as far as replies are concerned.
+pub trait Import: Send + Sync + 'static {
+    /// A reply with this number arrived; the returned function will be called once.
+    fn import(&self, number: u64) -> ReplySource;
+}
+
+thread_local! {
+    /// How replies leave that are serialized just now on this thread. Needs no destructor, because each message that is sent sets it.
+    static EXPORT: Cell<Option<Export>> = const { Cell::new(None) };
+    /// How replies go back that are deserialized just now on this thread.
+    static IMPORT: RefCell<Option<Arc<dyn Import>>> = const { RefCell::new(None) };
+    /// Applied to the replies that this thread is deserializing.
+    static INTERCEPTOR: Cell<Option<Interceptor>> = const { Cell::new(None) };
+    /// Whether a reply was deserialized since this was last set.
+    static HAS_IMPORTED: Cell<bool> = const { Cell::new(false) };
+    /// Set while a [`ReplySource`] is called for an answer that could not be encoded.
+    static IS_UNENCODABLE: Cell<bool> = const { Cell::new(false) };
+    /// Set when a [`ReplySink`] could not decode its answer.
+    static WAS_UNDECODABLE: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Encodes something whose replies leave through `export`. Should `encode` fail, the replies that had been exported by then belong to
+/// `export` all the same.
+#[inline]
+pub fn ship<R>(export: Export, encode: impl FnOnce() -> R) -> R {
+    struct Restore(Option<Export>);
+    impl Drop for Restore {
+        #[inline]
+        fn drop(&mut self) {
+            EXPORT.store(self.0);
+        }
+    }
+    let _restore = Restore(EXPORT.swap(Some(export)));
+    encode()
+}
+
+/// Decodes something, or several things, whose replies go back through `port`.
+pub fn receive<R>(port: Arc<dyn Import>, decode: impl FnOnce() -> R) -> R {
+    struct Restore(Option<Arc<dyn Import>>);
+    impl Drop for Restore {
+        fn drop(&mut self) {
+            IMPORT.replace(self.0.take());
+        }
+    }
+    let _restore = Restore(IMPORT.replace(Some(port)));
+    decode()
+}
+
+/// Runs `decode`, and passes each reply that it imports through `interceptor`.
+#[inline]
+pub fn intercept<R>(interceptor: Interceptor, decode: impl FnOnce() -> R) -> R {
+    struct Restore(Option<Interceptor>);
+    impl Drop for Restore {
+        #[inline]
+        fn drop(&mut self) {
+            INTERCEPTOR.store(self.0);
+        }
+    }
+    let _restore = Restore(INTERCEPTOR.swap(Some(interceptor)));
+    decode()
+}
+
+/// Decodes something, and says whether there was a reply in it.
+pub fn has_reply<R>(decode: impl FnOnce() -> R) -> (R, bool) {
+    HAS_IMPORTED.set(false);
+    let decoded = decode();
+    (decoded, HAS_IMPORTED.get())
+}
+
+/// Returns whether the running [`ReplySource`] got its error because the answer could not be
+/// encoded.
+pub fn is_answer_unencodable() -> bool {
+    IS_UNENCODABLE.get()
+}
+
+/// Calls `sink` with an encoded answer, and returns whether it could be decoded.
+pub fn deliver_answer(sink: ReplySink, answer: Vec<u8>) -> bool {
+    sink(Ok(answer));
+    !WAS_UNDECODABLE.replace(false)
+}
+
+/// Logs why the asker gets [`AskError::NoReply`] although the actor replied.
+#[cold]
+fn log_lost_answer(operation: &str, answer_type: &str, error: &codec::Error) {
+    tracing::warn!(answer_type, %error, "failed to {operation} the reply to a remote ask");
+}
+
+impl<T: DeserializeOwned + Send + 'static> Serialize for Reply<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let Some(export) = EXPORT.load() else {
+            return Err(S::Error::custom(
+                "a reply can only be serialized on its way to a remote actor",
+            ));
+        };
+        let answer = self.take();
+        let number = export(Box::new(move |bytes| {
+            match bytes.map(|bytes| codec::from_bytes(&bytes)) {
+                Ok(Ok(decoded)) => answer(Ok(decoded)),
+                Err(error) => answer(Err(error)),
+                Ok(Err(error)) => {
+                    log_lost_answer("decode", type_name::<T>(), &error);
+                    answer(Err(AskError::NoReply));
+                    WAS_UNDECODABLE.set(true);
+                }
+            }
+        }));
+        serializer.serialize_u64(number)
+    }
+}
+
+impl<'de, T: Serialize + Send + 'static> Deserialize<'de> for Reply<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let number = u64::deserialize(deserializer)?;
+        let Some(port) = IMPORT.with_borrow(Option::clone) else {
+            return Err(D::Error::custom(
+                "a reply can only be deserialized on its way from a remote actor",
+            ));
+        };
+        let mut source = port.import(number);
+        if let Some(interceptor) = INTERCEPTOR.load() {
+            source = interceptor(source);
+        }
+        HAS_IMPORTED.set(true);
+        Ok(Reply::from_fn(
+            move |answer: Result<T, AskError>| match answer.map(|answer| codec::to_vec(&answer)) {
+                Ok(Ok(bytes)) => source(Ok(bytes)),
+                Err(error) => source(Err(error)),
+                Ok(Err(error)) => {
+                    log_lost_answer("encode", type_name::<T>(), &error);
+                    IS_UNENCODABLE.set(true);
+                    source(Err(AskError::NoReply));
+                    IS_UNENCODABLE.set(false);
+                }
+            },
+        ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Mutex;
+
+    use treewarden_base::sync::MutexExt;
+
+    use super::*;
+    use crate::scope;
+
+    #[derive(Serialize, Deserialize)]
+    enum Msg {
+        Get(u32, Reply<String>),
+    }
+
+    thread_local! {
+        /// Both ends of a link in one thread: what was exported and not imported yet.
+        static SINKS: RefCell<Vec<Option<ReplySink>>> = const { RefCell::new(Vec::new()) };
+    }
+
+    fn export(sink: ReplySink) -> u64 {
+        SINKS.with_borrow_mut(|sinks| {
+            sinks.push(Some(sink));
+            sinks.len() as u64 - 1
+        })
+    }
+
+    struct FromSinks;
+
+    impl Import for FromSinks {
+        fn import(&self, number: u64) -> ReplySource {
+            SINKS.with_borrow_mut(|sinks| sinks[number as usize].take().unwrap())
+        }
+    }
+
+    fn through_the_wire(message: Msg) -> Msg {
+        let bytes = ship(export, || postcard::to_allocvec(&message)).unwrap();
+        receive(Arc::new(FromSinks), || {
+            postcard::from_bytes(&bytes).unwrap()
+        })
+    }
+
+    fn ask(then: impl FnOnce(Msg)) -> Result<String, AskError> {
+        let answer = Arc::new(Mutex::new(None));
+        let place = answer.clone();
+        let reply = Reply::from_fn(move |result| *place.locked() = Some(result));
+        then(through_the_wire(Msg::Get(7, reply)));
+        answer.locked().take().expect("an ask is always settled")
+    }
+
+    #[test]
+    fn an_answer_comes_back() {
+        let answer = ask(|Msg::Get(number, reply)| reply.send(number.to_string()));
+        assert_eq!(answer.as_deref(), Ok("7"));
+    }
+
+    #[test]
+    fn a_reply_that_is_dropped_on_the_other_side_comes_back_as_an_error() {
+        assert_eq!(ask(drop), Err(AskError::NoReply));
+        assert_eq!(
+            ask(|message| scope::discarding(AskError::Dead, || drop(message))),
+            Err(AskError::Dead)
+        );
+    }
+
+    #[test]
+    fn a_reply_is_not_serialized_elsewhere() {
+        let message = Msg::Get(1, Reply::from_fn(drop));
+        assert!(postcard::to_allocvec(&message).is_err());
+        let import = || postcard::from_bytes::<Msg>(&[0, 1, 0]);
+        assert!(import().is_err());
+        assert!(ship(export, import).is_err(), "the other direction");
+    }
+}
