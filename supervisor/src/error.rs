@@ -22,7 +22,8 @@ pub enum StartError {
         /// What is wrong.
         error: SpecError,
     },
-    /// A child cannot be made as it is specified: for example, its mailbox or placement does not exist.
+    /// A child cannot be made as it is specified: for example, its dispatcher does not exist,
+    /// or the tokio runtime has no timers.
     Impossible {
         /// The path of the child.
         path: Arc<str>,

@@ -162,8 +162,8 @@ impl Supervisor {
     ///
     /// # Errors
     ///
-    /// If a specification is refused or a child fails to start. The children that had started have been stopped again,
-    /// in reverse order; nothing is left running.
+    /// If a specification is refused, the tokio runtime has no timers, or a child fails to start. The
+    /// children that had started have been stopped again, in reverse order; nothing is left running.
     ///
     /// # Panics
     ///
@@ -177,7 +177,7 @@ impl Supervisor {
     ///
     /// # Errors
     ///
-    /// If a specification is refused; nothing was started.
+    /// If a specification is refused or the tokio runtime has no timers; nothing was started.
     ///
     /// # Panics
     ///

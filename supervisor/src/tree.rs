@@ -2,10 +2,14 @@
 
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
+use tokio::runtime::Handle;
 use tokio::sync::broadcast;
+use tokio::time::sleep;
+use treewarden_base::drivers::MissingDriver;
 use treewarden_runtime::{
-    ActorRef, ExitReason, Inspect, LookupError, Reader, System, TreeSnapshot,
+    ActorRef, ExitReason, Failure, Inspect, LookupError, Reader, System, TreeSnapshot,
 };
 
 use crate::cell::SupervisorCell;
@@ -21,6 +25,12 @@ use crate::tree_log::TreeLog;
 
 pub(crate) fn launch(supervisor: Supervisor, system: &System) -> Result<Tree, StartError> {
     let path = format!("/{}", supervisor.id).into();
+    // Outside a runtime this panics, as documented, and is not mistaken for missing timers.
+    drop(Handle::current());
+    if let Err(missing) = MissingDriver::Timers.detect(|| sleep(Duration::ZERO)) {
+        let failure = Failure::permanent(missing.to_string());
+        return Err(StartError::Impossible { path, failure });
+    }
     let cell = build(&supervisor, path, system)?;
     let tree = Tree { cell };
     #[cfg(feature = "signal")]

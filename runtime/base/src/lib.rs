@@ -7,6 +7,7 @@
 //! | [`lease`] | who may do a piece of work, and the token by which a resource can tell |
 //! | [`random`] | numbers that follow from a seed |
 //! | [`backoff`] | how delays grow |
+//! | [`drivers`] | detection of a tokio runtime without timers or I/O |
 //! | [`duration`] | durations in files of settings |
 //! | [`sync`] | locks that outlive a panic |
 //! | [`local`] | thread-local cells on the paths of messages |
@@ -26,6 +27,8 @@ pub mod clock;
 #[cfg(feature = "config")]
 #[doc(hidden)]
 pub mod config;
+#[doc(hidden)]
+pub mod drivers;
 #[doc(hidden)]
 pub mod duration;
 pub mod lease;

@@ -5,9 +5,11 @@ use std::process::Stdio;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use tokio::net::UnixStream;
 use tokio::process::{Child, Command};
 use tokio::sync::watch;
 use tokio::time::Instant;
+use treewarden_base::drivers::MissingDriver;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{ExitReason, Panic};
 
@@ -67,6 +69,8 @@ pub(super) async fn run(begin: Begin, reporter: &mut IncarnationReporter) -> Exi
 }
 
 fn spawn(mut command: Command, begin: &Begin) -> std::io::Result<Child> {
+    // Without I/O tokio would panic after it has started the process, and leave it running.
+    drop(MissingDriver::Io.detect(UnixStream::pair)??);
     let output = match begin.process.ready_when {
         Some(_) => Output::Events,
         None => begin.process.output,
