@@ -242,3 +242,15 @@ async fn an_action_that_panics_was_not_done_and_the_plan_goes_on() {
     assert_eq!(report.phases[0].took, Duration::ZERO);
     assert!(!report.is_clean() && report.tree.is_clean());
 }
+
+#[test]
+fn a_tree_is_refused_on_a_runtime_without_timers() {
+    let log = Log::default();
+    let tree = Supervisor::one_for_one("app").child(puppet("a", &log));
+    let runtime = tokio::runtime::Builder::new_current_thread().build();
+    let started = runtime.expect("a runtime").block_on(tree.start(&system()));
+    let error = started.unwrap_err().to_string();
+    assert!(error.contains("runtime has no timers"), "{error}");
+    assert!(error.contains("enable_time"), "{error}");
+    assert_eq!(log.take(), "", "no child was started");
+}

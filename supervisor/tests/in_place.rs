@@ -1,17 +1,16 @@
 //! What is decided in the task of the actor that ended, without the supervisor's.
 
-mod common;
-
 use std::borrow::Cow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-use common::{Log, Order, actor, puppet, system};
 use tokio::runtime::Builder;
 use treewarden_runtime::host::Life;
 use treewarden_runtime::{Actor, Context, Dispatcher, ExitReason, Failure, Init, System};
 use treewarden_supervisor::{Child, ChildContext, ChildKind, Supervisor};
+
+use crate::common::{Log, Order, actor, puppet, system};
 
 #[test]
 fn an_actor_of_another_dispatcher_is_restarted_while_the_runtime_of_its_supervisor_stands_still() {

@@ -1,13 +1,12 @@
-//! The log of a tree. In a program of its own: whether anybody listens to a line is decided for all threads of a process together.
-
-mod common;
+//! The log of a tree.
 
 use std::fmt;
 
-use common::{a_life, live, settle, system};
 use tracing::Level;
 use treewarden_supervisor::{Child, Supervisor};
 use treewarden_testkit::LogCapture;
+
+use crate::common::{a_life, live, settle, system};
 
 /// Level and message of each line.
 fn messages(log: &LogCapture) -> Vec<String> {

@@ -4,7 +4,7 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
-use crate::script::{Outcome, Seen, Simulation, parse};
+use treewarden_test_script::{Outcome, Seen, Simulation, parse};
 
 const STRATEGIES: [&str; 4] = ["one_for_one", "one_for_all", "rest_for_one", "dynamic"];
 const RESTARTS: [&str; 3] = ["permanent", "transient", "temporary"];

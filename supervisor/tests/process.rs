@@ -1,21 +1,19 @@
 //! OS processes as children. Real processes: each is a small shell script.
-#![cfg(unix)]
-
-mod common;
-mod processes;
 
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use common::system;
-use processes::{SAFETY_NET, lives, program, shell, until_dead};
 use tokio::process::Command;
 use treewarden_runtime::ExitReason;
 use treewarden_supervisor::{
     Child, Output, Process, ProcessFailed, Report, Restart, Shutdown, Supervisor, Tree,
 };
+use treewarden_test_support::{DEADLINE, temp_dir};
+
+use crate::common::system;
+use crate::processes::{is_service, lives, service, shell, until_dead};
 
 async fn start(child: Child) -> Tree {
     Supervisor::one_for_one("app")
@@ -33,10 +31,10 @@ async fn end_of(script: &'static str) -> ExitReason {
     let tree = supervisor.start(&system()).await.expect("it starts");
     let mut events = tree.events();
     tree.start_child(child).await.expect("the process starts");
-    let ended = common::next(&mut events, |report| {
+    let ended = crate::common::next(&mut events, |report| {
         matches!(report, Report::Exited { .. })
     });
-    let event = tokio::time::timeout(SAFETY_NET, ended)
+    let event = tokio::time::timeout(DEADLINE, ended)
         .await
         .expect("it ends");
     match event.report {
@@ -172,10 +170,10 @@ async fn a_crash_is_restarted_when_the_group_of_the_old_process_is_gone() {
     tree.start_child(Child::process("p", process))
         .await
         .expect("it starts");
-    let restarted = common::next(&mut events, |report| {
+    let restarted = crate::common::next(&mut events, |report| {
         matches!(report, Report::Started { generation: 2, .. })
     });
-    tokio::time::timeout(SAFETY_NET, restarted)
+    tokio::time::timeout(DEADLINE, restarted)
         .await
         .expect("it is restarted");
     let both = ids.lock().expect("no reader panics").clone();
@@ -197,19 +195,20 @@ fn none_is_left_when_the_runtime_is_dropped() {
     drop(tree);
 }
 
-/// Not a test: what the next one starts, and kills.
-#[test]
-#[ignore = "it is started by another test"]
+/// The service that the next test starts, and kills.
 fn a_parent_that_waits_to_be_killed() {
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     let (_tree, ids) = runtime.block_on(family(Shutdown::Infinity, "trap"));
     println!("\nids {} {}", ids[0], ids[1]);
-    std::thread::sleep(SAFETY_NET * 2);
+    std::thread::sleep(DEADLINE * 2);
 }
 
 #[test]
 fn none_is_left_when_this_process_is_killed() {
-    let mut parent = program(&[], "a_parent_that_waits_to_be_killed")
+    if is_service() {
+        return a_parent_that_waits_to_be_killed();
+    }
+    let mut parent = service()
         .stdout(Stdio::piped())
         .stderr(Stdio::null())
         .spawn()
@@ -231,4 +230,16 @@ fn none_is_left_when_this_process_is_killed() {
     parent.kill().expect("it can be killed");
     parent.wait().expect("it ends");
     ids.into_iter().for_each(until_dead);
+}
+
+#[test]
+fn a_process_is_not_started_on_a_runtime_without_io() {
+    let folder = temp_dir();
+    let process = crate::processes::shell_in(&folder, "touch started; echo ready; exec sleep 1000");
+    let tree = Supervisor::one_for_one("app").child(Child::process("p", process));
+    let mut runtime = tokio::runtime::Builder::new_current_thread();
+    let runtime = runtime.enable_time().build().expect("a runtime");
+    let error = runtime.block_on(tree.start(&system())).unwrap_err();
+    assert!(error.to_string().contains("runtime has no I/O"), "{error}");
+    assert!(!folder.path().join("started").exists());
 }

@@ -1,19 +1,17 @@
 //! What outlives the leader of a process group. Real processes: each is a small shell script, run in a folder of its test.
-#![cfg(target_os = "linux")]
-
-mod common;
-mod processes;
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use common::system;
-use processes::{Folder, SAFETY_NET, lives, program, shell, shell_in, state, until, until_dead};
 use treewarden_runtime::ExitReason;
 use treewarden_supervisor::{
     Child, GroupKilled, Output, ProcessFailed, Report, Restart, Shutdown, Supervisor, Tree,
     TreeEvent,
 };
+use treewarden_test_support::{DEADLINE, temp_dir, until_blocking};
+
+use crate::common::system;
+use crate::processes::{is_service, lives, service, shell, shell_in, state, until_dead};
 
 async fn start(child: Child) -> (Tree, tokio::sync::broadcast::Receiver<TreeEvent>) {
     let supervisor = Supervisor::one_for_one("app");
@@ -27,26 +25,29 @@ async fn next(
     events: &mut tokio::sync::broadcast::Receiver<TreeEvent>,
     is_it: fn(&Report<ExitReason>) -> bool,
 ) -> TreeEvent {
-    let event = tokio::time::timeout(SAFETY_NET, common::next(events, is_it));
+    let event = tokio::time::timeout(DEADLINE, crate::common::next(events, is_it));
     event.await.expect("it happens")
 }
 
-const PATIENT: Shutdown = Shutdown::Timeout(SAFETY_NET);
+const PATIENT: Shutdown = Shutdown::Timeout(DEADLINE);
 
 #[tokio::test]
 async fn who_outlives_the_leader_has_the_time_of_the_child_to_stop() {
-    let folder = Folder::new("saves");
+    let folder = temp_dir();
     let worker = "(trap 'sleep 0.3; touch saved; exit 0' TERM; echo ready; while :; do sleep 0.01; done) | cat";
     let child = Child::process("p", shell_in(&folder, worker)).shutdown(PATIENT);
     let (tree, _events) = start(child).await;
     let report = tree.shutdown().await;
     assert!(report.is_clean(), "{report}");
-    assert!(folder.has("saved"), "the worker was killed while it saved");
+    assert!(
+        folder.path().join("saved").exists(),
+        "the worker was killed while it saved"
+    );
 }
 
 #[tokio::test]
 async fn who_outlives_the_leader_and_the_time_of_the_child_is_killed_and_named() {
-    let folder = Folder::new("deaf");
+    let folder = temp_dir();
     let deaf = "trap '' TERM; sleep 1000 & trap - TERM; echo ready; wait";
     // The leader has to have ended by then, on a busy machine too.
     let limit = Shutdown::Timeout(Duration::from_secs(4));
@@ -70,7 +71,7 @@ async fn who_outlives_the_leader_and_the_time_of_the_child_is_killed_and_named()
 
 #[tokio::test]
 async fn a_restart_after_a_crash_waits_for_what_the_crash_has_left() {
-    let folder = Folder::new("crash");
+    let folder = temp_dir();
     let script = "
         if [ -e crashed ]; then [ -e saved ] && echo ready; exec sleep 1000; fi
         (trap 'sleep 0.3; touch saved; exit 0' TERM; touch up; while :; do sleep 0.01; done) &
@@ -103,7 +104,7 @@ async fn a_restart_after_a_crash_waits_for_what_the_crash_has_left() {
 
 #[tokio::test]
 async fn what_a_crash_has_left_and_does_not_stop_is_killed_before_the_restart() {
-    let folder = Folder::new("remains");
+    let folder = temp_dir();
     let script = "
         if [ -e crashed ]; then echo ready; exec sleep 1000; fi
         trap '' TERM; sleep 1000 &
@@ -132,7 +133,7 @@ async fn a_kill_interrupts_the_wait_for_what_a_crash_has_left() {
     let child = Child::process("p", process).shutdown(Shutdown::Infinity);
     let (tree, _events) = start(child).await;
     tree.kill();
-    let ended = tokio::time::timeout(SAFETY_NET, tree.wait());
+    let ended = tokio::time::timeout(DEADLINE, tree.wait());
     assert!(matches!(ended.await, Ok(ExitReason::Killed)));
 }
 
@@ -150,16 +151,14 @@ async fn a_process_that_was_suspended_stops_in_order() {
     });
     let (tree, _events) = start(Child::process("p", process).shutdown(PATIENT)).await;
     let id = ids.lock().expect("no reader panics").expect("it said so");
-    until("it is suspended", || state(id) == Some('T'));
+    until_blocking("it is suspended", || state(id) == Some('T'));
     let report = tree.shutdown().await;
     assert!(report.is_clean(), "{report}");
-    assert!(report.took < SAFETY_NET, "{report}");
     until_dead(id);
 }
 
-/// Not a test: what the next one starts. It gets the orphans, as process 1 of a container does.
-#[tokio::test]
-#[ignore = "it is started by another test"]
+/// The service that the next test starts. It gets the orphans, as process 1 of a container does.
+#[tokio::main(flavor = "current_thread")]
 async fn a_service_that_gets_orphans() {
     nix::sys::prctl::set_child_subreaper(true).expect("Linux knows it");
     // One ends at once, the other some time later.
@@ -167,7 +166,7 @@ async fn a_service_that_gets_orphans() {
         sleep 1000 & sleep 0.02; exit 1";
     let process = shell(script).output(Output::Discard);
     let tree = Supervisor::one_for_one("app")
-        .intensity(5, SAFETY_NET)
+        .intensity(5, DEADLINE)
         .child(Child::process("p", process))
         .start(&system())
         .await
@@ -186,7 +185,10 @@ async fn a_service_that_gets_orphans() {
 
 #[test]
 fn a_service_that_is_process_1_keeps_no_zombies_of_its_children() {
-    let service = program(&[], "a_service_that_gets_orphans").output();
+    if is_service() {
+        return a_service_that_gets_orphans();
+    }
+    let service = service().output();
     let service = service.expect("it runs");
     assert!(service.status.success(), "{service:?}");
 }

@@ -1,18 +1,16 @@
 //! Whoever starts a service may hand strange things on to it: ignored and blocked signals, a standard input. Its children are not to notice.
-#![cfg(target_os = "linux")]
-
-mod common;
-mod processes;
 
 use std::io::Write;
 use std::process::Stdio;
 use std::sync::{Arc, Mutex};
 
-use common::system;
-use processes::{SAFETY_NET, command, program, shell};
 use tokio::process::Command;
 use treewarden_runtime::ExitReason;
 use treewarden_supervisor::{Child, Process, Report, Restart, Shutdown, Supervisor};
+use treewarden_test_support::DEADLINE;
+
+use crate::common::system;
+use crate::processes::{command, is_service, service, service_with_signals, shell};
 
 /// The first line that a process writes.
 async fn first_line(command: impl FnMut() -> Command + Send + 'static) -> String {
@@ -33,9 +31,8 @@ async fn first_line(command: impl FnMut() -> Command + Send + 'static) -> String
     line.expect("it wrote a line")
 }
 
-/// Not a test: what the next one starts with signals ignored and blocked.
-#[tokio::test]
-#[ignore = "it is started by another test"]
+/// The service that the next test starts with signals ignored and blocked.
+#[tokio::main(flavor = "current_thread")]
 async fn a_service_with_signals_ignored_and_blocked() {
     let status = std::fs::read_to_string("/proc/thread-self/status").expect("it is there");
     assert!(!status.contains("SigBlk:\t0000000000000000"), "{status}");
@@ -47,11 +44,11 @@ async fn a_service_with_signals_ignored_and_blocked() {
         "server",
         shell("echo up; exec sleep 1000").ready_when(|_| true),
     );
-    let server = server.shutdown(Shutdown::Timeout(SAFETY_NET));
+    let server = server.shutdown(Shutdown::Timeout(DEADLINE));
     tree.start_child(server).await.expect("it starts");
     tree.start_child(job).await.expect("it starts");
     let exited = |report: &Report<ExitReason>| matches!(report, Report::Exited { .. });
-    let exit = common::next(&mut events, exited).await;
+    let exit = crate::common::next(&mut events, exited).await;
     assert!(
         matches!(
             &exit.report,
@@ -70,26 +67,21 @@ async fn a_service_with_signals_ignored_and_blocked() {
 
 #[test]
 fn ignored_and_blocked_signals_change_neither_the_end_of_a_job_nor_the_stop_of_a_server() {
-    let strange = [
-        "env",
-        "--ignore-signal=CHLD,TERM",
-        "--block-signal=CHLD,TERM,HUP",
-    ];
-    let is_there = std::process::Command::new(strange[0])
-        .args(&strange[1..])
-        .arg("true")
-        .output();
-    if !is_there.is_ok_and(|output| output.status.success()) {
-        return println!("skipped: this needs `env` of GNU coreutils 8.31 or later");
+    if is_service() {
+        return a_service_with_signals_ignored_and_blocked();
     }
-    let service = program(&strange, "a_service_with_signals_ignored_and_blocked").output();
+    let Some(mut service) =
+        service_with_signals(&["--ignore-signal=CHLD,TERM", "--block-signal=CHLD,TERM,HUP"])
+    else {
+        return;
+    };
+    let service = service.output();
     let service = service.expect("it runs");
     assert!(service.status.success(), "{service:?}");
 }
 
-/// Not a test: what the next one starts with something to read.
-#[tokio::test]
-#[ignore = "it is started by another test"]
+/// The service that the next test starts with something to read.
+#[tokio::main(flavor = "current_thread")]
 async fn a_service_with_something_to_read() {
     const READS: &str = "if read -r line; then echo \"read $line\"; else echo nothing; fi";
     assert_eq!(first_line(|| command(READS)).await, "nothing");
@@ -109,7 +101,10 @@ async fn a_service_with_something_to_read() {
 
 #[test]
 fn a_process_reads_nothing_unless_its_command_says_from_where() {
-    let mut service = program(&[], "a_service_with_something_to_read");
+    if is_service() {
+        return a_service_with_something_to_read();
+    }
+    let mut service = service();
     let service = service
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())

@@ -6,12 +6,12 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::script::Outcome;
 use treewarden_base::random::Random;
 use treewarden_supervisor::machine::{
     AutoShutdown, Backoff, CallId, ChildKey, ChildSpec, Command, Event, Extras, Flags, Intensity,
     Machine, Report, Request, Restart, Shutdown, Strategy, Target, Timer,
 };
+use treewarden_test_script::Outcome;
 
 use treewarden_supervisor::{Need, Recycle};
 

@@ -1,5 +1,4 @@
 //! Actors of the ractor crate under a tree: the real crate, not a stand-in.
-#![allow(missing_docs)]
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -9,13 +8,8 @@ use tokio::sync::mpsc;
 use treewarden_runtime::{ExitReason, System};
 use treewarden_supervisor::{Child, Restart, Shutdown, Supervisor, Tree};
 
-pub(crate) enum Msg {
-    Note(u32),
-    Panic,
-    Fail,
-    Stop,
-    Hang,
-}
+/// A `String` is a message with and without ractor's `cluster` feature, so these tests run with both.
+type Msg = String;
 
 type Lines = mpsc::UnboundedSender<String>;
 
@@ -45,15 +39,15 @@ impl Actor for Puppet {
         msg: Msg,
         lines: &mut Lines,
     ) -> Result<(), ActorProcessingErr> {
-        match msg {
-            Msg::Note(n) => lines.send(format!("note {n}"))?,
-            Msg::Panic => panic!("ouch"),
-            Msg::Fail => return Err("no luck".into()),
-            Msg::Stop => myself.stop(None),
-            Msg::Hang => {
+        match msg.as_str() {
+            "panic" => panic!("ouch"),
+            "fail" => return Err("no luck".into()),
+            "stop" => myself.stop(None),
+            "hang" => {
                 lines.send("hanging".to_owned())?;
                 std::future::pending::<()>().await;
             }
+            _ => lines.send(msg)?,
         }
         Ok(())
     }
@@ -103,9 +97,9 @@ impl World {
         world
     }
 
-    fn tell(&self, msg: Msg) {
+    fn tell(&self, msg: &str) {
         let actor = self.newest.lock().unwrap().clone().unwrap();
-        actor.cast(msg).unwrap();
+        actor.cast(msg.to_owned()).unwrap();
     }
 
     async fn next(&mut self) -> String {
@@ -123,11 +117,11 @@ impl World {
 
 #[tokio::test]
 async fn a_crash_is_a_failure_with_its_text_and_is_restarted() {
-    for (msg, text) in [(Msg::Panic, "ouch"), (Msg::Fail, "no luck")] {
+    for (msg, text) in [("panic", "ouch"), ("fail", "no luck")] {
         let mut world = World::with(|child| child).await;
         world.tell(msg);
         assert_eq!(world.next().await, "started");
-        world.tell(Msg::Note(1));
+        world.tell("note 1");
         assert_eq!(world.next().await, "note 1");
         let exit = world.last_exit().unwrap();
         assert_eq!(exit.kind(), "failed");
@@ -139,7 +133,7 @@ async fn a_crash_is_a_failure_with_its_text_and_is_restarted() {
 #[tokio::test]
 async fn a_normal_end_is_normal() {
     let mut world = World::with(|child| child.restart(Restart::Permanent)).await;
-    world.tell(Msg::Stop);
+    world.tell("stop");
     assert_eq!(world.next().await, "stopped");
     assert_eq!(world.next().await, "started");
     assert_eq!(world.last_exit().unwrap().kind(), "normal");
@@ -150,7 +144,7 @@ async fn a_normal_end_is_normal() {
 async fn a_shutdown_lets_it_clean_up_and_drains_by_choice() {
     for drain in [false, true] {
         let mut world = World::with(|child| child.drain(drain)).await;
-        world.tell(Msg::Note(1));
+        world.tell("note 1");
         assert!(world.tree.shutdown().await.is_clean());
         let mut rest = Vec::new();
         while let Ok(line) = world.lines.try_recv() {
@@ -167,7 +161,7 @@ async fn a_shutdown_lets_it_clean_up_and_drains_by_choice() {
 async fn one_that_does_not_stop_is_killed_at_its_deadline() {
     let deadline = Shutdown::Timeout(Duration::from_millis(50));
     let mut world = World::with(|child| child.shutdown(deadline)).await;
-    world.tell(Msg::Hang);
+    world.tell("hang");
     assert_eq!(world.next().await, "hanging");
     let report = world.tree.shutdown().await;
     assert!(!report.is_clean(), "{report}");

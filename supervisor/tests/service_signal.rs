@@ -1,16 +1,14 @@
 //! A signal that ends a service, sent to all its processes at once, as service managers do by default.
-#![cfg(target_os = "linux")]
-
-mod common;
-mod processes;
 
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
 
-use common::system;
-use processes::{Folder, SAFETY_NET, program, shell_in};
 use treewarden_runtime::{ExitReason, Failure};
 use treewarden_supervisor::{Child, Report, Shutdown, Supervisor, terminated};
+use treewarden_test_support::{DEADLINE, temp_dir};
+
+use crate::common::system;
+use crate::processes::{is_service, service, service_with_signals, shell_in};
 
 /// The children of a process, with their command lines.
 fn children_of(id: u32) -> Vec<(u32, String)> {
@@ -41,12 +39,11 @@ async fn signal_after(listening: impl FnOnce()) {
     signal.await.expect("it is handled");
 }
 
-/// Not a test: the service that the next one starts and ends.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "it is started by another test"]
+/// The service that the next test starts and ends.
+#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
 async fn a_service_that_drains_before_it_stops() {
-    let patient = Shutdown::Timeout(SAFETY_NET);
-    let folder = Folder::new("drains");
+    let patient = Shutdown::Timeout(DEADLINE);
+    let folder = temp_dir();
     let server = |script| shell_in(&folder, script);
     // Goes on at the signal, as a database does that still has clients, and crashes later.
     let busy = "
@@ -89,7 +86,7 @@ async fn a_service_that_drains_before_it_stops() {
     // Drains: until all have ended, and the one that crashed is up again.
     let (mut ended, mut up_again) = (Vec::new(), false);
     while ended.len() < 6 || !up_again {
-        let event = tokio::time::timeout(SAFETY_NET, events.recv()).await;
+        let event = tokio::time::timeout(DEADLINE, events.recv()).await;
         let event = event.expect("something happens").expect("the tree lives");
         match &event.report {
             Report::Exited { id, reason, .. } => ended.push((id.to_string(), reason.clone())),
@@ -109,7 +106,10 @@ async fn a_service_that_drains_before_it_stops() {
 
 #[test]
 fn what_ends_by_the_signal_that_ends_the_service_is_not_restarted_and_what_crashes_is() {
-    let mut service = program(&[], "a_service_that_drains_before_it_stops");
+    if is_service() {
+        return a_service_that_drains_before_it_stops();
+    }
+    let mut service = service();
     let service = service.stdin(Stdio::piped()).stdout(Stdio::piped());
     let mut service = service.spawn().expect("it starts");
     let mut lines = BufReader::new(service.stdout.take().expect("it is piped")).lines();
@@ -134,27 +134,24 @@ fn what_ends_by_the_signal_that_ends_the_service_is_not_restarted_and_what_crash
     assert!(status.success(), "{}", rest.join("\n"));
 }
 
-/// Not a test: the service that the next one starts and ends.
-#[tokio::test]
-#[ignore = "it is started by another test"]
+/// The service that the next test starts and ends.
+#[tokio::main(flavor = "current_thread")]
 async fn a_service_that_waits_for_its_signal() {
     let signal = signal_after(|| println!("\nup"));
-    tokio::time::timeout(SAFETY_NET, signal)
+    tokio::time::timeout(DEADLINE, signal)
         .await
         .expect("it comes");
 }
 
 #[test]
 fn a_signal_that_was_blocked_or_ignored_when_the_service_started_ends_it() {
-    let strange = ["env", "--ignore-signal=TERM", "--block-signal=TERM"];
-    let is_there = std::process::Command::new(strange[0])
-        .args(&strange[1..])
-        .arg("true")
-        .output();
-    if !is_there.is_ok_and(|output| output.status.success()) {
-        return println!("skipped: this needs `env` of GNU coreutils 8.31 or later");
+    if is_service() {
+        return a_service_that_waits_for_its_signal();
     }
-    let mut service = program(&strange, "a_service_that_waits_for_its_signal");
+    let Some(mut service) = service_with_signals(&["--ignore-signal=TERM", "--block-signal=TERM"])
+    else {
+        return;
+    };
     let mut service = service.stdout(Stdio::piped()).spawn().expect("it starts");
     let mut lines = BufReader::new(service.stdout.take().expect("it is piped")).lines();
     assert!(

@@ -1,14 +1,16 @@
-//! The signals that end a program, in a process of its own: this one.
-#![cfg(unix)]
+//! The signals that end a program.
 
 use std::future::Future;
 use std::process::Command;
-use std::time::Duration;
 
 use treewarden_supervisor::{Signal, terminated};
+use treewarden_test_support::{in_own_process, soon};
 
 #[tokio::test]
 async fn a_signal_resolves_what_waits_for_it_and_ends_nothing_by_itself() {
+    if !in_own_process() {
+        return;
+    }
     for (name, expected) in [("TERM", Signal::Terminate), ("INT", Signal::Interrupt)] {
         let mut waiting = Box::pin(terminated());
         // From its first poll on it is listened to.
@@ -21,7 +23,6 @@ async fn a_signal_resolves_what_waits_for_it_and_ends_nothing_by_itself() {
             .args(["-s", name, &std::process::id().to_string()])
             .status();
         assert!(sent.expect("there is a kill").success());
-        let came = tokio::time::timeout(Duration::from_secs(30), waiting).await;
-        assert_eq!(came.expect("it comes").expect("it is handled"), expected);
+        assert_eq!(soon(waiting).await.expect("it is handled"), expected);
     }
 }

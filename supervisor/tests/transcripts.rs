@@ -7,7 +7,7 @@
 use std::fs;
 use std::path::Path;
 
-use crate::script::{Simulation, parse};
+use treewarden_test_script::{Simulation, parse};
 
 /// The file as it ought to be: its titles, comments and steps, with the commands that really follow.
 fn replay(file: &str) -> String {

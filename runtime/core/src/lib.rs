@@ -24,32 +24,6 @@
 //! | `http` | a tower layer that takes deadline, criticality and trace of a request along; includes `tower` |
 //! | `axum`, `tonic` | errors of actors as answers of axum, and as a status of tonic; include `http` |
 //! | `metrics` | reports what [`Observed`] measures, and the state of [`protection`]s, to a recorder of the `metrics` crate |
-//!
-//! # Source files
-//!
-//! | where | what |
-//! |---|---|
-//! | `actor`, `context` | what you implement, and what a handler can use |
-//! | `reference`, `tell`, `ask`, `reply`, `recipient` | sending messages |
-//! | `router` | one address for many workers |
-//! | `work` | a queue from which idle workers pull |
-//! | `mailbox` | the queue |
-//! | `cell` | the state shared by references, and the run loop |
-//! | `system`, `registry`, `groups`, `topic`, `snapshot`, `dead_letter` | what actors share |
-//! | `event`, `metric`, `action`, `setup` | what happens, figures of parts, what can be done to them, and how they are set up, for those who look |
-//! | `health` | health checks that components register |
-//! | `exit`, `failure`, `panics`, `monitor` | how actors end, and who is notified |
-//! | `stash` | messages set aside for later |
-//! | `observed` | tracing spans and metrics (feature) for handlers |
-//! | [`protection`] | breakers, limiters and other guards of calls, seen from outside |
-//! | `stream`, `service` | streams into actors, actors as sinks, asks as tower services |
-//! | `http` | asks behind HTTP and gRPC |
-//! | `timer` | delayed and periodic messages to oneself |
-//! | `watchdog` | detection of slow handlers |
-//! | `shared` | actors whose reads run side by side |
-//! | `tasks` | work beside the handlers, whose result comes back as a message |
-//! | `plumbing` | what the other crates of Treewarden are built from: `host`, `wire`, `task_scheduler`, parts of `router` |
-//! | `coop` | cooperative scheduling of tasks that tell |
 
 mod action;
 mod actor;

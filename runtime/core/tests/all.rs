@@ -1,12 +1,17 @@
-//! Tests that share one program, because a program for each takes several times as long to build.
+//! The integration tests of this crate. They share one binary, because each binary is slow to link.
 #![allow(missing_docs)]
 
 mod ask;
 mod common;
+mod deadlock;
 mod exits;
 mod groups;
 mod hosting;
+#[cfg(feature = "metrics")]
+mod metrics;
+mod observed;
 mod overload;
+mod panic_locations;
 mod protection;
 mod router;
 mod shared;
@@ -16,4 +21,6 @@ mod system;
 mod tasks;
 mod tell;
 mod timers;
+#[cfg(feature = "tower")]
+mod tower;
 mod work;

@@ -1,4 +1,4 @@
-//! Actors that wait for room in each other's mailboxes. In a program of its own, because it reads the log.
+//! Actors that wait for room in each other's mailboxes.
 
 use std::{
     collections::VecDeque,

@@ -1,5 +1,4 @@
-//! What an observed actor shows in spans. In a program of its own, because whether anybody listens is decided for a whole
-//! process.
+//! What an observed actor shows in spans.
 
 use std::{
     fmt,
@@ -122,7 +121,7 @@ async fn each_handler_runs_in_a_span_of_its_own_and_those_of_one_request_have_it
     assert_eq!(answer, Ok(2));
     let of = |id: u32, path: &str, trace_parent: &str| {
         format!(
-            "span {id}, root true: actor=\"observed::Desk\" path=\"{path}\" label=\"ask\" incarnation=1{trace_parent} message=\"ask\""
+            "span {id}, root true: actor=\"all::observed::Desk\" path=\"{path}\" label=\"ask\" incarnation=1{trace_parent} message=\"ask\""
         )
     };
     let trace_parent = " trace_parent=\"00-0af7-b7ad-01\"";

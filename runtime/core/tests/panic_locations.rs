@@ -1,18 +1,20 @@
 //! The panic hook belongs to the whole process, so it is tested in a process of its own.
-#![allow(missing_docs)]
 
-mod common;
+use std::{env, thread};
 
-use std::{env, process::Command, thread};
-
-use common::{Msg, Puppet, soon, system};
 use treewarden_runtime::ExitReason;
+use treewarden_test_support::{in_own_process, this_test};
+
+use crate::common::{Msg, Puppet, soon, system};
 
 /// Says to this program that it is the child that crashes.
 const CRASH: &str = "TREEWARDEN_TEST_CRASH";
 
 #[tokio::test(start_paused = true)]
 async fn the_place_of_a_panic_is_known_if_it_was_asked_for() {
+    if !in_own_process() {
+        return;
+    }
     treewarden_runtime::record_panic_locations();
     let actor = system().spawn(Puppet::default());
     actor.try_tell(Msg::PanicWith("here")).unwrap();
@@ -23,12 +25,13 @@ async fn the_place_of_a_panic_is_known_if_it_was_asked_for() {
     assert!(panic.location().unwrap().contains("common/mod.rs:"));
 }
 
-#[test]
-fn a_crash_is_reported_once_with_the_frames_of_the_actor_and_other_panics_as_ever() {
+#[tokio::test]
+async fn a_crash_is_reported_once_with_the_frames_of_the_actor_and_other_panics_as_ever() {
+    if let Ok(what) = env::var(CRASH) {
+        return crash_in(&what).await;
+    }
     let crash = |what: &str, backtrace: &str| {
-        let program = env::current_exe().expect("this program");
-        let output = Command::new(program)
-            .args(["--exact", "crashes_if_it_is_told_to", "--nocapture"])
+        let output = this_test()
             .envs([(CRASH, what), ("RUST_BACKTRACE", backtrace)])
             .output();
         String::from_utf8(output.expect("it runs").stderr).expect("it writes text")
@@ -54,11 +57,7 @@ fn a_crash_is_reported_once_with_the_frames_of_the_actor_and_other_panics_as_eve
     );
 }
 
-#[tokio::test]
-async fn crashes_if_it_is_told_to() {
-    let Ok(what) = env::var(CRASH) else {
-        return;
-    };
+async fn crash_in(what: &str) {
     treewarden_runtime::record_panic_locations();
     if what == "thread" {
         let ended = thread::spawn(|| panic!("boom")).join();

@@ -1,5 +1,4 @@
 //! An ask as a tower service.
-#![allow(missing_docs)]
 
 use std::future::poll_fn;
 use std::task::Poll;

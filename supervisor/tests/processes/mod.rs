@@ -1,22 +1,22 @@
 //! What tests with real processes share. Each process is a small shell script.
-#![allow(dead_code)]
+#![cfg_attr(not(target_os = "linux"), allow(dead_code))]
 
 use std::process::Stdio;
-use std::time::{Duration, Instant};
 
 use tokio::process::Command;
 use treewarden_supervisor::Process;
+use treewarden_test_support::{TempDir, skip, this_test, until_blocking};
 
-/// Nothing here takes long; whoever waits longer waits for ever.
-pub(crate) const SAFETY_NET: Duration = Duration::from_secs(30);
+/// Set in a process that [`service`] started.
+const IS_SERVICE: &str = "TREEWARDEN_TEST_SERVICE";
 
 pub(crate) fn shell(script: &'static str) -> Process {
     Process::new(move || command(script))
 }
 
 /// Runs in `folder`, and is ready when it says so.
-pub(crate) fn shell_in(folder: &Folder, script: &'static str) -> Process {
-    let folder = folder.path();
+pub(crate) fn shell_in(folder: &TempDir, script: &'static str) -> Process {
+    let folder = folder.path().to_owned();
     let process = Process::new(move || {
         let mut command = command(script);
         command.current_dir(&folder);
@@ -42,56 +42,35 @@ pub(crate) fn state(id: u32) -> Option<char> {
     stat.rsplit(") ").next()?.chars().next()
 }
 
-pub(crate) fn until(what: &str, mut is_so: impl FnMut() -> bool) {
-    let since = Instant::now();
-    while !is_so() {
-        assert!(since.elapsed() < SAFETY_NET, "{what}: not yet");
-        std::thread::sleep(Duration::from_millis(5));
-    }
-}
-
 pub(crate) fn until_dead(id: u32) {
-    until("a process ends", || !lives(id));
+    until_blocking("a process ends", || !lives(id));
 }
 
-/// A test of this binary that another one starts, as a program of its own. `starter` starts it, if it needs special surroundings.
-pub(crate) fn program(starter: &[&str], test: &str) -> std::process::Command {
-    let myself = std::env::current_exe().expect("it runs");
-    let mut words = starter
-        .iter()
-        .map(Into::into)
-        .chain([myself.into_os_string()]);
-    let mut command = std::process::Command::new(words.next().expect("itself at least"));
-    command
-        .args(words)
-        .args(["--exact", test, "--ignored", "--nocapture"])
-        .stdin(Stdio::null());
+/// Returns whether this process was started by [`service`], so that the test plays the service.
+pub(crate) fn is_service() -> bool {
+    std::env::var_os(IS_SERVICE).is_some()
+}
+
+/// Returns a command that runs the current test again, as the service.
+pub(crate) fn service() -> std::process::Command {
+    let mut command = this_test();
+    command.env(IS_SERVICE, "1").stdin(Stdio::null());
     command
 }
 
-/// A folder of its own for each test, removed at the end.
-pub(crate) struct Folder(std::path::PathBuf);
-
-impl Folder {
-    pub(crate) fn new(name: &str) -> Self {
-        let name = format!("treewarden-{name}-{}", std::process::id());
-        let folder = std::env::temp_dir().join(name);
-        let _ = std::fs::remove_dir_all(&folder);
-        std::fs::create_dir(&folder).expect("a folder for temporary files");
-        Folder(folder)
+/// Like [`service`], with signals ignored or blocked by these options of `env`.
+pub(crate) fn service_with_signals(options: &[&str]) -> Option<std::process::Command> {
+    let env = || {
+        let mut env = std::process::Command::new("env");
+        env.args(options).env(IS_SERVICE, "1").stdin(Stdio::null());
+        env
+    };
+    let probe = env().arg("true").output();
+    if !probe.is_ok_and(|output| output.status.success()) {
+        skip("`env` of GNU coreutils 8.31 or later");
+        return None;
     }
-
-    pub(crate) fn path(&self) -> std::path::PathBuf {
-        self.0.clone()
-    }
-
-    pub(crate) fn has(&self, file: &str) -> bool {
-        self.0.join(file).exists()
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
-    }
+    let (mut command, test) = (env(), this_test());
+    command.arg(test.get_program()).args(test.get_args());
+    Some(command)
 }

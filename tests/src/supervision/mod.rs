@@ -25,9 +25,9 @@
 pub mod generate;
 pub mod machine;
 pub mod otp;
-#[path = "../../../supervisor/tests/script/mod.rs"]
-pub mod script;
 pub mod stage;
+
+pub use treewarden_test_script as script;
 
 /// The last line of a trace that ends here because its world cannot go on; what follows is not compared.
 pub const CUT: &str = "(cut)";

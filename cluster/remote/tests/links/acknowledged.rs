@@ -13,7 +13,7 @@ use tokio::sync::Semaphore;
 use treewarden_remote::{DeliveryError, LinkCount, RemoteAskError};
 use treewarden_runtime::{Actor, Context, Failure, Reply};
 
-use crate::support::*;
+use super::support::*;
 
 #[tokio::test]
 async fn a_delivery_ends_when_the_handler_has_returned_ok() {

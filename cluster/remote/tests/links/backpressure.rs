@@ -10,7 +10,7 @@ use tokio::{sync::Semaphore, task::JoinSet};
 use treewarden_remote::{LinkConfig, RemoteAskError, RemoteTellError, Window};
 use treewarden_runtime::{AskError, Mailbox, SpawnOptions};
 
-use crate::support::*;
+use super::support::*;
 
 /// A node whose mailboxes hold 4 messages, and whose windows are the smallest.
 async fn slow_pair() -> (Node, Node, Arc<Semaphore>) {

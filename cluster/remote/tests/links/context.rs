@@ -4,7 +4,7 @@ use tokio::time::Instant;
 use treewarden_remote::RemoteRef;
 use treewarden_runtime::{Actor, Context, Criticality, Failure, MessageContext, Reply};
 
-use crate::support::*;
+use super::support::*;
 
 /// Answers an echo with what travelled with it.
 struct Describes;

@@ -9,7 +9,7 @@ use treewarden_runtime::{
     host::{HostSpec, Life, Observer},
 };
 
-use crate::support::*;
+use super::support::*;
 
 #[tokio::test]
 async fn a_message_is_told_and_an_ask_is_answered() {

@@ -7,7 +7,7 @@ use treewarden_remote::{
 };
 use treewarden_runtime::AskError;
 
-use crate::support::*;
+use super::support::*;
 
 /// Lets `caller` ask a node of the default kind, and expects a refusal that both sides count.
 async fn check(caller: Spec, why: Refusal, refused_by_the_dialer: bool) {

@@ -17,7 +17,7 @@ use treewarden_remote::{
 };
 use treewarden_runtime::AskError;
 
-use crate::{
+use super::{
     handshake::{Stranger, hello},
     support::*,
     tls::credentials_of,

@@ -2,7 +2,7 @@
 
 use treewarden_remote::{Lane, LinkConfig, LinkCount, RemoteTellError};
 
-use crate::support::*;
+use super::support::*;
 
 const MIB: usize = 1024 * 1024;
 
@@ -11,7 +11,7 @@ async fn long_messages_and_answers_arrive_whole_and_in_their_place() {
     let (_a, _b, r) = pair().await;
     soon(r.tell(Msg::Note(1))).await.unwrap();
     let sending = [
-        r.tell(Msg::Blob(vec![0; 5 * MIB])),
+        r.tell(Msg::Text("x".repeat(5 * MIB))),
         r.tell(Msg::Note(2)),
         r.tell(Msg::Blob(vec![0; 140_000])),
         r.tell(Msg::Note(3)),
@@ -79,7 +79,7 @@ async fn a_long_message_whose_link_is_cut_is_counted_and_the_next_arrives() {
     assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![]));
     wire.freeze();
     // More than the buffers of the operating system hold, so that it cannot have gone.
-    soon(r.tell(Msg::Blob(vec![0; 64 * MIB]))).await.unwrap();
+    soon(r.tell(Msg::Text("x".repeat(64 * MIB)))).await.unwrap();
     wire.cut();
     until(|| a.count(LinkCount::MessagesUnsent) == 1).await;
     wire.mend();
@@ -99,7 +99,7 @@ async fn a_long_message_whose_link_is_cut_is_counted_and_the_next_arrives() {
 async fn a_long_message_to_an_unknown_name_leaves_the_link_alive() {
     let (a, b, r) = pair().await;
     let nobody = a.remote(&b, "nobody");
-    soon(nobody.tell(Msg::Blob(vec![0; 30 * MIB])))
+    soon(nobody.tell(Msg::Text("x".repeat(30 * MIB))))
         .await
         .unwrap();
     until(|| a.count(LinkCount::MessagesNacked) == 1).await;

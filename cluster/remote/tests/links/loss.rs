@@ -3,7 +3,7 @@ use std::time::Duration;
 use treewarden_remote::{LinkConfig, LinkCount, Location, RemoteAskError, RemoteTellError};
 use treewarden_runtime::AskError;
 
-use crate::support::*;
+use super::support::*;
 
 #[tokio::test]
 async fn asks_in_flight_end_when_the_link_is_cut() {
@@ -64,7 +64,7 @@ async fn a_link_that_falls_silent_is_given_up_by_both_sides() {
         config: LinkConfig {
             ping_interval: Duration::from_millis(50),
             // Longer than a busy machine stands still: that is silence, too.
-            silence_max: Duration::from_secs(4),
+            silence_max: Duration::from_secs(3),
             ..Spec::default().config
         },
         ..Spec::default()
@@ -76,7 +76,7 @@ async fn a_link_that_falls_silent_is_given_up_by_both_sides() {
     let r = a.remote(&b, "r");
     assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![]));
     // Idle for longer than the silence that is allowed: pings keep it.
-    tokio::time::sleep(Duration::from_millis(4500)).await;
+    tokio::time::sleep(Duration::from_millis(3300)).await;
     assert_eq!(a.count(LinkCount::LinksLost), 0);
     wire.freeze();
     assert_eq!(

@@ -3,7 +3,7 @@ use std::time::Duration;
 use treewarden_remote::{Lane, Location, RemoteMonitor, UnknownTarget};
 use treewarden_runtime::{ExitReason, MonitorEvent};
 
-use crate::support::*;
+use super::support::*;
 
 /// The next event in short: what, and why.
 async fn next(monitor: &mut RemoteMonitor) -> (&'static str, String) {

@@ -5,7 +5,7 @@ use treewarden_cli::certs::Authority;
 use treewarden_remote::{RemoteMessage, RemoteRef, SharedBytes};
 use treewarden_runtime::{Actor, Context, Failure, Reply};
 
-use crate::{support::*, tls::credentials_of};
+use super::{support::*, tls::credentials_of};
 
 #[derive(Serialize, Deserialize)]
 enum Parcel {

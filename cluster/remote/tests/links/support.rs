@@ -18,24 +18,12 @@ use treewarden_remote::{
     transport::{Credentials, Tcp, Tls},
 };
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply, System};
-
-/// Nothing here takes long; whoever waits longer waits for ever.
-const SAFETY_NET: Duration = Duration::from_secs(20);
-
-pub(crate) async fn soon<F: IntoFuture>(what: F) -> F::Output {
-    tokio::time::timeout(SAFETY_NET, what.into_future())
-        .await
-        .expect("it takes much longer than it may")
-}
+pub(crate) use treewarden_test_support::soon;
 
 /// Waits for something that only counters show.
-pub(crate) async fn until(mut is_so: impl FnMut() -> bool) {
-    soon(async {
-        while !is_so() {
-            tokio::time::sleep(Duration::from_millis(1)).await;
-        }
-    })
-    .await;
+#[track_caller]
+pub(crate) fn until(is_so: impl FnMut() -> bool) -> impl Future<Output = ()> {
+    treewarden_test_support::until("a condition", is_so)
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -50,6 +38,8 @@ pub(crate) enum Msg {
     Big(u32, Reply<Vec<u8>>),
     Blob(Vec<u8>),
     Stop,
+    /// Like `Blob`, but quick to encode in a debug build, because serde does not visit each byte.
+    Text(String),
 }
 
 impl RemoteMessage for Msg {
@@ -83,6 +73,7 @@ impl Actor for Recorder {
             Msg::Hold(reply) => self.held.push(reply),
             Msg::Big(bytes, reply) => reply.send(vec![7; bytes as usize]),
             Msg::Blob(bytes) => self.notes.push(bytes.len() as u64),
+            Msg::Text(text) => self.notes.push(text.len() as u64),
             Msg::Stop => cx.stop(),
         }
         Ok(())

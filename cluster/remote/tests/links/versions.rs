@@ -6,7 +6,7 @@ use treewarden_remote::{
 };
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply};
 
-use crate::support::*;
+use super::support::*;
 
 /// As it was.
 #[derive(Serialize, Deserialize)]

@@ -1,17 +1,14 @@
 //! An actor that does what it is told, and an observer that can be awaited.
 #![allow(dead_code, missing_docs, unreachable_pub)]
 
-use std::{
-    future::Future,
-    sync::{Arc, Mutex},
-    time::Duration,
-};
+use std::sync::{Arc, Mutex};
 
 use tokio::sync::{Notify, mpsc};
 use treewarden_runtime::{
     Actor, Context, ExitReason, Failure, MonitorEvent, Reply, System,
     host::{Life, Observer},
 };
+pub use treewarden_test_support::soon;
 
 /// What the puppet saw, in order.
 #[derive(Clone, Default)]
@@ -176,13 +173,6 @@ pub fn describe(event: &MonitorEvent) -> String {
         MonitorEvent::Gone { reason, missed } => format!("gone {} missed:{missed}", reason.kind()),
         _ => "unknown".to_owned(),
     }
-}
-
-/// Fails instead of hanging. The time is paused time in most tests, so it costs nothing.
-pub async fn soon<F: Future>(what: F) -> F::Output {
-    tokio::time::timeout(Duration::from_secs(60), what)
-        .await
-        .expect("it happens soon")
 }
 
 pub fn system() -> System {

@@ -9,7 +9,6 @@
 //! listed at [`Step`] and [`ChildOption`]), [`Simulation`] runs them in virtual time against children that obey at
 //! once unless the script says otherwise, and writes down every command of the machine. There is no shell, no task and no real
 //! time here.
-#![allow(dead_code, unreachable_pub, unused_imports)]
 
 mod parse;
 mod simulation;

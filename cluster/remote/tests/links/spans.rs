@@ -1,17 +1,10 @@
-//! One request, seen on two nodes. In a program of its own, because whether anybody listens to spans is decided for a whole
-//! process.
-
-#![allow(dead_code, reason = "not all of the support is needed here")]
-
-#[path = "links/support.rs"]
-mod support;
+//! One request, seen on two nodes.
 
 use std::{
     fmt,
     sync::{Arc, Mutex},
 };
 
-use support::{Msg, pair, soon};
 use tracing::{
     Event, Metadata, Subscriber,
     field::{Field, Visit},
@@ -19,6 +12,8 @@ use tracing::{
 };
 use treewarden_remote::RemoteRef;
 use treewarden_runtime::{Actor, Context, Failure, MessageContext, Observed, Reply};
+
+use super::support::{Msg, pair, soon};
 
 /// Notes the fields that tie spans together.
 #[derive(Clone, Default)]

@@ -1,0 +1,3 @@
+//! The integration tests of this crate. They share one binary, because each binary is slow to link.
+
+mod links;

@@ -1,1 +1,0 @@
-//! Nothing: there are tests alone.
