@@ -4,9 +4,9 @@ use std::ffi::{OsStr, OsString};
 use std::fmt::{self, Write};
 use std::path::{Path, PathBuf};
 
-use treewarden_base::postgres::Address;
 use treewarden_persistence::backup::{Backup, BackupError, Moment, Restored, StoreFiles};
 use treewarden_persistence::storage::Postgres;
+use treewarden_postgres::Address;
 
 use super::{StoreError, must_be_empty, must_exist};
 
@@ -51,12 +51,12 @@ impl StoreLocation {
                 named(schema.as_ref())
             )));
         }
-        let wrong = |what| StoreError::Usage(format!("the address of the store: {what}"));
+        let wrong = |what: String| StoreError::Usage(format!("the address of the store: {what}"));
         let mut url = place
             .into_string()
             .map_err(|_| wrong("what is not ASCII in it has to be written as %C3%A4".into()))?;
-        let address = Address::parse(&url).map_err(wrong)?;
-        if let Some(password) = password.filter(|_| address.config.get_password().is_none()) {
+        let address = Address::parse(&url).map_err(|error| StoreError::Usage(error.to_string()))?;
+        if let Some(password) = password.filter(|_| address.password().is_none()) {
             let has_options = url[url.find('@').unwrap_or_default()..].contains('?');
             url += if has_options {
                 "&password="
@@ -68,7 +68,7 @@ impl StoreLocation {
                 let _ = write!(url, "%{byte:02X}");
             }
         }
-        let shown = format!("{}, schema {schema}", address.place).into();
+        let shown = format!("{}, schema {schema}", address.place()).into();
         Ok(Self::Postgres { url, schema, shown })
     }
 
@@ -196,7 +196,7 @@ mod tests {
             };
             assert_eq!(found, url);
             let parsed = Address::parse(&found).expect(url);
-            let password = parsed.config.get_password().expect("it has one");
+            let password = parsed.password().expect("it has one");
             assert!([&b"p@ss?"[..], b"other"].contains(&password));
         }
     }

@@ -14,7 +14,6 @@
 //! | [`clock`] | the time of day, and clocks that count through the suspension of a machine (feature `clock`; `skewed-clocks` for tests) |
 //! | [`text`] | text files as people save them |
 //! | `tls` | TLS for connections to servers that somebody else runs (feature `tls`) |
-//! | `postgres` | PostgreSQL as all crates reach it (feature `postgres`) |
 //!
 //! [`lease`] is for users, who find it as `treewarden::lease`. The rest is plumbing and may change with any version.
 
@@ -34,9 +33,6 @@ pub mod duration;
 pub mod lease;
 #[doc(hidden)]
 pub mod local;
-#[cfg(feature = "postgres")]
-#[doc(hidden)]
-pub mod postgres;
 #[doc(hidden)]
 pub mod random;
 #[doc(hidden)]

@@ -1,173 +1,150 @@
 //! A PostgreSQL server on loopback. It stops and removes its directory when the test process exits.
 
-use std::io::{BufRead, BufReader, Write};
+use std::fs;
+use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 use std::path::{Path, PathBuf};
-use std::process::{Child, ChildStdout, Command, Stdio};
-use std::sync::{Mutex, OnceLock};
+use std::process::Command;
+use std::sync::OnceLock;
 
-use crate::process::unprivileged;
-use crate::{free_port, skip};
+use crate::process::{Process, installed, quoted};
+use crate::{free_port, skip, until_blocking};
 
-/// The password of the role `app`.
+/// The password of the superuser `app`.
 pub const PASSWORD: &str = "s3cret";
-
-/// Runs as the user of the server, which must not be root. Obeys lines until there are no more, and clears up then.
-const KEEPER: &str = r#"
-set -e
-cd /
-bin=$1
-port=$2
-directory=$(mktemp -d /tmp/treewarden-postgres.XXXXXX)
-ctl() { "$bin/pg_ctl" -s -w -D "$directory/data" -l "$directory/log" "$@" >/dev/null 2>&1; }
-trap 'ctl stop -m immediate || true; rm -rf "$directory"' EXIT
-trap '' PIPE
-echo "$3" >"$directory/password"
-"$bin/initdb" -D "$directory/data" -U app --pwfile="$directory/password" --auth-local=trust --auth-host=scram-sha-256 \
-    --encoding=UTF8 --no-locale --no-sync >/dev/null
-cat >>"$directory/data/postgresql.conf" <<END
-port = $port
-listen_addresses = '127.0.0.1'
-unix_socket_directories = '$directory'
-max_connections = 60
-END
-ctl start
-echo "$directory"
-while read -r command; do
-    # shellcheck disable=SC2086
-    ctl $command && echo done || echo failed
-done
-"#;
 
 /// A running server.
 pub struct Server {
-    bin: PathBuf,
-    directory: PathBuf,
     /// The TCP port on 127.0.0.1.
     pub port: u16,
-    keeper: Mutex<Keeper>,
-}
-
-struct Keeper {
-    process: Child,
-    answers: BufReader<ChildStdout>,
+    bin: PathBuf,
+    process: Process,
 }
 
 impl Server {
     /// Returns the server that most tests share. Calls [`skip`] if PostgreSQL is not installed.
     pub fn shared() -> Option<&'static Self> {
-        static SHARED: OnceLock<Option<Server>> = OnceLock::new();
-        match programs() {
-            Some(_) => SHARED.get_or_init(Self::start).as_ref(),
-            None => {
-                skip("PostgreSQL");
-                None
-            }
-        }
+        static SHARED: OnceLock<Server> = OnceLock::new();
+        let bin = programs_or_skip()?;
+        Some(SHARED.get_or_init(|| Self::start_from(bin)))
     }
 
     /// Starts a server that the test may stop. Calls [`skip`] if PostgreSQL is not installed.
     pub fn start() -> Option<Self> {
-        let Some(bin) = programs() else {
-            skip("PostgreSQL");
-            return None;
-        };
-        let port = free_port();
-        let mut process = unprivileged(KEEPER)
-            .arg(&bin)
-            .args([&port.to_string(), PASSWORD])
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .spawn()
-            .expect("a shell");
-        let mut answers = BufReader::new(process.stdout.take().expect("it is piped"));
-        let mut directory = String::new();
-        answers.read_line(&mut directory).expect("an answer");
-        assert!(!directory.is_empty(), "the server does not start");
-        Some(Self {
-            bin,
-            directory: directory.trim_end().into(),
-            port,
-            keeper: Mutex::new(Keeper { process, answers }),
-        })
+        programs_or_skip().map(Self::start_from)
     }
 
-    /// The address of a database, over the socket in the directory of the server, without a password.
+    fn start_from(bin: PathBuf) -> Self {
+        let (programs, port) = (quoted(&bin), free_port());
+        let prepare = format!(
+            "{programs}/initdb -D $folder/data -U app -A trust -E UTF8 --no-locale --no-sync \
+                 --wal-segsize=1 >/dev/null
+             printf '%s\\n' 'local all all trust' 'host all trusted 127.0.0.1/32 trust' \
+                 'host all all 127.0.0.1/32 scram-sha-256' >$folder/data/pg_hba.conf"
+        );
+        let server = format!(
+            "{programs}/postgres -D $folder/data -h 127.0.0.1 -p {port} -k $folder -N 60 -B 16MB"
+        );
+        // After SIGKILL, the server's children would keep its shared memory and block a restart.
+        let process = Process::start(&prepare, &server, "QUIT");
+        let server = Self { port, bin, process };
+        server.wait_until_ready();
+        server.sql(&format!(
+            "SET password_encryption = 'scram-sha-256'; ALTER ROLE app PASSWORD '{PASSWORD}';
+             CREATE ROLE trusted SUPERUSER LOGIN"
+        ));
+        server
+    }
+
+    /// Returns a URL that uses the server's Unix socket and needs no password.
     pub fn url(&self) -> String {
-        format!(
-            "postgres://app@/postgres?host={}&port={}",
-            self.directory.display(),
-            self.port
-        )
+        let (directory, port) = (self.directory().display(), self.port);
+        format!("postgres://app@/postgres?host={directory}&port={port}")
     }
 
-    /// The same over a port of this machine, which may be another one than the server's own.
+    /// Returns a URL with a password for a loopback port, which can be that of a proxy.
     pub fn url_at(&self, port: u16) -> String {
         format!("postgres://app:{PASSWORD}@127.0.0.1:{port}/postgres?sslmode=disable")
     }
 
-    /// Starts, stops or restarts the server, as `pg_ctl` is told.
-    pub fn control(&self, command: &str) {
-        let mut keeper = self.keeper.lock().expect("no panic");
-        let commands = keeper.process.stdin.as_mut().expect("it is piped");
-        writeln!(commands, "{command}").expect("the keeper listens");
-        let mut answer = String::new();
-        keeper.answers.read_line(&mut answer).expect("an answer");
-        assert_eq!(answer, "done\n", "pg_ctl {command}");
+    /// Like [`url_at`](Self::url_at), but for a superuser without a password. It suits tests that
+    /// connect often, because SCRAM is slow in a debug build.
+    pub fn trusted_url_at(&self, port: u16) -> String {
+        format!("postgres://trusted@127.0.0.1:{port}/postgres?sslmode=disable")
     }
 
-    /// A program of PostgreSQL, connected to this server.
+    /// Stops the server without a checkpoint, so that it must recover at its next start.
+    pub fn crash(&self) {
+        self.process.set_running(false);
+    }
+
+    /// Shuts the server down cleanly.
+    pub fn stop(&self) {
+        self.process.stop_with("INT");
+    }
+
+    /// Starts the stopped server, and waits until it accepts connections.
+    pub fn resume(&self) {
+        self.process.set_running(true);
+        self.wait_until_ready();
+    }
+
+    fn wait_until_ready(&self) {
+        // The last line of this file is the status, which `pg_ctl` also polls.
+        let file = self.directory().join("data/postmaster.pid");
+        until_blocking("PostgreSQL accepts connections", || {
+            fs::read_to_string(&file).is_ok_and(|text| text.trim_end().ends_with("\nready"))
+        });
+    }
+
+    /// Writes a file into the data directory, with access for the server's user only.
+    pub fn write(&self, name: &str, contents: &str) {
+        let file = self.directory().join("data").join(name);
+        let owner = fs::metadata(self.directory()).expect("it exists").uid();
+        fs::write(&file, contents).expect(name);
+        fs::set_permissions(&file, fs::Permissions::from_mode(0o600)).expect(name);
+        chown(&file, Some(owner), None).expect(name);
+    }
+
+    /// Returns a command for a client program, such as `pg_dump`, that connects to this server.
     pub fn program(&self, name: &str) -> Command {
         let mut command = Command::new(self.bin.join(name));
         command.args(["-d", &self.url()]);
         command
     }
 
-    /// Runs statements as the owner of the server, and returns what they print.
+    /// Runs statements as the superuser, and returns their output.
     pub fn sql(&self, statements: &str) -> String {
         let mut psql = self.program("psql");
-        let psql = psql.args([
-            "-X",
-            "-q",
-            "-A",
-            "-t",
-            "-v",
-            "ON_ERROR_STOP=1",
-            "-c",
-            statements,
-        ]);
-        let output = psql.output().expect("psql runs");
-        let said = String::from_utf8_lossy(&output.stderr);
-        assert!(output.status.success(), "{statements}: {said}");
-        String::from_utf8_lossy(&output.stdout)
-            .trim_end()
-            .to_owned()
+        psql.args(["-XqAt", "-v", "ON_ERROR_STOP=1", "-c", statements]);
+        let output = psql.output().expect("failed to start psql");
+        let errors = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.success(), "{statements}: {errors}");
+        let rows = String::from_utf8_lossy(&output.stdout);
+        rows.trim_end().to_owned()
     }
 
     /// Returns the directory that holds the socket, the log and `data`.
     pub fn directory(&self) -> &Path {
-        &self.directory
+        self.process.directory()
     }
 }
 
-impl Drop for Keeper {
-    fn drop(&mut self) {
-        // Closes its input, so it stops the server and removes the directory.
-        let _ = self.process.wait();
+fn programs_or_skip() -> Option<PathBuf> {
+    let bin = programs();
+    if bin.is_none() {
+        skip("PostgreSQL");
     }
+    bin
 }
 
-/// Where the programs of the newest server are: Debian has them outside of the path.
+/// Returns the directory of PostgreSQL's programs. Debian installs them outside the `PATH`.
 pub fn programs() -> Option<PathBuf> {
-    let versions = std::fs::read_dir("/usr/lib/postgresql")
-        .into_iter()
-        .flatten();
-    let versions = versions.flatten().map(|version| version.path().join("bin"));
+    let versions = installed("/usr/lib/postgresql").and_then(|root| fs::read_dir(root).ok());
+    let versions = versions.into_iter().flatten().flatten();
+    let versions = versions.map(|version| version.path().join("bin"));
     let path = std::env::var_os("PATH").unwrap_or_default();
-    let mut directories: Vec<PathBuf> = std::env::split_paths(&path).chain(versions).collect();
-    directories.retain(|directory| {
-        ["initdb", "pg_ctl", "psql", "pg_dump"]
-            .iter()
-            .all(|name| directory.join(name).exists())
-    });
-    directories.into_iter().max()
+    let directories = std::env::split_paths(&path).chain(versions);
+    let names = ["initdb", "postgres", "psql", "pg_dump"];
+    let is_complete = |directory: &PathBuf| names.iter().all(|name| directory.join(name).exists());
+    directories.filter(is_complete).max()
 }

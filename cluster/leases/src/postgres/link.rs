@@ -1,6 +1,5 @@
-//! A connection that comes back, and what errors mean.
+//! A connection that reconnects, and the classification of errors.
 
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,66 +7,70 @@ use tokio::sync::Mutex;
 use tokio::time::timeout;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client, Error};
-use treewarden_base::postgres::{Address, Encryption, text};
+use treewarden_postgres::{Address, ConnectErrorKind, describe, is_transient};
 
 use super::statements::Statements;
 use crate::provider::Failure;
 
-/// A server that takes longer to let somebody in is out of order.
+/// The timeout for connecting, including the TLS handshake and authentication.
 const CONNECT_MAX: Duration = Duration::from_secs(20);
 
-/// Requests follow each other over one connection without waiting for answers.
+/// One connection, on which concurrent requests are pipelined.
+#[derive(Debug)]
 pub(super) struct Link {
-    address: Address,
-    encryption: Encryption,
+    address: Arc<Address>,
     client: Arc<Mutex<Option<Arc<Client>>>>,
 }
 
 impl Link {
-    pub(super) fn new(address: Address) -> Result<Self, String> {
-        Ok(Self {
-            encryption: address.encryption()?,
-            address,
+    pub(super) fn new(address: Address) -> Self {
+        Self {
+            address: Arc::new(address),
             client: Arc::default(),
-        })
+        }
     }
 
-    /// The connection, opened again if it was lost.
+    /// Returns the connection, and reconnects if it was lost.
     ///
-    /// Opening may take longer than whoever asks has time, with encryption and a password. It goes on then, for the next who asks.
+    /// Connecting can outlast the caller's timeout. It continues in a task, for the next caller.
     pub(super) async fn client(&self) -> Result<Arc<Client>, Failure> {
-        // While one connects, the others wait for the same connection.
+        // While one caller connects, the others wait for the same connection.
         let mut current = self.client.clone().lock_owned().await;
         if let Some(client) = current.as_ref().filter(|client| !client.is_closed()) {
             return Ok(client.clone());
         }
-        let (config, encryption) = (self.address.config.clone(), self.encryption.0.clone());
-        let connecting = tokio::spawn(async move {
-            let connected = timeout(CONNECT_MAX, config.connect(encryption)).await;
-            let (client, connection) = connected.map_err(|_| None)?.map_err(Some)?;
-            // Whoever uses the connection gets the error as well.
-            tokio::spawn(async move { drop(connection.await) });
-            let client = Arc::new(client);
-            *current = Some(client.clone());
-            Ok(client)
-        });
+        let address = self.address.clone();
+        let connecting = tokio::spawn(timeout(CONNECT_MAX, async move {
+            let connected = address.connect().await;
+            connected.map(|client| current.insert(Arc::new(client)).clone())
+        }));
+        let place = self.address.place();
         match connecting.await {
-            Ok(Ok(client)) => Ok(client),
-            Ok(Err(Some(error))) => Err(self.explain(&error)),
-            Ok(Err(None)) | Err(_) => {
-                let place = &self.address.place;
-                Err(Failure::passing(format!("{place}: it doesn't let us in")))
-            }
+            Ok(Ok(Ok(client))) => Ok(client),
+            Ok(Ok(Err(error))) => Err(match error.kind() {
+                ConnectErrorKind::Transient => Failure::passing(format!("{place}: {error}")),
+                _ => Failure::Lasting(format!("{place}: {error}")),
+            }),
+            Ok(Err(_)) | Err(_) => Err(Failure::passing(format!(
+                "{place}: failed to connect within {CONNECT_MAX:?}"
+            ))),
         }
     }
 
-    /// The connection is silent, or leads to a server that can't help. The next one may lead to another.
-    pub(super) async fn forget(&self, client: &Arc<Client>) {
+    /// Discards a connection after a request on it has timed out.
+    pub(super) async fn timed_out(&self, client: &Arc<Client>) -> Failure {
+        self.forget(client).await;
+        let place = self.address.place();
+        Failure::passing(format!("{place}: the request timed out"))
+    }
+
+    /// Discards a connection. The next one may reach another server.
+    async fn forget(&self, client: &Arc<Client>) {
         let mut current = self.client.lock().await;
         current.take_if(|current| Arc::ptr_eq(current, client));
     }
 
-    /// What an error means. Another connection is opened next, since that may lead to another server; and missing tables are created.
+    /// Classifies an error. Creates missing tables, and reconnects after a transient error.
     pub(super) async fn failed(
         &self,
         client: &Arc<Client>,
@@ -79,9 +82,9 @@ impl Link {
             .any(|code| error.code() == Some(code));
         if is_missing {
             return match client.batch_execute(&statements.setup).await {
-                Ok(()) => Failure::passing("the tables of leases were missing until now"),
-                // Somebody else creates them at the same time.
-                Err(error) if is_duplicate(&error) => Failure::passing(text(&error)),
+                Ok(()) => Failure::passing("the lease table was missing and has been created"),
+                // Another client is creating them at the same time.
+                Err(error) if is_duplicate(&error) => Failure::passing(describe(&error)),
                 Err(error) => self.explain(&error),
             };
         }
@@ -93,39 +96,20 @@ impl Link {
     }
 
     fn explain(&self, error: &Error) -> Failure {
-        let place = &self.address.place;
-        let said = text(error);
-        let code = error.code().map(SqlState::code);
-        let remedy = match code {
-            Some("28000" | "28P01") => {
-                "check the user and the password in the address, and pg_hba.conf"
-            }
-            Some("3D000") => "create the database, or name another one in the address",
-            Some("42501") => {
-                "the role may not use or create the tables of leases: run what treewarden_leases::postgres::setup returns, as somebody who may"
-            }
-            Some("42601") => "PostgreSQL 12 or later is needed",
-            None if said.contains("UnknownIssuer") => {
-                "name the file with the authority's certificate in the address: ?sslrootcert=FILE"
-            }
-            _ => "",
-        };
-        let why = match remedy {
-            "" => format!("{place}: {said}"),
-            _ => format!("{place}: {said}; {remedy}"),
-        };
-        // The connection; two transactions that met; a server that starts, ends, or is a standby by now; too many connections; a lock.
-        let passing_classes = ["08", "40", "57", "25006", "53300", "55P03"];
-        let may_pass =
-            code.is_none_or(|code| passing_classes.iter().any(|class| code.starts_with(class)));
-        match may_pass && remedy.is_empty() {
-            true => Failure::passing(why),
-            false => Failure::Lasting(why),
+        let why = format!("{}: {}", self.address.place(), describe(error));
+        match error.code().map(SqlState::code) {
+            Some("42501") => Failure::Lasting(format!(
+                "{why}; the role may not use or create the lease table, so an administrator must \
+                 run the SQL that treewarden_leases::postgres::setup returns and grant access"
+            )),
+            Some("42601") => Failure::Lasting(format!("{why}; PostgreSQL 12 or later is required")),
+            _ if is_transient(error) => Failure::passing(why),
+            _ => Failure::Lasting(why),
         }
     }
 }
 
-/// Whether the server has certainly not carried out the statement.
+/// Returns whether the server has certainly not executed the statement.
 pub(super) fn is_refused(error: &Error) -> bool {
     let is_cut_off = |code: &SqlState| {
         ["08", "57"]
@@ -135,22 +119,15 @@ pub(super) fn is_refused(error: &Error) -> bool {
     error.code().is_some_and(|code| !is_cut_off(code))
 }
 
-/// Whether something of that name is there already.
+/// Returns whether the object to create already exists.
 fn is_duplicate(error: &Error) -> bool {
     let codes = [
         SqlState::UNIQUE_VIOLATION,
         SqlState::DUPLICATE_SCHEMA,
         SqlState::DUPLICATE_TABLE,
         SqlState::DUPLICATE_FUNCTION,
-        // Two who replace a function at once: "tuple concurrently updated".
+        // Two clients replaced the function at once: "tuple concurrently updated".
         SqlState::INTERNAL_ERROR,
     ];
     error.code().is_some_and(|code| codes.contains(code))
-}
-
-impl fmt::Debug for Link {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // The address may have a password.
-        f.write_str(&self.address.place)
-    }
 }

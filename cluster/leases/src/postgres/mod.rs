@@ -38,7 +38,7 @@ use std::time::Duration;
 
 use tokio::time::timeout;
 use treewarden_base::lease::Token;
-use treewarden_base::postgres::Address;
+use treewarden_postgres::{Address, AddressError};
 
 use crate::provider::{Ask, Failure, Provider, RELEASE_EACH, Server, impl_lease};
 use crate::settings::SettingError;
@@ -74,14 +74,11 @@ impl Postgres {
     ///
     /// An address or a file that can't be used.
     pub fn new(url: &str) -> Result<Self, SettingError> {
-        let wrong =
-            |error| SettingError::new(format!("the address of the server is wrong: {error}"));
-        let mut address = Address::parse(url).map_err(wrong)?;
-        if !url.contains("connect_timeout=") {
-            address.config.connect_timeout(CONNECT_TIMEOUT);
-        }
+        let invalid = |error: AddressError| SettingError::new(error.to_string());
+        let address = Address::parse(url).map_err(invalid)?;
+        address.check_files().map_err(invalid)?;
         let rows = Rows {
-            link: Link::new(address).map_err(SettingError::new)?,
+            link: Link::new(address.default_connect_timeout(CONNECT_TIMEOUT)),
             statements: Statements::new(&Schema::default()),
         };
         Ok(Self {
@@ -137,10 +134,7 @@ impl Server for Rows {
         match timeout(ask.time_each(), done).await {
             Ok(Ok(Some(token))) => Ok(token),
             Ok(Ok(None)) => Err(Failure::Held),
-            Err(_) => {
-                self.link.forget(&client).await;
-                Err(Failure::passing("the server is silent"))
-            }
+            Err(_) => Err(self.link.timed_out(&client).await),
             Ok(Err(error)) => {
                 if link::is_refused(&error) {
                     ask.set_uncertain(before);
@@ -155,10 +149,7 @@ impl Server for Rows {
         let released = self.statements.release(&client, name, owner, token);
         match timeout(RELEASE_EACH, released).await {
             Ok(Ok(())) => Ok(()),
-            Err(_) => {
-                self.link.forget(&client).await;
-                Err(Failure::passing("the server is silent"))
-            }
+            Err(_) => Err(self.link.timed_out(&client).await),
             Ok(Err(error)) => Err(self.link.failed(&client, &error, &self.statements).await),
         }
     }

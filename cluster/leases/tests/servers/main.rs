@@ -54,7 +54,6 @@ mod etcd;
 mod kubernetes;
 mod mock;
 mod postgres;
-use treewarden_test_support::process;
 mod proxy;
 mod real;
 mod zookeeper;

@@ -1,6 +1,6 @@
-//! PostgreSQL: a server of our own.
+//! Leases from a real PostgreSQL server.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio_postgres::{Client, NoTls};
@@ -10,79 +10,50 @@ use treewarden_leases::postgres::{self, Postgres};
 
 use crate::proxy::{answers_get_lost, slow_to_connect};
 use crate::{Coming, eventually};
-use treewarden_test_support::process::{Process, postgres_programs, quoted};
-use treewarden_test_support::{free_port, skip};
+use treewarden_test_support::postgres::Server;
+use treewarden_test_support::until_async;
 
 const TTL: Duration = Duration::from_secs(60);
 
-struct Server {
-    process: Process,
-    port: u16,
+fn url(server: &Server) -> String {
+    server.trusted_url_at(server.port)
 }
 
-impl Server {
-    fn start() -> Option<Self> {
-        let Some(bin) = postgres_programs() else {
-            skip("PostgreSQL");
-            return None;
-        };
-        let (bin, port) = (quoted(&bin), free_port());
-        // Passwords cost time, and most tests aren't about them.
-        let prepare = format!(
-            "{bin}/initdb -D $folder/data -U app --auth=trust --encoding=UTF8 --no-locale --no-sync
-            echo host all app 127.0.0.1/32 trust >$folder/data/pg_hba.conf
-            echo host all all 127.0.0.1/32 scram-sha-256 >>$folder/data/pg_hba.conf"
-        );
-        let server = format!(
-            "{bin}/postgres -D $folder/data -p {port} -c listen_addresses=127.0.0.1 -c unix_socket_directories=$folder"
-        );
-        // Its processes share memory, which they have to leave before it can start again.
-        let process = Process::start(&prepare, &server, "QUIT");
-        Some(Self { process, port })
-    }
-
-    /// The server that most tests share.
-    fn shared() -> Option<&'static Self> {
-        static SHARED: OnceLock<Option<Server>> = OnceLock::new();
-        SHARED.get_or_init(Self::start).as_ref()
-    }
-
-    fn url(&self) -> String {
-        url(self.port)
-    }
-
-    fn leases(&self) -> Postgres {
-        Postgres::new(&self.url()).expect("a good address")
-    }
-
-    /// A connection of somebody else, once the server answers.
-    async fn client(&self) -> Client {
-        for _ in 0..200 {
-            if let Ok((client, connection)) = tokio_postgres::connect(&self.url(), NoTls).await {
-                tokio::spawn(connection);
-                return client;
-            }
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-        panic!("the server doesn't answer");
-    }
+fn leases(server: &Server) -> Postgres {
+    Postgres::new(&url(server)).expect("a good address")
 }
 
-fn url(port: u16) -> String {
-    format!("postgres://app@127.0.0.1:{port}/postgres?sslmode=disable")
+/// Opens a separate connection as a superuser.
+async fn connect(server: &Server) -> Client {
+    let connected = tokio_postgres::connect(&url(server), NoTls).await;
+    let (client, connection) = connected.expect("the server is running");
+    tokio::spawn(connection);
+    client
 }
 
-impl Subject for Server {
+struct Restartable(Server);
+
+impl Subject for Restartable {
     fn client(&self) -> Arc<dyn Lease> {
-        Arc::new(self.leases())
+        Arc::new(leases(&self.0))
     }
 
-    is_a_process!();
+    fn ttl(&self) -> Duration {
+        Duration::from_secs(1)
+    }
+
+    fn set_running(&self, is_running: bool) -> Coming<'_, bool> {
+        match is_running {
+            true => self.0.resume(),
+            false => self.0.crash(),
+        }
+        Box::pin(async { true })
+    }
 
     fn delete<'s>(&'s self, name: &'s str) -> Coming<'s, bool> {
         Box::pin(async move {
             let delete = "DELETE FROM treewarden_leases.lease WHERE name = $1";
-            let deleted = Server::client(self).await.execute(delete, &[&name]).await;
+            let deleted = connect(&self.0).await.execute(delete, &[&name]).await;
             deleted.expect("it is deleted") == 1
         })
     }
@@ -91,7 +62,7 @@ impl Subject for Server {
 #[tokio::test(flavor = "multi_thread")]
 async fn postgresql_conforms() {
     if let Some(server) = Server::start() {
-        conformance::run(&server).await;
+        conformance::run(&Restartable(server)).await;
     }
 }
 
@@ -99,7 +70,7 @@ async fn postgresql_conforms() {
 async fn an_answer_of_postgresql_that_got_lost_is_found_again() {
     if let Some(server) = Server::shared() {
         answers_get_lost(server.port, Duration::from_secs(6), |port| {
-            Arc::new(Postgres::new(&url(port)).expect("a good address"))
+            Arc::new(Postgres::new(&server.trusted_url_at(port)).expect("a good address"))
         })
         .await;
     }
@@ -110,9 +81,8 @@ async fn a_connection_that_takes_longer_than_a_request_may_is_there_for_the_next
     let Some(server) = Server::shared() else {
         return;
     };
-    server.client().await;
     let port = slow_to_connect(server.port, Duration::from_secs(1)).await;
-    let leases = Postgres::new(&url(port)).expect("a good address");
+    let leases = Postgres::new(&server.trusted_url_at(port)).expect("a good address");
     // A request may take half a second.
     let ttl = Duration::from_millis(1500);
     let first = leases.acquire("slow", "me", ttl).await;
@@ -120,12 +90,8 @@ async fn a_connection_that_takes_longer_than_a_request_may_is_there_for_the_next
         matches!(first, Err(LeaseError::Unavailable { .. })),
         "{first:?}"
     );
-    for _ in 0..100 {
-        if leases.acquire("slow", "me", ttl).await.is_ok() {
-            return;
-        }
-    }
-    panic!("no connection is ever ready");
+    let is_granted = async || leases.acquire("slow", "me", ttl).await.is_ok();
+    until_async("a connection is ready", is_granted).await;
 }
 
 /// A table that only the holder of a lease may write, and the lease.
@@ -136,10 +102,10 @@ struct Resource {
 
 impl Resource {
     async fn new(server: &Server, table: &str) -> Self {
-        let client = server.client().await;
+        let client = connect(server).await;
         let create = format!("CREATE TABLE {table} (text text)");
         client.batch_execute(&create).await.expect("a table");
-        let leases = server.leases();
+        let leases = leases(server);
         // Opens its connection.
         eventually(&leases, table).await;
         Self { leases, client }
@@ -160,7 +126,7 @@ async fn a_writer_whose_token_is_too_old_writes_nothing() {
         return;
     };
     let mut resource = Resource::new(server, "invoices").await;
-    let leases = server.leases();
+    let leases = leases(server);
     let first = leases.acquire("late", "a", TTL).await.expect("a lease");
     let first_token = first.0 as i64;
     let transaction = resource.client.transaction().await.expect("a transaction");
@@ -207,11 +173,9 @@ async fn a_long_transaction_keeps_others_out_and_its_own_lease_alive() {
         return;
     };
     let mut resource = Resource::new(server, "orders").await;
-    // A request may take a third of it, with its sync.
-    let short = Duration::from_secs(6);
     let token = resource
         .leases
-        .acquire("long", "a", short)
+        .acquire("long", "a", TTL)
         .await
         .expect("a lease");
     let transaction = resource.client.transaction().await.expect("a transaction");
@@ -220,9 +184,9 @@ async fn a_long_transaction_keeps_others_out_and_its_own_lease_alive() {
         .await;
     check.expect("it holds");
     // The renewal doesn't wait for the transaction.
-    assert_eq!(resource.leases.acquire("long", "a", short).await, Ok(token));
-    tokio::time::sleep(short).await;
-    let other = server.leases();
+    assert_eq!(resource.leases.acquire("long", "a", TTL).await, Ok(token));
+    server.sql("UPDATE treewarden_leases.lease SET ends = now() WHERE name = 'long'");
+    let other = leases(server);
     assert_eq!(other.acquire("long", "b", TTL).await, Err(LeaseError::Held));
     let write = "INSERT INTO orders VALUES ('nobody else has had it')";
     transaction
@@ -240,11 +204,11 @@ async fn a_role_without_rights_is_told_what_it_needs_and_one_with_few_takes_leas
     let Some(server) = Server::shared() else {
         return;
     };
-    let owner = server.client().await;
+    let owner = connect(server).await;
     let role =
         "CREATE ROLE guest LOGIN PASSWORD 'gu3st'; REVOKE CREATE ON DATABASE postgres FROM PUBLIC";
     owner.batch_execute(role).await.expect("a role");
-    let url = server.url().replace("app@", "guest:gu3st@");
+    let url = url(server).replace("trusted@", "guest:gu3st@");
     let leases = || {
         let leases = Postgres::new(&url).expect("a good address");
         leases.schema("for \"guests\"").expect("a good name")
@@ -273,10 +237,10 @@ async fn a_wrong_password_is_told_at_once_and_not_repeated() {
     let Some(server) = Server::shared() else {
         return;
     };
-    let owner = server.client().await;
+    let owner = connect(server).await;
     let role = "CREATE ROLE known LOGIN PASSWORD 's3cret'";
     owner.batch_execute(role).await.expect("a role");
-    let url = server.url().replace("app@", "known:wr0ng@");
+    let url = url(server).replace("trusted@", "known:wr0ng@");
     let leases = Postgres::new(&url).expect("a good address");
     let refused = leases.acquire("a", "me", TTL).await;
     let Err(LeaseError::Unavailable { why }) = refused else {

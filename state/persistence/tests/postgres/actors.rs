@@ -68,7 +68,7 @@ async fn a_persistent_actor_goes_on_with_what_it_knew() {
     };
     for expected in [10, 20, 30] {
         // Opened where a file would be opened as well.
-        let store = open(super::in_schema(&server, "actors"));
+        let store = open(super::in_schema(server, "actors"));
         let child = Child::persistent("sum", &store, |_init| async { Ok(Sum) });
         let supervisor = Supervisor::one_for_one("app").child(child);
         let tree = supervisor

@@ -1,6 +1,5 @@
 //! A store in PostgreSQL is backed up to files and restored like any other.
 
-use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use treewarden_persistence::backup::{Backup, BackupError, Moment, StoreFiles};
@@ -9,26 +8,6 @@ use treewarden_persistence::{Expected, Journal, Store};
 
 use super::server::Server;
 use super::{append, open, payloads};
-
-/// A directory that is removed with this value.
-struct Directory(PathBuf);
-
-impl Directory {
-    fn new() -> Self {
-        let name = format!("treewarden-copies-{}", std::process::id());
-        Self(std::env::temp_dir().join(name))
-    }
-
-    fn join(&self, name: &str) -> PathBuf {
-        self.0.join(name)
-    }
-}
-
-impl Drop for Directory {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
-    }
-}
 
 fn write(journal: &Journal) -> u64 {
     let next = journal.last_sequence() + 1;
@@ -51,9 +30,10 @@ fn a_store_that_is_written_is_backed_up_to_files_and_restored_to_either_storage(
     let Some(server) = Server::shared() else {
         return;
     };
-    let directory = Directory::new();
+    let directory = treewarden_test_support::temp_dir();
+    let directory = directory.path();
     let backup = || Backup::at(directory.join("backup"));
-    let store = open(super::in_schema(&server, "copied"));
+    let store = open(super::in_schema(server, "copied"));
     let orders = store.journal("orders");
     let is_over = AtomicBool::new(false);
     let answered = std::thread::scope(|scope| {
@@ -70,7 +50,7 @@ fn a_store_that_is_written_is_backed_up_to_files_and_restored_to_either_storage(
         assert!(first.files > 1, "{first:?}");
         let answered = write_beside(&store, &orders);
         // From outside, as a command does it.
-        let mut outside = StoreFiles::on(super::in_schema(&server, "copied"));
+        let mut outside = StoreFiles::on(super::in_schema(server, "copied"));
         let second = outside.backup(backup()).expect("a backup");
         assert!(
             second.bytes < second.bytes_all,
@@ -81,7 +61,7 @@ fn a_store_that_is_written_is_backed_up_to_files_and_restored_to_either_storage(
         answered
     });
 
-    let mut live = StoreFiles::on(super::in_schema(&server, "copied"));
+    let mut live = StoreFiles::on(super::in_schema(server, "copied"));
     assert!(
         live.check(&mut |_| {})
             .expect("it reads")
@@ -91,14 +71,14 @@ fn a_store_that_is_written_is_backed_up_to_files_and_restored_to_either_storage(
     let drill = backup().drill(&directory.join("drill"), Some(&mut live));
     assert!(drill.expect("it can be restored").events >= answered);
 
-    let restored = super::in_schema(&server, "restored");
+    let restored = super::in_schema(server, "restored");
     backup()
         .restore_to(restored, Moment::Newest)
         .expect("it is restored");
-    let copy = open(super::in_schema(&server, "restored"));
+    let copy = open(super::in_schema(server, "restored"));
     assert!((answered..=orders.last_sequence()).contains(&check(&copy)));
     write(&copy.journal("orders"));
-    let again = backup().restore_to(super::in_schema(&server, "restored"), Moment::Newest);
+    let again = backup().restore_to(super::in_schema(server, "restored"), Moment::Newest);
     assert!(
         matches!(again, Err(BackupError::NotEmpty { .. })),
         "{again:?}"
@@ -126,7 +106,7 @@ fn who_looks_for_a_store_that_is_not_there_is_told_and_makes_no_tables() {
     let Some(server) = Server::shared() else {
         return;
     };
-    let looked = StoreFiles::on(super::in_schema(&server, "nowhere")).look();
+    let looked = StoreFiles::on(super::in_schema(server, "nowhere")).look();
     assert!(matches!(looked, Err(BackupError::NoStore)), "{looked:?}");
     let schemas = "SELECT count(*) FROM pg_namespace WHERE nspname = 'nowhere'";
     assert_eq!(server.sql(schemas), "0");

@@ -1,15 +1,4 @@
-//! Stores in a PostgreSQL server, with a server that these tests start themselves.
-//!
-//! | module | subject |
-//! |---|---|
-//! | `storage` | what the storage promises, and how the tables look |
-//! | `outages` | restarts, broken connections, killed processes |
-//! | `refusals` | what is refused, and what the message says |
-//! | `actors` | persistent actors |
-//! | `copies` | backups, restoring, drills |
-//! | `readers` | following the events |
-//! | `pooler` | a pooler between |
-//! | `server`, `proxy` | the server, and a way to it that can be cut |
+//! Stores in PostgreSQL. These tests start their own servers.
 
 mod actors;
 mod copies;
@@ -38,7 +27,7 @@ fn append(journal: &Journal, expected: Expected, payload: &[u8]) -> Result<Appen
         .wait()
 }
 
-/// The payloads of a journal. Panics if a sequence is missing.
+/// Returns the payloads of a journal. Panics if a sequence number is missing.
 fn payloads(journal: &Journal) -> Vec<Vec<u8>> {
     let mut replay = journal.replay(..);
     let mut payloads = Vec::new();

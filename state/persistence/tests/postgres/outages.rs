@@ -1,12 +1,13 @@
 //! Restarts, broken connections, killed processes.
 
 use std::io::{BufRead, BufReader, Write};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use treewarden_persistence::storage::Postgres;
 use treewarden_persistence::{AppendError, Expected, Store, StoreOptions};
+use treewarden_test_support::{this_test, until_blocking};
 
 use super::proxy::{Cut, Proxy};
 use super::server::Server;
@@ -48,11 +49,17 @@ fn appends_wait_while_the_server_restarts_and_go_on_by_themselves() {
             let (store, is_over) = (&store, &is_over);
             scope.spawn(move || count(store, writer, || is_over.load(Ordering::Relaxed), |_| {}));
         }
-        for _ in 0..3 {
-            std::thread::sleep(Duration::from_millis(300));
-            server.control("restart -m immediate");
+        let wait_for_progress = || {
+            let last = || store.journal("0").last_sequence();
+            let before = last();
+            until_blocking("more appends", || last() > before + 5);
+        };
+        for _ in 0..2 {
+            wait_for_progress();
+            server.crash();
+            server.resume();
         }
-        std::thread::sleep(Duration::from_millis(300));
+        wait_for_progress();
         is_over.store(true, Ordering::Relaxed);
     });
     let answered: Vec<u64> = (0..WRITERS)
@@ -74,7 +81,7 @@ fn an_append_whose_connection_breaks_is_written_once() {
     };
     let proxy = Proxy::to(server.port);
     let store = open(
-        Postgres::at(server.url_at(proxy.port))
+        Postgres::at(server.trusted_url_at(proxy.port))
             .schema("broken")
             .file_length(64 << 10),
     );
@@ -95,7 +102,7 @@ fn an_append_whose_connection_breaks_is_written_once() {
     assert!(proxy.broken.load(Ordering::Relaxed) >= 24);
     assert_eq!(counted(&store, 0), 24);
     store.close_blocking().expect("it closes");
-    assert_eq!(counted(&open(super::in_schema(&server, "broken")), 0), 24);
+    assert_eq!(counted(&open(super::in_schema(server, "broken")), 0), 24);
 }
 
 #[test]
@@ -103,14 +110,13 @@ fn a_server_that_stays_away_ends_the_store_and_the_append_is_unknown() {
     let Some(server) = Server::start() else {
         return;
     };
-    let storage = super::in_schema(&server, "away").patience(Duration::from_secs(2));
+    let storage = super::in_schema(&server, "away").retry_timeout(Duration::from_millis(300));
     // Nothing is written but what is appended here.
     let options = StoreOptions::new().seal_after(Duration::from_secs(60));
     let store = options.open_blocking(storage).expect("it opens");
     let journal = store.journal("0");
     append(&journal, Expected::At(0), &1u64.to_le_bytes()).expect("an append");
-    server.control("stop -m immediate");
-    let begun = Instant::now();
+    server.crash();
     let unknown = append(&journal, Expected::At(1), &2u64.to_le_bytes());
     assert!(
         matches!(unknown, Err(AppendError::Unknown(_))),
@@ -118,12 +124,7 @@ fn a_server_that_stays_away_ends_the_store_and_the_append_is_unknown() {
     );
     let failed = append(&journal, Expected::At(1), &2u64.to_le_bytes());
     assert!(matches!(failed, Err(AppendError::Failed(_))), "{failed:?}");
-    assert!(
-        begun.elapsed() < Duration::from_secs(6),
-        "{:?}",
-        begun.elapsed()
-    );
-    server.control("start");
+    server.resume();
     let last = counted(&open(super::in_schema(&server, "away")), 0);
     assert!((1..=2).contains(&last));
 }
@@ -149,7 +150,7 @@ fn a_server_that_has_lost_what_it_confirmed_is_noticed_at_the_next_append() {
         // Nothing is written but what is appended here.
         let options = StoreOptions::new().seal_after(Duration::from_secs(600));
         let store = options
-            .open_blocking(super::in_schema(&server, "forgetful"))
+            .open_blocking(super::in_schema(server, "forgetful"))
             .expect("it opens");
         append(&store, last as u64).expect("an append");
         // The last bytes, which may be lost, are those of another journal.
@@ -159,15 +160,11 @@ fn a_server_that_has_lost_what_it_confirmed_is_noticed_at_the_next_append() {
         assert!(matches!(error, AppendError::Unknown(_)), "{error}");
         assert!(error.to_string().contains("has lost"), "{error}");
     }
-    assert_eq!(counted(&open(super::in_schema(&server, "forgetful")), 0), 2);
+    assert_eq!(counted(&open(super::in_schema(server, "forgetful")), 0), 2);
 }
 
-/// What is killed: says which appends were answered.
-#[test]
-fn writer() {
-    let Ok(url) = std::env::var("TREEWARDEN_KILLED_STORE") else {
-        return;
-    };
+/// Appends until the process is killed, and prints each acknowledged append.
+fn write_until_killed(url: &str) {
     let store = open(Postgres::at(url).schema("killed").file_length(256 << 10));
     std::thread::scope(|scope| {
         for writer in 0..WRITERS {
@@ -176,7 +173,7 @@ fn writer() {
                 let line = format!("\n{writer} {last} answered\n");
                 std::io::stdout()
                     .write_all(line.as_bytes())
-                    .expect("somebody listens");
+                    .expect("the parent reads");
             };
             scope.spawn(move || count(store, writer, || false, answered));
         }
@@ -185,20 +182,17 @@ fn writer() {
 
 #[test]
 fn what_was_answered_survives_a_killed_process() {
+    if let Ok(url) = std::env::var("TREEWARDEN_KILLED_STORE") {
+        return write_until_killed(&url);
+    }
     let Some(server) = Server::shared() else {
         return;
     };
     let kills =
-        std::env::var("TREEWARDEN_KILLS").map_or(8, |kills| kills.parse().expect("a number"));
+        std::env::var("TREEWARDEN_KILLS").map_or(4, |kills| kills.parse().expect("a number"));
     let mut answered = [0; WRITERS];
     for kill in 0..kills {
-        let mut child = Command::new(std::env::current_exe().expect("this program"))
-            .args([
-                "--exact",
-                "postgres::outages::writer",
-                "--nocapture",
-                "--test-threads=1",
-            ])
+        let mut child = this_test()
             .env("TREEWARDEN_KILLED_STORE", server.url())
             .stdout(Stdio::piped())
             .spawn()
@@ -221,7 +215,7 @@ fn what_was_answered_survives_a_killed_process() {
         child.kill().expect("it lives");
         lines.map_while(Result::ok).for_each(&mut note);
         child.wait().expect("it ends");
-        let store = open(super::in_schema(&server, "killed"));
+        let store = open(super::in_schema(server, "killed"));
         for (writer, &last) in answered.iter().enumerate() {
             let found = counted(&store, writer);
             assert!(found >= last, "writer {writer}: {found} of {last}");

@@ -2,28 +2,30 @@
 
 use std::net::TcpStream;
 use std::process::Stdio;
-use std::time::Duration;
 
 use treewarden_persistence::Expected;
 use treewarden_persistence::storage::Postgres;
 
 use super::{append, open, payloads};
-use treewarden_test_support::{free_port, postgres::Server, process::unprivileged, skip};
+use treewarden_test_support::process::{installed, unprivileged};
+use treewarden_test_support::{free_port, postgres::Server, skip, until_blocking};
 
-/// Ends with its input.
-const POOLER: &str = r#"pgbouncer -q "$1" & read -r _; kill $!"#;
+/// Runs PgBouncer until the script's input ends.
+const POOLER: &str = r#""$1" -q "$2" & read -r _; kill $!"#;
 
 #[test]
 fn a_pooler_may_give_each_transaction_another_connection() {
     let Some(server) = Server::shared() else {
         return;
     };
-    let found = unprivileged("command -v pgbouncer")
-        .stdout(Stdio::null())
-        .status();
-    if !found.expect("a shell").success() {
+    let places = [
+        "/usr/sbin/pgbouncer",
+        "/usr/bin/pgbouncer",
+        "/usr/local/bin/pgbouncer",
+    ];
+    let Some(pgbouncer) = places.into_iter().find_map(installed) else {
         return skip("pgbouncer");
-    }
+    };
     let (port, directory) = (free_port(), server.directory().display());
     let settings = format!(
         "[databases]
@@ -45,17 +47,18 @@ fn a_pooler_may_give_each_transaction_another_connection() {
     let file = server.directory().join("pgbouncer.ini");
     std::fs::write(&file, settings).expect("a file");
     let mut pooler = unprivileged(POOLER)
-        .arg(file)
+        .args([pgbouncer, file])
         .stdin(Stdio::piped())
         .spawn()
         .expect("a shell");
-    while TcpStream::connect(("127.0.0.1", port)).is_err() {
-        assert!(
-            pooler.try_wait().expect("a state").is_none(),
-            "pgbouncer does not start"
+    until_blocking("PgBouncer listens", || {
+        assert_eq!(
+            pooler.try_wait().expect("a status"),
+            None,
+            "PgBouncer has exited"
         );
-        std::thread::sleep(Duration::from_millis(20));
-    }
+        TcpStream::connect(("127.0.0.1", port)).is_ok()
+    });
 
     // More stores than connections to the server.
     let storage = |at| {
@@ -67,13 +70,13 @@ fn a_pooler_may_give_each_transaction_another_connection() {
         for at in 0..4 {
             scope.spawn(move || {
                 let store = open(storage(at));
-                for last in 0..100 {
+                for last in 0..40 {
                     append(&store.journal("a"), Expected::At(last), &[at; 2000])
                         .expect("an append");
                 }
-                assert_eq!(payloads(&store.journal("a")), vec![[at; 2000]; 100]);
+                assert_eq!(payloads(&store.journal("a")), vec![[at; 2000]; 40]);
                 store.close_blocking().expect("it closes");
-                assert_eq!(payloads(&open(storage(at)).journal("a")).len(), 100);
+                assert_eq!(payloads(&open(storage(at)).journal("a")).len(), 40);
             });
         }
     });

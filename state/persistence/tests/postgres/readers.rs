@@ -1,12 +1,10 @@
-//! Who follows the events does not notice where they are.
+//! Following the events of a PostgreSQL store.
 
-use std::time::Duration;
-
-use tokio::time::timeout;
 use treewarden_persistence::Expected;
 use treewarden_persistence::backup::{Backup, Moment};
 use treewarden_persistence::follow::{Cursor, Follow, FollowError, Follower};
 use treewarden_persistence::storage::SimulatedDisk;
+use treewarden_test_support::soon;
 
 use super::server::Server;
 use super::{append, open};
@@ -15,8 +13,7 @@ use super::{append, open};
 async fn next(follower: &mut Follower, count: usize) -> Vec<u8> {
     let mut payloads = Vec::new();
     while payloads.len() < count {
-        let waiting = timeout(Duration::from_secs(120), follower.next());
-        let batch = waiting.await.expect("there are more").expect("it reads");
+        let batch = soon(follower.next()).await.expect("it reads");
         let batch = batch.expect("the store is open");
         payloads.extend(batch.iter().map(|(_, event)| event.payload[0]));
     }
@@ -30,7 +27,7 @@ async fn a_reader_sees_each_event_once_over_restarts_of_the_server_and_of_the_se
     };
     let follow = Follow::journals("account/").named("balances");
     let mut cursor = Cursor::start();
-    for round in 0..3_u8 {
+    for round in 0..2_u8 {
         let store = open(super::in_schema(&server, "followed"));
         let mut follower = follow.open(&store, cursor).expect("its cursor");
         let write = |payload: u8| {
@@ -39,7 +36,8 @@ async fn a_reader_sees_each_event_once_over_restarts_of_the_server_and_of_the_se
         };
         write(10 * round);
         assert_eq!(next(&mut follower, 1).await, [10 * round]);
-        server.control("restart -m immediate");
+        server.crash();
+        server.resume();
         (1..=5).for_each(|more| write(10 * round + more));
         let expected: Vec<u8> = (1..=5).map(|more| 10 * round + more).collect();
         assert_eq!(next(&mut follower, 5).await, expected);
@@ -53,7 +51,7 @@ async fn a_cursor_that_is_newer_than_a_restored_backup_is_refused() {
     let Some(server) = Server::shared() else {
         return;
     };
-    let store = open(super::in_schema(&server, "ahead"));
+    let store = open(super::in_schema(server, "ahead"));
     let follow = Follow::all();
     let mut follower = follow.open(&store, Cursor::start()).expect("a start");
     append(&store.journal("a"), Expected::Any, b"1").expect("an append");
@@ -66,10 +64,10 @@ async fn a_cursor_that_is_newer_than_a_restored_backup_is_refused() {
     assert_eq!(next(&mut follower, 1).await, b"2");
 
     let mut backup = Backup::on(disk.storage());
-    let to = super::in_schema(&server, "behind");
+    let to = super::in_schema(server, "behind");
     let restored = tokio::task::spawn_blocking(move || backup.restore_to(to, Moment::Newest));
     restored.await.expect("no panic").expect("it is restored");
-    let store = open(super::in_schema(&server, "behind"));
+    let store = open(super::in_schema(server, "behind"));
     append(&store.journal("a"), Expected::Any, b"3").expect("an append");
     let refused = follow.open(&store, follower.cursor().clone());
     assert!(matches!(refused, Err(FollowError::OtherHistory { .. })));

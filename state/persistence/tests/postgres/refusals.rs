@@ -1,26 +1,30 @@
-//! What is refused, and what the message says: the place, the reason, what to do, and no password.
-
-use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
-use std::time::{Duration, Instant};
+//! Rejected servers and addresses. Each error has the place, the cause and a remedy, but no password.
 
 use treewarden_persistence::storage::{Postgres, StorageErrorKind};
 use treewarden_persistence::{DamageKind, Expected, OpenError, StoreOptions};
+use treewarden_test_support::{free_port, this_test};
 
 use super::open;
 use super::server::{PASSWORD, Server};
 
-/// Opening fails soon, and the message has all of these.
+/// Asserts that opening fails without being retried, and that the message has all `hints`.
 fn refused(storage: Postgres, hints: &[&str]) {
-    let begun = Instant::now();
-    let error = StoreOptions::new()
-        .open_blocking(storage)
-        .expect_err(hints[0]);
+    assert!(!format!("{storage:?}").contains(PASSWORD), "{storage:?}");
+    // With this timeout, retries would never end.
+    let storage = storage.retry_timeout(std::time::Duration::MAX);
+    let (sender, opened) = std::sync::mpsc::channel();
+    std::thread::spawn(move || {
+        sender
+            .send(StoreOptions::new().open_blocking(storage).err())
+            .is_ok()
+    });
+    let opened = opened.recv_timeout(treewarden_test_support::DEADLINE);
+    let error = opened.expect("opening is not retried").expect(hints[0]);
     let text = error.to_string();
     for hint in hints {
         assert!(text.contains(hint), "{hint}: {text}");
     }
-    assert!(!text.contains(PASSWORD), "{text}");
-    assert!(begun.elapsed() < Duration::from_secs(5), "{text}");
+    assert!(!format!("{text} {error:?}").contains(PASSWORD), "{error:?}");
     assert!(matches!(&error, OpenError::Storage(error) if error.kind == StorageErrorKind::Failed));
 }
 
@@ -41,7 +45,11 @@ fn a_wrong_address_is_refused_with_its_place_and_a_remedy() {
         Postgres::at(good.replace(PASSWORD, "wrong")),
         &[&place, "check the user and the password"],
     );
-    refused(Postgres::at(server.url_at(1)), &["127.0.0.1:1", "refused"]);
+    let closed = free_port();
+    refused(
+        Postgres::at(server.url_at(closed)),
+        &[&format!("127.0.0.1:{closed}"), "refused"],
+    );
     refused(
         Postgres::at(&good).schema("no\"schema"),
         &["no\\\"schema", "characters"],
@@ -80,7 +88,8 @@ fn a_server_that_does_not_wait_for_its_disk_is_refused() {
         return;
     };
     server.sql("ALTER SYSTEM SET fsync = off");
-    server.control("restart -m fast");
+    server.stop();
+    server.resume();
     refused(
         super::in_schema(&server, "lost"),
         &["fsync = off", "power cut"],
@@ -92,13 +101,13 @@ fn tables_of_a_later_version_are_refused_and_not_changed() {
     let Some(server) = Server::shared() else {
         return;
     };
-    open(super::in_schema(&server, "later"))
+    open(super::in_schema(server, "later"))
         .close_blocking()
         .expect("it closes");
     server.sql("UPDATE later.store SET format = 2");
     let epoch = server.sql("SELECT epoch FROM later.store");
     refused(
-        super::in_schema(&server, "later"),
+        super::in_schema(server, "later"),
         &["later", "reads format 2"],
     );
     assert_eq!(server.sql("SELECT epoch FROM later.store"), epoch);
@@ -111,45 +120,33 @@ fn a_schema_with_tables_of_somebody_else_is_refused() {
     };
     server.sql("CREATE SCHEMA shop; CREATE TABLE shop.file (path text)");
     refused(
-        super::in_schema(&server, "shop"),
+        super::in_schema(server, "shop"),
         &["already exists", "Postgres::schema"],
     );
     server.sql("CREATE SCHEMA chain; CREATE TABLE chain.store (city text)");
     refused(
-        super::in_schema(&server, "chain"),
+        super::in_schema(server, "chain"),
         &["does not exist", "Postgres::schema"],
     );
 }
 
 #[test]
 fn the_certificate_of_a_server_is_checked() {
+    // A child process takes the password and the root certificate from its environment.
+    const CHILD_URL: &str = "TREEWARDEN_TLS_STORE";
+    if let Ok(url) = std::env::var(CHILD_URL) {
+        open(Postgres::at(url).schema("environment"));
+        return;
+    }
     let Some(server) = Server::start() else {
         return;
     };
     let own = rcgen::generate_simple_self_signed(["localhost".to_owned()]).expect("a certificate");
-    let owner = std::fs::metadata(server.directory())
-        .expect("it exists")
-        .uid();
-    for (name, pem) in [
-        ("tls.crt", own.cert.pem()),
-        ("tls.key", own.signing_key.serialize_pem()),
-    ] {
-        let path = server.directory().join(name);
-        std::fs::write(&path, pem).expect("a file");
-        std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o600)).expect("rights");
-        chown(&path, Some(owner), None).expect("an owner");
-        let setting = if name == "tls.crt" {
-            "ssl_cert_file"
-        } else {
-            "ssl_key_file"
-        };
-        server.sql(&format!(
-            "ALTER SYSTEM SET {setting} = '{}'",
-            path.display()
-        ));
-    }
+    server.write("server.crt", &own.cert.pem());
+    server.write("server.key", &own.signing_key.serialize_pem());
     server.sql("ALTER SYSTEM SET ssl = on");
-    server.control("restart -m fast");
+    server.stop();
+    server.resume();
 
     let url = format!(
         "postgres://app:{PASSWORD}@localhost:{}/postgres?sslmode=verify-full",
@@ -158,11 +155,27 @@ fn the_certificate_of_a_server_is_checked() {
     refused(Postgres::at(&url), &["localhost", "sslrootcert"]);
     let trusted = format!(
         "{url}&sslrootcert={}",
-        server.directory().join("tls.crt").display()
+        server.directory().join("data/server.crt").display()
     );
     open(Postgres::at(&trusted));
     let other_name = trusted.replace("@localhost", "@127.0.0.1");
     refused(Postgres::at(other_name), &["127.0.0.1", "certificate"]);
+    let required = url.replace("verify-full", "require");
+    refused(
+        Postgres::at(&required),
+        &["sslrootcert", "uselibpqcompat=true"],
+    );
+    open(Postgres::at(format!("{required}&uselibpqcompat=true")));
+
+    let mut child = this_test();
+    child.env(CHILD_URL, url.replace(&format!(":{PASSWORD}"), ""));
+    child.env("PGSSLROOTCERT", server.directory().join("data/server.crt"));
+    let output = child
+        .env("PGPASSWORD", PASSWORD)
+        .output()
+        .expect("it starts");
+    assert!(output.status.success(), "{output:?}");
+    assert_eq!(server.sql("SELECT count(*) FROM environment.store"), "1");
 }
 
 #[test]
@@ -171,12 +184,12 @@ fn tables_that_lost_their_newest_file_or_all_files_are_refused() {
         return;
     };
     for _ in 0..2 {
-        let store = open(super::in_schema(&server, "emptied"));
+        let store = open(super::in_schema(server, "emptied"));
         super::append(&store.journal("a"), Expected::Any, b"one").expect("an append");
         store.close_blocking().expect("it closes");
     }
     let assert_refused = |kind| {
-        let opened = StoreOptions::new().open_blocking(super::in_schema(&server, "emptied"));
+        let opened = StoreOptions::new().open_blocking(super::in_schema(server, "emptied"));
         let Err(OpenError::Damaged(damage)) = opened else {
             panic!("{opened:?}");
         };

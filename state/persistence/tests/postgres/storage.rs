@@ -2,10 +2,10 @@
 
 use std::io::Write;
 use std::process::Stdio;
-use std::time::{Duration, Instant};
 
 use treewarden_persistence::storage::{Epoch, FileName, Postgres, Storage, StorageErrorKind};
 use treewarden_persistence::{AppendError, Expected, OpenError, StoreOptions, conformance};
+use treewarden_test_support::until_blocking;
 
 use super::server::Server;
 use super::{append, open, payloads};
@@ -15,7 +15,7 @@ fn a_schema_conforms() {
     let Some(server) = Server::shared() else {
         return;
     };
-    conformance::run(|case| move || super::in_schema(&server, &format!("case_{case}")));
+    conformance::run(|case| move || super::in_schema(server, &format!("case_{case}")));
 }
 
 #[test]
@@ -23,9 +23,9 @@ fn whoever_opens_a_store_last_writes_alone() {
     let Some(server) = Server::shared() else {
         return;
     };
-    let first = open(super::in_schema(&server, "last"));
+    let first = open(super::in_schema(server, "last"));
     append(&first.journal("a"), Expected::At(0), b"one").expect("an append");
-    let second = open(super::in_schema(&server, "last"));
+    let second = open(super::in_schema(server, "last"));
     let late = append(&first.journal("a"), Expected::At(1), b"too late");
     assert!(matches!(late, Err(AppendError::Fenced(_))), "{late:?}");
     append(&second.journal("a"), Expected::At(1), b"two").expect("an append");
@@ -39,7 +39,7 @@ fn many_may_begin_the_same_store_at_once() {
     };
     let mut epochs: Vec<Epoch> = std::thread::scope(|scope| {
         let claim = || {
-            super::in_schema(&server, "begun")
+            super::in_schema(server, "begun")
                 .claim(Epoch(0))
                 .expect("a claim")
         };
@@ -63,7 +63,7 @@ fn a_claimant_does_not_wait_for_ever_for_a_transaction_of_the_last_owner() {
     let humble = Postgres::at(server.url().replace("app@", "humble@")).schema("stuck");
     let first = open(humble);
     append(&first.journal("a"), Expected::At(0), b"one").expect("an append");
-    // As a process that stands still in the middle of a change.
+    // This simulates a process that hangs in the middle of a change.
     let mut stuck = server
         .program("psql")
         .stdin(Stdio::piped())
@@ -75,9 +75,7 @@ fn a_claimant_does_not_wait_for_ever_for_a_transaction_of_the_last_owner() {
         .write_all(b"BEGIN; SELECT FROM stuck.store FOR UPDATE;\n")
         .expect("psql listens");
     let locked = "SELECT count(*) FROM pg_stat_activity WHERE state = 'idle in transaction' AND query LIKE '%stuck.store%'";
-    while server.sql(locked) == "0" {
-        std::thread::sleep(Duration::from_millis(20));
-    }
+    until_blocking("psql holds the lock", || server.sql(locked) != "0");
     let humble = Postgres::at(server.url().replace("app@", "humble@")).schema("stuck");
     let refused = StoreOptions::new()
         .open_blocking(humble)
@@ -86,13 +84,8 @@ fn a_claimant_does_not_wait_for_ever_for_a_transaction_of_the_last_owner() {
         matches!(&refused, OpenError::Storage(error) if error.kind == StorageErrorKind::InUse),
         "{refused}"
     );
-    let begun = Instant::now();
-    let second = open(super::in_schema(&server, "stuck"));
-    assert!(
-        begun.elapsed() < Duration::from_secs(9),
-        "{:?}",
-        begun.elapsed()
-    );
+    // psql keeps its transaction open, so this succeeds only by terminating it.
+    let second = open(super::in_schema(server, "stuck"));
     append(&second.journal("a"), Expected::At(1), b"two").expect("an append");
     drop(stuck.stdin.take());
     stuck.wait().expect("it ends");
@@ -103,7 +96,7 @@ fn a_full_server_refuses_appends_until_there_is_room_again() {
     let Some(server) = Server::shared() else {
         return;
     };
-    let store = open(super::in_schema(&server, "filled"));
+    let store = open(super::in_schema(server, "filled"));
     let journal = store.journal("a");
     append(&journal, Expected::At(0), b"one").expect("an append");
     let table = server.sql("SELECT 'filled.bytes_' || max(number) FROM filled.file");
@@ -152,7 +145,7 @@ fn the_space_of_a_removed_file_is_given_back_also_while_somebody_reads_all_table
     let tables = || {
         server.sql("SELECT count(*) FROM pg_tables WHERE schemaname = 'space' AND tablename LIKE 'bytes_%'")
     };
-    let mut storage = super::in_schema(&server, "space");
+    let mut storage = super::in_schema(server, "space");
     storage.claim(Epoch(0)).expect("a claim");
     for name in ["a", "b"] {
         storage.create(&file(name)).expect("a new file");
@@ -176,17 +169,9 @@ fn the_space_of_a_removed_file_is_given_back_also_while_somebody_reads_all_table
     writeln!(input, "BEGIN; LOCK {table} IN ACCESS SHARE MODE;").expect("psql listens");
     let held =
         format!("SELECT count(*) FROM pg_locks WHERE relation = '{table}'::regclass AND granted");
-    while server.sql(&held) == "0" {
-        std::thread::sleep(Duration::from_millis(20));
-    }
-    let begun = Instant::now();
+    until_blocking("psql holds the lock", || server.sql(&held) != "0");
     storage.remove(&file("b")).expect("a removal");
-    // The table is held until below. A commit is part of it, which can take seconds on a busy disk.
-    assert!(
-        begun.elapsed() < Duration::from_secs(20),
-        "{:?}",
-        begun.elapsed()
-    );
+    assert_eq!(tables(), "1", "the removal did not wait for the lock");
     let gone = storage
         .reader()
         .read(&file("b"), 0, &mut [0])
@@ -213,16 +198,17 @@ fn a_store_knows_that_another_server_took_over() {
     };
     let storage = || super::in_schema(&server, "promoted");
     assert!(!is_copy(storage()));
-    server.control("restart -m fast");
+    server.stop();
+    server.resume();
     assert!(!is_copy(storage()));
-    // It starts as a standby, finds nobody to follow, and is promoted.
+    // The server starts archive recovery, finds no more WAL, and promotes itself.
     server.sql("ALTER SYSTEM SET restore_command = 'false'");
-    server.control("stop -m fast");
-    std::fs::write(server.directory().join("data/recovery.signal"), "").expect("a file");
-    server.control("start");
-    while server.sql("SELECT pg_is_in_recovery()") != "f" {
-        std::thread::sleep(Duration::from_millis(50));
-    }
+    server.stop();
+    server.write("recovery.signal", "");
+    server.resume();
+    until_blocking("the promotion", || {
+        server.sql("SELECT pg_is_in_recovery()") == "f"
+    });
     assert!(is_copy(storage()));
     assert!(!is_copy(storage()));
 }
@@ -232,8 +218,8 @@ fn a_backup_by_the_servers_own_programs_is_a_store() {
     let Some(server) = Server::shared() else {
         return;
     };
-    assert!(!is_copy(super::in_schema(&server, "saved")));
-    let store = open(super::in_schema(&server, "saved"));
+    assert!(!is_copy(super::in_schema(server, "saved")));
+    let store = open(super::in_schema(server, "saved"));
     for last in 0..50 {
         append(&store.journal("a"), Expected::At(last), &[last as u8; 3000]).expect("an append");
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio_postgres::error::SqlState;
-use treewarden_base::postgres::text;
+use treewarden_postgres::{ConnectError, ConnectErrorKind, describe, is_transient};
 
 use crate::storage::{StorageError, StorageErrorKind};
 
@@ -14,6 +14,8 @@ use crate::storage::{StorageError, StorageErrorKind};
 pub(super) enum Failure {
     /// The server, or the way to it.
     Server(tokio_postgres::Error),
+    /// No server accepted a connection.
+    Connect(ConnectError),
     /// No connection was ready in time.
     Silence(Duration),
     /// What its answer means for a storage.
@@ -35,24 +37,13 @@ impl Failure {
 
     /// Whether it may succeed later without anybody's help: the server restarts, another one takes over, two transactions met.
     pub(super) fn may_pass(&self) -> bool {
-        let error = match self {
-            Self::Server(error) => error,
-            Self::Silence(_) => return true,
-            Self::Found(..) | Self::Refused(_) => return false,
-        };
-        let Some(code) = error.code() else {
-            return true; // The connection, not the server.
-        };
-        let passing_classes = ["08", "40", "57"];
-        passing_classes
-            .iter()
-            .any(|class| code.code().starts_with(class))
-            || [
-                SqlState::TOO_MANY_CONNECTIONS,
-                SqlState::LOCK_NOT_AVAILABLE,
-                SqlState::READ_ONLY_SQL_TRANSACTION,
-            ]
-            .contains(code)
+        match self {
+            Self::Server(error) => is_transient(error),
+            // A certificate can be invalid for a moment while it is rotated.
+            Self::Connect(error) => error.kind() <= ConnectErrorKind::Certificate,
+            Self::Silence(_) => true,
+            Self::Found(..) | Self::Refused(_) => false,
+        }
     }
 
     /// Whether it is certain that nothing was changed, and that others changes can follow.
@@ -60,7 +51,7 @@ impl Failure {
         match self {
             Self::Refused(_) => true,
             Self::Found(kind, _) => *kind == StorageErrorKind::NotFound,
-            Self::Silence(_) => false,
+            Self::Connect(_) | Self::Silence(_) => false,
             Self::Server(error) => kind(error) == StorageErrorKind::Full,
         }
     }
@@ -87,8 +78,14 @@ impl Failure {
             Self::Found(kind, text) => (kind, text),
             Self::Refused(text) => (StorageErrorKind::Failed, text),
             Self::Silence(_) => (StorageErrorKind::Failed, self.text()),
+            Self::Connect(error) => {
+                if error.kind() == ConnectErrorKind::Denied {
+                    cause = io::ErrorKind::PermissionDenied;
+                }
+                (StorageErrorKind::Failed, error.to_string())
+            }
             Self::Server(ref error) => {
-                if is_denied(error) {
+                if error.code() == Some(&SqlState::INSUFFICIENT_PRIVILEGE) {
                     cause = io::ErrorKind::PermissionDenied;
                 }
                 (kind(error), explain(error))
@@ -106,7 +103,8 @@ impl Failure {
         match self {
             Self::Found(_, text) | Self::Refused(text) => text.clone(),
             Self::Silence(time) => format!("no connection after {} s", time.as_secs()),
-            Self::Server(error) => text(error),
+            Self::Connect(error) => error.to_string(),
+            Self::Server(error) => describe(error),
         }
     }
 }
@@ -119,35 +117,18 @@ fn kind(error: &tokio_postgres::Error) -> StorageErrorKind {
     }
 }
 
-/// Whether this user gets nothing from this database, whatever is tried: another address is needed, or another right.
-fn is_denied(error: &tokio_postgres::Error) -> bool {
-    let code = error.code().map(SqlState::code);
-    matches!(code, Some("28000" | "28P01" | "3D000" | "42501"))
-}
-
-/// What the server or the network said, with a remedy where there is one.
+/// Describes an error, with a remedy if there is one.
 fn explain(error: &tokio_postgres::Error) -> String {
-    let text = text(error);
+    let text = describe(error);
     let remedy = match error.code().map(SqlState::code) {
-        Some("28000" | "28P01") => {
-            "check the user and the password in the address, and pg_hba.conf"
-        }
-        Some("3D000") => "create the database, or name another one in the address",
         Some("3F000" | "42501") => {
-            "the role needs a schema of its own: CREATE SCHEMA name AUTHORIZATION role"
+            "the role needs its own schema: CREATE SCHEMA name AUTHORIZATION role"
         }
         Some("42703" | "42P07") => {
-            "the schema has tables of somebody else: choose another one with Postgres::schema"
+            "the schema contains another application's tables; choose another with Postgres::schema"
         }
-        Some("53300") => {
-            "a store needs two connections: raise max_connections, or put a pooler in front"
-        }
-        Some("25006") => "it is a standby, or its disk is full: name the primary in the address",
-        None if text.contains("UnknownIssuer") => {
-            "name the file with the authority's certificate in the address: ?sslrootcert=FILE"
-        }
-        None if text.contains("does not allow writes") => {
-            "it is a standby: name the primary in the address, or all servers"
+        Some("25006") => {
+            "the server is a standby or its disk is full; name the primary in the address"
         }
         _ => return text,
     };

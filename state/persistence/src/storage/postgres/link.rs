@@ -20,17 +20,17 @@ const PAUSE_MAX: Duration = Duration::from_secs(1);
 pub(super) struct Link {
     pub(super) server: Arc<Server>,
     /// How long requests are repeated while the server is away.
-    patience: Duration,
+    retry_timeout: Duration,
     client: Mutex<Option<Arc<Client>>>,
     /// A server that never answered is more likely a wrong address than an outage.
     has_answered: AtomicBool,
 }
 
 impl Link {
-    pub(super) fn new(server: Arc<Server>, patience: Duration) -> Self {
+    pub(super) fn new(server: Arc<Server>, retry_timeout: Duration) -> Self {
         Self {
             server,
-            patience,
+            retry_timeout,
             client: Mutex::default(),
             has_answered: AtomicBool::new(false),
         }
@@ -64,7 +64,7 @@ impl Link {
                 Ok(client) => match request(client.clone(), is_again).await {
                     Ok(answer) => {
                         if away_since.is_some() {
-                            tracing::info!(server, "PostgreSQL answers again");
+                            tracing::info!(server, "PostgreSQL is available again");
                         }
                         return Ok(answer);
                     }
@@ -81,12 +81,12 @@ impl Link {
             };
             let since = *away_since.get_or_insert_with(|| {
                 if failure.may_pass() && self.has_answered.load(Ordering::Relaxed) {
-                    let (error, patience) = (failure.text(), self.patience.as_secs());
-                    tracing::warn!(server, %error, patience, "PostgreSQL is away, or busy; trying again for so many seconds");
+                    let (error, timeout_seconds) = (failure.text(), self.retry_timeout.as_secs());
+                    tracing::warn!(server, %error, timeout_seconds, "PostgreSQL is unavailable; retrying");
                 }
                 Instant::now()
             });
-            let is_over = since.elapsed() + pause > self.patience;
+            let is_over = since.elapsed() + pause > self.retry_timeout;
             if is_over || !failure.may_pass() || !self.has_answered.load(Ordering::Relaxed) {
                 return Err(failure);
             }

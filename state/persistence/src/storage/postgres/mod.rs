@@ -54,7 +54,7 @@ use super::{
 /// How long a file is before the next one is begun.
 const LENGTH: u64 = 32 << 20;
 /// Longer than another server takes to replace one that failed, where that is automatic.
-const PATIENCE: Duration = Duration::from_secs(120);
+const RETRY_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Files in a schema of a PostgreSQL server, version 12 or later.
 ///
@@ -76,7 +76,7 @@ pub struct Postgres {
     url: String,
     schema: Result<Schema, String>,
     length: u64,
-    patience: Duration,
+    retry_timeout: Duration,
     links: OnceLock<Links>,
     known: Arc<Known>,
     right: Option<Right>,
@@ -107,7 +107,7 @@ impl Postgres {
             url: url.into(),
             schema: Schema::new("treewarden"),
             length: LENGTH,
-            patience: PATIENCE,
+            retry_timeout: RETRY_TIMEOUT,
             links: OnceLock::new(),
             known: Arc::default(),
             right: None,
@@ -133,18 +133,27 @@ impl Postgres {
         self
     }
 
-    /// How long appends and reads wait for a server that is away, before they fail and the store has to be opened again. Default: two minutes.
-    /// Opening does not wait.
+    /// Sets how long appends and reads are retried while the server is unavailable.
+    ///
+    /// After this timeout they fail, and the store must be reopened. The default is two minutes.
+    /// The first connection is not retried, so a wrong address fails immediately.
     #[must_use]
-    pub fn patience(mut self, time: Duration) -> Self {
-        self.patience = time;
+    pub fn retry_timeout(mut self, timeout: Duration) -> Self {
+        self.retry_timeout = timeout;
         self
+    }
+
+    /// Sets the [`retry_timeout`](Self::retry_timeout).
+    #[deprecated(since = "0.1.0", note = "renamed to `retry_timeout`")]
+    #[must_use]
+    pub fn patience(self, time: Duration) -> Self {
+        self.retry_timeout(time)
     }
 
     fn links(&self) -> &Links {
         self.links.get_or_init(|| {
             let server = Arc::new(Server::new(&self.url));
-            let link = || Arc::new(Link::new(server.clone(), self.patience));
+            let link = || Arc::new(Link::new(server.clone(), self.retry_timeout));
             Links {
                 writing: link(),
                 reading: link(),

@@ -13,7 +13,7 @@ use std::time::Duration;
 use tokio::time::{sleep, timeout};
 use tokio_postgres::Client;
 use tokio_postgres::types::Type;
-use treewarden_base::postgres::text;
+use treewarden_postgres::describe;
 
 use super::failure::Failure;
 use super::schema::Schema;
@@ -94,7 +94,7 @@ async fn end_others(server: &Server, waiting: i32) -> Result<(), Failure> {
             if let Err(error) = client.query_typed(end, &[(&pid, Type::INT4)]).await {
                 let text = format!(
                     "the process {pid} of the server has changed it in a transaction that does not end, and this role may not end it: {}",
-                    text(&error)
+                    describe(&error)
                 );
                 return Err(Failure::found(InUse, text));
             }

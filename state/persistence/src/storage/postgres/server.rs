@@ -10,8 +10,7 @@ use tokio::sync::oneshot;
 use tokio::time::timeout;
 use tokio_postgres::Client;
 use tokio_postgres::types::Type;
-use tokio_postgres_rustls::MakeRustlsConnect;
-use treewarden_base::postgres::{Address, Encryption};
+use treewarden_postgres::{Address, AddressError};
 
 use super::failure::Failure;
 use crate::storage::StorageErrorKind::Failed;
@@ -26,9 +25,8 @@ const SLOW: Duration = Duration::from_secs(10);
 /// A server, or why the address names none.
 #[derive(Debug)]
 pub(super) struct Server {
-    address: Result<Address, String>,
+    address: Result<Address, AddressError>,
     thread: OnceLock<Result<Thread, String>>,
-    encryption: OnceLock<Result<Encryption, String>>,
 }
 
 /// All connections of a storage live in a runtime of their own, so it can be used in any thread, inside and outside of a runtime.
@@ -44,14 +42,13 @@ impl Server {
         Self {
             address: Address::parse(url),
             thread: OnceLock::new(),
-            encryption: OnceLock::new(),
         }
     }
 
     /// Where it is, for messages.
     pub(super) fn place(&self) -> &str {
         match &self.address {
-            Ok(address) => &address.place,
+            Ok(address) => address.place(),
             Err(_) => "PostgreSQL",
         }
     }
@@ -92,35 +89,15 @@ impl Server {
 
     /// Opens a connection, and makes sure that the server can keep what a storage promises.
     pub(super) async fn connect(&self) -> Result<Client, Failure> {
-        let address = match &self.address {
-            Ok(address) => address,
-            Err(error) => {
-                let text = format!("the address of the server is wrong: {error}");
-                return Err(Failure::found(Failed, text));
-            }
-        };
-        let tls = self.encryption(address)?;
+        let address = self.address.as_ref();
+        let address = address.map_err(|error| Failure::found(Failed, error.to_string()))?;
         let ready = async {
-            let (client, connection) = address.config.connect(tls).await?;
-            tokio::spawn(async move {
-                // Whoever uses the connection gets the error as well.
-                if let Err(error) = connection.await {
-                    tracing::debug!(%error, "a connection to PostgreSQL has ended");
-                }
-            });
+            let client = address.connect().await.map_err(Failure::Connect)?;
             check(&client).await?;
             Ok(client)
         };
         let ready = timeout(READY, ready).await;
         ready.unwrap_or(Err(Failure::Silence(READY)))
-    }
-
-    fn encryption(&self, address: &Address) -> Result<MakeRustlsConnect, Failure> {
-        let encryption = self.encryption.get_or_init(|| address.encryption());
-        match encryption {
-            Ok(encryption) => Ok(encryption.0.clone()),
-            Err(error) => Err(Failure::found(Failed, error)),
-        }
     }
 }
 

@@ -1,0 +1,245 @@
+//! Validates connection parameters, and derives the configuration for each server from them.
+
+use std::fmt::{self, Write};
+use std::net::IpAddr;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use tokio_postgres::Config;
+use tokio_postgres::config::TargetSessionAttrs;
+
+use crate::parameters::{Environment, Parameters};
+use crate::tls::Tls;
+use crate::{AddressError, describe};
+
+const PORT: u16 = 5432;
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+/// With the keepalives below, this detects a dead peer in 30 seconds instead of hours.
+const TCP_USER_TIMEOUT: Duration = Duration::from_secs(30);
+const KEEPALIVE_IDLE: Duration = Duration::from_secs(15);
+const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(5);
+const KEEPALIVE_RETRIES: u32 = 3;
+
+const KEEPALIVE_PARAMETERS: [&str; 4] = [
+    "keepalives",
+    "keepalives_idle",
+    "keepalives_interval",
+    "keepalives_retries",
+];
+/// The other parameters that `tokio_postgres` interprets.
+const CLIENT_PARAMETERS: [&str; 8] = [
+    "application_name",
+    "channel_binding",
+    "connect_timeout",
+    "dbname",
+    "options",
+    "sslnegotiation",
+    "tcp_user_timeout",
+    "user",
+];
+
+/// One or more PostgreSQL servers, with the credentials and TLS options for them.
+#[derive(Clone)]
+pub struct Address {
+    /// The configuration that all servers share.
+    pub(crate) config: Config,
+    pub(crate) servers: Vec<Server>,
+    pub(crate) is_shuffled: bool,
+    pub(crate) tls: Tls,
+    pub(crate) passfile: Option<PathBuf>,
+    pub(crate) default_connect_timeout: Duration,
+    place: String,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Server {
+    /// A host name, an IP address, or the directory of a Unix socket.
+    pub(crate) host: String,
+    /// The address to connect to instead of resolving `host`.
+    pub(crate) ip: Option<IpAddr>,
+    pub(crate) port: u16,
+}
+
+impl Address {
+    /// Parses a `postgres://` URL, and takes omitted parameters from libpq's environment variables.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if a parameter is invalid or not supported.
+    pub fn parse(url: &str) -> Result<Self, AddressError> {
+        let home = std::env::home_dir();
+        Self::parse_in(url, &|name| std::env::var(name).ok(), home)
+    }
+
+    pub(crate) fn parse_in(
+        url: &str,
+        environment: Environment<'_>,
+        home: Option<PathBuf>,
+    ) -> Result<Self, AddressError> {
+        let mut parameters = Parameters::parse(url)?;
+        parameters.add_defaults(environment);
+        let (config, servers) = (config(&parameters)?, servers(&parameters)?);
+        if !matches!(
+            parameters.get("gssencmode"),
+            None | Some("disable" | "prefer")
+        ) {
+            return Err(AddressError::new(
+                "gssencmode must be disable or prefer, because GSSAPI is not supported",
+            ));
+        }
+        let is_shuffled = match parameters.get("load_balance_hosts") {
+            None | Some("disable") => false,
+            Some("random") => true,
+            Some(_) => {
+                return Err(AddressError::new(
+                    "load_balance_hosts must be disable or random",
+                ));
+            }
+        };
+        let (directory, default_passfile) = match cfg!(windows) {
+            true => {
+                let directory =
+                    environment("APPDATA").map(|it| PathBuf::from(it).join("postgresql"));
+                (
+                    directory.clone(),
+                    directory.map(|it| it.join("pgpass.conf")),
+                )
+            }
+            false => (
+                home.as_ref().map(|home| home.join(".postgresql")),
+                home.map(|home| home.join(".pgpass")),
+            ),
+        };
+        let passfile = parameters.get("passfile").map(PathBuf::from);
+        let hosts: Vec<_> = servers.iter().map(Server::to_string).collect();
+        let database = config.get_dbname().or(config.get_user());
+        let place = format!("postgres://{}/{}", hosts.join(","), database.unwrap_or(""));
+        Ok(Self {
+            tls: Tls::new(&parameters, directory)?,
+            passfile: passfile.or(default_passfile),
+            default_connect_timeout: CONNECT_TIMEOUT,
+            config,
+            servers,
+            is_shuffled,
+            place,
+        })
+    }
+
+    /// Sets how long to wait for each server's TCP connection if the address has no
+    /// `connect_timeout`. The default is 10 seconds.
+    #[must_use]
+    pub fn default_connect_timeout(mut self, timeout: Duration) -> Self {
+        self.default_connect_timeout = timeout;
+        self
+    }
+
+    /// Returns the servers and the database as a URL without credentials, for messages.
+    #[must_use]
+    pub fn place(&self) -> &str {
+        &self.place
+    }
+
+    /// Returns the password from the URL or from `PGPASSWORD`.
+    #[must_use]
+    pub fn password(&self) -> Option<&[u8]> {
+        self.config.get_password()
+    }
+
+    /// Checks that the configured certificate and key files are usable.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error that names the file.
+    pub fn check_files(&self) -> Result<(), AddressError> {
+        self.tls.connector().map(drop).map_err(AddressError::new)
+    }
+}
+
+impl fmt::Debug for Address {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.place)
+    }
+}
+
+impl Server {
+    pub(crate) fn is_socket(&self) -> bool {
+        cfg!(unix) && self.ip.is_none() && self.host.starts_with('/')
+    }
+}
+
+impl fmt::Display for Server {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { host, port, .. } = self;
+        match host.contains(':') && !self.is_socket() {
+            true => write!(f, "[{host}]:{port}"),
+            false => write!(f, "{host}:{port}"),
+        }
+    }
+}
+
+fn config(parameters: &Parameters) -> Result<Config, AddressError> {
+    let mut text = String::new();
+    for name in CLIENT_PARAMETERS.into_iter().chain(KEEPALIVE_PARAMETERS) {
+        if let Some(value) = parameters.get(name) {
+            let value = value.replace('\\', r"\\").replace('\'', r"\'");
+            write!(text, "{name}='{value}' ").expect("writing to a string succeeds");
+        }
+    }
+    let invalid = |error| AddressError::new(describe(&error));
+    let mut config: Config = text.parse().map_err(invalid)?;
+    if let Some(password) = &parameters.password {
+        config.password(password);
+    }
+    // Stores and leases need the primary, whatever `target_session_attrs` is.
+    config.target_session_attrs(TargetSessionAttrs::ReadWrite);
+    if config.get_application_name().is_none() {
+        config.application_name("treewarden");
+    }
+    if config.get_tcp_user_timeout().is_none() {
+        config.tcp_user_timeout(TCP_USER_TIMEOUT);
+    }
+    if KEEPALIVE_PARAMETERS.map(|name| parameters.get(name)) == [None; 4] {
+        config
+            .keepalives_idle(KEEPALIVE_IDLE)
+            .keepalives_interval(KEEPALIVE_INTERVAL)
+            .keepalives_retries(KEEPALIVE_RETRIES);
+    }
+    Ok(config)
+}
+
+fn servers(parameters: &Parameters) -> Result<Vec<Server>, AddressError> {
+    let (hosts, ips) = (parameters.list("host"), parameters.list("hostaddr"));
+    let count = hosts.len().max(ips.len());
+    if count == 0 {
+        return Err(AddressError::new(
+            "it names no server; for a local one, add ?host=/var/run/postgresql or set PGHOST",
+        ));
+    }
+    if hosts.len() != ips.len() && !hosts.is_empty() && !ips.is_empty() {
+        return Err(AddressError::new("it needs one hostaddr for each host"));
+    }
+    let mut ports = parameters.list("port");
+    if ports.len() > count {
+        // In `//db/shop?port=6432`, the option replaces the port that the host omits.
+        ports.retain(|port| !port.is_empty());
+    }
+    if ports.len() > 1 && ports.len() != count {
+        return Err(AddressError::new(
+            "it needs one port, or one port for each host",
+        ));
+    }
+    let server = |at: usize| {
+        let ip = ips.get(at).map(|ip| ip.parse()).transpose();
+        let ip = ip.map_err(|_| AddressError::new("hostaddr must be an IP address"))?;
+        let port = match ports.get(at).or(ports.first()) {
+            None | Some(&"") => PORT,
+            Some(port) => port
+                .parse()
+                .map_err(|_| AddressError::new("a port must be a number up to 65535"))?,
+        };
+        let host = hosts.get(at).filter(|host| !host.is_empty());
+        let host = host.or(ips.get(at)).unwrap_or(&"localhost").to_string();
+        Ok(Server { host, ip, port })
+    };
+    (0..count).map(server).collect()
+}

@@ -1,0 +1,25 @@
+//! PostgreSQL connections for Treewarden's stores, leases and command-line tool.
+//!
+//! **Maturity: internal.** The API can change in any version.
+//!
+//! An [`Address`] combines a connection URL with libpq's environment variables and default files,
+//! and opens connections. It is stricter than libpq in one respect: `sslmode=prefer`, `require`
+//! and `verify-ca` verify both the server's certificate and its host name, unless the URL contains
+//! `uselibpqcompat=true`.
+//!
+//! No error, log message or `Debug` output contains the password.
+
+#![forbid(unsafe_code)]
+
+mod address;
+mod connect;
+mod error;
+mod parameters;
+mod passfile;
+#[cfg(all(test, unix))]
+mod tests;
+mod tls;
+mod verifier;
+
+pub use address::Address;
+pub use error::{AddressError, ConnectError, ConnectErrorKind, describe, is_transient};

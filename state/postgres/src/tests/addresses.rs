@@ -1,0 +1,119 @@
+//! URLs and environment variables, without a server.
+
+use std::time::Duration;
+
+use crate::{Address, AddressError};
+
+fn parse(url: &str, variables: &[(&str, &str)]) -> Result<Address, AddressError> {
+    let variable = |name: &str| Some(variables.iter().find(|it| it.0 == name)?.1.to_owned());
+    Address::parse_in(url, &variable, None)
+}
+
+#[test]
+fn url_names_the_servers_the_database_and_the_password() {
+    for (url, place, password) in [
+        ("postgresql://app:pw@db:6432/shop", "db:6432/shop", "pw"),
+        (
+            "\u{feff}postgres://app:pw@db/shop\r\n",
+            "db:5432/shop",
+            "pw",
+        ),
+        ("postgres://app:a/b?c=d:%40@db", "db:5432/app", "a/b?c=d:@"),
+        ("postgres://db/shop?password=a@b", "db:5432/shop", "a@b"),
+        ("postgres://a:pw@db/shop?user=a@b", "db:5432/shop", "pw"),
+        ("postgres://a,[::1]:1/x", "a:5432,[::1]:1/x", ""),
+        ("postgres://a,b/x?port=1", "a:1,b:1/x", ""),
+        ("postgres://a/x?host=b&port=1", "a:5432,b:1/x", ""),
+        ("postgres:///x?host=a&host=b&port=1,2", "a:1,b:2/x", ""),
+        ("postgres://%2Frun%2Fpg/it's", "/run/pg:5432/it's", ""),
+        ("postgres:///x?hostaddr=127.0.0.1", "127.0.0.1:5432/x", ""),
+        (
+            "postgres://db/x?gssencmode=disable&target_session_attrs=primary",
+            "db:5432/x",
+            "",
+        ),
+    ] {
+        let address = parse(url, &[]).expect(url);
+        assert_eq!(address.place(), format!("postgres://{place}"));
+        assert_eq!(format!("{address:?}"), address.place());
+        assert_eq!(address.password().unwrap_or_default(), password.as_bytes());
+    }
+}
+
+#[test]
+fn url_overrides_the_environment_and_the_defaults() {
+    let variables = [
+        ("PGAPPNAME", "env"),
+        ("PGPASSWORD", "env"),
+        ("PGSSLMODE", "wrong"),
+    ];
+    let url = "postgres://a:url@db/?tcp_user_timeout=1000&connect_timeout=3&keepalives_idle=7\
+               &application_name=url&sslmode=require";
+    let config = parse(url, &variables).expect(url).config;
+    assert_eq!(config.get_tcp_user_timeout(), Some(&Duration::from_secs(1)));
+    assert_eq!(config.get_connect_timeout(), Some(&Duration::from_secs(3)));
+    assert_eq!(config.get_keepalives_idle(), Duration::from_secs(7));
+    assert_eq!(config.get_application_name(), Some("url"));
+    assert_eq!(config.get_password(), Some(&b"url"[..]));
+
+    let config = parse("postgres://db", &[]).expect("it is valid").config;
+    assert_eq!(
+        config.get_tcp_user_timeout(),
+        Some(&Duration::from_secs(30))
+    );
+    assert_eq!(config.get_keepalives_idle(), Duration::from_secs(15));
+}
+
+#[test]
+fn environment_does_not_redirect_a_url_that_names_a_host() {
+    let variables = [
+        ("PGHOST", "other"),
+        ("PGPORT", "1"),
+        ("PGDATABASE", "x"),
+        ("PGUSER", "env"),
+    ];
+    for (url, place, user) in [
+        ("postgres://", "postgres://other:1/x", Some("env")),
+        ("postgres://app@db", "postgres://db:5432/app", Some("app")),
+        ("postgres://db", "postgres://db:5432/", None),
+        ("postgres://db/shop", "postgres://db:5432/shop", Some("env")),
+    ] {
+        let address = parse(url, &variables).expect(url);
+        assert_eq!((address.place(), address.config.get_user()), (place, user));
+    }
+}
+
+#[test]
+fn invalid_url_is_explained_without_its_password() {
+    for (url, hint) in [
+        ("host=db password=s3cret", "postgres://"),
+        ("postgres://app:s3cret@1@db/shop", "%40"),
+        ("postgres://app:?s3cret@db:port/shop", "port"),
+        ("postgres://app:s3cret/shop", "port"),
+        ("postgres://app:s3cret@[::1/shop", "IPv6"),
+        ("postgres://db/shop?password=a&s3cret", "%26"),
+        ("postgres://db/shop?password=a&s3cret=b", "%26"),
+        ("postgres://db/shop?sslcrl=x&password=s3cret@a", "sslcrl"),
+        (
+            "postgres://db/shop?sslmode=require?password=s3cret",
+            "verify-full",
+        ),
+        (
+            "postgres://db/shop?connect_timeout=s3cret",
+            "connect_timeout",
+        ),
+        ("postgres://db/shop?gssencmode=require", "GSSAPI"),
+        ("postgres://db/shop?uselibpqcompat=s3cret", "true or false"),
+        (
+            "postgres://db/?uselibpqcompat=1&sslrootcert=system&sslmode=require",
+            "verify-full",
+        ),
+        ("postgres://app:s3cret@/shop", "?host="),
+    ] {
+        let error = parse(url, &[]).expect_err(url).to_string();
+        assert!(
+            error.contains(hint) && !error.contains("s3cret"),
+            "{url}: {error}"
+        );
+    }
+}
