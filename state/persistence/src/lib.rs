@@ -45,12 +45,15 @@
 
 #![forbid(unsafe_code)]
 
+mod abbreviated;
 #[cfg(feature = "actors")]
 pub mod actor;
 pub mod backup;
 #[cfg(feature = "conformance")]
 pub mod conformance;
 pub mod follow;
+#[cfg(feature = "actors")]
+mod group;
 mod log;
 #[cfg(feature = "actors")]
 pub mod outbox;
@@ -61,6 +64,8 @@ mod store;
 pub mod timers;
 
 pub use log::{AppendError, Damage, DamageKind, History, Hold, OpenError, ReadError, StoreId};
+#[doc(hidden)]
+pub use store::gathering::Gathering;
 pub use store::{
     Appended, Appending, Event, Events, Expected, Journal, KeptFor, NewEvent, Replay, Snapshot,
     SnapshotError, Stats, Store, StoreOptions, Transaction,

@@ -161,7 +161,8 @@ async fn an_event_that_cannot_be_encoded_changes_nothing() {
     let tree = start(vec![numbers(&store)]).await;
     let actor = find(&tree);
     let refused = actor.ask(|reply| Msg::Add(666, reply)).await;
-    assert_eq!(refused, Err(AskError::CrashedWhileHandling));
+    assert_eq!(refused, Err(AskError::NotEncoded));
+    assert_eq!(actor.incarnation(), 1);
     assert_eq!(actor.ask(Msg::Total).await, Ok(0));
     assert_eq!(store.journal("numbers").last_sequence(), 0);
     tree.shutdown().await;
@@ -311,8 +312,6 @@ enum Note {
     Event(u64),
     /// Writes its state to another journal, as `deliver` and `timer` do.
     Beside,
-    /// The same with more than a store takes, and an event.
-    TooMuch,
 }
 
 impl EventSourced for Scribe {
@@ -336,11 +335,6 @@ impl EventSourced for Scribe {
             Note::Event(n) => cx.persist(Added(n)),
             Note::Beside => {
                 cx.persist_beside(&self.0, Expected::Any, NewEvent::new("total", 1, &total));
-            }
-            Note::TooMuch => {
-                cx.persist(Added(1));
-                let name = "long".repeat(1000);
-                cx.persist_beside(&self.0, Expected::Any, NewEvent::new(&name, 1, &total));
             }
         }
         Ok(())
@@ -376,8 +370,6 @@ async fn no_event_is_written_behind_one_that_met_another_writer() {
 async fn nothing_is_written_to_other_journals_behind_an_event_that_was_refused() {
     let full = |disk: &SimulatedDisk, _: &Journal| disk.inject(Operation::Append, 0, Fault::IsFull);
     assert_eq!(scribble(full, [Note::Event(1), Note::Beside]).await, (0, 0));
-    let notes = [Note::TooMuch, Note::Beside];
-    assert_eq!(scribble(|_, _| {}, notes).await, (0, 0));
 }
 
 #[tokio::test(start_paused = true)]

@@ -6,6 +6,8 @@ mod backup_files;
 mod common;
 mod conformance;
 mod crashes;
+mod directories;
+mod failing_projections;
 mod files;
 mod follow;
 mod follow_projection;
@@ -17,10 +19,13 @@ mod full_disk;
 mod kill;
 #[cfg(unix)]
 mod kill_timers;
+mod limits;
+mod metrics;
 mod old_files;
 mod outbox;
 #[cfg(all(unix, feature = "postgres"))]
 mod postgres;
+mod releasing;
 mod second_process;
 mod standby;
 mod timers;

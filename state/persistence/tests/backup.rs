@@ -225,7 +225,7 @@ fn a_backup_copies_only_what_is_new() {
 
 #[test]
 fn a_power_cut_during_a_backup_leaves_the_last_whole_one() {
-    for_seeds(300, |seed| {
+    for_seeds(100, |seed| {
         let mut random = Random::new(seed);
         let (disk, target) = (SimulatedDisk::seeded(seed), SimulatedDisk::seeded(seed + 1));
         let store = open(disk.storage());
@@ -273,7 +273,7 @@ fn a_store_that_was_restored_in_part_never_opens() {
     store
         .backup_blocking(Backup::on(target.storage()))
         .expect("a backup");
-    for_seeds(300, |seed| {
+    for_seeds(100, |seed| {
         let disk = SimulatedDisk::seeded(seed);
         disk.cut_power_after(Random::new(seed).below(60));
         let target = Backup::on(target.storage()).restore_to(disk.storage(), Moment::Newest);

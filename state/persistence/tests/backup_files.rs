@@ -3,10 +3,10 @@
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use crate::common::Directory;
 use treewarden_persistence::backup::{Backup, Moment, StoreFiles};
 use treewarden_persistence::storage::Files;
 use treewarden_persistence::{Expected, NewEvent, OpenError, Store, StoreOptions};
+use treewarden_test_support::{DEADLINE, TempDir, temp_dir, until_blocking};
 
 fn open(directory: &std::path::Path) -> Result<Store, OpenError> {
     let files = Files::at(directory).file_length(64 << 10);
@@ -29,7 +29,7 @@ fn count(store: &Store, journal: &str) -> u64 {
 
 #[test]
 fn backups_from_inside_and_outside_are_consistent_while_the_store_is_written_and_compacted() {
-    let (directory, inside, outside) = (Directory::new(), Directory::new(), Directory::new());
+    let (directory, inside, outside) = (temp_dir(), temp_dir(), temp_dir());
     let store = open(directory.path()).expect("it opens");
     let (is_over, answered) = (AtomicBool::new(false), AtomicU64::new(0));
     let has_first_file = || directory.path().join("log-0000000001").exists();
@@ -59,7 +59,7 @@ fn backups_from_inside_and_outside_are_consistent_while_the_store_is_written_and
         let begun = Instant::now();
         let mut rounds = 0;
         // A slow disk takes longer until the first file goes.
-        let awaits_compaction = || has_first_file() && begun.elapsed() < Duration::from_secs(60);
+        let awaits_compaction = || has_first_file() && begun.elapsed() < DEADLINE;
         while rounds < 4 || begun.elapsed() < Duration::from_secs(1) || awaits_compaction() {
             rounds += 1;
             let before = answered.load(Ordering::Acquire);
@@ -67,7 +67,7 @@ fn backups_from_inside_and_outside_are_consistent_while_the_store_is_written_and
             let made = StoreFiles::at(directory.path()).backup(outside.path());
             made.expect("a backup");
             for backup in [&inside, &outside] {
-                let copy = Directory::new();
+                let copy = temp_dir();
                 let restored = Backup::at(backup.path()).restore(copy.path(), Moment::Newest);
                 restored.expect("it is restored");
                 let copy = open(copy.path()).expect("it opens");
@@ -100,7 +100,7 @@ fn copy(from: &std::path::Path, to: &std::path::Path) {
 #[cfg(unix)]
 #[test]
 fn a_copy_of_a_running_store_is_refused_and_one_that_takes_its_place_opens() {
-    let (directory, copied) = (Directory::new(), Directory::new());
+    let (directory, copied) = (temp_dir(), temp_dir());
     let store = open(directory.path()).expect("it opens");
     let payload = 1_u64.to_le_bytes();
     let event = [NewEvent::new("counted", 1, &payload)];
@@ -116,7 +116,7 @@ fn a_copy_of_a_running_store_is_refused_and_one_that_takes_its_place_opens() {
     assert!(refused.contains("is a copy of"), "{refused}");
     assert!(refused.contains("treewarden store restore"), "{refused}");
 
-    let histories = |directory: &Directory| {
+    let histories = |directory: &TempDir| {
         let look = StoreFiles::at(directory.path()).look();
         look.expect("a store").histories().len()
     };
@@ -136,7 +136,7 @@ fn a_copy_of_a_running_store_is_refused_and_one_that_takes_its_place_opens() {
     // Where it is now is its home.
     close(open(directory.path()).expect("it opens"));
     assert_eq!(histories(&directory), 3);
-    let moved = Directory::new();
+    let moved = temp_dir();
     std::fs::rename(directory.path(), moved.path()).expect("it moves");
     close(open(moved.path()).expect("it opens"));
     assert_eq!(
@@ -148,7 +148,7 @@ fn a_copy_of_a_running_store_is_refused_and_one_that_takes_its_place_opens() {
 
 #[test]
 fn a_store_that_rests_between_its_appends_is_whole() {
-    let directory = Directory::new();
+    let directory = temp_dir();
     let files = Files::at(directory.path()).file_length(64 << 10);
     // An empty frame follows each append, also the last one of each file.
     let options = StoreOptions::new().seal_after(Duration::ZERO);
@@ -172,7 +172,7 @@ fn a_store_that_rests_between_its_appends_is_whole() {
 
 #[test]
 fn damage_in_an_old_file_is_found_while_nobody_reads_it() {
-    let directory = Directory::new();
+    let directory = temp_dir();
     let store = open(directory.path()).expect("it opens");
     let journal = store.journal("a");
     for _ in 0..40 {
@@ -189,15 +189,7 @@ fn damage_in_an_old_file_is_found_while_nobody_reads_it() {
     std::fs::write(&old, bytes).expect("a file");
 
     let store = open(directory.path()).expect("it opens, since it does not read old events");
-    let begun = Instant::now();
-    while store.stats().damaged_files == 0 {
-        assert!(
-            begun.elapsed() < Duration::from_secs(60),
-            "{:?}",
-            store.stats()
-        );
-        std::thread::sleep(Duration::from_millis(5));
-    }
+    until_blocking("the scrub finds it", || store.stats().damaged_files > 0);
     let checked = StoreFiles::at(directory.path()).check(&mut |_| {});
     let checked = checked.expect("it is readable");
     assert!(checked.opens);

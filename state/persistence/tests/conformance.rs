@@ -1,13 +1,13 @@
 //! The storages of this crate pass the suite that it offers for others. PostgreSQL does so in `postgres/`, beside what needs a server.
 
-use crate::common::Directory;
 use treewarden_persistence::conformance;
 use treewarden_persistence::storage::{Files, SimulatedDisk};
+use treewarden_test_support::temp_dir;
 
 #[test]
 fn files_conform() {
     conformance::run(|_case| {
-        let directory = Directory::new();
+        let directory = temp_dir();
         move || Files::at(directory.path()).file_length(64 << 10)
     });
 }
@@ -15,7 +15,7 @@ fn files_conform() {
 #[test]
 fn files_without_reserved_room_conform() {
     conformance::run(|_case| {
-        let directory = Directory::new();
+        let directory = temp_dir();
         move || {
             Files::at(directory.path())
                 .file_length(64 << 10)

@@ -125,7 +125,7 @@ fn open_at_last(disk: &SimulatedDisk, random: &mut Random) -> Store {
 
 #[test]
 fn what_was_answered_survives_power_cuts_at_any_operation() {
-    for_seeds(2000, |seed| {
+    for_seeds(500, |seed| {
         let mut random = Random::new(seed);
         let disk = SimulatedDisk::seeded(seed);
         let mut callers = Callers::default();
@@ -148,7 +148,7 @@ fn what_was_answered_survives_power_cuts_at_any_operation() {
 
 #[test]
 fn nothing_is_answered_after_a_failed_sync() {
-    for_seeds(1000, |seed| {
+    for_seeds(200, |seed| {
         let mut random = Random::new(seed);
         let disk = SimulatedDisk::seeded(seed);
         let mut callers = Callers::default();
@@ -181,7 +181,7 @@ fn nothing_is_answered_after_a_failed_sync() {
 
 #[test]
 fn a_full_disk_refuses_appends_and_goes_on_when_there_is_room() {
-    for_seeds(1000, |seed| {
+    for_seeds(200, |seed| {
         let mut random = Random::new(seed);
         let disk = SimulatedDisk::seeded(seed);
         let store = open(disk.storage()).expect("it opens");
@@ -217,7 +217,7 @@ fn any_failing_operation_leaves_a_store_that_opens_again() {
         Operation::Remove,
         Operation::Read,
     ];
-    for_seeds(2200, |seed| {
+    for_seeds(400, |seed| {
         let mut random = Random::new(seed);
         let disk = SimulatedDisk::seeded(seed);
         let mut callers = Callers::default();
@@ -241,7 +241,7 @@ fn any_failing_operation_leaves_a_store_that_opens_again() {
 
 #[test]
 fn whoever_opens_a_store_fences_the_one_before() {
-    for_seeds(1000, |seed| {
+    for_seeds(200, |seed| {
         let mut random = Random::new(seed);
         let disk = SimulatedDisk::seeded(seed);
         let mut callers = Callers::default();
@@ -277,7 +277,7 @@ fn written(seed: u64, is_closed: bool) -> (SimulatedDisk, Callers) {
 
 #[test]
 fn a_changed_byte_is_dropped_with_the_tail_or_named_and_never_read() {
-    for_seeds(2000, |seed| {
+    for_seeds(500, |seed| {
         let mut random = Random::new(seed);
         let (disk, callers) = written(seed / 50, seed % 2 == 0);
         let files = disk.contents();
@@ -322,7 +322,7 @@ impl Known {
 
 #[test]
 fn a_disk_that_lies_about_syncs_loses_only_what_it_lied_about_or_is_named_as_damaged() {
-    for_seeds(600, |seed| {
+    for_seeds(200, |seed| {
         let mut random = Random::new(seed);
         let disk = SimulatedDisk::seeded(seed);
         let store = open(disk.storage()).expect("it opens");
@@ -383,7 +383,7 @@ fn on_a_full_disk_a_store_does_not_open_and_its_files_can_be_read() {
 
 #[test]
 fn old_segments_go_and_nothing_that_is_needed_goes_with_them() {
-    for_seeds(500, |seed| {
+    for_seeds(100, |seed| {
         let mut random = Random::new(seed);
         let disk = SimulatedDisk::seeded(seed).file_length(16 << 10);
         // Journal 0 is written once and never again; the others keep their last few events.

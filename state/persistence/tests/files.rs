@@ -3,22 +3,21 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc;
-use std::time::Duration;
 
-use crate::common::Directory;
 use treewarden_persistence::storage::{Files, StorageErrorKind};
 use treewarden_persistence::{
     AppendError, DamageKind, Expected, NewEvent, OpenError, Store, StoreOptions,
 };
+use treewarden_test_support::{DEADLINE, TempDir, temp_dir};
 
-fn open(directory: &Directory) -> Result<Store, OpenError> {
+fn open(directory: &TempDir) -> Result<Store, OpenError> {
     let files = Files::at(directory.path()).file_length(64 << 10);
     StoreOptions::new().open_blocking(files)
 }
 
 #[test]
 fn a_second_process_is_refused_and_one_whose_lock_was_lost_is_fenced() {
-    let directory = Directory::new();
+    let directory = temp_dir();
     let first = open(&directory).expect("it opens");
     let append = |store: &Store| {
         let event = [NewEvent::new("added", 1, b"one")];
@@ -43,7 +42,7 @@ fn a_second_process_is_refused_and_one_whose_lock_was_lost_is_fenced() {
 #[test]
 fn a_store_that_was_dropped_while_it_had_to_write_opens_again_at_once() {
     const EACH: u64 = 50;
-    let directory = Directory::new();
+    let directory = temp_dir();
     for round in 1..=20 {
         let store = open(&directory).expect("its storage is free, or will be in a moment");
         let journal = store.journal("a");
@@ -64,7 +63,7 @@ fn a_store_that_was_dropped_while_it_had_to_write_opens_again_at_once() {
 fn an_append_can_be_waited_for_in_a_task_that_has_used_up_its_turn() {
     use tokio::task::coop::{consume_budget, has_budget_remaining};
 
-    let directory = Directory::new();
+    let directory = temp_dir();
     let store = open(&directory).expect("it opens");
     let (done, is_done) = mpsc::channel();
     std::thread::spawn(move || {
@@ -81,7 +80,7 @@ fn an_append_can_be_waited_for_in_a_task_that_has_used_up_its_turn() {
         done.send(runtime.block_on(task)).expect("somebody waits");
     });
     let appended = is_done
-        .recv_timeout(Duration::from_secs(30))
+        .recv_timeout(DEADLINE)
         .expect("it does not wait for ever");
     let appended = appended.expect("no panic").expect("an append");
     assert_eq!(appended.sequence, 1);
@@ -92,7 +91,7 @@ fn an_append_can_be_waited_for_in_a_task_that_has_used_up_its_turn() {
 fn few_files_are_open_however_many_were_written() {
     use treewarden_persistence::storage::{Epoch, FileName, Storage};
 
-    let directory = Directory::new();
+    let directory = temp_dir();
     let mut files = Files::at(directory.path()).unreserved();
     files.claim(Epoch(0)).unwrap();
     let names = (0..100).map(|number| FileName::new(&format!("f-{number}")).unwrap());
@@ -117,7 +116,7 @@ fn few_files_are_open_however_many_were_written() {
 }
 
 /// Writes a closed store with 30 events in several files, and returns their paths in order.
-fn fill(directory: &Directory) -> Vec<PathBuf> {
+fn fill(directory: &TempDir) -> Vec<PathBuf> {
     let store = open(directory).expect("it opens");
     for _ in 0..30 {
         let event = [NewEvent::new("added", 1, &[7; 5000])];
@@ -129,7 +128,7 @@ fn fill(directory: &Directory) -> Vec<PathBuf> {
     paths.take_while(|path| path.exists()).collect()
 }
 
-fn assert_missing(directory: &Directory, path: &Path) {
+fn assert_missing(directory: &TempDir, path: &Path) {
     let Err(OpenError::Damaged(damage)) = open(directory) else {
         panic!("{} is missing", path.display());
     };
@@ -139,7 +138,7 @@ fn assert_missing(directory: &Directory, path: &Path) {
 
 #[test]
 fn a_directory_without_one_or_all_of_its_log_files_does_not_open() {
-    let directory = Directory::new();
+    let directory = temp_dir();
     let files = fill(&directory);
     assert!(files.len() > 2);
     let aside = directory.path().join("ASIDE");
@@ -161,7 +160,7 @@ fn a_directory_without_one_or_all_of_its_log_files_does_not_open() {
 
 #[test]
 fn a_damaged_mark_and_unrelated_files_do_not_keep_a_store_from_opening() {
-    let directory = Directory::new();
+    let directory = temp_dir();
     fill(&directory);
     fs::write(directory.path().join("backup-notes.txt"), "notes").expect("a file");
     for mark in [&[][..], &[0xFF; 200]] {
@@ -175,10 +174,9 @@ fn a_damaged_mark_and_unrelated_files_do_not_keep_a_store_from_opening() {
 #[cfg(unix)]
 #[test]
 fn a_symlinked_log_file_is_read_and_a_broken_link_is_named() {
-    let (directory, elsewhere) = (Directory::new(), Directory::new());
+    let (directory, elsewhere) = (temp_dir(), temp_dir());
     let newest = fill(&directory).pop().expect("there are some");
     fs::remove_file(directory.path().join("END")).expect("a removal");
-    fs::create_dir(elsewhere.path()).expect("a directory");
     let (moved, unmounted) = (elsewhere.path().join("a"), elsewhere.path().join("b"));
     fs::rename(&newest, &unmounted).expect("a rename");
     std::os::unix::fs::symlink(&moved, &newest).expect("a link");

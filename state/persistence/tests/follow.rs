@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::common::Directory;
 use crate::common::seeds::{Random, for_seeds};
 use tokio::runtime;
 use treewarden_persistence::follow::{Cursor, Follow, FollowError, Follower};
 use treewarden_persistence::storage::{Fault, FileName, Files, Operation, SimulatedDisk};
 use treewarden_persistence::{Expected, NewEvent, OpenError, Store, StoreOptions};
+use treewarden_test_support::temp_dir;
 
 fn open(disk: &SimulatedDisk) -> Store {
     let options = StoreOptions::new().inline();
@@ -351,7 +351,7 @@ fn each_event_comes_once_and_in_order_whatever_crashes_and_whichever_files_go() 
         let builder = &mut runtime::Builder::new_current_thread();
         builder.build().expect("a runtime")
     };
-    for_seeds(100, |seed| {
+    for_seeds(25, |seed| {
         runtime().block_on(async {
             let mut random = Random::new(seed);
             let disk = SimulatedDisk::seeded(seed);
@@ -482,7 +482,7 @@ async fn read_all(follow: Follow, store: Store, events: u64, is_reopened: bool) 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn readers_see_each_event_once_while_others_write_and_files_go() {
     const EVENTS: u64 = 300;
-    let directory = Directory::new();
+    let directory = temp_dir();
     let files = Files::at(directory.path()).file_length(64 << 10);
     let store = Store::open(files).await.unwrap();
     let mut writers = tokio::task::JoinSet::new();

@@ -157,7 +157,7 @@ async fn a_projection_goes_on_where_it_was_after_an_outage_and_after_a_crash_of_
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_event_that_cannot_be_read_stops_the_projection_for_good_and_nobody_else() {
+async fn an_undecodable_event_is_named_and_not_skipped() {
     let store = open(&SimulatedDisk::seeded(1));
     let database = Database::default();
     let tree = start(&store, &database).await;
@@ -165,7 +165,7 @@ async fn an_event_that_cannot_be_read_stops_the_projection_for_good_and_nobody_e
     tokio::time::sleep(Duration::from_secs(1)).await;
     pay(&store, "account/anna", 3, 5).await;
     tokio::time::sleep(Duration::from_secs(600)).await;
-    let snapshot = tree.inspect().to_string();
+    let snapshot = tree.system().health().read()[0].to_string();
     let expected = "event 2 of journal \"account/anna\", \"paid\" version 3, cannot be read";
     assert!(snapshot.contains(expected), "{snapshot}");
     assert_eq!(total(&database, "account/anna"), 5);
@@ -192,8 +192,9 @@ async fn a_read_model_that_is_newer_than_a_restored_backup_is_built_anew_or_name
     let store = open(&restored);
     // It takes the place of the payment that was lost.
     pay(&store, "account/anna", 2, 9).await;
-    let refused = app(&store, &newer).start(&System::new("test")).await;
-    let refused = format!("{:#}", refused.expect_err("it is ahead of the store"));
+    let tree = start(&store, &newer).await;
+    let refused = tree.system().health().read()[0].to_string();
+    tree.shutdown().await;
     let hint = "newer than the backup that was restored";
     assert!(refused.contains(hint), "{refused}");
     assert_eq!(total(&newer, "account/anna"), 12);

@@ -5,10 +5,10 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::common::Directory;
 use treewarden_persistence::backup::{Backup, Moment};
 use treewarden_persistence::storage::{Files, SimulatedDisk};
 use treewarden_persistence::{Expected, NewEvent, OpenError, Store, StoreOptions};
+use treewarden_test_support::{TempDir, temp_dir};
 
 const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/format-1");
 const BACKUP: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/backup-1");
@@ -60,8 +60,8 @@ fn write_golden(directory: &Path, backup: &Path) {
     }
 }
 
-fn copy(from: &str) -> Directory {
-    let directory = Directory::new();
+fn copy(from: &str) -> TempDir {
+    let directory = temp_dir();
     std::fs::create_dir_all(directory.path()).expect("a directory");
     for entry in std::fs::read_dir(from).expect("golden files").flatten() {
         let copy = directory.path().join(entry.file_name());
@@ -77,13 +77,13 @@ fn files_and_backups_of_format_1_open() {
     }
     check(&copy(GOLDEN));
 
-    let (backup, restored) = (copy(BACKUP), Directory::new());
+    let (backup, restored) = (copy(BACKUP), temp_dir());
     let written = Backup::at(backup.path()).restore(restored.path(), Moment::Newest);
     written.expect("it is restored");
     check(&restored);
 }
 
-fn check(directory: &Directory) {
+fn check(directory: &TempDir) {
     let store = open(directory.path());
     let cart = store.journal("cart-7");
     let mut replay = cart.replay(2..);

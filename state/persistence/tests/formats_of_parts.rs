@@ -6,7 +6,6 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use crate::common::Directory;
 use tokio::time::sleep;
 use treewarden_persistence::actor::{CodecError, Effects, EventSourced, PersistentOptions, Stored};
 use treewarden_persistence::follow::{Cursor, Follow};
@@ -17,6 +16,7 @@ use treewarden_persistence::{Store, StoreOptions};
 use treewarden_resilience::IdempotencyKey;
 use treewarden_runtime::{ActorRef, Failure, Reply, System};
 use treewarden_supervisor::{Child, Supervisor, Tree};
+use treewarden_test_support::temp_dir;
 
 const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/parts-1");
 const KEY: IdempotencyKey = IdempotencyKey::new(7);
@@ -170,7 +170,7 @@ async fn what_waits_in_a_store_of_version_1_goes_on() {
     if let Some(directory) = std::env::var_os("TREEWARDEN_GOLDEN") {
         return write(Path::new(&directory)).await;
     }
-    let directory = Directory::new();
+    let directory = temp_dir();
     std::fs::create_dir_all(directory.path()).expect("a directory");
     for entry in std::fs::read_dir(GOLDEN).expect("golden files").flatten() {
         let copy = directory.path().join(entry.file_name());

@@ -3,11 +3,11 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::common::Directory;
 use treewarden_persistence::storage::{Files, StorageErrorKind};
 use treewarden_persistence::{
     AppendError, Expected, Journal, NewEvent, OpenError, Store, StoreOptions,
 };
+use treewarden_test_support::{skip, temp_dir};
 
 const DIRECTORY: &str = "TREEWARDEN_FULL_DISK";
 const IS_SKIPPED: i32 = 77;
@@ -17,8 +17,7 @@ const MOUNT: &str = r#"mount -t tmpfs -o size=2m none "$0" || exit 77; exec "$@"
 
 #[test]
 fn a_full_disk_refuses_appends_damages_nothing_and_is_written_again_when_there_is_room() {
-    let directory = Directory::new();
-    std::fs::create_dir_all(directory.path()).expect("a directory");
+    let directory = temp_dir();
     let program = std::env::current_exe().expect("this program");
     let ran = Command::new("unshare")
         .args(["--mount", "sh", "-c", MOUNT])
@@ -28,20 +27,16 @@ fn a_full_disk_refuses_appends_damages_nothing_and_is_written_again_when_there_i
         .env(DIRECTORY, directory.path())
         .output();
     let Ok(ran) = ran else {
-        return skipped("there is no `unshare` on this machine");
+        return skip("the program `unshare`");
     };
     let said = String::from_utf8_lossy(&ran.stderr);
     let may_not = said.contains("unshare") && !ran.status.success();
     if ran.status.code() == Some(IS_SKIPPED) || may_not {
-        return skipped(said.trim());
+        return skip(&format!("permission to mount a tmpfs ({})", said.trim()));
     }
     assert!(ran.status.success(), "{said}");
     let said = String::from_utf8_lossy(&ran.stdout);
     assert!(said.contains("1 passed"), "{said}");
-}
-
-fn skipped(why: &str) {
-    eprintln!("skipped: no small disk can be mounted: {why}");
 }
 
 fn open(directory: &Path) -> Result<Store, OpenError> {

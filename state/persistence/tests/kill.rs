@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use crate::common::killed;
 use crate::common::seeds::Random;
-use crate::common::{Directory, killed};
 use treewarden_persistence::storage::Files;
 use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions};
+use treewarden_test_support::temp_dir;
 
 const WRITERS: u64 = 8;
 
@@ -42,7 +43,7 @@ fn writer() {
 
 #[test]
 fn what_was_answered_survives_a_killed_process() {
-    let directory = Directory::new();
+    let directory = temp_dir();
     let mut random = Random::new(7);
     let mut answered: BTreeMap<String, u64> = BTreeMap::new();
     for run in 0..killed::times() {

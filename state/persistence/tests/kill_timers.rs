@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Duration;
 
+use crate::common::killed;
 use crate::common::seeds::Random;
-use crate::common::{Directory, killed};
 use tokio::time::sleep;
 use treewarden_persistence::actor::{CodecError, Effects, EventSourced, PersistentChild, Stored};
 use treewarden_persistence::storage::Files;
@@ -13,6 +13,7 @@ use treewarden_persistence::timers::{Due, Timers};
 use treewarden_persistence::{Store, StoreOptions};
 use treewarden_runtime::{ActorRef, Failure, Reply, System};
 use treewarden_supervisor::{Child, Supervisor, Tree};
+use treewarden_test_support::temp_dir;
 
 const HOUR: Duration = Duration::from_secs(3600);
 
@@ -134,7 +135,7 @@ async fn setter() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_timer_counts_once_however_often_its_process_is_killed() {
-    let directory = Directory::new();
+    let directory = temp_dir();
     let mut random = Random::new(7);
     let mut set = BTreeSet::new();
     for run in 0..killed::times() {

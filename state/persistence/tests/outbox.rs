@@ -214,7 +214,7 @@ async fn an_actor_has_delivered_what_belongs_to_its_events_and_nothing_else() {
     assert_eq!(actor.ask(|reply| Forward::AndFail(2, reply)).await, crashed);
     // Neither the event nor the message can be encoded.
     let refused = actor.ask(|reply| Forward::Number(u64::MAX, reply)).await;
-    assert_eq!(refused, Err(AskError::CrashedWhileHandling));
+    assert_eq!(refused, Err(AskError::NotEncoded));
     sleep(Duration::from_secs(1)).await;
     disk.inject(Operation::Append, 0, Fault::IsFull);
     let refused = actor.ask(|reply| Forward::Number(3, reply)).await;

@@ -1,10 +1,10 @@
-//! Two real processes on one store. A program of its own: a process that is being started holds the locks of other tests for a moment.
+//! Two real processes on one store.
 
 use std::process::Command;
 
-use crate::common::Directory;
 use treewarden_persistence::storage::{Files, StorageErrorKind};
 use treewarden_persistence::{Expected, NewEvent, OpenError, Store, StoreOptions};
+use treewarden_test_support::temp_dir;
 
 const DIRECTORY: &str = "TREEWARDEN_SECOND_PROCESS";
 
@@ -35,7 +35,7 @@ fn second() {
 
 #[test]
 fn another_process_is_refused_until_the_first_has_closed_the_store() {
-    let directory = Directory::new();
+    let directory = temp_dir();
     let second_says = |expected: &str| {
         let ran = Command::new(std::env::current_exe().expect("this program"))
             .args(["--exact", "second_process::second", "--nocapture"])

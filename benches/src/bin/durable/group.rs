@@ -1,10 +1,6 @@
 //! One thread that writes all that waits in one transaction: the same for each store that has no such thread itself. The programs of
 //! `benches/store-peers` share it.
 
-// The same groups as those of a store.
-#[path = "../../../../state/persistence/src/store/gathering.rs"]
-mod gathering;
-
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::thread::JoinHandle;
@@ -162,7 +158,8 @@ impl Queue {
 
 fn start<D: Database>(mut database: D, queue: Arc<Queue>) -> JoinHandle<Outcome<D>> {
     std::thread::spawn(move || {
-        let mut gathering = gathering::Gathering::default();
+        // The same groups as those of a store.
+        let mut gathering = treewarden_persistence::Gathering::default();
         let waiting = || queue.length.load(Ordering::Relaxed);
         while let Some((group, answers)) = queue.take() {
             let begun = Instant::now();
@@ -175,8 +172,8 @@ fn start<D: Database>(mut database: D, queue: Arc<Queue>) -> JoinHandle<Outcome<
                 // A writer that has gone needs no answer.
                 let _ = answer.send(());
             }
-            if let Some(patience) = gathering.patience(begun.elapsed()) {
-                let until = Instant::now() + patience;
+            if let Some(limit) = gathering.wait_limit(begun.elapsed()) {
+                let until = Instant::now() + limit;
                 while waiting() < expected && Instant::now() < until {
                     std::thread::yield_now();
                 }

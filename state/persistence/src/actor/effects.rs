@@ -24,6 +24,8 @@ pub(super) struct Wanted<A: EventSourced> {
     pub(super) events: Vec<A::Event>,
     pub(super) beside: Vec<Beside>,
     pub(super) effects: Vec<Later<A::State>>,
+    /// Reverts changes in memory, the last one first, if the message is rejected.
+    pub(super) undo: Vec<Box<dyn FnOnce() + Send>>,
 }
 
 /// Events of another journal that are written together with those of the actor.
@@ -50,6 +52,7 @@ impl<'c, A: EventSourced> Effects<'c, A> {
                 events: Vec::new(),
                 beside: Vec::new(),
                 effects: Vec::new(),
+                undo: Vec::new(),
             },
         }
     }
@@ -76,6 +79,17 @@ impl<'c, A: EventSourced> Effects<'c, A> {
             version: event.version,
             payload: event.payload.into(),
         });
+    }
+
+    /// Removes the events that this message has added to `journal` so far.
+    pub(crate) fn forget_beside(&mut self, journal: &Journal) {
+        let is_other = |beside: &Beside| beside.journal.name() != journal.name();
+        self.wanted.beside.retain(is_other);
+    }
+
+    /// Calls `undo` if this message is rejected.
+    pub(crate) fn on_rejection(&mut self, undo: impl FnOnce() + Send + 'static) {
+        self.wanted.undo.push(Box::new(undo));
     }
 
     /// Answers when everything that this actor has written so far is durable. If it can't be written, the asker gets

@@ -84,6 +84,7 @@ mod held;
 mod model;
 mod persistent;
 mod recovery;
+mod rejection;
 mod snapshots;
 mod state_stored;
 mod stored;

@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use tokio::runtime::Handle;
-use treewarden_runtime::plumbing::guest::Travelling;
+use treewarden_runtime::plumbing::guest::{Travelling, reject};
 use treewarden_runtime::{Actor, Context, ExitReason, Failure};
 
 use super::child::PersistentOptions;
@@ -13,8 +13,10 @@ use super::effects::{Beside, Effects, Later, Wanted};
 use super::event_sourced::EventSourced;
 use super::held::{Effect, Held, HeldBack, happen};
 use super::recovery;
+use super::rejection::Rejection;
 use super::snapshots::Since;
-use super::stored::Stored;
+use super::stored::{CodecError, Stored};
+use crate::abbreviated::Abbreviated;
 use crate::log::Series;
 use crate::{Expected, Journal, NewEvent, Transaction};
 
@@ -34,6 +36,13 @@ pub struct Persistent<A: EventSourced> {
     held: Arc<HeldBack>,
     since_snapshot: Since,
     options: PersistentOptions<A>,
+}
+
+/// The writes of one message, ready to be committed.
+struct Prepared {
+    transaction: Transaction,
+    /// The size of the actor's own events.
+    bytes: usize,
 }
 
 impl<A: EventSourced> Persistent<A> {
@@ -56,21 +65,46 @@ impl<A: EventSourced> Persistent<A> {
         &self.state
     }
 
-    /// Writes the events of one message, changes the state, and lets the effects happen when it is time.
-    async fn carry_out(&mut self, wanted: Wanted<A>, cx: &Context<Self>) -> Result<(), Failure> {
+    /// Encodes the writes of one message, if it has any, and checks them against the limits.
+    fn prepare(&self, wanted: &Wanted<A>) -> Result<Option<Prepared>, Rejection> {
+        if wanted.events.is_empty() && wanted.beside.is_empty() {
+            return Ok(None);
+        }
+        let encoded = self.encode(&wanted.events, &wanted.beside);
+        let prepared = encoded.map_err(Rejection::not_encoded)?;
+        match prepared.transaction.over_limit() {
+            Some((bytes, bytes_max)) => Err(Rejection::too_large(bytes, bytes_max)),
+            None => Ok(Some(prepared)),
+        }
+    }
+
+    /// Discards everything that a handler has requested, and returns the reason to its caller.
+    #[cold]
+    fn reject(&self, mut wanted: Wanted<A>, rejection: Rejection, cx: &mut Context<Self>) {
+        wanted.undo.drain(..).rev().for_each(|undo| undo());
+        self.journal.store().count_refusal();
+        tracing::warn!(
+            journal = %Abbreviated(self.journal.name()),
+            error = format_args!("{:#}", rejection.cause),
+            "rejected a message whose data cannot be stored; the actor keeps running"
+        );
+        // Dropping the context tells its receipt that the message was not handled.
+        let context = Travelling::take(&mut cx.wrapped::<Self>());
+        reject(rejection.error, (wanted, context));
+    }
+
+    /// Writes the events of one message, changes the state, and schedules the effects.
+    async fn carry_out(
+        &mut self,
+        wanted: Wanted<A>,
+        prepared: Option<Prepared>,
+        cx: &Context<Self>,
+    ) {
         let Wanted {
-            events,
-            beside,
-            effects,
+            events, effects, ..
         } = wanted;
-        let is_writing = !events.is_empty() || !beside.is_empty();
-        let (transaction, bytes) = match is_writing {
-            true => {
-                let (transaction, bytes) = self.encode(&events, &beside)?;
-                (Some(transaction), bytes)
-            }
-            false => (None, 0),
-        };
+        let is_writing = prepared.is_some();
+        let bytes = prepared.as_ref().map_or(0, |prepared| prepared.bytes);
         // Before anything is written: a panic here must not come back at each recovery.
         for event in &events {
             A::apply(&mut self.state, event);
@@ -80,7 +114,7 @@ impl<A: EventSourced> Persistent<A> {
             false => events.len() as u64,
         };
         if !is_writing && effects.is_empty() {
-            return Ok(());
+            return;
         }
         let effects = effects.into_iter().map(|effect| match effect {
             Later::Ready(effect) => effect,
@@ -93,13 +127,13 @@ impl<A: EventSourced> Persistent<A> {
             .since_snapshot
             .note(snapshots, events.len(), bytes, now);
         effects.extend(snapshot.map(Effect::then));
-        let Some(transaction) = transaction else {
+        let Some(Prepared { transaction, .. }) = prepared else {
             if self.held.is_clear() {
                 happen(effects).await;
             } else {
                 hold(&self.held, &self.journal, Held::new(None, effects), cx).await;
             }
-            return Ok(());
+            return;
         };
         let mut appending = transaction.commit_in(&mut self.series);
         appending.queued().await;
@@ -110,19 +144,13 @@ impl<A: EventSourced> Persistent<A> {
             cx,
         )
         .await;
-        Ok(())
     }
 
-    /// The transaction, and how many bytes the events have.
-    fn encode(
-        &self,
-        events: &[A::Event],
-        beside: &[Beside],
-    ) -> Result<(Transaction, usize), Failure> {
+    fn encode(&self, events: &[A::Event], beside: &[Beside]) -> Result<Prepared, CodecError> {
         let mut payloads = Vec::new();
         let mut ends = Vec::with_capacity(events.len());
         for event in events {
-            event.encode(&mut payloads).map_err(Failure::boxed)?;
+            event.encode(&mut payloads)?;
             ends.push(payloads.len());
         }
         let mut start = 0;
@@ -145,7 +173,10 @@ impl<A: EventSourced> Persistent<A> {
             let event = NewEvent::new(&other.name, other.version, &other.payload);
             transaction = transaction.append(&other.journal, other.expected, &[event]);
         }
-        Ok((transaction, payloads.len()))
+        Ok(Prepared {
+            transaction,
+            bytes: payloads.len(),
+        })
     }
 }
 
@@ -159,7 +190,7 @@ async fn hold<A: EventSourced>(
     if held_back.push(held) {
         let (ender, journal) = (cx.failure_handle(), journal.name().clone());
         let serving = held_back.clone().serve(move |error| {
-            tracing::warn!(%journal, %error, "the events of an actor were not written; it is started again from what is durable");
+            tracing::warn!(journal = %Abbreviated(&journal), %error, "failed to write the events of an actor; it restarts from its durable state");
             ender.fail(error.into());
         });
         cx.system().spawn_task(&Handle::current(), serving);
@@ -181,21 +212,35 @@ impl<A: EventSourced> Actor for Persistent<A> {
         let recovered = self.actor.recovered(&self.state, &mut effects).await;
         recovered.map_err(Into::into)?;
         let wanted = effects.wanted;
-        self.carry_out(wanted, cx).await
+        // There is no caller that could be given the error.
+        let prepared = self.prepare(&wanted).map_err(|rejected| rejected.cause)?;
+        self.carry_out(wanted, prepared, cx).await;
+        Ok(())
     }
 
     async fn handle(&mut self, msg: A::Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
         let mut effects = Effects::new(cx, self.journal.store());
         let handled = self.actor.handle(msg, &self.state, &mut effects).await;
-        handled.map_err(Into::into)?;
         let mut wanted = effects.wanted;
+        let prepared = match handled {
+            Ok(()) => self.prepare(&wanted),
+            Err(error) => Err(Rejection::of(error.into())?),
+        };
+        let prepared = match prepared {
+            Ok(prepared) => prepared,
+            Err(rejection) => {
+                self.reject(wanted, rejection, cx);
+                return Ok(());
+            }
+        };
         if cx.message().is_some() {
             // Whoever has a receipt for the message forgets it when that is told, so it waits like an answer.
             let travelling = Travelling::take(&mut cx.wrapped::<Self>());
             let told = Effect::then(move || travelling.handled());
             wanted.effects.insert(0, Later::Ready(told));
         }
-        self.carry_out(wanted, cx).await
+        self.carry_out(wanted, prepared, cx).await;
+        Ok(())
     }
 
     async fn stopped(&mut self, _reason: &ExitReason, _cx: &mut Context<Self>) {
@@ -213,7 +258,7 @@ impl<A: EventSourced> fmt::Debug for Persistent<A> {
         write!(
             f,
             "Persistent({}, event {})",
-            self.journal.name(),
+            Abbreviated(self.journal.name()),
             self.last
         )
     }

@@ -3,7 +3,6 @@
 //! So many actors of a store recover at once as [`StoreOptions::recoveries`](crate::StoreOptions::recoveries) says; the others wait in order, and stop
 //! waiting when they are told to stop or are killed. An event that can't be read is never passed over: the start fails, for good.
 
-use std::fmt;
 use std::future::Future;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::pin;
@@ -17,34 +16,48 @@ use super::event_sourced::EventSourced;
 use super::model::Model;
 use super::persistent::Persistent;
 use super::stored::{CodecError, Stored};
+use crate::abbreviated::Abbreviated;
 use crate::{Event, Journal, ReadError};
 
-/// Why the state of an actor was not recovered. Its journal is as it was.
-#[derive(Debug)]
+/// The reason why the state of an actor was not recovered. Its journal is unchanged.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum RecoveryError {
-    /// An event could not be read by this version of the program. It will not be passed over: start a version that reads it.
+    /// This version of the program cannot decode or apply an event. Events are never skipped, so
+    /// deploy a version that can.
+    #[error(
+        "event {sequence} of journal {:?}, {name:?} version {version}, cannot be read by this \
+         program, and is not skipped: {cause}",
+        Abbreviated(.journal)
+    )]
     Unreadable {
         /// The name of the journal.
         journal: Arc<str>,
-        /// The place of the event in it.
+        /// The sequence number of the event.
         sequence: u64,
-        /// The name of its format.
+        /// The name of the event's format.
         name: String,
-        /// The version of its format.
+        /// The version of the event's format.
         version: u32,
-        /// What the program said.
+        /// The error from decoding, or the panic message.
         cause: CodecError,
     },
-    /// The events could not be read from the storage, or no longer begin where the last readable snapshot ends.
+    /// The events could not be read from the storage, or those after the last readable snapshot
+    /// were deleted.
+    #[error("journal {:?} cannot be read: {error}", Abbreviated(.journal))]
     Storage {
         /// The name of the journal.
         journal: Arc<str>,
-        /// Why.
+        /// The cause.
         error: ReadError,
     },
     /// The journal was written with another persistence model, so the actor would not see its
     /// data. See [`PersistentOptions::migrate`].
+    #[error(
+        "journal {:?} holds {stored} data, which this {actor} actor would not see; restore the \
+         previous model, or convert the journal with PersistentOptions::migrate",
+        Abbreviated(.journal)
+    )]
     OtherModel {
         /// The name of the journal.
         journal: Arc<str>,
@@ -54,53 +67,21 @@ pub enum RecoveryError {
         actor: Model,
     },
     /// A running actor of another type uses the same journal.
+    #[error(
+        "journal {:?} is in use by an actor of another type, {by}; give each actor and entity type \
+         a different name",
+        Abbreviated(.journal)
+    )]
     InUse {
         /// The name of the journal.
         journal: Arc<str>,
         /// The Rust type of the other actor.
         by: &'static str,
     },
-    /// The actor was told to stop before it had recovered.
+    /// The actor was told to stop during its recovery.
+    #[error("told to stop before it had recovered")]
     Stopped,
 }
-
-impl fmt::Display for RecoveryError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unreadable {
-                journal,
-                sequence,
-                name,
-                version,
-                cause,
-            } => write!(
-                f,
-                "event {sequence} of journal {journal:?}, {name:?} version {version}, cannot be read by this program, and is not passed over: \
-                 {cause}"
-            ),
-            Self::Storage { journal, error } => {
-                write!(f, "journal {journal:?} cannot be read: {error}")
-            }
-            Self::OtherModel {
-                journal,
-                stored,
-                actor,
-            } => write!(
-                f,
-                "journal {journal:?} holds {stored} data, which this {actor} actor would not see; \
-                 restore the previous model, or convert the journal with PersistentOptions::migrate"
-            ),
-            Self::InUse { journal, by } => write!(
-                f,
-                "journal {journal:?} is in use by an actor of another type, {by}; \
-                 give each actor and entity type a different name"
-            ),
-            Self::Stopped => f.write_str("told to stop before it had recovered"),
-        }
-    }
-}
-
-impl std::error::Error for RecoveryError {}
 
 /// What a journal leads to.
 pub(super) struct Recovered<S> {
@@ -283,7 +264,7 @@ impl<'j> Progress<'j> {
         let now = tokio::time::Instant::now();
         if (now - self.reported).as_secs() >= 5 {
             self.reported = now;
-            tracing::info!(journal = %self.journal.name(), event = last, of = self.of, "recovering");
+            tracing::info!(journal = %Abbreviated(self.journal.name()), event = last, of = self.of, "recovering");
         }
     }
 }

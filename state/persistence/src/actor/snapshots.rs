@@ -11,6 +11,8 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::stored::{CodecError, Stored};
+use crate::abbreviated::Abbreviated;
+use crate::storage::closing;
 use crate::{Journal, NewEvent, Snapshot};
 
 /// When a snapshot of an actor's state is saved. Without one, all events are read at each start.
@@ -118,7 +120,7 @@ impl<S: Default> Snapshots<S> {
                 }
             };
             tracing::warn!(
-                journal = %journal.name(), sequence = up_to + 1, %error,
+                journal = %Abbreviated(journal.name()), sequence = up_to + 1, %error,
                 "a snapshot cannot be read; an older one or the events will do"
             );
         }
@@ -177,6 +179,14 @@ impl Since {
     }
 }
 
+impl Drop for Since {
+    /// A snapshot that is being saved keeps the store open after its actor has stopped.
+    fn drop(&mut self) {
+        let is_saving = self.is_saving.clone();
+        closing::wait_for(move || is_saving.load(Ordering::Acquire));
+    }
+}
+
 /// One snapshot on its way.
 struct Saving {
     journal: Journal,
@@ -198,8 +208,9 @@ impl Saving {
     async fn run(self, encode: Encode) {
         let (journal, sequence) = (&self.journal, self.sequence);
         if let Err(error) = self.save(encode).await {
-            tracing::warn!(journal = %journal.name(), sequence, %error, "a snapshot was not saved; the events are there");
+            tracing::warn!(journal = %Abbreviated(journal.name()), sequence, %error, "a snapshot was not saved; the events are there");
         }
+        drop(self.journal);
         drop(self.is_saving);
     }
 

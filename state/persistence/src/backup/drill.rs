@@ -3,6 +3,7 @@
 //! Nothing but the store is opened. So no message of an outbox is sent, and no timer fires.
 
 use std::fs;
+use std::io::Write;
 use std::ops::{ControlFlow, RangeInclusive};
 use std::path::Path;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -101,7 +102,12 @@ impl Backup {
         };
         let text = format!("{}\n", clock::wall_clock().as_millis());
         // Where backups are kept, nobody but their job may write.
-        if let Err(error) = fs::write(directory.join(NOTE), text) {
+        let mut options = self.mode.writing();
+        let file = options
+            .create(true)
+            .truncate(true)
+            .open(directory.join(NOTE));
+        if let Err(error) = file.and_then(|mut file| file.write_all(text.as_bytes())) {
             tracing::debug!(%error, directory = %directory.display(), "it is not noted that this backup was restored");
         }
     }

@@ -1,78 +1,111 @@
-//! Why something was not backed up or not restored, and what to do.
-
-use std::fmt;
+//! The errors of backups and restores.
 
 use super::Moment;
 use crate::log::{Damage, OpenError, StoreId};
 use crate::storage::{FileName, StorageError, StorageErrorKind};
 
-/// Why a backup was not made, or not restored. The last whole backup stays as it is, and so does everything that was there before.
-#[derive(Clone, Debug)]
+/// The reason why a backup or a restore failed.
+///
+/// The last complete backup and all existing files are unchanged.
+#[derive(Clone, Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum BackupError {
-    /// The storage of the backup failed, is full, or in use by another backup.
+    /// The storage of the backup failed, is full, or is in use by another backup.
+    #[error("the backup: {0}")]
     Backup(StorageError),
-    /// The storage of the store, or of what is restored, failed.
+    /// The storage of the store, or of the restore target, failed.
+    #[error("the store: {0}")]
     Store(StorageError),
     /// The store cannot be read.
+    #[error(transparent)]
     Open(OpenError),
     /// There is no store to back up.
+    #[error(
+        "there is no store here: no log file was found. The directories of voters and of volume \
+         replicas are not stores"
+    )]
     NoStore,
     /// There is no backup, or none was ever finished.
+    #[error("there is no backup here that was ever finished")]
     NoBackup,
-    /// The place of the backup has other files.
+    /// The target already has files of a store, a standby or a backup. Unrelated files are ignored.
+    #[error(
+        "the target already has the file {file}, and nothing is ever overwritten: choose a \
+         directory that is new or empty"
+    )]
     NotEmpty {
-        /// One of them.
+        /// One of those files.
         file: FileName,
     },
-    /// The place has the backup of another store.
+    /// The target holds the backup of another store.
+    #[error("this is the backup of the store {backup}, not of {store}: choose another directory")]
     OtherStore {
-        /// Whose backup it is.
+        /// The store that the backup belongs to.
         backup: StoreId,
         /// The store that was to be backed up.
         store: StoreId,
     },
-    /// The store went back, or on without what the backup has: it was restored, copied, or given up in part.
+    /// The store and the backup have diverged, because the store was restored, copied or truncated.
+    #[error(
+        "from position {position} on, the store has other events than this backup, because it was \
+         restored, copied or truncated. Keep this backup, and start another one in a new directory"
+    )]
     OtherHistory {
-        /// From this position on they differ.
+        /// The first position at which they differ.
         position: u64,
     },
-    /// A file of the backup is not what was written.
+    /// A file of the backup is damaged.
+    #[error("the backup: {0}")]
     Damaged(Damage),
-    /// A later version has made the backup.
+    /// A later release made the backup in a format that this release cannot read.
+    #[error(
+        "the backup: {file} needs a version that reads format {needs}; this one reads up to \
+         {understands}"
+    )]
     Newer {
         /// The manifest.
         file: FileName,
-        /// The format that has to be understood.
+        /// The format version that the backup requires.
         needs: u32,
-        /// The newest format that this version understands.
+        /// The newest format version that this release reads.
         understands: u32,
     },
-    /// The backup does not reach this moment.
+    /// The backup does not cover the requested restore point.
+    #[error("the backup does not reach {moment}: {what}")]
     OutOfReach {
-        /// What was asked for.
+        /// The requested restore point.
         moment: Moment,
-        /// What it has.
+        /// A description of what the backup covers.
         what: String,
     },
-    /// What was restored differs from what was backed up.
+    /// The restored data differs from the data that was backed up.
+    #[error("the restored data differs from the backup: {what}")]
     Different {
-        /// Where, and how.
+        /// A description of the difference.
         what: String,
     },
     /// The store has lost data that it had before, so a backup of it would be incomplete. The
     /// backup was not changed.
+    #[error(
+        "the backup was refused and not changed, because the store has lost data: {what}. Restore \
+         the backup into a new directory, or accept the loss and start another backup in a new \
+         directory"
+    )]
     SourceLostData {
-        /// What is missing.
+        /// A description of the missing data.
         what: String,
     },
     /// The store, or the store in the backup, is an [internal](crate::StoreOptions::internal) part
     /// of one cluster node. It cannot restore the data of the cluster.
+    #[error(
+        "this is the internal Raft log of one cluster node, and it cannot restore the data of the \
+         cluster. Back up each store on the volumes from inside the service, with Store::backup"
+    )]
     Internal,
 }
 
 impl BackupError {
-    /// Whether it lies in what was asked for, and not in what happened on the way.
+    /// Returns whether the request was wrong, such as a wrong path, rather than the operation failing.
     #[must_use]
     pub fn is_of_input(&self) -> bool {
         let is_unreadable = |error: &StorageError| {
@@ -93,59 +126,6 @@ impl BackupError {
         }
     }
 }
-
-impl fmt::Display for BackupError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Backup(error) => write!(f, "the backup: {error}"),
-            Self::Store(error) => write!(f, "the store: {error}"),
-            Self::Open(error) => error.fmt(f),
-            Self::NoStore => f.write_str(
-                "there is no store here: no file of a log was found. The directories of voters and of volume replicas are not stores",
-            ),
-            Self::NoBackup => f.write_str("there is no backup here that was ever finished"),
-            Self::NotEmpty { file } => write!(
-                f,
-                "there is {file} already, and nothing is ever overwritten: choose a place that is new or empty"
-            ),
-            Self::OtherStore { backup, store } => write!(
-                f,
-                "this is the backup of the store {backup}, not of {store}: choose another directory"
-            ),
-            Self::OtherHistory { position } => write!(
-                f,
-                "from position {position} on, the store has other events than this backup: one of them was restored, copied, or given up in \
-                 part. Keep this backup, and begin another one in a new directory"
-            ),
-            Self::Damaged(damage) => write!(f, "the backup: {damage}"),
-            Self::Newer {
-                file,
-                needs,
-                understands,
-            } => write!(
-                f,
-                "the backup: {file} needs a version that reads format {needs}; this one reads up to {understands}"
-            ),
-            Self::OutOfReach { moment, what } => {
-                write!(f, "the backup does not reach {moment}: {what}")
-            }
-            Self::Different { what } => {
-                write!(f, "what was restored differs from the backup: {what}")
-            }
-            Self::SourceLostData { what } => write!(
-                f,
-                "the backup was refused and not changed, because the store has lost data: {what}. Restore the backup into a new \
-                 directory, or accept the loss and start another backup in a new directory"
-            ),
-            Self::Internal => f.write_str(
-                "this is the internal Raft log of one cluster node, and it cannot restore the data of the cluster. Back up each store on \
-                 the volumes from inside the service, with Store::backup",
-            ),
-        }
-    }
-}
-
-impl std::error::Error for BackupError {}
 
 impl From<OpenError> for BackupError {
     fn from(error: OpenError) -> Self {

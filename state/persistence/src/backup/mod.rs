@@ -59,7 +59,7 @@ pub use self::moment::{Moment, MomentError, Utc};
 #[cfg(feature = "actors")]
 pub use self::shown::show;
 use crate::log::{History, StoreId};
-use crate::storage::{FileName, Files, Storage, StorageError};
+use crate::storage::{FileName, Files, Mode, Storage, StorageError};
 use crate::{Hold, Store};
 
 /// The files of a backup grow as they are written; nothing is reserved for them.
@@ -80,6 +80,7 @@ pub struct Backup {
     storage: Box<dyn Storage>,
     /// Where it is, if it is in a directory.
     directory: Option<PathBuf>,
+    mode: Mode,
     progress: Box<dyn FnMut(Progress) + Send>,
 }
 
@@ -138,12 +139,7 @@ pub struct Restored {
 impl Backup {
     /// The backup in this directory, or the place for one. It should be on another disk than the store.
     pub fn at(directory: impl Into<PathBuf>) -> Self {
-        let directory = directory.into();
-        let files = Files::at(&directory).file_length(FILE_LENGTH);
-        Self {
-            directory: Some(directory),
-            ..Self::on(files)
-        }
+        Files::at(directory).into()
     }
 
     /// The same on another storage.
@@ -151,6 +147,7 @@ impl Backup {
         Self {
             storage: Box::new(storage),
             directory: None,
+            mode: Mode::OWNER_ONLY,
             progress: Box::new(|_| {}),
         }
     }
@@ -252,6 +249,17 @@ impl Backup {
             files: copied.files,
             took: begun.elapsed(),
         })
+    }
+}
+
+/// A backup in a directory, with the [permissions](Files::mode) that are set for it.
+impl From<Files> for Backup {
+    fn from(files: Files) -> Self {
+        Self {
+            directory: Some(files.directory().to_owned()),
+            mode: files.mode,
+            ..Self::on(files.file_length(FILE_LENGTH))
+        }
     }
 }
 

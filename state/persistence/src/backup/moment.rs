@@ -19,8 +19,12 @@ pub enum Moment {
     Time(u64),
 }
 
-/// A text that is no moment.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The error for text that is not a [`Moment`].
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "{0:?} is not a restore point: write newest, a position such as 4711, or a time with its zone \
+     such as 2026-12-21T03:15:00Z or 2026-12-21T04:15+01:00"
+)]
 pub struct MomentError(String);
 
 impl fmt::Display for Moment {
@@ -32,18 +36,6 @@ impl fmt::Display for Moment {
         }
     }
 }
-
-impl fmt::Display for MomentError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "{:?} is no moment: write newest, a position as 4711, or a time with its zone as 2026-12-21T03:15:00Z or 2026-12-21T04:15+01:00",
-            self.0
-        )
-    }
-}
-
-impl std::error::Error for MomentError {}
 
 impl FromStr for Moment {
     type Err = MomentError;

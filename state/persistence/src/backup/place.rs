@@ -4,7 +4,7 @@
 
 use super::BackupError;
 use super::manifest::{Manifest, Unreadable, VERSION};
-use crate::log::{MANIFEST, segment_of};
+use crate::log::{is_own, manifest_file, manifest_of, segment_of};
 use crate::storage::{FileInfo, FileName, Storage, StorageError, StorageErrorKind};
 
 /// No manifest is longer: more than a hundred TiB of log.
@@ -22,16 +22,6 @@ pub(super) struct Found {
     /// A newer one that is not whole: its backup was interrupted, or it is damaged.
     pub(super) broken: Option<FileName>,
     pub(super) files: Vec<FileInfo>,
-}
-
-fn name_of(manifest: u64) -> FileName {
-    FileName::new(&format!("{MANIFEST}{manifest:010}")).expect("only letters and digits")
-}
-
-/// The number of a manifest, if the file is one.
-pub(crate) fn manifest_of(file: &FileName) -> Option<u64> {
-    let number = file.as_str().strip_prefix(MANIFEST)?.parse().ok()?;
-    (name_of(number) == *file).then_some(number)
 }
 
 /// The files, none if there is no directory yet.
@@ -88,14 +78,11 @@ impl Found {
         names.rfind(|name| manifest_of(name).is_some()).cloned()
     }
 
-    /// A file that was there before anybody made a backup here.
+    /// Returns a file of a store or a standby, if this place has no backup yet.
     pub(super) fn stranger(&self) -> Option<&FileName> {
-        let is_ours = |file: &&FileInfo| manifest_of(&file.name).is_some();
-        let mut strangers = self.files.iter().filter(|file| !is_ours(file));
-        strangers
-            .next()
-            .filter(|_| self.manifest.is_none())
-            .map(|file| &file.name)
+        let mut names = self.files.iter().map(|file| &file.name);
+        let found = names.find(|name| is_own(name) && manifest_of(name).is_none());
+        found.filter(|_| self.manifest.is_none())
     }
 
     /// Removes what an interrupted backup has left.
@@ -126,7 +113,7 @@ impl Found {
         manifest: Manifest,
     ) -> Result<(), StorageError> {
         let number = self.number + 1;
-        let file = name_of(number);
+        let file = manifest_file(number);
         let text = manifest.encode();
         storage.create(&file)?;
         storage.append(&file, 0, text.as_bytes())?;
@@ -136,7 +123,7 @@ impl Found {
         let older = before.map(|before| (self.number, before));
         self.number = number;
         if let Some((number, _)) = std::mem::replace(&mut self.older, older) {
-            storage.remove(&name_of(number))?;
+            storage.remove(&manifest_file(number))?;
             storage.sync()?;
         }
         Ok(())

@@ -17,7 +17,7 @@ use crate::log::format::header::Header;
 use crate::log::scan::Expected;
 use crate::log::segment::{Finished, use_table, write_table};
 use crate::log::survey::{OnDamage, start_of, take_over};
-use crate::log::{Log, Opening, RESTORING, Shared, StoreId, file_of, new_store_id};
+use crate::log::{Log, Opening, RESTORING, Shared, StoreId, file_of, is_own, new_store_id};
 use crate::storage::closing::claim;
 use crate::storage::{Epoch, FileName, Storage, StorageError};
 
@@ -58,7 +58,7 @@ pub(crate) fn run(
     }
 
     let there = list(&mut *storage).map_err(BackupError::Store)?;
-    if let Some(file) = there.into_iter().next() {
+    if let Some(file) = there.into_iter().find(|file| is_own(&file.name)) {
         return Err(BackupError::NotEmpty { file: file.name });
     }
     let store = new_store_id()?;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use super::Cursor;
+use super::cursor::{Cursor, Stage};
 use super::selection::Filter;
 use crate::Event;
 use crate::log::Shared;
@@ -16,6 +16,8 @@ use crate::log::format::entry::Record;
 pub struct Batch {
     bytes: Vec<u8>,
     events: Vec<Span>,
+    /// The position of the reader before this batch.
+    pub(super) origin: Stage,
     pub(super) cursor: Cursor,
     /// When the first of it was written, in milliseconds since 1970; 0 if that is not known.
     pub(super) written_ms: u64,
@@ -30,6 +32,13 @@ struct Span {
     name: Arc<str>,
     sequence: u64,
     version: u32,
+    /// The log position of its transaction, or the number of its journal if it already existed
+    /// when the reader began.
+    #[cfg_attr(
+        not(feature = "actors"),
+        expect(dead_code, reason = "only projections split batches")
+    )]
+    place: u64,
     /// Where its payload is.
     start: usize,
     end: usize,
@@ -38,23 +47,42 @@ struct Span {
 impl Batch {
     /// The name of the journal of each event, and the event.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = (&Arc<str>, Event<'_>)> {
-        self.events.iter().map(|event| {
-            let Span {
-                journal,
-                name,
-                sequence,
-                version,
-                start,
-                end,
-            } = event;
-            let event = Event {
-                sequence: *sequence,
-                name,
-                version: *version,
-                payload: &self.bytes[*start..*end],
-            };
-            (journal, event)
-        })
+        (0..self.events.len()).map(|index| self.get(index))
+    }
+
+    pub(super) fn get(&self, index: usize) -> (&Arc<str>, Event<'_>) {
+        let span = &self.events[index];
+        let event = Event {
+            sequence: span.sequence,
+            name: &span.name,
+            version: span.version,
+            payload: &self.bytes[span.start..span.end],
+        };
+        (&span.journal, event)
+    }
+
+    /// Returns the cursor between the event at `index` and the one before it, or the cursor of the
+    /// batch if `index` is its length. There is no cursor inside a transaction.
+    #[cfg(feature = "actors")]
+    pub(super) fn cursor_before(&self, index: usize) -> Option<Cursor> {
+        let Some(next) = self.events.get(index) else {
+            return Some(self.cursor.clone());
+        };
+        let stage = match self.origin {
+            Stage::Existing { history, begun, .. } => Stage::Existing {
+                history,
+                begun,
+                journal: next.place as u32,
+                sequence: next.sequence,
+            },
+            _ if index > 0 && self.events[index - 1].place == next.place => return None,
+            Stage::Log { history, .. } => Stage::Log {
+                history,
+                position: next.place,
+            },
+            Stage::Start => return None,
+        };
+        Some(Cursor { stage })
     }
 
     /// How many events it has. It can be none: then there is only a newer cursor.
@@ -99,7 +127,7 @@ impl Batch {
         shared: &Shared,
         filter: &mut Filter,
         journal: &Arc<str>,
-        sequence: u64,
+        (place, sequence): (u64, u64),
         record: &Record<'_>,
     ) {
         let Some(name) = filter.event(shared, record.kind) else {
@@ -112,6 +140,7 @@ impl Batch {
             name,
             sequence,
             version: record.version,
+            place,
             start,
             end: self.bytes.len(),
         });

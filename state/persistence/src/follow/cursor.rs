@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use crate::abbreviated::Abbreviated;
 use crate::log::History;
 
 /// How far a reader is: all that it has to remember. It is a short text, to be kept with what the reader makes of the events.
@@ -122,21 +123,13 @@ impl FromStr for Cursor {
     }
 }
 
-/// A text that is no [`Cursor`].
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The error for text that is not a [`Cursor`].
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "{:?} is not a cursor; expected \"start\", or the text of a cursor that a reader returned",
+    Abbreviated(.0)
+)]
 pub struct NoCursor(String);
-
-impl fmt::Display for NoCursor {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "{:?} is no cursor; expected \"start\", or the text of one that was handed out",
-            self.0
-        )
-    }
-}
-
-impl std::error::Error for NoCursor {}
 
 #[cfg(test)]
 mod tests {

@@ -1,99 +1,83 @@
-//! [`FollowError`]: why a reader can't go on, and what to do.
+//! The errors of a reader.
 
-use std::fmt;
 use std::sync::Arc;
 
 use crate::ReadError;
+use crate::abbreviated::Abbreviated;
 
-/// Why a reader can't go on. No event was passed over.
-#[derive(Debug)]
+/// The reason why a reader cannot continue. No event was skipped.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum FollowError {
-    /// What comes next is no longer in the log: the reader was away for too long, or is too slow. Build the read model anew, from
-    /// [`Cursor::start`](super::Cursor::start); or keep more for it, with [`Follow::keep`](super::Follow::keep).
+    /// The next events are no longer in the log, because the reader was stopped for too long or is
+    /// too slow. Rebuild the read model from [`Cursor::start`](super::Cursor::start). To prevent
+    /// this, retain more of the log with [`Follow::keep`](super::Follow::keep).
+    #[error(
+        "the events after position {position} are no longer in the log, which starts at {first}: \
+         the reader fell too far behind; rebuild its read model from Cursor::start()"
+    )]
     Gone {
-        /// The next position that the reader wanted.
+        /// The position that the reader needed next.
         position: u64,
-        /// The first that is there.
+        /// The first position in the log.
         first: u64,
     },
-    /// Events of a journal were deleted before the reader saw them. If it can do without, use
-    /// [`Follow::without_deleted`](super::Follow::without_deleted).
+    /// Events of a journal were deleted before the reader saw them. If the reader does not need
+    /// them, use [`Follow::without_deleted`](super::Follow::without_deleted).
+    #[error(
+        "events of journal {:?} were deleted before this reader saw them; the first remaining \
+         sequence number is {first}; if the reader does not need them, use \
+         Follow::without_deleted()",
+        Abbreviated(.journal)
+    )]
     Deleted {
         /// The name of the journal.
         journal: Arc<str>,
-        /// The first event that is there.
+        /// The sequence number of the first remaining event.
         first: u64,
     },
-    /// The reader has seen events that this store doesn't have: the cursor is of another store, or the store was restored from a backup that is
-    /// older than the cursor. Build the read model anew, from [`Cursor::start`](super::Cursor::start).
+    /// The reader has seen events that this store does not have. The cursor belongs to another
+    /// store, or the store was restored from a backup that is older than the cursor. Rebuild the
+    /// read model from [`Cursor::start`](super::Cursor::start).
+    #[error(
+        "the cursor {cursor} has seen events that this store does not have: it belongs to another \
+         store, or is newer than the backup that was restored; rebuild the read model from \
+         Cursor::start()"
+    )]
     OtherHistory {
-        /// The text of the cursor.
+        /// The cursor as text.
         cursor: String,
     },
-    /// An event could not be read by this version of the program. Start a version that reads it.
+    /// This version of the program cannot decode an event. Deploy a version that can.
+    #[error(
+        "event {sequence} of journal {:?}, {name:?} version {version}, cannot be read by this \
+         program: {cause}",
+        Abbreviated(.journal)
+    )]
     Unreadable {
         /// The name of the journal.
         journal: Arc<str>,
-        /// The place of the event in it.
+        /// The sequence number of the event.
         sequence: u64,
-        /// The name of its format.
+        /// The name of the event's format.
         name: String,
-        /// The version of its format.
+        /// The version of the event's format.
         version: u32,
-        /// What the program said.
+        /// The error from decoding.
         cause: Box<dyn std::error::Error + Send + Sync>,
     },
-    /// The log can't be read.
-    Read(ReadError),
+    /// The log cannot be read.
+    #[error(transparent)]
+    Read(#[from] ReadError),
+    /// An operator has requested a rebuild. This is only passed to `Projection::reset`.
+    #[error("a rebuild of the read model was requested")]
+    RebuildRequested,
 }
 
 impl FollowError {
-    /// Whether another attempt from the same cursor would meet it again.
+    /// Returns whether a retry from the same cursor would fail in the same way.
     #[must_use]
     pub fn is_permanent(&self) -> bool {
         !matches!(self, Self::Read(ReadError::Storage(_)))
-    }
-}
-
-impl fmt::Display for FollowError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Gone { position, first } => write!(
-                f,
-                "what follows position {position} is no longer in the log, which begins at {first}: the reader was away for too long; build its \
-                 read model anew, from Cursor::start()"
-            ),
-            Self::Deleted { journal, first } => write!(
-                f,
-                "events of journal {journal:?} were deleted before this reader saw them; the first that is left has the sequence {first}. If it \
-                 can do without them, use Follow::without_deleted()"
-            ),
-            Self::OtherHistory { cursor } => write!(
-                f,
-                "the cursor {cursor} has seen events that this store does not have: it is of another store, or newer than the backup that was \
-                 restored; build the read model anew, from Cursor::start()"
-            ),
-            Self::Unreadable {
-                journal,
-                sequence,
-                name,
-                version,
-                cause,
-            } => write!(
-                f,
-                "event {sequence} of journal {journal:?}, {name:?} version {version}, cannot be read by this program, and is not passed over: \
-                 {cause}"
-            ),
-            Self::Read(error) => error.fmt(f),
-        }
-    }
-}
-
-impl std::error::Error for FollowError {}
-
-impl From<ReadError> for FollowError {
-    fn from(error: ReadError) -> Self {
-        Self::Read(error)
     }
 }

@@ -103,7 +103,13 @@ impl Existing {
             };
             self.memory.truncate_at(rest.end);
             for (sequence, record) in self.memory.events() {
-                batch.add(shared, filter, &name, sequence, &record);
+                batch.add(
+                    shared,
+                    filter,
+                    &name,
+                    (rest.journal.into(), sequence),
+                    &record,
+                );
             }
             seen += self.memory.len().max(1);
             self.left -= next.min(rest.end) - rest.next;

@@ -107,11 +107,19 @@ impl Follower {
             if !batch.is_empty() || batch.is_milestone {
                 return Ok(Some(batch));
             }
-            if self.durable.changed().await.is_err() {
+            if !self.wait().await {
                 return Ok(None);
             }
-            tokio::time::sleep(GATHER).await;
         }
+    }
+
+    /// Waits for a commit after the last page. Returns `false` if the store was closed.
+    pub(super) async fn wait(&mut self) -> bool {
+        if self.durable.changed().await.is_err() {
+            return false;
+        }
+        tokio::time::sleep(GATHER).await;
+        true
     }
 
     /// The next events that are there already: none if [that was all](Batch::is_last). The cursor may have moved all the same.

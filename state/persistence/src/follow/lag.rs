@@ -1,7 +1,5 @@
 //! [`Lag`]: how far a reader is behind.
 
-#[cfg(feature = "actors")]
-use std::sync::atomic::AtomicBool;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -27,9 +25,6 @@ pub(super) struct Progress {
     position: AtomicU64,
     /// When the oldest event was written that the reader is busy with, in milliseconds since 1970. 0: it isn't busy.
     busy_with_ms: AtomicU64,
-    /// Whether its last attempt has failed.
-    #[cfg(feature = "actors")]
-    is_failing: AtomicBool,
 }
 
 impl Progress {
@@ -43,16 +38,6 @@ impl Progress {
     /// The reader has events that were written then.
     pub(super) fn is_busy_with(&self, written_ms: u64) {
         self.busy_with_ms.store(written_ms, Ordering::Relaxed);
-    }
-
-    #[cfg(feature = "actors")]
-    pub(super) fn has_failed(&self, has_failed: bool) {
-        self.is_failing.store(has_failed, Ordering::Relaxed);
-    }
-
-    #[cfg(feature = "actors")]
-    pub(super) fn is_failing(&self) -> bool {
-        self.is_failing.load(Ordering::Relaxed)
     }
 
     pub(super) fn lag(&self, shared: &Shared) -> Lag {

@@ -69,7 +69,10 @@ pub use self::error::FollowError;
 pub use self::follower::Follower;
 pub use self::lag::Lag;
 #[cfg(feature = "actors")]
-pub use self::projection::{Projection, ProjectionChild};
+pub use self::projection::{
+    EventId, Projection, ProjectionChild, ProjectionError, ProjectionFailure, ProjectionHandle,
+    ProjectionOptions,
+};
 pub use self::selection::Follow;
 #[cfg(feature = "actors")]
 pub use self::typed::Followed;

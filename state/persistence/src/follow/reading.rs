@@ -64,6 +64,7 @@ impl Reading {
     /// The next events. There may be none that are followed, and only the cursor has moved.
     pub(super) fn read(&mut self, shared: &Shared) -> Result<Batch, FollowError> {
         let mut batch = Batch::default();
+        batch.origin = self.cursor().stage;
         if let Some(existing) = &mut self.existing {
             existing.read(shared, &mut self.filter, &mut batch)?;
             if existing.next().is_none() {
@@ -89,7 +90,10 @@ impl Reading {
         let mut nonsense = None;
         tail.read(shared, end, &mut |frame| {
             let new = frame.entries().filter(|(position, _)| *position >= *next);
+            let mut open_transaction = None;
             for (position, entry) in new {
+                let transaction = open_transaction.unwrap_or(position);
+                open_transaction = entry.is_more.then_some(transaction);
                 if entry.kind != Kind::Events || entry.is_copy {
                     continue;
                 }
@@ -102,7 +106,7 @@ impl Reading {
                         nonsense = Some(position);
                         return false;
                     };
-                    batch.add(shared, filter, &journal, sequence, &record);
+                    batch.add(shared, filter, &journal, (transaction, sequence), &record);
                 }
                 if batch.written_ms == 0 {
                     batch.written_ms = frame.head.time_ms;

@@ -27,26 +27,27 @@ impl Batch {
     ///
     /// [`FollowError::Unreadable`] names the first that can't be read.
     pub fn read<E: Stored>(&self) -> Result<Vec<Followed<E>>, FollowError> {
-        let read = |(journal, event): (&Arc<str>, crate::Event<'_>)| {
-            let decode = || E::decode(event.name, event.version, event.payload);
-            let decoded = catch_unwind(AssertUnwindSafe(decode)).unwrap_or_else(|panic| {
-                Err(format!("panic: {}", Panic::from_payload(panic)).into())
-            });
-            match decoded {
-                Ok(decoded) => Ok(Followed {
-                    journal: journal.clone(),
-                    sequence: event.sequence,
-                    event: decoded,
-                }),
-                Err(cause) => Err(FollowError::Unreadable {
-                    journal: journal.clone(),
-                    sequence: event.sequence,
-                    name: event.name.into(),
-                    version: event.version,
-                    cause,
-                }),
-            }
-        };
-        self.iter().map(read).collect()
+        (0..self.len()).map(|index| self.decode(index)).collect()
+    }
+
+    pub(super) fn decode<E: Stored>(&self, index: usize) -> Result<Followed<E>, FollowError> {
+        let (journal, event) = self.get(index);
+        let decode = || E::decode(event.name, event.version, event.payload);
+        let decoded = catch_unwind(AssertUnwindSafe(decode))
+            .unwrap_or_else(|panic| Err(format!("panic: {}", Panic::from_payload(panic)).into()));
+        match decoded {
+            Ok(decoded) => Ok(Followed {
+                journal: journal.clone(),
+                sequence: event.sequence,
+                event: decoded,
+            }),
+            Err(cause) => Err(FollowError::Unreadable {
+                journal: journal.clone(),
+                sequence: event.sequence,
+                name: event.name.into(),
+                version: event.version,
+                cause,
+            }),
+        }
     }
 }

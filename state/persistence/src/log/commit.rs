@@ -54,6 +54,11 @@ pub(crate) struct Write {
 }
 
 impl Write {
+    /// Returns the number of bytes that count toward [`TRANSACTION_MAX`].
+    pub(crate) fn size(&self) -> usize {
+        self.records.len() + HEAD_MAX
+    }
+
     fn entry(&self, sequence: u64, is_more: bool) -> Entry<'_> {
         Entry {
             kind: self.kind,
@@ -125,8 +130,7 @@ impl Transaction {
 
     /// About as many bytes as it takes on the disk.
     pub(crate) fn size(&self) -> usize {
-        let size = |write: &Write| write.records.len() + HEAD_MAX;
-        self.writes().iter().map(size).sum()
+        self.writes().iter().map(Write::size).sum()
     }
 }
 

@@ -1,4 +1,4 @@
-//! Why something was not written, not opened or not read, and what the caller can do.
+//! The errors of appending to, opening and reading a store.
 
 use std::fmt;
 use std::sync::Arc;
@@ -7,42 +7,73 @@ use treewarden_base::lease::Token;
 
 use super::file_of;
 use super::format::StoreId;
+use crate::abbreviated::Abbreviated;
 use crate::storage::{FileName, StorageError};
+use crate::store::NAME_MAX;
 
-/// Why an append was not answered with success.
-#[derive(Clone, Debug)]
+/// The reason why an append was not acknowledged.
+#[derive(Clone, Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum AppendError {
-    /// The journal does not end where the caller thought. Nothing was written. Somebody else has written to it: read it again.
+    /// The journal does not end at the expected sequence number, because another writer has
+    /// appended to it. Nothing was written. Read the journal again before you retry.
+    #[error(
+        "journal {:?} ends at sequence {found}, not {expected}: another writer has appended to it; \
+         nothing was written",
+        Abbreviated(.journal)
+    )]
     Conflict {
         /// The name of the journal.
         journal: Arc<str>,
-        /// The last sequence that the caller knew of.
+        /// The last sequence number that the caller expected.
         expected: u64,
-        /// The last sequence that there is.
+        /// The actual last sequence number.
         found: u64,
     },
-    /// More bytes than an append may have. Nothing was written.
+    /// The append exceeds 16 MiB, or the name of a journal or an event exceeds 1024 bytes. Nothing
+    /// was written.
+    #[error(
+        "{} of {bytes} bytes is over the limit of {bytes_max}; nothing was written",
+        if *.bytes_max == NAME_MAX { "a journal or event name" } else { "an append" }
+    )]
     TooLarge {
-        /// The size of the append.
+        /// The size of the append or the name.
         bytes: usize,
         /// The limit.
         bytes_max: usize,
     },
-    /// There is no room on the disk. Nothing was written, everything that was answered is safe, and reading goes on. Appends succeed again
-    /// once there is room.
+    /// The disk is full. Nothing was written, all acknowledged data is safe, and reads still work.
+    /// Appends succeed again once there is free space.
+    #[error(
+        "the disk is full; nothing was written, and appends succeed again once there is free \
+         space: {0}"
+    )]
     Full(StorageError),
-    /// Somebody else has opened the store for writing. This store writes no more. Whether the other one has this append is unknown.
+    /// Another writer has opened the store, so this `Store` accepts no more writes. It is unknown
+    /// whether the new writer has this append.
+    #[error("another process has opened this store for writing, so this one is fenced: {0}")]
     Fenced(StorageError),
-    /// The storage failed while this was written. The store writes no more; once it has been opened again, the append is there as a whole
-    /// or not at all.
+    /// The storage failed during this append, and the store accepts no more writes. After the store
+    /// is reopened, the append is either complete or absent.
+    #[error(
+        "the storage failed during this append, which may or may not have been written; open the \
+         store again: {0}"
+    )]
     Unknown(StorageError),
-    /// The storage had failed before. Nothing was written. Open the store again.
+    /// The storage had already failed. Nothing was written. Open the store again.
+    #[error("the storage has failed before; nothing was written; open the store again: {0}")]
     Failed(StorageError),
-    /// The store was closed before. Nothing was written.
+    /// The store was already closed. Nothing was written.
+    #[error("the store is closed; nothing was written")]
     Closed,
     /// A transaction was given a journal of another store, or of an earlier opening of the same
     /// store. Nothing was written. A retry fails in the same way.
+    #[error(
+        "journal {:?} belongs to {}; nothing was written; create the journal, outbox or timers \
+         from the same Store as the actor or transaction",
+        Abbreviated(.journal),
+        other_owner(*.journal_store, *.store)
+    )]
     OtherStore {
         /// The name of the journal.
         journal: Arc<str>,
@@ -54,107 +85,84 @@ pub enum AppendError {
 }
 
 impl AppendError {
-    /// Whether it is certain that nothing was written, so that the same append can be repeated without harm.
+    /// Returns whether it is certain that nothing was written, so that a retry is safe.
     #[must_use]
     pub fn is_certain(&self) -> bool {
         !matches!(self, Self::Fenced(_) | Self::Unknown(_))
     }
 }
 
-impl fmt::Display for AppendError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Conflict {
-                journal,
-                expected,
-                found,
-            } => write!(
-                f,
-                "journal {journal:?} ends at sequence {found}, not {expected}: somebody else has written to it; nothing was written"
-            ),
-            Self::TooLarge { bytes, bytes_max } => write!(
-                f,
-                "an append of {bytes} bytes is over the limit of {bytes_max}; nothing was written"
-            ),
-            Self::Full(error) => write!(
-                f,
-                "the disk is full; nothing was written, and appends succeed again once there is room: {error}"
-            ),
-            Self::Fenced(error) => write!(
-                f,
-                "another process has opened this store for writing; this one writes no more: {error}"
-            ),
-            Self::Unknown(error) => write!(
-                f,
-                "the storage failed during this append, which may have been written or not; open the store again: {error}"
-            ),
-            Self::Failed(error) => write!(
-                f,
-                "the storage has failed before; nothing was written; open the store again: {error}"
-            ),
-            Self::Closed => f.write_str("the store is closed; nothing was written"),
-            Self::OtherStore {
-                journal,
-                journal_store,
-                store,
-            } => {
-                match journal_store == store {
-                    true => write!(
-                        f,
-                        "journal {journal:?} belongs to another opening of store {store}"
-                    ),
-                    false => write!(
-                        f,
-                        "journal {journal:?} belongs to store {journal_store}, but the transaction writes to store {store}"
-                    ),
-                }?;
-                f.write_str(
-                    "; nothing was written; create the journal, outbox or timers from the same Store as the actor or transaction",
-                )
-            }
-        }
+fn other_owner(journal_store: StoreId, store: StoreId) -> String {
+    match journal_store == store {
+        true => format!("another opening of store {store}"),
+        false => format!("store {journal_store}, but the transaction writes to store {store}"),
     }
 }
 
-impl std::error::Error for AppendError {}
-
-/// Why a store was not opened. Its files are as they were.
-#[derive(Clone, Debug)]
+/// The reason why a store was not opened. Its data is unchanged.
+#[derive(Clone, Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum OpenError {
-    /// The storage failed, is full, or in use by another process.
+    /// The storage failed, is full, or is in use by another process.
+    #[error("the store was not opened: {0}")]
     Storage(StorageError),
     /// Data that had been durable is corrupt, truncated or missing. [`Damage::kind`] says which.
+    #[error(
+        "the store was not opened, and not changed: {0}. {remedy}",
+        remedy = fmt::from_fn(|f| .0.write_remedy(f))
+    )]
     Damaged(Damage),
-    /// A later version has written this file, and earlier ones would misread it.
+    /// A later release wrote a file in a format that this release would misread.
+    #[error(
+        "the store was not opened, and not changed: {file} needs a version that reads format \
+         {needs}; this one reads up to {understands}"
+    )]
     Newer {
-        /// The file.
+        /// The name of the file.
         file: FileName,
-        /// The format that has to be understood.
+        /// The format version that the file requires.
         needs: u32,
-        /// The newest format that this version understands.
+        /// The newest format version that this release reads.
         understands: u32,
     },
-    /// Somebody with a higher token has opened the store before. Whoever has this one may no longer write: its lease is over.
+    /// The store has already been opened with a higher fencing token. The lease of this token has
+    /// ended, so its holder must not write.
+    #[error(
+        "the store was not opened with the token {token}: it has been opened with {seen} since, so \
+         another owner has the lease now"
+    )]
     Fenced {
-        /// The token with which it was to be opened.
+        /// The token that the caller presented.
         token: Token,
-        /// The highest that was here.
+        /// The highest token that the store was opened with.
         seen: Token,
     },
-    /// These are the files of a backup, which nothing but backups may change.
+    /// The files belong to a backup. Restore the backup, and open the result.
+    #[error(
+        "the store was not opened: {file} belongs to a backup. Restore it into a new directory, \
+         with treewarden store restore or Backup::restore, and open that"
+    )]
     Backup {
-        /// One of them.
+        /// One of the backup's files.
         file: FileName,
     },
-    /// Somebody began to restore a backup here, and did not finish.
+    /// A restore into this storage was started but did not finish.
+    #[error(
+        "the store was not opened: a restore into this directory was interrupted, as the file \
+         {file} shows. Move any files of your own out of it. Remove this directory, and restore again"
+    )]
     Unfinished {
-        /// The file that says so.
+        /// The marker file of the restore.
         file: FileName,
     },
-    /// This is the beginning of a [copy](crate::standby), which has never had a whole state of its source.
+    /// The files belong to a [standby replica](crate::standby) that has never had a complete state
+    /// of its source.
+    #[error(
+        "the store was not opened: this replica has not fetched enough of its source to take over, \
+         as the file {file} shows. Let it catch up, open another replica, or restore a backup"
+    )]
     Incomplete {
-        /// The file that says so.
+        /// The marker file of the missing data.
         file: FileName,
     },
 }
@@ -260,94 +268,37 @@ impl fmt::Display for Damage {
     }
 }
 
-impl fmt::Display for OpenError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Storage(error) => write!(f, "the store was not opened: {error}"),
-            Self::Damaged(damage) => {
-                write!(f, "the store was not opened, and not changed: {damage}. ")?;
-                damage.write_remedy(f)
-            }
-            Self::Newer {
-                file,
-                needs,
-                understands,
-            } => write!(
-                f,
-                "the store was not opened, and not changed: {file} needs a version that reads format {needs}; this one reads up to \
-                 {understands}"
-            ),
-            Self::Fenced { token, seen } => write!(
-                f,
-                "the store was not opened with the token {token}: {seen} was here since, so somebody else has the lease now"
-            ),
-            Self::Backup { file } => write!(
-                f,
-                "the store was not opened: {file} belongs to a backup. Restore it into a new directory, with treewarden store restore or \
-                 Backup::restore, and open that"
-            ),
-            Self::Unfinished { file } => write!(
-                f,
-                "the store was not opened: a backup was being restored here, which was interrupted ({file} says so). Remove this directory, and \
-                 restore again"
-            ),
-            Self::Incomplete { file } => write!(
-                f,
-                "the store was not opened: this copy has not fetched enough of its source to take its place ({file} says so). Let it follow \
-                 until it has, open another copy, or restore a backup"
-            ),
-        }
-    }
-}
-
-impl std::error::Error for OpenError {}
-
 impl From<StorageError> for OpenError {
     fn from(error: StorageError) -> Self {
         Self::Storage(error)
     }
 }
 
-/// Why something could not be read. Nothing was changed.
-#[derive(Clone, Debug)]
+/// The reason why a read failed. Nothing was changed.
+#[derive(Clone, Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ReadError {
     /// The storage failed.
+    #[error(transparent)]
     Storage(StorageError),
-    /// What lies there is not what was written.
+    /// The stored bytes differ from those that were written.
+    #[error("{0}")]
     Damaged(Damage),
-    /// An event is neither there nor deleted, although later ones are.
+    /// An event is missing, although it was not deleted and later events exist.
+    #[error("event {sequence} of journal {:?} is missing; restore a backup", Abbreviated(.journal))]
     Missing {
         /// The name of the journal.
         journal: Arc<str>,
-        /// The sequence of the event.
+        /// The sequence number of the event.
         sequence: u64,
     },
-    /// The events from there on were deleted. Begin with a snapshot, or with `first`.
+    /// The requested events were deleted. Start from a snapshot, or from `first`.
+    #[error("the requested events were deleted; the first remaining sequence number is {first}")]
     Gone {
-        /// The first sequence that is left.
+        /// The sequence number of the first remaining event.
         first: u64,
     },
 }
-
-impl fmt::Display for ReadError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Storage(error) => error.fmt(f),
-            Self::Damaged(damage) => damage.fmt(f),
-            Self::Missing { journal, sequence } => write!(
-                f,
-                "event {sequence} of journal {journal:?} is missing; restore a backup"
-            ),
-            Self::Gone { first } => write!(
-                f,
-                "these events were deleted; the first that is left has the sequence {first}"
-            ),
-        }
-    }
-}
-
-impl std::error::Error for ReadError {}
 
 impl From<StorageError> for ReadError {
     fn from(error: StorageError) -> Self {

@@ -16,6 +16,12 @@ pub(crate) fn marker(behind: u64) -> FileName {
     FileName::new(&format!("gap-{behind}")).expect("only letters and digits")
 }
 
+/// Returns the segment after the gap, if `file` is a marker.
+pub(super) fn of_marker(file: &FileName) -> Option<u64> {
+    let behind = file.as_str().strip_prefix("gap-")?.parse().ok()?;
+    (marker(behind) == *file).then_some(behind)
+}
+
 /// Says durably that there is a gap before this segment.
 pub(crate) fn mark(storage: &mut dyn Storage, behind: u64) -> Result<(), StorageError> {
     storage.create(&marker(behind))?;
@@ -44,8 +50,7 @@ pub(crate) fn close(
 /// [`OpenError::Incomplete`]: there is neither. Nothing was changed.
 pub(crate) fn settle(storage: &mut dyn Storage) -> Result<Vec<FileInfo>, OpenError> {
     let files = storage.list()?;
-    let gap = |file: &FileInfo| file.name.as_str().strip_prefix("gap-")?.parse().ok();
-    let Some(behind) = files.iter().find_map(gap) else {
+    let Some(behind) = files.iter().find_map(|file| of_marker(&file.name)) else {
         return Ok(files);
     };
     let segments = files.into_iter();

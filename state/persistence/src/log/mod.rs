@@ -70,7 +70,8 @@ pub use self::format::header::History;
 pub use self::hold::Hold;
 use self::index::Index;
 pub(crate) use self::opening::{
-    INTERNAL, MANIFEST, Opening, RESTORING, STANDBY, check, new_store_id, random,
+    INTERNAL, Opening, RESTORING, STANDBY, check, is_own, manifest_file, manifest_of, new_store_id,
+    random,
 };
 use self::segment::Segment;
 pub(crate) use self::survey::OnDamage;

@@ -21,8 +21,8 @@ use super::format::header::{Header, History};
 use super::scan::Found;
 use super::segment::Finished;
 use super::survey::{OnDamage, Opened, Survey, Untabled, take_over};
-use super::{Log, OpenError, Shared, batch, gap, now_ms, segment, token};
-use crate::storage::closing::claim;
+use super::{Log, OpenError, Shared, batch, gap, now_ms, segment, segment_of, token};
+use crate::storage::closing::{Cancellation, claim_unless};
 use crate::storage::{Epoch, FileInfo, FileName, Storage, StorageError, StorageErrorKind};
 
 /// How a log is opened.
@@ -51,8 +51,27 @@ pub(crate) const RESTORING: &str = "restoring";
 pub(crate) const STANDBY: &str = "standby";
 /// The name of an empty file that labels a store as [internal](crate::StoreOptions::internal).
 pub(crate) const INTERNAL: &str = "internal";
-/// The names of the manifests of a backup begin with this.
-pub(crate) const MANIFEST: &str = "backup-";
+
+/// Returns the name of a backup's manifest.
+pub(crate) fn manifest_file(number: u64) -> FileName {
+    FileName::new(&format!("backup-{number:010}")).expect("only letters and digits")
+}
+
+/// Returns the number of a backup's manifest, if `file` is one.
+pub(crate) fn manifest_of(file: &FileName) -> Option<u64> {
+    let number = file.as_str().strip_prefix("backup-")?.parse().ok()?;
+    (manifest_file(number) == *file).then_some(number)
+}
+
+/// Returns whether a store, a standby or a backup could have created `file`. All other files are
+/// ignored and left alone.
+pub(crate) fn is_own(file: &FileName) -> bool {
+    segment_of(file).is_some()
+        || manifest_of(file).is_some()
+        || token::of_file(file).is_some()
+        || gap::of_marker(file).is_some()
+        || [RESTORING, STANDBY, INTERNAL].contains(&file.as_str())
+}
 
 /// Refuses what looks like a store and must not be written to.
 pub(crate) fn check(files: &[FileInfo]) -> Result<(), OpenError> {
@@ -60,8 +79,7 @@ pub(crate) fn check(files: &[FileInfo]) -> Result<(), OpenError> {
         if name.as_str() == RESTORING {
             return Err(OpenError::Unfinished { file: name.clone() });
         }
-        let number = name.as_str().strip_prefix(MANIFEST);
-        if number.is_some_and(|number| number.parse::<u64>().is_ok()) {
+        if manifest_of(name).is_some() {
             return Err(OpenError::Backup { file: name.clone() });
         }
     }
@@ -75,6 +93,15 @@ pub(crate) fn new_store_id() -> Result<StoreId, OpenError> {
 impl Log {
     /// Opens the log in `storage`, or begins one if there is none.
     pub(crate) fn open(
+        storage: Box<dyn Storage>,
+        opening: Opening,
+    ) -> Result<(Self, Opened), OpenError> {
+        Self::open_unless(&Cancellation::default(), storage, opening)
+    }
+
+    /// Like [`open`](Self::open), but stops reading soon after a cancellation.
+    pub(crate) fn open_unless(
+        cancellation: &Cancellation,
         mut storage: Box<dyn Storage>,
         opening: Opening,
     ) -> Result<(Self, Opened), OpenError> {
@@ -95,7 +122,7 @@ impl Log {
         // With a token, the epoch is at least its number.
         let floor = opening.token.map_or(0, |token| token.0.saturating_sub(1));
         let floor = floor.min(EPOCH_FLOOR_MAX);
-        let mut epoch = claim(&mut *storage, Epoch(floor))?;
+        let mut epoch = claim_unless(cancellation, &mut *storage, Epoch(floor))?;
         batch::settle(&mut *storage)?;
         let files = gap::settle(&mut *storage)?;
         if let Some(token) = opening.token {
@@ -105,6 +132,7 @@ impl Log {
         let mut survey = Survey::of(&mut *storage, opening.on_damage)?;
         survey.expects_log = storage.was_settled();
         survey.reads_all = opening.reads_all;
+        survey.cancellation = cancellation.clone();
         let segments = survey.run(&files)?;
         let (headers, end) = (&segments.headers, &segments.end);
         let unproven = end.as_ref().and_then(|end| end.unproven.as_ref());

@@ -15,6 +15,7 @@ use super::scan::{End, Expected, Found, ScanError, frame_at, scan, scan_untorn};
 use super::source::{Buffered, Source};
 use super::types::Types;
 use super::{Damage, DamageKind, OpenError, end, file_of, segment_of};
+use crate::storage::closing::Cancellation;
 use crate::storage::{DurableEnd, FileInfo, Reader, Storage, StorageError};
 
 /// Bytes that a scan reads at a time.
@@ -69,6 +70,8 @@ pub(crate) struct Survey {
     pub(crate) mark: Option<DurableEnd>,
     /// Whether a log is known to have existed, even without a mark.
     pub(crate) expects_log: bool,
+    /// Checked before each segment.
+    pub(crate) cancellation: Cancellation,
     /// The listed length of each segment.
     lengths: BTreeMap<u64, u64>,
 }
@@ -112,6 +115,7 @@ impl Survey {
             is_replicated: false,
             mark: None,
             expects_log: false,
+            cancellation: Cancellation::default(),
             lengths: BTreeMap::new(),
         }
     }
@@ -308,6 +312,7 @@ impl Survey {
     fn take_over(&mut self, headers: &[Header]) -> Result<(Option<End>, usize), OpenError> {
         let mut end = None;
         for (at, header) in headers.iter().enumerate() {
+            self.cancellation.check()?;
             self.index.oldest = self.index.oldest.max(header.oldest);
             self.index.begin(header.segment as u32, header.position);
             let bound = headers.get(at + 1).map(|next| next.position);

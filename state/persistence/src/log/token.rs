@@ -42,11 +42,13 @@ pub(super) fn leave(
 
 /// Returns the tokens that `files` record.
 pub(crate) fn seen(files: &[FileInfo]) -> impl Iterator<Item = Token> {
-    let numbers = files.iter().filter_map(|file| {
-        let number = file.name.as_str().strip_prefix(TOKEN)?;
-        number.parse().ok()
-    });
-    numbers.map(Token)
+    files.iter().filter_map(|file| of_file(&file.name))
+}
+
+/// Returns the token that `file` records, if it is such a file.
+pub(super) fn of_file(file: &FileName) -> Option<Token> {
+    let token = Token(file.as_str().strip_prefix(TOKEN)?.parse().ok()?);
+    (file_of(token) == *file).then_some(token)
 }
 
 fn file_of(token: Token) -> FileName {

@@ -1,28 +1,29 @@
-//! [`Backlog`]: what waits in an outbox, for programs, snapshots of the system and metrics.
+//! The state of an outbox, for programs, system snapshots and metrics.
 
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
+use treewarden_base::sync::MutexExt;
 use treewarden_runtime::System;
 use treewarden_runtime::protection::{Figure, Passage, ProtectionSnapshot};
 
-use super::outbox::Inner;
+use crate::group::{Group, Member, Membership};
 
-/// What waits in an outbox.
+/// A summary of the undelivered messages in an outbox.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Backlog {
-    /// Messages that are not delivered yet, dead letters aside.
+    /// The number of undelivered messages, not counting dead letters.
     pub waiting: usize,
-    /// How many of them are under way.
+    /// The number of undelivered messages that are in flight.
     pub under_way: usize,
-    /// How many of them have failed, and wait for their next attempt.
+    /// The number of undelivered messages that have failed and wait for their next attempt.
     pub retrying: usize,
-    /// When the oldest of them was queued. If it falls behind, something is wrong.
+    /// When the oldest undelivered message was queued. An old time means that delivery is stuck.
     pub oldest: Option<SystemTime>,
-    /// Nothing is sent at present, because the breaker is open.
+    /// Whether delivery is paused because the circuit breaker is open.
     pub is_paused: bool,
-    /// So many became dead letters since the sender started.
+    /// The number of messages that have become dead letters since the sender started.
     pub died: u64,
 }
 
@@ -50,15 +51,40 @@ impl Backlog {
     }
 }
 
-/// Shows an outbox among the protections of the system, for as long as its sender has the value that is returned.
-pub(super) fn show(system: &System, outbox: &Arc<Inner>) -> Arc<()> {
-    let running = Arc::new(());
-    let (is_running, outbox): (_, Weak<Inner>) = (Arc::downgrade(&running), Arc::downgrade(outbox));
-    system.protections().add(move || {
-        is_running.upgrade()?;
-        let outbox = outbox.upgrade()?;
-        let backlog = (*outbox.backlog()).unwrap_or_default();
-        Some(backlog.picture(&outbox.name))
-    });
-    running
+/// The latest backlog of one running sender.
+#[derive(Default)]
+pub(super) struct Reported(pub(super) Mutex<Backlog>);
+
+impl Member for Reported {
+    type Totals = u64;
+
+    fn add_to(&self, died: &mut u64) {
+        *died += self.0.locked().died;
+    }
+}
+
+/// Reports a sender among the protections of `system`, summed with the others of its name.
+pub(super) fn register(
+    system: &System,
+    name: &Arc<str>,
+    reported: &Arc<Reported>,
+) -> Membership<Reported> {
+    Group::join(system, name.clone(), reported.clone(), |system, group| {
+        system.protections().add(move || {
+            let (senders, died) = group.read()?;
+            let mut sum = Backlog {
+                died,
+                ..Backlog::default()
+            };
+            for sender in senders {
+                let backlog = *sender.0.locked();
+                sum.waiting += backlog.waiting;
+                sum.under_way += backlog.under_way;
+                sum.retrying += backlog.retrying;
+                sum.oldest = sum.oldest.into_iter().chain(backlog.oldest).min();
+                sum.is_paused |= backlog.is_paused;
+            }
+            Some(sum.picture(&group.name))
+        });
+    })
 }

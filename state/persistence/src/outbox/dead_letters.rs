@@ -241,7 +241,7 @@ impl Inner {
 fn together(letters: &[DeadLetter]) -> usize {
     let mut bytes = 0;
     let fits = |letter: &&DeadLetter| {
-        bytes += letter.payload.len();
+        bytes += letter.payload.len() + letter.order.as_deref().map_or(0, str::len);
         bytes < 1 << 20
     };
     letters.iter().take(1024).take_while(fits).count().max(1)

@@ -1,6 +1,5 @@
 //! [`SenderOptions`]: how an outbox is emptied.
 
-use std::fmt;
 use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
@@ -126,18 +125,7 @@ impl<T: Stored + Send + 'static> Outbox<T> {
     }
 }
 
-/// Why a sender did not start: the outbox has one.
-#[derive(Debug)]
+/// The error for a second sender of one outbox.
+#[derive(Debug, thiserror::Error)]
+#[error("{0:?} has a sender already; this one did not start")]
 pub(super) struct HasSender(pub(super) Arc<str>);
-
-impl fmt::Display for HasSender {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "{:?} has a sender already; nothing was sent by this one",
-            self.0
-        )
-    }
-}
-
-impl std::error::Error for HasSender {}

@@ -94,6 +94,8 @@ impl<T: Stored> Outbox<T> {
         &self,
         outgoing: Outgoing<T>,
     ) -> Result<(IdempotencyKey, Vec<u8>), OutboxError> {
+        // This journal has the longer name, and the sender must be able to write to it.
+        self.inner.dead.check_name()?;
         let key = match outgoing.key {
             Some(key) => key,
             None => random_key()?,
@@ -115,8 +117,10 @@ impl<T: Stored> Outbox<T> {
         let mut bytes = Vec::with_capacity(payload.len() + 64);
         letter.put(&mut bytes);
         if bytes.len() > LETTER_MAX {
-            let error = format!("{} bytes, and the limit is {LETTER_MAX}", bytes.len());
-            return Err(OutboxError::NotEncoded(error.into()));
+            return Err(OutboxError::TooLarge {
+                bytes: bytes.len(),
+                bytes_max: LETTER_MAX,
+            });
         }
         Ok((key, bytes))
     }

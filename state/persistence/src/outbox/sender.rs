@@ -11,12 +11,13 @@ use std::time::Duration;
 use tokio::sync::OwnedMutexGuard;
 use tokio::task::{Id, JoinError, JoinSet};
 use tokio::time::{Instant, sleep_until};
+use treewarden_base::sync::MutexExt;
 use treewarden_resilience::Dice;
 use treewarden_runtime::{Failure, Panic};
 use treewarden_supervisor::TaskContext;
 
 use super::attempt::{Outcome, attempt};
-use super::backlog::{self, Backlog};
+use super::backlog::{self, Backlog, Reported};
 use super::delivery::{Delivery, NotDelivered};
 use super::journals::{Unwritten, follow_from};
 use super::options::{HasSender, SenderOptions};
@@ -54,6 +55,7 @@ pub(super) struct Sender<T, F> {
     deleted: u64,
     /// Letters that were given up.
     died: u64,
+    reported: Arc<Reported>,
     _only: OwnedMutexGuard<()>,
 }
 
@@ -90,6 +92,7 @@ where
             copying: None,
             deleted: first - 1,
             died: 0,
+            reported: Arc::default(),
             _only: only,
         };
         let last = inner.letters.last_sequence();
@@ -98,7 +101,7 @@ where
         }
         sender.read_to(last).await?;
         sender.report();
-        let _shown = backlog::show(context.system(), &inner);
+        let _registered = backlog::register(context.system(), &inner.name, &sender.reported);
         context.ready();
         sender.serve(&context).await
     }
@@ -318,14 +321,16 @@ where
     }
 
     fn report(&self) {
-        *self.inner().backlog() = Some(Backlog {
+        let backlog = Backlog {
             waiting: self.queue.len(),
             under_way: self.queue.under_way(),
             retrying: self.queue.retrying(),
             is_paused: self.queue.is_paused(),
             died: self.died,
             oldest: self.queue.oldest_ms().map(time),
-        });
+        };
+        *self.reported.0.locked() = backlog;
+        *self.inner().backlog() = Some(backlog);
     }
 }
 

@@ -1,68 +1,43 @@
-//! What can go wrong between a copy and its source.
-
-use std::fmt;
+//! The errors of replication between a source and its replica.
 
 use crate::log::OpenError;
 use crate::storage::{FileName, StorageError};
 
-/// Why a copy does not go on.
-#[derive(Debug)]
+/// The reason why a replica cannot continue.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum StandbyError {
-    /// The storage of the copy, or of the source, failed. Open it again.
-    Storage(StorageError),
-    /// The files of the copy are no log, damaged, or of a later version.
-    Open(OpenError),
-    /// The copy and the source have different events from this position on: either one went on without the other, or they are different stores.
-    /// Keep the copy's files if it may have been written to, and begin anew in an empty directory.
+    /// The storage of the replica or of the source failed. Open it again.
+    #[error("{0}")]
+    Storage(#[source] StorageError),
+    /// The files of the replica are not a log, are damaged, or come from a later release.
+    #[error("{0}")]
+    Open(#[source] OpenError),
+    /// The replica and the source have different events. Either one of them continued without the
+    /// other, or they are different stores. Keep the replica's files if it may have accepted writes,
+    /// and start a new replica in an empty directory.
+    #[error(
+        "the replica and the store differ from position {position} on; keep the replica's files, \
+         and start a new replica in an empty directory"
+    )]
     Diverged {
-        /// The first position that they do not share, or 0.
+        /// The first position at which they differ, or 0.
         position: u64,
     },
-    /// What the source has there is not what was written. Nothing of it was taken.
+    /// Data of the source is damaged. The replica has not stored any of it.
+    #[error("{file} is damaged at offset {offset}; check the store with `treewarden store check`")]
     Damaged {
-        /// The file of the log.
+        /// The log file.
         file: FileName,
-        /// Where in it.
+        /// The offset of the damage in the file.
         offset: u64,
     },
-    /// The other side speaks a later version, or is something else.
+    /// The peer uses a later version of the protocol, or another protocol.
+    #[error("the peer uses a later version of the standby protocol; run the same version on both")]
     NotUnderstood,
-    /// The source was closed.
+    /// The source's store was closed.
+    #[error("the store was closed; its replicas follow the next process that opens it")]
     Closed,
-}
-
-impl fmt::Display for StandbyError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Storage(error) => error.fmt(f),
-            Self::Open(error) => error.fmt(f),
-            Self::Diverged { position } => write!(
-                f,
-                "the copy and the store differ from position {position} on; keep the copy's files, and begin anew in an empty directory"
-            ),
-            Self::Damaged { file, offset } => write!(
-                f,
-                "{file} does not have what was written at offset {offset}; look at the store with `treewarden store check`"
-            ),
-            Self::NotUnderstood => {
-                f.write_str("the other side speaks a later version; bring both to the same one")
-            }
-            Self::Closed => {
-                f.write_str("the store was closed; its copies follow whoever opens it next")
-            }
-        }
-    }
-}
-
-impl std::error::Error for StandbyError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match self {
-            Self::Storage(error) => Some(error),
-            Self::Open(error) => Some(error),
-            _ => None,
-        }
-    }
 }
 
 impl From<StorageError> for StandbyError {

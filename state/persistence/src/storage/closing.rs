@@ -1,48 +1,113 @@
-//! Stores of this process that were dropped, and still write what was waiting.
+//! Work in this process that still holds a storage, although its owner is gone.
 //!
-//! Dropping a store doesn't block, so its storage stays in use for a moment. Whoever opens it again at once, as a restarted child does, waits for that
-//! moment instead of being refused.
+//! Dropping a store, or a future that opens or reads one, does not block. The storage therefore
+//! stays in use for a moment. A caller that opens it again at once, as a restarted child does, waits
+//! for that moment instead of being refused.
 
-use std::sync::{Mutex, MutexGuard};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use tokio::sync::watch;
+use tokio::task::{JoinError, JoinHandle};
 use treewarden_base::sync::MutexExt;
 
 use super::{Epoch, Storage, StorageError, StorageErrorKind};
 
-/// What the thread of a store returned, as soon as it has.
+/// The result of a store's writer thread, once the thread has exited.
 pub(crate) type Ended = watch::Receiver<Option<Result<(), StorageError>>>;
 
-static CLOSING: Mutex<Vec<Ended>> = Mutex::new(Vec::new());
+type IsRunning = Box<dyn Fn() -> bool + Send>;
 
-/// A disk that takes longer than this to write what was waiting is one to hear about.
-const PATIENCE: Duration = Duration::from_secs(30);
+static CLOSING: Mutex<Vec<IsRunning>> = Mutex::new(Vec::new());
+
+/// How long a claim waits for such work. A disk that takes longer should be reported.
+const TIMEOUT: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(2);
 
-/// This store has no handles any more.
-pub(crate) fn add(store: Ended) {
-    if is_at_work(&store) {
-        at_work().push(store);
+/// Makes claims wait for as long as `is_running` returns `true`.
+pub(crate) fn wait_for(is_running: impl Fn() -> bool + Send + 'static) {
+    if is_running() {
+        running().push(Box::new(is_running));
     }
 }
 
-/// Claims a storage, after the stores of this process that are being closed if one of them has it.
+/// Makes claims wait for the writer of a store that has no handles left.
+pub(crate) fn add(store: Ended) {
+    // A thread that panicked has exited too, without a result.
+    wait_for(move || store.has_changed().is_ok() && store.borrow().is_none());
+}
+
+/// Runs `work` on a blocking thread. If the future is dropped, claims wait until `work` returns.
+pub(crate) async fn spawn_blocking<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, JoinError> {
+    struct Task<T>(JoinHandle<T>);
+
+    impl<T> Drop for Task<T> {
+        fn drop(&mut self) {
+            if !self.0.is_finished() {
+                let task = self.0.abort_handle();
+                wait_for(move || !task.is_finished());
+            }
+        }
+    }
+
+    let mut task = Task(tokio::task::spawn_blocking(work));
+    (&mut task.0).await
+}
+
+/// Tells the thread that opens a store that its caller is gone.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Cancellation(Arc<AtomicBool>);
+
+/// Cancels when it is dropped.
+pub(crate) struct CancelOnDrop(pub(crate) Cancellation);
+
+impl Drop for CancelOnDrop {
+    fn drop(&mut self) {
+        self.0.0.store(true, Ordering::Relaxed);
+    }
+}
+
+impl Cancellation {
+    pub(crate) fn check(&self) -> Result<(), StorageError> {
+        match self.0.load(Ordering::Relaxed) {
+            false => Ok(()),
+            true => Err(StorageError::new(
+                StorageErrorKind::Failed,
+                "open the store, because the caller has cancelled",
+            )),
+        }
+    }
+}
+
+/// Claims a storage. If it is in use, first waits for work of this process that may hold it.
 ///
 /// # Errors
 ///
 /// As [`Storage::claim`].
 pub(crate) fn claim(storage: &mut dyn Storage, floor: Epoch) -> Result<Epoch, StorageError> {
+    claim_unless(&Cancellation::default(), storage, floor)
+}
+
+/// Like [`claim`], but makes no attempt after a cancellation, which could fence a later owner.
+pub(crate) fn claim_unless(
+    cancellation: &Cancellation,
+    storage: &mut dyn Storage,
+    floor: Epoch,
+) -> Result<Epoch, StorageError> {
     let begun = Instant::now();
     loop {
-        // Asked first: one that ends in between has given its storage back by now.
-        let may_be_ours = !at_work().is_empty();
+        cancellation.check()?;
+        // Checked first: work that ends in between has released its storage before the attempt.
+        let may_be_ours = !running().is_empty();
         match storage.claim(floor) {
             Err(error)
                 if error.kind == StorageErrorKind::InUse
                     && may_be_ours
-                    && begun.elapsed() < PATIENCE =>
+                    && begun.elapsed() < TIMEOUT =>
             {
                 thread::sleep(PAUSE);
             }
@@ -51,13 +116,8 @@ pub(crate) fn claim(storage: &mut dyn Storage, floor: Epoch) -> Result<Epoch, St
     }
 }
 
-fn at_work() -> MutexGuard<'static, Vec<Ended>> {
+fn running() -> MutexGuard<'static, Vec<IsRunning>> {
     let mut closing = CLOSING.locked();
-    closing.retain(is_at_work);
+    closing.retain(|is_running| is_running());
     closing
-}
-
-/// A thread that panicked has ended too, without a result.
-fn is_at_work(store: &Ended) -> bool {
-    store.has_changed().is_ok() && store.borrow().is_none()
 }

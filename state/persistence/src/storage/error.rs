@@ -1,11 +1,15 @@
 //! What a storage reports when it cannot do something.
 
-use std::fmt;
 use std::io;
 use std::sync::Arc;
 
 /// Why a storage did not do something, with the place.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, thiserror::Error)]
+#[error(
+    "{}: {attempt}{}",
+    .kind.summary(),
+    .cause.as_ref().map_or(String::new(), |cause| format!(": {cause}"))
+)]
 pub struct StorageError {
     /// What it means for the caller.
     pub kind: StorageErrorKind,
@@ -56,21 +60,14 @@ impl StorageError {
     }
 }
 
-impl fmt::Display for StorageError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let attempt = &self.attempt;
-        match self.kind {
-            StorageErrorKind::Full => write!(f, "no room: {attempt}")?,
-            StorageErrorKind::Fenced => write!(f, "somebody else writes here now: {attempt}")?,
-            StorageErrorKind::InUse => write!(f, "in use by another process: {attempt}")?,
-            StorageErrorKind::NotFound => write!(f, "not found: {attempt}")?,
-            StorageErrorKind::Failed => write!(f, "failed: {attempt}")?,
-        }
-        match &self.cause {
-            Some(cause) => write!(f, ": {cause}"),
-            None => Ok(()),
+impl StorageErrorKind {
+    fn summary(self) -> &'static str {
+        match self {
+            Self::Full => "no space left",
+            Self::Fenced => "fenced by another writer",
+            Self::InUse => "in use by another process",
+            Self::NotFound => "not found",
+            Self::Failed => "failed",
         }
     }
 }
-
-impl std::error::Error for StorageError {}

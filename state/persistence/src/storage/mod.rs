@@ -24,6 +24,7 @@ use std::sync::Arc;
 pub use self::end::DurableEnd;
 pub use self::error::{StorageError, StorageErrorKind};
 pub use self::files::Files;
+pub(crate) use self::files::Mode;
 pub use self::name::FileName;
 #[cfg(feature = "postgres")]
 pub use self::postgres::Postgres;

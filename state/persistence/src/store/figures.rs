@@ -1,20 +1,58 @@
-//! Metrics of a store: read when somebody asks.
+//! The metrics of a store. They are read on demand.
 
-use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
 
+use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{MetricFamily, System};
 
-use super::Store;
+use super::writer::Counters;
+use super::{Inner, Stats, Store};
+use crate::group::{Group, Member};
+
+/// A store whose metrics are exported.
+pub(super) struct Registered {
+    store: Weak<Inner>,
+    counters: Arc<Counters>,
+}
+
+impl Member for Registered {
+    type Totals = Stats;
+
+    fn add_to(&self, totals: &mut Stats) {
+        let counters = &self.counters;
+        totals.appends += counters.appends.load(Ordering::Relaxed);
+        totals.refused += counters.refused.load(Ordering::Relaxed);
+        totals.commits += counters.commits.load(Ordering::Relaxed);
+        totals.commit_time += Duration::from_nanos(counters.commit_ns.load(Ordering::Relaxed));
+    }
+}
 
 impl Store {
-    /// Shows the store in the metrics of `system`, as `treewarden_store_*` with the label `store`, until its last handle is dropped. The alerts
-    /// `StoreNotWriting` and `StoreDamaged` go by them. Give each store a name of its own.
-    pub fn show(&self, system: &System, name: impl Into<Arc<str>>) {
-        let (inner, name) = (Arc::downgrade(&self.inner), name.into());
-        system.metrics().add(move || {
-            let inner = inner.upgrade()?;
-            Some(Self { inner }.figures(&name))
+    /// Exports the store's metrics through `system` until its last handle is dropped.
+    ///
+    /// The metrics are named `treewarden_store_*`, with `name` as the label `store`. The alerts
+    /// `StoreNotWriting` and `StoreDamaged` use them. Stores that share a name are summed, and count
+    /// as writable only if all of them are.
+    pub fn register_metrics(&self, system: &System, name: impl Into<Arc<str>>) {
+        let name = name.into();
+        let mut memberships = self.inner.memberships.locked();
+        if memberships.iter().any(|known| known.is_of(system, &name)) {
+            return;
+        }
+        let member = Arc::new(Registered {
+            store: Arc::downgrade(&self.inner),
+            counters: self.inner.counters.clone(),
         });
+        memberships.push(Group::join(system, name, member, |system, group| {
+            system.metrics().add(move || Self::figures(&group));
+        }));
+    }
+
+    /// Exports the store's metrics; see [`register_metrics`](Self::register_metrics).
+    pub fn show(&self, system: &System, name: impl Into<Arc<str>>) {
+        self.register_metrics(system, name);
     }
 
     /// What the alerts go by, for whoever shows many stores as one.
@@ -38,16 +76,26 @@ impl Store {
         ]
     }
 
-    fn figures(&self, store: &str) -> Vec<MetricFamily> {
-        let stats = self.stats();
+    fn figures(group: &Group<Registered>) -> Option<Vec<MetricFamily>> {
+        let (members, mut stats) = group.read()?;
+        let mut is_writable = true;
+        for inner in members.iter().filter_map(|member| member.store.upgrade()) {
+            let store = Self { inner };
+            let own = store.stats();
+            stats.queued_bytes += own.queued_bytes;
+            stats.log_bytes += own.log_bytes;
+            stats.damaged_files += own.damaged_files;
+            stats.is_alone |= own.is_alone;
+            is_writable &= !store.has_failed() && !own.is_full;
+        }
+        let store = &*group.name;
         let with = |family: MetricFamily, value| {
             family.sample([("store", store.to_owned().into())], value)
         };
         let counter = |name, help, value| with(MetricFamily::counter(name, help), value);
         let gauge = |name, help, value| with(MetricFamily::gauge(name, help), value);
-        let is_writable = !self.has_failed() && !stats.is_full;
         let [writable, damaged] = Self::health_figures(store, is_writable, stats.damaged_files);
-        vec![
+        Some(vec![
             counter(
                 "store_appends_total",
                 "Appends that are durable.",
@@ -85,6 +133,6 @@ impl Store {
                 "1 if answers should wait for a standby and do not, because none keeps up.",
                 f64::from(stats.is_alone),
             ),
-        ]
+        ])
     }
 }

@@ -11,16 +11,17 @@ const WAIT_MAX: Duration = Duration::from_micros(200);
 /// So many groups lie between two attempts that were in vain, at most.
 const SKIPS_MAX: u32 = 128;
 
+/// Decides how long group commit waits for more appends. The benchmarks use it for other databases.
 #[derive(Debug, Default)]
-pub(crate) struct Gathering {
+pub struct Gathering {
     /// Rises with each wait in vain, and falls with each other one.
     skips: u32,
     skips_left: u32,
 }
 
 impl Gathering {
-    /// How long to wait at most, after a group that took so long.
-    pub(crate) fn patience(&mut self, took: Duration) -> Option<Duration> {
+    /// Returns how long to wait after a commit that took `took`, or `None` to skip the wait.
+    pub fn wait_limit(&mut self, took: Duration) -> Option<Duration> {
         if self.skips_left > 0 {
             self.skips_left -= 1;
             return None;
@@ -28,7 +29,8 @@ impl Gathering {
         Some((took / 2).min(WAIT_MAX))
     }
 
-    pub(crate) fn waited(&mut self, have_all_come: bool) {
+    /// Records whether all expected appends arrived during the wait.
+    pub fn waited(&mut self, have_all_come: bool) {
         match have_all_come {
             true => self.skips /= 2,
             false => {
@@ -49,7 +51,7 @@ mod tests {
         let mut waits = |helps| {
             let mut group = || {
                 gathering
-                    .patience(Duration::from_secs(1))
+                    .wait_limit(Duration::from_secs(1))
                     .map(|_| gathering.waited(helps))
             };
             (0..1000).filter_map(|_| group()).count()

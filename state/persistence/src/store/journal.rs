@@ -7,7 +7,8 @@ use std::sync::{Arc, OnceLock};
 use super::appending::Appending;
 use super::replay::{Replay, blocking};
 use super::transaction::{self, Expected, NewEvent};
-use super::{Store, transaction::NAME_MAX};
+use super::{NAME_MAX, Store};
+use crate::abbreviated::Abbreviated;
 use crate::log::format::entry::Kind;
 use crate::log::index::Located;
 use crate::log::read::{may_have_moved, read_snapshot};
@@ -185,11 +186,17 @@ impl Journal {
         self.store.inner.shared.index().find(&self.name)
     }
 
+    /// Fails if the name is too long for the journal to be written.
+    pub(crate) fn check_name(&self) -> Result<(), AppendError> {
+        match self.name.len() > NAME_MAX {
+            true => Err(transaction::name_too_long(&self.name)),
+            false => Ok(()),
+        }
+    }
+
     /// The number that stands for it in the log.
     pub(super) fn number(&self) -> Result<u32, AppendError> {
-        if self.name.len() > NAME_MAX {
-            return Err(transaction::name_too_long(&self.name));
-        }
+        self.check_name()?;
         let number = || self.store.inner.shared.index().number(&self.name);
         Ok(*self.number.get_or_init(number))
     }
@@ -234,12 +241,13 @@ impl Journal {
 
 impl fmt::Debug for Journal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Journal({})", self.name)
+        write!(f, "Journal({})", Abbreviated(&self.name))
     }
 }
 
 /// A snapshot that cannot be read.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("the snapshot at sequence {sequence} cannot be read: {error}")]
 #[non_exhaustive]
 pub struct SnapshotError {
     /// The last event that it contains.
@@ -247,18 +255,6 @@ pub struct SnapshotError {
     /// Why.
     pub error: ReadError,
 }
-
-impl fmt::Display for SnapshotError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { sequence, error } = self;
-        write!(
-            f,
-            "the snapshot at sequence {sequence} cannot be read: {error}"
-        )
-    }
-}
-
-impl std::error::Error for SnapshotError {}
 
 fn bounds(range: &impl RangeBounds<u64>) -> (u64, u64) {
     let first = match range.start_bound() {

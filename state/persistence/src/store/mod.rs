@@ -20,7 +20,7 @@ pub(crate) mod bookmarks;
 mod copies;
 #[cfg(feature = "actors")]
 mod figures;
-mod gathering;
+pub(crate) mod gathering;
 mod journal;
 mod options;
 mod queue;
@@ -46,6 +46,7 @@ pub use self::options::StoreOptions;
 use self::queue::{Queue, Request};
 pub(crate) use self::replay::blocking;
 pub use self::replay::{Event, Events, Replay};
+pub(crate) use self::transaction::NAME_MAX;
 pub use self::transaction::{Expected, NewEvent, Transaction};
 use self::writer::{Counters, Writer};
 use crate::log::scrub::Scrubbed;
@@ -104,6 +105,8 @@ pub(crate) struct Inner {
     )]
     pub(crate) recoveries: Semaphore,
     bookmarks: Bookmarks,
+    #[cfg(feature = "actors")]
+    memberships: Mutex<Vec<crate::group::Membership<figures::Registered>>>,
     mode: Mode,
 }
 
@@ -243,6 +246,12 @@ impl Store {
             journal_store: journal.store().id(),
             store: self.id(),
         })
+    }
+
+    /// Counts a write that was rejected before it reached the queue.
+    #[cfg(feature = "actors")]
+    pub(crate) fn count_refusal(&self) {
+        self.inner.counters.refused.fetch_add(1, Ordering::Relaxed);
     }
 
     /// Whether it takes no appends any more, because it was closed.

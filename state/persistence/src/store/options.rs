@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::thread;
 use std::time::Duration;
 
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::{Semaphore, oneshot, watch};
 use treewarden_base::lease::Token;
 
 use super::bookmarks::Bookmarks;
@@ -15,6 +15,7 @@ use super::writer::{Counters, Writer};
 use super::{Inner, Mode, Store};
 use crate::log::scrub::{self, Scrubbed};
 use crate::log::{Log, OnDamage, OpenError, Opening};
+use crate::storage::closing::{self, CancelOnDrop, Cancellation};
 use crate::storage::{Storage, StorageError, StorageErrorKind};
 
 /// Settings of a store.
@@ -147,12 +148,18 @@ impl StoreOptions {
         if self.is_inline {
             return self.open_blocking(storage);
         }
-        let opening = tokio::task::spawn_blocking(move || self.open_blocking(storage));
-        opening.await.unwrap_or_else(|error| {
+        let cancellation = Cancellation::default();
+        let _cancel = CancelOnDrop(cancellation.clone());
+        // A store that is not received is dropped before the task ends, so the next open waits.
+        let (sender, opened) = oneshot::channel();
+        let open = move || drop(sender.send(self.open_unless(&cancellation, storage)));
+        let failed = |error: &dyn std::error::Error| {
             let attempt = format!("open the store: {error}");
-            let error = StorageError::new(StorageErrorKind::Failed, attempt);
-            Err(OpenError::Storage(error))
-        })
+            StorageError::new(StorageErrorKind::Failed, attempt)
+        };
+        let ended = closing::spawn_blocking(open).await;
+        ended.map_err(|error| failed(&error))?;
+        opened.await.map_err(|error| failed(&error))?
     }
 
     /// The same for threads that may block.
@@ -161,6 +168,14 @@ impl StoreOptions {
     ///
     /// See [`OpenError`].
     pub fn open_blocking(self, storage: impl Storage) -> Result<Store, OpenError> {
+        self.open_unless(&Cancellation::default(), storage)
+    }
+
+    fn open_unless(
+        self,
+        cancellation: &Cancellation,
+        storage: impl Storage,
+    ) -> Result<Store, OpenError> {
         let opening = Opening {
             on_damage: match self.give_up_from {
                 Some(position) => OnDamage::GiveUpFrom(position),
@@ -172,7 +187,7 @@ impl StoreOptions {
             is_internal: self.is_internal,
             token: self.token,
         };
-        let (log, opened) = Log::open(Box::new(storage), opening)?;
+        let (log, opened) = Log::open_unless(cancellation, Box::new(storage), opening)?;
         let (shared, epoch) = (log.shared().clone(), log.epoch());
         tracing::info!(store = %shared.store, position = log.position(), scanned = opened.scanned, "opened a store");
         let queue = Arc::new(Queue::new(self.queue_bytes));
@@ -236,6 +251,8 @@ impl StoreOptions {
             _scrubber: scrubber,
             recoveries: Semaphore::new(self.recoveries),
             bookmarks: Bookmarks::default(),
+            #[cfg(feature = "actors")]
+            memberships: Mutex::default(),
             mode,
         };
         let store = Store {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use super::{Journal, Store};
 use crate::log::ReadError;
 use crate::log::read::{Batch, Cursor};
+use crate::storage::closing;
 
 /// How much is read at a time.
 const BATCH_BYTES: usize = 512 << 10;
@@ -196,7 +197,7 @@ pub(crate) async fn blocking<T: Send + 'static>(
     if store.is_inline() {
         return read();
     }
-    match tokio::task::spawn_blocking(read).await {
+    match closing::spawn_blocking(read).await {
         Ok(read) => read,
         Err(error) => match error.try_into_panic() {
             Ok(panic) => std::panic::resume_unwind(panic),

@@ -92,6 +92,19 @@ impl Transaction {
         self
     }
 
+    /// Returns the size that exceeds a limit and that limit, if the commit would be too large.
+    #[cfg(feature = "actors")]
+    pub(crate) fn over_limit(&self) -> Option<(usize, usize)> {
+        match self.refused {
+            Some(AppendError::TooLarge { bytes, bytes_max }) => Some((bytes, bytes_max)),
+            Some(_) => None,
+            None => {
+                let bytes = self.writes.iter().map(Write::size).sum();
+                (bytes > log::TRANSACTION_MAX).then_some((bytes, log::TRANSACTION_MAX))
+            }
+        }
+    }
+
     /// Queues it. See [`Appending`].
     pub fn commit(self) -> Appending {
         match self.refused {

@@ -59,8 +59,8 @@ impl Writer {
                 Taken::Requests(requests) => {
                     let begun = Instant::now();
                     let expected = self.write(requests, queue);
-                    if let Some(patience) = gathering.patience(begun.elapsed()) {
-                        let until = Instant::now() + patience;
+                    if let Some(limit) = gathering.wait_limit(begun.elapsed()) {
+                        let until = Instant::now() + limit;
                         while queue.len() < expected && Instant::now() < until {
                             std::thread::yield_now();
                         }

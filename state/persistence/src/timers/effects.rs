@@ -7,6 +7,7 @@ use std::time::Duration;
 use super::error::TimersError;
 use super::timers::{Due, Fired, TIMERS, Timers, VERSION};
 use crate::actor::{Effects, EventSourced};
+use crate::store::NAME_MAX;
 use crate::{Expected, NewEvent};
 
 /// Old versions of the timers are deleted after so many changes.
@@ -45,6 +46,7 @@ impl<A: EventSourced> Effects<'_, A> {
     /// Cancels a durable timer, together with the events of this message. It does not fire any more, even if its message waits in the mailbox. `false`:
     /// there is none with this name.
     pub fn cancel_timer(&mut self, timers: &mut Timers<A::Msg>, name: &str) -> bool {
+        self.undo_on_rejection(timers, name.into());
         let is_cancelled = timers.shared.schedule().cancel(name);
         if is_cancelled {
             self.write_timers(timers);
@@ -56,6 +58,8 @@ impl<A: EventSourced> Effects<'_, A> {
     /// durable, the timer fires again. `None`: it was cancelled or replaced meanwhile, or has fired.
     pub fn due(&mut self, timers: &mut Timers<A::Msg>, due: Due) -> Option<Fired> {
         let now = timers.now().at;
+        let name = timers.shared.schedule().name_of(due.id)?;
+        self.undo_on_rejection(timers, name);
         let ring = timers.shared.schedule().take(due.id, now)?;
         self.write_timers(timers);
         Some(ring.into())
@@ -70,6 +74,13 @@ impl<A: EventSourced> Effects<'_, A> {
     ) -> Result<(), TimersError> {
         let owned = self.store.check_owns(&timers.journal);
         owned.map_err(TimersError::OtherStore)?;
+        if name.len() > NAME_MAX && timers.shared.schedule().get(&name).is_none() {
+            return Err(TimersError::NameTooLong {
+                bytes: name.len(),
+                bytes_max: NAME_MAX,
+            });
+        }
+        self.undo_on_rejection(timers, name.clone());
         let now = timers.now();
         if !timers.shared.schedule().set(name, delay, period, now) {
             return Err(TimersError::TooMany);
@@ -78,9 +89,21 @@ impl<A: EventSourced> Effects<'_, A> {
         Ok(())
     }
 
+    /// The timers in memory change at once, so a rejected message has to change them back.
+    fn undo_on_rejection(&mut self, timers: &Timers<A::Msg>, name: Arc<str>) {
+        let shared = timers.shared.clone();
+        let before = shared.schedule().get(&name);
+        self.on_rejection(move || {
+            shared.schedule().restore(name, before);
+            shared.changed.notify_one();
+        });
+    }
+
     fn write_timers(&mut self, timers: &mut Timers<A::Msg>) {
         let payload = timers.shared.schedule().encode();
         let event = NewEvent::new(TIMERS, VERSION, &payload);
+        // Each event has all timers, so only the last one of a message is needed.
+        self.forget_beside(&timers.journal);
         self.persist_beside(&timers.journal, Expected::Any, event);
         timers.changed();
         let (journal, shared) = (timers.journal.clone(), timers.shared.clone());

@@ -1,38 +1,32 @@
-//! Why timers were not read, or not set.
-
-use std::fmt;
+//! The errors of durable timers.
 
 use super::schedule::TIMERS_MAX;
 use crate::actor::CodecError;
 use crate::{AppendError, ReadError};
 
-/// Why timers were not read, or not set. The others are as they were.
-#[derive(Debug)]
+/// An error from loading or setting durable timers. The existing timers are unchanged.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum TimersError {
-    /// They cannot be read, for this reason.
+    /// The stored timers cannot be read.
+    #[error("the timers of an actor cannot be read: {0}")]
     Unreadable(CodecError),
-    /// The actor has 1000 timers.
+    /// The actor already has 1000 timers.
+    #[error("the timer was not set: an actor can have at most {TIMERS_MAX} timers")]
     TooMany,
-    /// The timers were loaded from another store than the one of the actor. The value is an
+    /// The timers were loaded from a different store than the actor's. The value is an
     /// [`AppendError::OtherStore`].
+    #[error("the timer was not set: {0}")]
     OtherStore(AppendError),
+    /// The name of the timer is too long.
+    #[error("the timer was not set: its name has {bytes} bytes, and the limit is {bytes_max}")]
+    NameTooLong {
+        /// The length of the name.
+        bytes: usize,
+        /// The limit.
+        bytes_max: usize,
+    },
 }
-
-impl fmt::Display for TimersError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unreadable(error) => write!(f, "the timers of an actor cannot be read: {error}"),
-            Self::OtherStore(error) => write!(f, "the timer was not set: {error}"),
-            Self::TooMany => write!(
-                f,
-                "the timer was not set: an actor has at most {TIMERS_MAX} of them"
-            ),
-        }
-    }
-}
-
-impl std::error::Error for TimersError {}
 
 impl From<AppendError> for TimersError {
     fn from(error: AppendError) -> Self {

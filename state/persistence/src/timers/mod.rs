@@ -80,4 +80,5 @@ mod schedule;
 mod timers;
 
 pub use self::error::TimersError;
+pub(crate) use self::schedule::TIMERS_MAX;
 pub use self::timers::{Due, Fired, Timers};

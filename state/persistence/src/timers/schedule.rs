@@ -17,7 +17,7 @@ const OFFERED: Duration = Duration::from_secs(30);
 /// allows, and take others down with it.
 const AFTER_A_CRASH: Duration = Duration::from_secs(10);
 /// An actor has at most so many timers: each change writes them all.
-pub(super) const TIMERS_MAX: usize = 1000;
+pub(crate) const TIMERS_MAX: usize = 1000;
 
 /// Both clocks.
 #[derive(Clone, Copy, Debug)]
@@ -34,7 +34,7 @@ pub(super) struct Schedule {
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Timer {
+pub(super) struct Timer {
     id: u64,
     due_ms: u64,
     /// From when it was set, or from the tick before, to `due_ms`.
@@ -131,6 +131,23 @@ impl Schedule {
     /// `false`: there is none with this name.
     pub(super) fn cancel(&mut self, name: &str) -> bool {
         self.timers.remove(name).is_some()
+    }
+
+    pub(super) fn get(&self, name: &str) -> Option<Timer> {
+        self.timers.get(name).copied()
+    }
+
+    pub(super) fn name_of(&self, id: u64) -> Option<Arc<str>> {
+        let (name, _) = self.timers.iter().find(|(_, timer)| timer.id == id)?;
+        Some(name.clone())
+    }
+
+    /// Reverts a change: `name` gets the timer that [`get`](Self::get) returned before it.
+    pub(super) fn restore(&mut self, name: Arc<str>, before: Option<Timer>) {
+        match before {
+            Some(timer) => self.timers.insert(name, timer),
+            None => self.timers.remove(&name),
+        };
     }
 
     /// Those that are due, to be offered to the actor now; and when to look again.

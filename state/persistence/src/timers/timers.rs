@@ -34,7 +34,7 @@ pub struct Timers<M> {
 #[derive(Debug, Default)]
 pub(super) struct Shared {
     schedule: Mutex<Schedule>,
-    changed: Notify,
+    pub(super) changed: Notify,
     /// Events of the journal up to about here are deleted.
     pub(super) deleted: AtomicU64,
 }

@@ -8,7 +8,7 @@
 //!
 //! The files have the epoch of their owner in their name, and are never used by a later one: an owner that was fenced may not know it yet, and go on writing.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
@@ -16,6 +16,7 @@ use std::thread::{self, JoinHandle};
 
 use treewarden_base::sync::MutexExt;
 
+use super::Mode;
 use super::reading::write_all_at;
 use crate::storage::{Epoch, StorageError};
 
@@ -68,6 +69,7 @@ impl Filled {
 pub(super) struct Ahead {
     directory: PathBuf,
     owner: Epoch,
+    mode: Mode,
     work: Arc<Work>,
     thread: Option<JoinHandle<()>>,
     /// The length of the file that was ordered.
@@ -93,18 +95,21 @@ struct Order {
 
 impl Ahead {
     /// Starts the thread, and removes what earlier owners have left.
-    pub(super) fn start(directory: &Path, owner: Epoch) -> Result<Self, StorageError> {
+    pub(super) fn start(directory: &Path, owner: Epoch, mode: Mode) -> Result<Self, StorageError> {
         remove_others(directory)?;
         let work = Arc::new(Work::default());
         let (working, path) = (work.clone(), name(directory, owner, "next"));
         let thread = thread::Builder::new().name("store-files".into());
-        let thread = thread.spawn(move || working.run(&path)).map_err(|error| {
-            let attempt = format!("start a thread for {}", directory.display());
-            StorageError::io(attempt, error)
-        })?;
+        let thread = thread
+            .spawn(move || working.run(&path, mode))
+            .map_err(|error| {
+                let attempt = format!("start a thread for {}", directory.display());
+                StorageError::io(attempt, error)
+            })?;
         Ok(Self {
             directory: directory.to_owned(),
             owner,
+            mode,
             work,
             thread: Some(thread),
             ordered: 0,
@@ -150,13 +155,13 @@ impl Ahead {
     pub(super) fn make_now(&self, length: u64, short: u64) -> Result<Made, StorageError> {
         let path = name(&self.directory, self.owner, "now");
         match self.is_in_bulk {
-            true => make(&path, length, |file| {
+            true => make(&path, self.mode, length, |file| {
                 file.set_len(length)?;
                 file.sync_all()
             }),
             false => {
                 let length = length.min(short);
-                make(&path, length, |file| {
+                make(&path, self.mode, length, |file| {
                     write_zeros(file, 0, length)?;
                     file.sync_all()
                 })
@@ -181,7 +186,7 @@ impl Drop for Ahead {
 }
 
 impl Work {
-    fn run(&self, path: &Path) {
+    fn run(&self, path: &Path, mode: Mode) {
         let mut begun: Option<(File, u64)> = None;
         loop {
             let written = begun.as_ref().map_or(0, |(_, written)| *written);
@@ -191,7 +196,7 @@ impl Work {
             let piece = allowed.min(written + PIECE);
             let grown = begun
                 .take()
-                .map_or_else(|| create(path), |(file, _)| Ok(file));
+                .map_or_else(|| create(path, mode), |(file, _)| Ok(file));
             let grown = grown.and_then(|file| {
                 write_zeros(&file, written, piece)?;
                 match piece == length {
@@ -233,11 +238,19 @@ fn name(directory: &Path, owner: Epoch, which: &str) -> PathBuf {
     directory.join(format!("{AHEAD}.{owner}.{which}"))
 }
 
+/// Returns whether [`name`] could have produced this file name.
+fn is_reserved(file: &str) -> bool {
+    match file.split('.').collect::<Vec<_>>()[..] {
+        [AHEAD, owner, "next" | "now"] => owner.parse::<u64>().is_ok(),
+        _ => false,
+    }
+}
+
 fn remove_others(directory: &Path) -> Result<(), StorageError> {
     let remove = || {
         for entry in fs::read_dir(directory)? {
             let entry = entry?;
-            if entry.file_name().to_string_lossy().starts_with(AHEAD) {
+            if entry.file_name().to_str().is_some_and(is_reserved) {
                 fs::remove_file(entry.path())?;
             }
         }
@@ -249,20 +262,21 @@ fn remove_others(directory: &Path) -> Result<(), StorageError> {
     })
 }
 
-fn create(path: &Path) -> io::Result<File> {
+fn create(path: &Path, mode: Mode) -> io::Result<File> {
     match fs::remove_file(path) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
         _ => {}
     }
-    OpenOptions::new().create_new(true).write(true).open(path)
+    mode.writing().create_new(true).open(path)
 }
 
 fn make(
     path: &Path,
+    mode: Mode,
     length: u64,
     fill: impl FnOnce(&File) -> io::Result<()>,
 ) -> Result<Made, StorageError> {
-    let made = create(path).and_then(|file| fill(&file).map(|()| file));
+    let made = create(path, mode).and_then(|file| fill(&file).map(|()| file));
     match made {
         Ok(file) => Ok(Made {
             path: path.to_owned(),

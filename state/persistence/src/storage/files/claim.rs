@@ -6,13 +6,13 @@
 //! - The epoch is the *name* of an empty file, `EPOCH.<number>`. To claim is to create the next one, which only one process can do,
 //!   and to remove the others. Whoever finds its own gone is fenced. It needs no lock, so it also holds where locks lie.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::Duration;
 
-use super::sync_directory;
+use super::{Mode, sync_directory};
 use crate::storage::{Epoch, StorageError, StorageErrorKind};
 
 pub(super) const LOCK: &str = "LOCK";
@@ -21,18 +21,29 @@ const EPOCH: &str = "EPOCH.";
 /// The right to write. The lock ends with it.
 #[derive(Debug)]
 pub(super) struct Claim {
-    lock: File,
+    lock: Lock,
     epoch: Epoch,
     token: PathBuf,
 }
 
+/// Unlocks explicitly, because a child process shares the open file between `fork` and `exec`.
+#[derive(Debug)]
+struct Lock(File);
+
+impl Drop for Lock {
+    fn drop(&mut self) {
+        // Closing the file releases the lock too, at the latest.
+        let _ = self.0.unlock();
+    }
+}
+
 impl Claim {
-    pub(super) fn new(directory: &Path, floor: Epoch) -> Result<Self, StorageError> {
+    pub(super) fn new(directory: &Path, floor: Epoch, mode: Mode) -> Result<Self, StorageError> {
         let path = directory.join(LOCK);
-        let lock = OpenOptions::new()
+        let lock = mode
+            .writing()
             .create(true)
             .truncate(false)
-            .write(true)
             .open(&path)
             .map_err(|error| StorageError::io(format!("open {}", path.display()), error))?;
         match try_lock(&lock) {
@@ -51,21 +62,31 @@ impl Claim {
                 return Err(StorageError::io(format!("lock {}", path.display()), error));
             }
         }
-        Self::with_lock(lock, directory, floor)
+        Self::with_lock(Lock(lock), directory, floor, mode)
     }
 
     /// The same owner, with a higher epoch.
-    pub(super) fn again(self, directory: &Path, floor: Epoch) -> Result<Self, StorageError> {
-        Self::with_lock(self.lock, directory, floor)
+    pub(super) fn again(
+        self,
+        directory: &Path,
+        floor: Epoch,
+        mode: Mode,
+    ) -> Result<Self, StorageError> {
+        Self::with_lock(self.lock, directory, floor, mode)
     }
 
-    fn with_lock(lock: File, directory: &Path, floor: Epoch) -> Result<Self, StorageError> {
+    fn with_lock(
+        lock: Lock,
+        directory: &Path,
+        floor: Epoch,
+        mode: Mode,
+    ) -> Result<Self, StorageError> {
         let found = epochs(directory)?;
         let highest = found.iter().map(|(epoch, _)| *epoch).max();
         let mut epoch = Epoch(highest.unwrap_or_default().max(floor).0 + 1);
         let token = loop {
             let token = directory.join(format!("{EPOCH}{epoch}"));
-            match OpenOptions::new().create_new(true).write(true).open(&token) {
+            match mode.writing().create_new(true).open(&token) {
                 Ok(_) => break token,
                 // Somebody else claims at the same time, and was first.
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => epoch.0 += 1,
@@ -101,7 +122,8 @@ impl Claim {
     }
 }
 
-/// A program that this process is starting has the lock as well, until it runs: a lock that was given back may be taken for a moment.
+/// Retries briefly, because a process that is exiting, or that checks a copy, holds the lock for a
+/// moment.
 fn try_lock(lock: &File) -> Result<(), fs::TryLockError> {
     for _ in 0..20 {
         match lock.try_lock() {
@@ -122,7 +144,10 @@ fn epochs(directory: &Path) -> Result<Vec<(Epoch, PathBuf)>, StorageError> {
         let entry = entry.map_err(failed)?;
         let name = entry.file_name();
         let number = name.to_str().and_then(|name| name.strip_prefix(EPOCH));
-        if let Some(epoch) = number.and_then(|number| number.parse().ok()) {
+        // A file such as `EPOCH.01` is not ours.
+        if let Some(epoch) = number.and_then(|number| number.parse::<u64>().ok())
+            && number == Some(&epoch.to_string())
+        {
             found.push((Epoch(epoch), entry.path()));
         }
     }

@@ -4,12 +4,12 @@
 //! it when the process is killed. After a power cut, the disk holds an earlier mark or a torn one,
 //! and neither claims more than was synced.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File};
 use std::io;
 use std::path::Path;
 
 use super::reading::write_all_at;
-use super::sync_directory;
+use super::{Mode, sync_directory};
 use crate::storage::{DurableEnd, FileName, StorageError};
 
 /// Not a valid [`FileName`], so no release lists it as a file of the storage.
@@ -25,9 +25,9 @@ pub(super) struct EndFile {
 }
 
 impl EndFile {
-    pub(super) fn open(directory: &Path) -> Result<Self, StorageError> {
-        let mut options = OpenOptions::new();
-        options.create(true).truncate(false).write(true);
+    pub(super) fn open(directory: &Path, mode: Mode) -> Result<Self, StorageError> {
+        let mut options = mode.writing();
+        options.create(true).truncate(false);
         let file = options.open(directory.join(END));
         let file = file.map_err(|error| failed("open", directory, error))?;
         sync_directory(directory)?;

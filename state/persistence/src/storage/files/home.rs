@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
 use super::claim::LOCK;
-use super::sync_directory;
+use super::{Mode, sync_directory};
 use crate::storage::{StorageError, StorageErrorKind};
 
 const HOME: &str = "HOME";
@@ -109,9 +109,9 @@ impl Home {
     }
 
     /// From now on this is where the directory belongs.
-    pub(super) fn settle(&mut self, directory: &Path) -> Result<(), StorageError> {
+    pub(super) fn settle(&mut self, directory: &Path, mode: Mode) -> Result<(), StorageError> {
         if self.is_stale {
-            write(directory).map_err(|error| {
+            write(directory, mode).map_err(|error| {
                 let path = directory.join(HOME);
                 StorageError::io(format!("write {}", path.display()), error)
             })?;
@@ -140,9 +140,9 @@ fn look(record: &Record, here: &Option<Metadata>) -> Option<Original> {
     })
 }
 
-fn write(directory: &Path) -> io::Result<()> {
+fn write(directory: &Path, mode: Mode) -> io::Result<()> {
     let (new, place) = (directory.join(HOME_NEW), directory.canonicalize()?);
-    let mut file = File::create(&new)?;
+    let mut file = mode.writing().create(true).truncate(true).open(&new)?;
     let Some(Identity { inode, created }) = identity_of(&file.metadata()?) else {
         return fs::remove_file(&new);
     };

@@ -17,6 +17,7 @@ mod ahead;
 mod claim;
 mod end;
 mod home;
+mod mode;
 mod reading;
 mod writing;
 
@@ -29,6 +30,7 @@ use self::ahead::Ahead;
 use self::claim::Claim;
 use self::end::EndFile;
 use self::home::Home;
+pub(crate) use self::mode::Mode;
 use self::reading::FileReader;
 use self::writing::{OpenFile, OpenFiles};
 use super::{
@@ -51,6 +53,7 @@ const FIRST_LENGTH: u64 = 4 << 20;
 pub struct Files {
     directory: PathBuf,
     length: u64,
+    pub(crate) mode: Mode,
     /// Goes before the right to write does.
     ahead: Option<Ahead>,
     end: Option<EndFile>,
@@ -71,6 +74,7 @@ impl Files {
             reader: Arc::new(FileReader::new(directory.clone())),
             directory,
             length: LENGTH,
+            mode: Mode::OWNER_ONLY,
             ahead: None,
             end: None,
             claim: None,
@@ -93,6 +97,17 @@ impl Files {
     #[must_use]
     pub fn unreserved(mut self) -> Self {
         self.reserves = false;
+        self
+    }
+
+    /// Sets the Unix permissions of new files. The default is `0o600`, for the owner only.
+    ///
+    /// Use `0o640` if a backup job runs as another user of the same group. New directories also get
+    /// search permission for each class of users that may read. The process's umask still applies,
+    /// and existing files and directories are not changed. This has no effect on other systems.
+    #[must_use]
+    pub fn mode(mut self, mode: u32) -> Self {
+        self.mode = Mode::new(mode);
         self
     }
 
@@ -134,10 +149,10 @@ impl Files {
 impl Storage for Files {
     fn claim(&mut self, floor: Epoch) -> Result<Epoch, StorageError> {
         let claim = match self.claim.take() {
-            Some(claim) => claim.again(&self.directory, floor)?,
+            Some(claim) => claim.again(&self.directory, floor, self.mode)?,
             None => {
-                create_directory(&self.directory)?;
-                Claim::new(&self.directory, floor)?
+                create_directory(&self.directory, self.mode)?;
+                Claim::new(&self.directory, floor, self.mode)?
             }
         };
         let epoch = claim.epoch();
@@ -146,7 +161,7 @@ impl Storage for Files {
         }
         self.claim = Some(claim);
         if self.reserves && self.ahead.is_none() {
-            self.ahead = Some(Ahead::start(&self.directory, epoch)?);
+            self.ahead = Some(Ahead::start(&self.directory, epoch, self.mode)?);
         }
         Ok(epoch)
     }
@@ -191,7 +206,11 @@ impl Storage for Files {
             return Err(StorageError::new(StorageErrorKind::Failed, attempt));
         }
         let Some(ahead) = &mut self.ahead else {
-            let created = File::create_new(&path)
+            let created = self
+                .mode
+                .writing()
+                .create_new(true)
+                .open(&path)
                 .map_err(|error| StorageError::io(format!("create {}", path.display()), error))?;
             self.is_directory_dirty = true;
             self.open.add(file, created, 0);
@@ -294,7 +313,7 @@ impl Storage for Files {
 
     fn settle(&mut self) -> Result<(), StorageError> {
         let home = self.home.as_mut();
-        home.map_or(Ok(()), |home| home.settle(&self.directory))
+        home.map_or(Ok(()), |home| home.settle(&self.directory, self.mode))
     }
 
     fn was_settled(&self) -> bool {
@@ -305,7 +324,7 @@ impl Storage for Files {
         self.check_right(&end.file)?;
         let file = match &mut self.end {
             Some(file) => file,
-            None => self.end.insert(EndFile::open(&self.directory)?),
+            None => self.end.insert(EndFile::open(&self.directory, self.mode)?),
         };
         file.write(&self.directory, end)
     }
@@ -320,18 +339,18 @@ impl Storage for Files {
 }
 
 /// Creates the directory and those above it, each durably.
-fn create_directory(directory: &Path) -> Result<(), StorageError> {
+fn create_directory(directory: &Path, mode: Mode) -> Result<(), StorageError> {
     if directory.is_dir() {
         return Ok(());
     }
     let above = match directory.parent() {
         Some(above) if !above.as_os_str().is_empty() => {
-            create_directory(above)?;
+            create_directory(above, mode)?;
             above
         }
         _ => Path::new("."),
     };
-    match fs::create_dir(directory) {
+    match mode.create_directory(directory) {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => {
             let attempt = format!("create the directory {}", directory.display());
             Err(StorageError::io(attempt, error))

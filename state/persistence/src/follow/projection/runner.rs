@@ -1,0 +1,449 @@
+//! The task of a projection: delivers events, retries after failures, and executes commands.
+//!
+//! A command interrupts the projection only between two calls, or during a call that has stalled.
+//! Otherwise a transaction of the old instance could commit after the read model was reset.
+
+use std::future::{Future, poll_fn};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::pin;
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex};
+use std::task::Poll;
+use std::time::Duration;
+
+use tokio::sync::mpsc;
+use tokio::time::{Instant, sleep, timeout};
+use treewarden_base::sync::MutexExt;
+use treewarden_runtime::{Failure, Panic};
+use treewarden_supervisor::TaskContext;
+
+use super::handle::{Command, ProjectionError, Request};
+use super::isolation::Suspects;
+use super::status::{EventId, Operation, Part, ProjectionFailure, Status};
+use super::{Projection, ProjectionOptions, report, skipped};
+use crate::follow::{Batch, Cursor, Follow, FollowError, Followed, Follower};
+use crate::{AppendError, Journal, Store};
+
+/// The delay before a retry doubles between these bounds.
+const BACKOFF_MIN: Duration = Duration::from_millis(100);
+const BACKOFF_MAX: Duration = Duration::from_secs(30);
+/// The text of an error is cut after this many bytes.
+const ERROR_MAX: usize = 2048;
+
+/// The reason why an attempt has ended.
+enum Interruption {
+    Stopped,
+    Command(Command),
+    Failed(Failure),
+}
+
+impl<E: Into<Failure>> From<E> for Interruption {
+    fn from(error: E) -> Self {
+        Self::Failed(error.into())
+    }
+}
+
+pub(super) struct Runner {
+    context: TaskContext,
+    name: Arc<str>,
+    store: Store,
+    follow: Follow,
+    skip_journal: Journal,
+    status: Arc<Status>,
+    commands: mpsc::Receiver<Command>,
+    suspects: Arc<Mutex<Suspects>>,
+    backoff: Duration,
+    /// Whether the current attempt has resumed and started to read.
+    is_reading: bool,
+    /// Whether the last failure came from a read. Only catching up shows that it is over, because
+    /// an in-memory read model processes the earlier events again in each attempt.
+    must_catch_up: bool,
+}
+
+impl Runner {
+    pub(super) fn new(
+        context: TaskContext,
+        store: &Store,
+        follow: &Follow,
+        name: Arc<str>,
+        options: &ProjectionOptions,
+        suspects: &Arc<Mutex<Suspects>>,
+    ) -> Self {
+        let (sender, commands) = mpsc::channel(1);
+        let status = Arc::new(Status {
+            path: context.path().clone(),
+            commands: sender,
+            store: Arc::downgrade(&store.inner.shared),
+            progress: Arc::default(),
+            stall_timeout: options.stall_timeout,
+            failure: Mutex::default(),
+            operation: Mutex::default(),
+            to_skip: Mutex::default(),
+            skipped: 0.into(),
+        });
+        Self {
+            context,
+            skip_journal: skipped::journal(store, &name),
+            name,
+            store: store.clone(),
+            follow: follow.clone(),
+            status,
+            commands,
+            suspects: suspects.clone(),
+            backoff: BACKOFF_MIN,
+            is_reading: false,
+            must_catch_up: false,
+        }
+    }
+
+    pub(super) fn status(&self) -> &Arc<Status> {
+        &self.status
+    }
+
+    /// Runs one instance after another until the child is told to stop.
+    pub(super) async fn run<P: Projection>(
+        mut self,
+        mut factory: impl FnMut() -> P,
+    ) -> Result<(), Failure> {
+        let system = self.context.system();
+        let _registered = report::register(system, self.name.clone(), self.status.clone());
+        let mut next = None;
+        loop {
+            let interruption = match next.take() {
+                Some(interruption) => interruption,
+                None => match caught(self.attempt(&mut factory)).await {
+                    Err(interruption) => interruption,
+                },
+            };
+            let outcome = match interruption {
+                Interruption::Stopped => return Ok(()),
+                Interruption::Command(command) => self.execute(command, &mut factory).await,
+                Interruption::Failed(error) => {
+                    self.record_failure(&error);
+                    let delay = self.backoff;
+                    self.backoff = (delay * 2).min(BACKOFF_MAX);
+                    self.interruptible(sleep(delay)).await
+                }
+            };
+            next = outcome.err();
+        }
+    }
+
+    /// Creates an instance and delivers events to it until something interrupts that.
+    async fn attempt<P: Projection>(
+        &mut self,
+        factory: &mut impl FnMut() -> P,
+    ) -> Result<std::convert::Infallible, Interruption> {
+        self.is_reading = false;
+        if self.store.is_closed() {
+            return Err(AppendError::Closed.into());
+        }
+        let existing = *self.store.durable().borrow();
+        let journal = self.skip_journal.clone();
+        let to_skip = self.read(skipped::load(&journal)).await?;
+        self.status.to_skip.locked().replace(to_skip);
+        let mut projection = factory();
+        let resuming = projection.resume();
+        let cursor = self.call("Projection::resume", None, resuming).await?;
+        let mut follower = match self.open(cursor) {
+            Err(why @ FollowError::OtherHistory { .. }) => self.reset(&mut projection, why).await?,
+            opened => opened?,
+        };
+        let (mut has_read, mut has_caught_up) = (false, false);
+        self.is_reading = true;
+        loop {
+            let page = async { Ok::<_, Failure>(follower.page().await) };
+            let batch = match self.read(page).await? {
+                // If the reader fell behind during this attempt, the next one checks its cursor.
+                Err(why @ FollowError::Gone { .. }) if !has_read => {
+                    follower = self.reset(&mut projection, why).await?;
+                    has_read = true;
+                    continue;
+                }
+                batch => batch?,
+            };
+            has_read = true;
+            let is_idle = batch.is_empty() && !batch.is_milestone;
+            if !is_idle {
+                self.deliver(&mut projection, Arc::new(batch)).await?;
+            }
+            if !has_caught_up && follower.has_reached(existing) {
+                has_caught_up = true;
+                self.suspects.locked().clear();
+                self.must_catch_up = false;
+                self.context.ready();
+            }
+            self.record_progress();
+            if is_idle && !self.interruptible(follower.wait()).await? {
+                return Err(AppendError::Closed.into());
+            }
+        }
+    }
+
+    fn open(&self, cursor: Cursor) -> Result<Follower, FollowError> {
+        let mut follower = self.follow.open(&self.store, cursor)?;
+        follower.progress = self.status.progress.clone();
+        Ok(follower)
+    }
+
+    /// Empties a read model whose cursor is no longer valid.
+    async fn reset<P: Projection>(
+        &mut self,
+        projection: &mut P,
+        why: FollowError,
+    ) -> Result<Follower, Interruption> {
+        let reason = why.to_string();
+        let resetting = projection.reset(why);
+        self.call("Projection::reset", None, resetting).await?;
+        tracing::warn!(path = %self.status.path, reason, "rebuilding a read model");
+        Ok(self.open(Cursor::start())?)
+    }
+
+    /// Delivers a batch. It is split into parts if it contains suspects.
+    async fn deliver<P: Projection>(
+        &mut self,
+        projection: &mut P,
+        batch: Arc<Batch>,
+    ) -> Result<(), Interruption> {
+        let mut start = 0;
+        loop {
+            let (end, cursor) = self.suspects.locked().split(&batch, start);
+            let part = Part {
+                batch: batch.clone(),
+                range: start..end,
+            };
+            let events = self.decode(&part)?;
+            let handling = async { projection.handle(events, &cursor).await };
+            self.call("Projection::handle", Some(part.clone()), handling)
+                .await?;
+            self.suspects.locked().passed(&part);
+            self.count_skipped(&part);
+            if end == batch.len() {
+                return Ok(());
+            }
+            start = end;
+            self.interruptible(tokio::task::yield_now()).await?;
+        }
+    }
+
+    /// Decodes the events of `part`, except those to skip.
+    fn decode<E: crate::actor::Stored>(
+        &self,
+        part: &Part,
+    ) -> Result<Vec<Followed<E>>, FollowError> {
+        let has_skips = !self.status.to_skip.locked().is_empty();
+        let is_skipped = |index| {
+            let event = EventId::at(&part.batch, index);
+            self.status.to_skip.locked().contains(&event)
+        };
+        let indices = part.range.clone();
+        let wanted = indices.filter(|index| !(has_skips && is_skipped(*index)));
+        wanted.map(|index| part.batch.decode(index)).collect()
+    }
+
+    fn count_skipped(&self, part: &Part) {
+        if self.status.to_skip.locked().is_empty() {
+            return;
+        }
+        for index in part.range.clone() {
+            let event = EventId::at(&part.batch, index);
+            let is_first_time = self.status.to_skip.locked().mark(&event);
+            if is_first_time {
+                self.status.skipped.fetch_add(1, Ordering::Relaxed);
+                tracing::warn!(path = %self.status.path, %event, "a read model skipped an event, as requested");
+            }
+        }
+    }
+
+    /// Awaits a call of the projection. It can be interrupted only after it has stalled.
+    async fn call<T, E: Into<Failure>>(
+        &mut self,
+        name: &'static str,
+        part: Option<Part>,
+        call: impl Future<Output = Result<T, E>>,
+    ) -> Result<T, Interruption> {
+        let started = Instant::now();
+        *self.status.operation.locked() = Some(Operation {
+            name,
+            started,
+            part,
+        });
+        let mut call = pin!(async { call.await.map_err(Into::<Failure>::into) });
+        let outcome = match timeout(self.status.stall_timeout, &mut call).await {
+            Ok(outcome) => outcome,
+            Err(_) => {
+                self.record_stall();
+                self.interruptible(call).await?
+            }
+        };
+        // After an error the operation stays, because it names the events.
+        let output = outcome?;
+        *self.status.operation.locked() = None;
+        Ok(output)
+    }
+
+    /// Awaits a read from the store, which is safe to interrupt at any time.
+    async fn read<T>(
+        &mut self,
+        read: impl Future<Output = Result<T, Failure>>,
+    ) -> Result<T, Interruption> {
+        if let Ok(command) = self.commands.try_recv() {
+            return Err(Interruption::Command(command));
+        }
+        let context = self.context.clone();
+        tokio::select! {
+            biased;
+            () = context.cancelled() => Err(Interruption::Stopped),
+            output = self.call("a read from the store", None, read) => output,
+        }
+    }
+
+    async fn interruptible<F: Future>(&mut self, future: F) -> Result<F::Output, Interruption> {
+        tokio::select! {
+            biased;
+            () = self.context.cancelled() => Err(Interruption::Stopped),
+            Some(command) = self.commands.recv() => Err(Interruption::Command(command)),
+            output = future => Ok(output),
+        }
+    }
+
+    fn record_failure(&mut self, error: &Failure) {
+        let operation = self.status.operation.locked().take();
+        let events = match (error.downcast_ref(), operation) {
+            (
+                Some(FollowError::Unreadable {
+                    journal, sequence, ..
+                }),
+                None,
+            ) => {
+                vec![EventId::new(journal.clone(), *sequence)]
+            }
+            (_, Some(operation)) => self.status.events_of(&operation),
+            (_, None) => Vec::new(),
+        };
+        self.must_catch_up |= self.is_reading && events.is_empty();
+        let mut error = format!("{error:#}");
+        error.truncate(error.floor_char_boundary(ERROR_MAX));
+        self.report(ProjectionFailure {
+            events,
+            error,
+            is_stalled: false,
+        });
+    }
+
+    fn record_stall(&mut self) {
+        if let Some(stall) = self.status.failure() {
+            self.report(stall);
+        }
+    }
+
+    /// Publishes a failure. Logs it if it is the first one, or if it names other events.
+    fn report(&mut self, failure: ProjectionFailure) {
+        self.suspects.locked().failed(&failure.events);
+        let before = self.status.failure.locked().replace(failure.clone());
+        let has_other_events = |before: ProjectionFailure| {
+            !failure.events.is_empty() && failure.events != before.events
+        };
+        if before.is_none_or(has_other_events) {
+            let path = &self.status.path;
+            match failure.is_stalled {
+                true => tracing::warn!(%path, %failure, "a read model is stalled"),
+                false => {
+                    tracing::warn!(%path, %failure, "a read model is failing; retrying with backoff")
+                }
+            }
+        }
+        self.context.ready();
+    }
+
+    /// Clears the failure once the projection is past its cause.
+    fn record_progress(&mut self) {
+        if self.must_catch_up || !self.suspects.locked().is_empty() {
+            return;
+        }
+        self.backoff = BACKOFF_MIN;
+        let failure = self.status.failure.locked().take();
+        if failure.is_some() {
+            tracing::info!(path = %self.status.path, "a read model has recovered");
+        }
+    }
+
+    /// Executes a command and replies to it. The next attempt then starts without a delay.
+    async fn execute<P: Projection>(
+        &mut self,
+        Command { request, reply }: Command,
+        factory: &mut impl FnMut() -> P,
+    ) -> Result<(), Interruption> {
+        let executing = async {
+            match request {
+                Request::Skip(event) => self.skip(&event).await,
+                Request::Rebuild => self.rebuild(factory).await,
+            }
+        };
+        let (outcome, next) = match caught(executing).await {
+            Ok(outcome) => (outcome, Ok(())),
+            Err(Interruption::Failed(error)) => (Err(ProjectionError::Failed(error)), Ok(())),
+            Err(Interruption::Stopped) => {
+                (Err(ProjectionError::NotRunning), Err(Interruption::Stopped))
+            }
+            Err(later @ Interruption::Command(_)) => {
+                let error = Failure::msg("it stalled, and a later request has replaced it");
+                (Err(ProjectionError::Failed(error)), Err(later))
+            }
+        };
+        *self.status.operation.locked() = None;
+        self.backoff = BACKOFF_MIN;
+        // The caller may have stopped waiting.
+        let _ = reply.send(outcome);
+        next
+    }
+
+    async fn skip(&mut self, event: &EventId) -> Result<Result<(), ProjectionError>, Interruption> {
+        if let Err(error) = self.status.check_failing_at(event) {
+            return Ok(Err(error));
+        }
+        let journal = self.skip_journal.clone();
+        let recording = skipped::record(&journal, event);
+        self.call("a write to the store", None, recording).await?;
+        Ok(Ok(()))
+    }
+
+    async fn rebuild<P: Projection>(
+        &mut self,
+        factory: &mut impl FnMut() -> P,
+    ) -> Result<Result<(), ProjectionError>, Interruption> {
+        let mut projection = factory();
+        let resetting = projection.reset(FollowError::RebuildRequested);
+        match self.call("Projection::reset", None, resetting).await {
+            // The default `reset` returns its argument.
+            Err(Interruption::Failed(error))
+                if matches!(error.downcast_ref(), Some(FollowError::RebuildRequested)) =>
+            {
+                let resuming = projection.resume();
+                if self.call("Projection::resume", None, resuming).await? != Cursor::start() {
+                    return Ok(Err(ProjectionError::NoReset));
+                }
+            }
+            reset => reset?,
+        }
+        let journal = self.skip_journal.clone();
+        let clearing = skipped::clear(&journal);
+        self.call("a write to the store", None, clearing).await?;
+        tracing::info!(path = %self.status.path, "rebuilding a read model, as requested");
+        Ok(Ok(()))
+    }
+}
+
+/// Turns a panic in `future` into a failure.
+async fn caught<T>(
+    future: impl Future<Output = Result<T, Interruption>>,
+) -> Result<T, Interruption> {
+    let mut future = pin!(future);
+    poll_fn(|cx| {
+        catch_unwind(AssertUnwindSafe(|| future.as_mut().poll(cx))).unwrap_or_else(|payload| {
+            let panic = Panic::from_payload(payload);
+            Poll::Ready(Err(Failure::msg(format!("panic: {panic}")).into()))
+        })
+    })
+    .await
+}

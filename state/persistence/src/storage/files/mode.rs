@@ -1,0 +1,35 @@
+//! The permissions of new files and directories.
+
+use std::fs::{DirBuilder, OpenOptions};
+use std::io;
+use std::path::Path;
+
+/// The Unix mode of new files. On other systems, files inherit the rules of their directory.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Mode(#[cfg_attr(not(unix), expect(dead_code, reason = "Unix only"))] u32);
+
+impl Mode {
+    pub(crate) const OWNER_ONLY: Self = Self(0o600);
+
+    /// The owner can always read and write.
+    pub(super) fn new(mode: u32) -> Self {
+        Self((mode & 0o666) | 0o600)
+    }
+
+    /// Returns options that open a file for writing, and apply this mode if they create it.
+    pub(crate) fn writing(self) -> OpenOptions {
+        let mut options = OpenOptions::new();
+        options.write(true);
+        #[cfg(unix)]
+        std::os::unix::fs::OpenOptionsExt::mode(&mut options, self.0);
+        options
+    }
+
+    /// Creates a directory that the readers of its files can enter.
+    pub(super) fn create_directory(self, path: &Path) -> io::Result<()> {
+        let builder = &mut DirBuilder::new();
+        #[cfg(unix)]
+        std::os::unix::fs::DirBuilderExt::mode(builder, self.0 | ((self.0 & 0o444) >> 2));
+        builder.create(path)
+    }
+}
