@@ -8,7 +8,6 @@ pub mod fuzzing;
 pub mod nodes;
 pub mod processes;
 pub mod samples;
-pub mod scratch;
 pub mod sim;
 pub mod supervision;
 pub mod voters;

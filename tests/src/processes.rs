@@ -14,14 +14,13 @@ use std::{
         mpsc,
     },
     thread,
-    time::{Duration, Instant},
+    time::Instant,
 };
+
+use treewarden_test_support::DEADLINE;
 
 /// The variable that marks the processes of a run.
 const MARK: &str = "TREEWARDEN_TEST_RUN";
-
-/// How long anything may take that is waited for.
-const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A program that runs, with all the processes that it starts. Dropping it kills the program.
 #[derive(Debug)]
@@ -68,9 +67,9 @@ impl Run {
     ///
     /// # Panics
     ///
-    /// If there is no such line, or not within a minute.
+    /// If there is no such line, or not within the [`DEADLINE`].
     pub fn line_with(&mut self, text: &str) -> String {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + DEADLINE;
         let mut before = String::new();
         loop {
             let left = deadline.saturating_duration_since(Instant::now());
@@ -149,17 +148,4 @@ pub fn survivors(mark: &str) -> Vec<u32> {
         .filter(|process| is_marked(&process.path()))
         .filter_map(|process| process.file_name().to_str()?.parse().ok())
         .collect()
-}
-
-/// Waits until `condition` holds.
-///
-/// # Panics
-///
-/// If it takes more than a minute; with what `what` says.
-pub fn wait_until(what: &str, condition: impl Fn() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
-    while !condition() {
-        assert!(Instant::now() < deadline, "{what}: not within {PATIENCE:?}");
-        thread::sleep(Duration::from_millis(10));
-    }
 }

@@ -1,17 +1,28 @@
-//! Tests that share one program, because a program for each takes several times as long to build.
+//! The integration tests. They share one binary, because each binary takes seconds to link.
 #![allow(missing_docs)]
 
+mod adopting;
+mod cluster_wordcount;
+mod consensus;
+mod examples;
 mod fuzz_corpus;
+mod http_shutdown;
 mod manual;
 mod membership_notices;
 mod membership_scale;
 mod membership_semantics;
 mod membership_simulation;
 mod membership_versions;
+mod namespaces;
 mod otp_differential;
+mod otp_suite;
 mod partition_simulation;
 mod released_data;
 mod runtime_schedules;
 mod semantics;
+mod service;
 mod singleton_simulation;
 mod supervisor_shell;
+mod support;
+mod two_coordinators;
+mod wordcount_cli;

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use treewarden_test_support::skip;
+use treewarden_test_support::soak;
 use treewarden_tests::netns::Lab;
 use treewarden_tests::nodes::{Cluster, Hosts, Said};
 use treewarden_tests::voters::VOTERS;
@@ -126,7 +128,7 @@ impl Store {
 #[test]
 fn every_grant_that_was_answered_outlives_the_kill_of_the_leader_and_of_all_voters() {
     let mut store = Store::start(Hosts::Loopback { nodes: CLIENT + 1 }, "consensus-killed");
-    for round in 0..3 {
+    for round in 0..soak(1, 3) {
         store.grant(&format!("before-{round}"));
         let leader = store.leader();
         store.cluster.kill(leader).expect("it runs");
@@ -134,7 +136,7 @@ fn every_grant_that_was_answered_outlives_the_kill_of_the_leader_and_of_all_vote
         store.check();
         store.cluster.start(leader).expect("a node can be started");
     }
-    for round in 0..2 {
+    for round in 0..soak(1, 2) {
         for voter in 0..VOTERS.len() {
             store.cluster.kill(voter).expect("it runs");
         }
@@ -149,7 +151,7 @@ fn every_grant_that_was_answered_outlives_the_kill_of_the_leader_and_of_all_vote
 #[test]
 fn a_leader_whose_cable_is_pulled_grants_nothing_and_the_others_go_on() {
     if let Some(missing) = Lab::missing() {
-        println!("skipped, for want of {missing}");
+        skip(&missing.to_string());
         return;
     }
     let lab = Lab::new(CLIENT + 1).expect("namespaces can be made");

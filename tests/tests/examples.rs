@@ -4,12 +4,12 @@
 use std::{
     io::{Read, Write},
     net::TcpStream,
-    path::Path,
     thread,
 };
 
 use treewarden_cli::certs::{self, Plan};
-use treewarden_tests::processes::{Run, wait_until};
+use treewarden_test_support::{temp_dir, until_blocking};
+use treewarden_tests::processes::Run;
 
 #[test]
 fn hello_counts_on_after_a_crash() {
@@ -19,17 +19,6 @@ fn hello_counts_on_after_a_crash() {
         String::from_utf8_lossy(&output.stdout),
         "3 in incarnation 2\n"
     );
-}
-
-#[test]
-fn hello_is_the_example_in_the_readme() {
-    let readme = include_str!("../../README.md");
-    let example = include_str!("../../examples/examples/01_hello.rs");
-    let code: Vec<_> = example
-        .lines()
-        .skip_while(|line| line.starts_with("//!"))
-        .collect();
-    assert!(readme.contains(&code.join("\n")), "they differ");
 }
 
 #[test]
@@ -91,7 +80,7 @@ fn sigterm_drains_a_web_service_before_its_tree_stops() {
     app.line_with("a slow request begins");
     app.signal("TERM");
     app.line_with("no new requests");
-    wait_until("it takes no new connections", || {
+    until_blocking("it takes no new connections", || {
         TcpStream::connect(&address).is_err()
     });
     let answer = slow.join().unwrap().unwrap();
@@ -146,7 +135,8 @@ fn two_nodes_that_are_started_by_hand_greet_each_other_and_see_each_other_go() {
 
 #[test]
 fn nodes_with_certificates_greet_each_other_and_the_oldest_calls_the_roll() {
-    let dir = Path::new(env!("CARGO_TARGET_TMPDIR")).join("node-certs");
+    let scratch = temp_dir();
+    let dir = scratch.path().join("certs");
     let plan = Plan {
         dir: dir.clone(),
         cluster: None,

@@ -1,8 +1,9 @@
-//! The fuzz targets over their stored corpus, and over every change of a single byte of it.
+//! The fuzz targets over their stored corpus, and over truncations and single-bit changes of it.
 
 use std::fs;
 use std::path::Path;
 
+use treewarden_test_support::soak;
 use treewarden_tests::fuzzing::{TARGETS, Target};
 
 /// The inputs in `tests/fuzz/corpus/NAME`, in the order of their names.
@@ -27,7 +28,7 @@ fn run(name: &str, target: Target) {
     );
     for input in inputs {
         target(&input);
-        for at in 0..input.len().min(256) {
+        for at in (0..input.len().min(256)).step_by(soak(31, 1)) {
             let mut changed = input.clone();
             changed[at] ^= 1 << (at % 8);
             target(&changed);

@@ -7,6 +7,7 @@ use std::time::Duration;
 use treewarden_cluster::membership::{
     CommandError, Config, NOTICES_OF_ONES_OWN_MAX, NoticeError, Stats,
 };
+use treewarden_test_support::soak;
 use treewarden_tests::sim::formed::{accused, formed, formed_with, run_for, run_until_true, told};
 use treewarden_tests::sim::trace::Entry;
 use treewarden_tests::sim::{Fault, World};
@@ -57,7 +58,7 @@ fn post(world: &mut World, node: usize, name: &str) -> Result<u64, CommandError>
 fn a_notice_reaches_all_members() {
     let mut slowest = Vec::new();
     for (nodes, seeds) in [(2, 20), (3, 50), (8, 50), (30, 20), (128, 5)] {
-        for seed in 0..seeds {
+        for seed in 0..soak(seeds / 5, seeds) {
             let mut world = formed(nodes, seed);
             let since = world.now();
             let number = post(&mut world, 1, "").unwrap();
@@ -82,7 +83,7 @@ fn a_notice_reaches_all_members() {
 
 #[test]
 fn a_notice_reaches_all_members_at_ten_per_cent_loss_and_while_packets_are_doubled() {
-    for seed in 0..20 {
+    for seed in 0..soak(4, 20) {
         let mut world = formed(30, seed);
         world.commit(Fault::Loss(0.1));
         world.commit(Fault::Duplicate(0.3));
@@ -157,7 +158,7 @@ fn flood(nodes: usize, seed: u64) -> Flood {
 
 #[test]
 fn who_posts_too_much_is_told_so_and_what_was_taken_arrives() {
-    for seed in 0..5 {
+    for seed in 0..soak(1, 5) {
         let flood = flood(1, seed);
         assert!(flood.refused > 0, "seed {seed}: {flood:?}");
         assert!(
@@ -170,7 +171,7 @@ fn who_posts_too_much_is_told_so_and_what_was_taken_arrives() {
 
 #[test]
 fn when_all_post_too_much_what_is_cut_short_is_counted_and_almost_everything_arrives() {
-    for seed in 0..5 {
+    for seed in 0..soak(1, 5) {
         let flood = flood(8, seed);
         assert!(
             flood.refused > 0 && flood.cut_short > 0,
@@ -182,7 +183,7 @@ fn when_all_post_too_much_what_is_cut_short_is_counted_and_almost_everything_arr
 
 #[test]
 fn a_newer_notice_of_the_same_name_replaces_one_that_still_waits() {
-    for seed in 0..20 {
+    for seed in 0..soak(4, 20) {
         let mut world = formed(8, seed);
         for _ in 0..500 {
             post(&mut world, 2, "config").expect("a replacement needs no room");
@@ -250,9 +251,11 @@ fn notices_do_not_delay_the_news_of_a_crash() {
         found[28].1
     };
     let median = |notices| {
-        let mut times: Vec<Duration> = (0..9).map(|seed| first_found(notices, seed)).collect();
+        let mut times: Vec<Duration> = (0..soak(1, 9))
+            .map(|seed| first_found(notices, seed))
+            .collect();
         times.sort();
-        times[4]
+        times[times.len() / 2]
     };
     let (without, with) = (median(false), median(true));
     println!("all know of a crash after {without:?}, and among notices after {with:?}");

@@ -6,6 +6,7 @@ use treewarden_cluster::membership::{
     BootUid, Config, DownReason, Event, Identity, Machine, MemberInfo, Metadata, NodeId, NodeName,
     State,
 };
+use treewarden_test_support::soak;
 use treewarden_tests::sim::formed::{accused, formed, formed_with, run_for, run_until_true, told};
 use treewarden_tests::sim::truth::differences;
 use treewarden_tests::sim::{Fault, World, keep_majority};
@@ -15,7 +16,7 @@ const SECOND: Duration = Duration::from_secs(1);
 
 #[test]
 fn a_member_that_no_datagram_reaches_is_not_accused_and_stays_informed() {
-    for seed in 0..20 {
+    for seed in 0..soak(4, 20) {
         let mut world = formed(5, seed);
         let blocked_at = world.now();
         world.commit(Fault::BlockDatagrams(3));
@@ -114,7 +115,7 @@ fn a_killed_process_is_found_within_a_second_with_local_settings() {
 fn all_know_of_a_crash_at_about_the_same_time() {
     // Whoever misses the suspicion hears the verdict and then waits for a suspicion of its own, 0.7 s here. The news is spread by chance.
     let mut late = Vec::new();
-    for seed in 0..10 {
+    for seed in 0..soak(3, 10) {
         let mut world = formed(64, seed);
         let killed_at = world.now();
         world.commit(Fault::Crash(2));
@@ -135,7 +136,7 @@ fn all_know_of_a_crash_at_about_the_same_time() {
 
 #[test]
 fn a_member_that_hangs_again_and_again_is_told_of_less_and_its_death_is_found_as_soon() {
-    for seed in 0..5 {
+    for seed in 0..soak(1, 5) {
         let mut world = formed(40, seed);
         // Long enough to be lost, and too short to be declared down.
         let hang = |world: &mut World| {
@@ -163,7 +164,7 @@ fn a_member_that_hangs_again_and_again_is_told_of_less_and_its_death_is_found_as
 
 #[test]
 fn nobody_is_accused_while_nothing_is_wrong() {
-    for seed in 0..5 {
+    for seed in 0..soak(1, 5) {
         let mut world = formed(12, seed);
         let since = world.now();
         run_for(&mut world, SECOND * 60);
@@ -176,7 +177,7 @@ fn nobody_is_accused_while_nothing_is_wrong() {
 
 #[test]
 fn nobody_is_declared_unreachable_at_five_per_cent_loss() {
-    for seed in 0..20 {
+    for seed in 0..soak(4, 20) {
         let mut world = formed(8, seed);
         let since = world.now();
         world.commit(Fault::Loss(0.05));
@@ -191,7 +192,7 @@ fn nobody_is_declared_unreachable_at_five_per_cent_loss() {
 
 #[test]
 fn a_stopped_process_accuses_nobody_when_it_goes_on() {
-    for seed in 0..50 {
+    for seed in 0..soak(10, 50) {
         let mut world = formed(5, seed);
         world.commit(Fault::Stop(3));
         run_for(&mut world, SECOND * 5);
@@ -209,7 +210,7 @@ fn a_stopped_process_accuses_nobody_when_it_goes_on() {
 
 #[test]
 fn a_short_pause_costs_a_process_nothing() {
-    for seed in 0..50 {
+    for seed in 0..soak(10, 50) {
         let mut world = formed(5, seed);
         let since = world.now();
         world.commit(Fault::Stop(3));
@@ -226,7 +227,7 @@ fn a_short_pause_costs_a_process_nothing() {
 
 #[test]
 fn a_leave_is_known_to_all_without_suspicion() {
-    for seed in 0..20 {
+    for seed in 0..soak(4, 20) {
         let mut world = formed(16, seed);
         let since = world.now();
         world.commit(Fault::Leave(7));
@@ -251,7 +252,7 @@ fn a_leave_is_known_to_all_without_suspicion() {
 
 #[test]
 fn the_minority_of_a_partition_goes_down_and_rejoins_when_it_heals() {
-    for seed in 0..20 {
+    for seed in 0..soak(4, 20) {
         let mut world = formed(5, seed);
         world.commit(Fault::split(&[0, 1], &[2, 3, 4]));
         run_for(&mut world, SECOND * 10);
@@ -271,7 +272,7 @@ fn the_minority_of_a_partition_goes_down_and_rejoins_when_it_heals() {
 
 #[test]
 fn who_was_cut_off_doubts_itself_until_it_rejoins_and_no_longer() {
-    for seed in 0..20 {
+    for seed in 0..soak(4, 20) {
         let mut world = formed(5, seed);
         let doubt = |world: &World| {
             let machine = world.processes[0].machine.as_ref();
@@ -289,7 +290,7 @@ fn who_was_cut_off_doubts_itself_until_it_rejoins_and_no_longer() {
 #[test]
 fn helpers_that_are_accused_themselves_hardly_make_a_member_doubt_itself() {
     let (mut doubts, mut looks) = (0, 0);
-    for seed in 0..20 {
+    for seed in 0..soak(4, 20) {
         let mut world = formed(24, seed);
         for node in 0..8 {
             world.commit(Fault::BlockIo(node));
@@ -309,7 +310,7 @@ fn helpers_that_are_accused_themselves_hardly_make_a_member_doubt_itself() {
 
 #[test]
 fn who_was_declared_down_and_answers_for_moments_does_not_come_back_until_it_lasts() {
-    for seed in 0..20 {
+    for seed in 0..soak(4, 20) {
         let mut world = formed(5, seed);
         world.commit(Fault::BlockIo(3));
         run_for(&mut world, SECOND * 10);
@@ -331,7 +332,7 @@ fn who_was_declared_down_and_answers_for_moments_does_not_come_back_until_it_las
 
 #[test]
 fn whose_lives_are_short_has_to_be_in_touch_for_longer_each_time() {
-    for seed in 0..20 {
+    for seed in 0..soak(4, 20) {
         let mut world = formed(5, seed);
         let mut wait = || {
             world.commit(Fault::split(&[3], &[0, 1, 2, 4]));
@@ -351,7 +352,7 @@ fn whose_lives_are_short_has_to_be_in_touch_for_longer_each_time() {
 
 #[test]
 fn who_was_lost_for_a_moment_suspects_nobody_any_more_when_it_is_back() {
-    for seed in 0..50 {
+    for seed in 0..soak(10, 50) {
         let mut world = formed(8, seed);
         world.commit(Fault::BlockIo(3));
         run_for(&mut world, MS * 1300);
@@ -365,7 +366,7 @@ fn who_was_lost_for_a_moment_suspects_nobody_any_more_when_it_is_back() {
 
 #[test]
 fn who_hung_convinces_nobody_that_the_others_did() {
-    for seed in 0..20 {
+    for seed in 0..soak(4, 20) {
         let mut world = formed(8, seed);
         world.commit(Fault::BlockIo(3));
         run_for(&mut world, SECOND * 10);
@@ -385,15 +386,15 @@ fn who_hung_convinces_nobody_that_the_others_did() {
 fn however_long_a_partition_lasts_it_heals() {
     let mut world = formed(5, 1);
     world.commit(Fault::split(&[0, 1], &[2, 3, 4]));
-    run_for(&mut world, SECOND * 2 * 3600);
+    run_for(&mut world, SECOND * soak(900, 2 * 3600));
     world.commit(Fault::Heal);
     let after = run_until_true(&mut world, SECOND * 10);
-    println!("two hours of partition healed in {after:?}");
+    println!("the partition healed in {after:?}");
 }
 
 #[test]
 fn one_broken_link_harms_nobody() {
-    for seed in 0..20 {
+    for seed in 0..soak(4, 20) {
         let mut world = formed(6, seed);
         let since = world.now();
         world.commit(Fault::split(&[1], &[4]));
@@ -418,7 +419,7 @@ fn a_hundred_nodes_join_at_once_and_half_of_them_leave_at_once() {
 
 #[test]
 fn a_restarted_process_replaces_its_predecessor() {
-    for seed in 0..20 {
+    for seed in 0..soak(4, 20) {
         let mut world = formed(4, seed);
         let since = world.now();
         world.commit(Fault::Crash(1));

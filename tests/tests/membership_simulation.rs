@@ -1,26 +1,17 @@
 //! The membership machine in the simulated network: random histories of faults, after which every live node has to end with the true view.
 //!
-//! `TREEWARDEN_SEED=N` runs one history and prints its trace; `TREEWARDEN_SEEDS=N` says how many are run (default 150).
+//! `TREEWARDEN_SEED=N` runs one history and prints its trace; `TREEWARDEN_SEEDS=N` says how many are run (default 30).
 
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use treewarden_test_support::soak;
 use treewarden_tests::sim::Scenario;
-
-fn number(variable: &str) -> Option<u64> {
-    let text = std::env::var(variable).ok()?;
-    Some(
-        text.parse()
-            .unwrap_or_else(|_| panic!("{variable} has to be a number, not {text:?}")),
-    )
-}
 
 #[test]
 fn every_live_node_ends_with_the_true_view() {
-    let (first, count) = match number("TREEWARDEN_SEED") {
-        Some(seed) => (seed, 1),
-        None => (0, number("TREEWARDEN_SEEDS").unwrap_or(150)),
-    };
+    let seeds = treewarden_test_support::seeds::seeds(soak(30, 150));
+    let (first, count) = (seeds.start, seeds.end - seeds.start);
     let next = AtomicU64::new(first);
     let failures = Mutex::new(Vec::new());
     let (steps, slowest) = (

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use treewarden_cluster::membership::Config;
 use treewarden_cluster::membership::wire::{VERSION_MAX, VERSION_MIN};
+use treewarden_test_support::soak;
 use treewarden_tests::sim::formed::{accused, formed_with, run_for, run_until_true, told};
 use treewarden_tests::sim::trace::Entry;
 use treewarden_tests::sim::{Fault, World};
@@ -75,7 +76,7 @@ fn post(world: &mut World, node: usize) -> Vec<usize> {
 
 #[test]
 fn a_cluster_of_old_ones_is_upgraded_node_by_node_and_one_goes_back() {
-    for seed in 0..20 {
+    for seed in 0..soak(4, 20) {
         let mut world = old_ones(seed);
         for node in 0..NODES {
             exchange(&mut world, node, VERSION_MAX);
@@ -103,7 +104,7 @@ fn a_cluster_of_old_ones_is_upgraded_node_by_node_and_one_goes_back() {
 #[test]
 fn a_node_that_is_killed_and_comes_back_with_another_version_loses_packets_only_until_it_is_known()
 {
-    for seed in 0..20 {
+    for seed in 0..soak(4, 20) {
         let mut world = old_ones(seed);
         for node in 0..NODES {
             kill_and_exchange(&mut world, node, VERSION_MAX);
@@ -130,7 +131,7 @@ fn a_node_that_is_killed_and_comes_back_with_another_version_loses_packets_only_
 #[test]
 fn who_went_down_finds_a_node_that_came_back_with_an_older_program() {
     let mut tried = 0;
-    for seed in 0..10 {
+    for seed in 0..soak(2, 10) {
         let mut world = formed_with(Config::local(), 4, seed);
         world.commit(Fault::Crash(0));
         world.commit(Fault::Crash(1));
@@ -154,7 +155,7 @@ fn who_went_down_finds_a_node_that_came_back_with_an_older_program() {
 
 #[test]
 fn a_mixed_cluster_finds_a_crash_and_heals_after_a_partition() {
-    for seed in 0..10 {
+    for seed in 0..soak(2, 10) {
         let mut world = old_ones(seed);
         for node in [1, 3, 5] {
             exchange(&mut world, node, VERSION_MAX);

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use treewarden_test_support::skip;
 use treewarden_tests::netns::Lab;
 use treewarden_tests::nodes::{Cluster, Hosts, Record, Said};
 
@@ -12,7 +13,7 @@ const NODES: usize = 5;
 /// Five nodes that know each other; none where there are no namespaces.
 fn five(name: &str) -> Option<Cluster> {
     if let Some(missing) = Lab::missing() {
-        println!("skipped, for want of {missing}");
+        skip(&missing.to_string());
         return None;
     }
     let hosts = Hosts::Netns(Lab::new(NODES).expect("namespaces can be made"));
@@ -95,10 +96,15 @@ fn a_node_whose_cable_is_pulled_and_one_that_is_killed_are_found_and_come_back()
     all_agree(&mut cluster, "after they are back");
 }
 
-/// The host of a killed process refuses connections to it: nobody has to wait for the suspicion to end.
+/// The host of a killed process refuses connections, so the suspicion does not have to time out.
 #[test]
 fn on_loopback_a_killed_node_is_known_to_be_gone_and_its_work_is_begun_elsewhere() {
-    let command = vec![env!("CARGO_BIN_EXE_lab_node").to_owned()];
+    let command = [
+        "env",
+        "TREEWARDEN_ENDLESS_SUSPICION=1",
+        env!("CARGO_BIN_EXE_lab_node"),
+    ];
+    let command = command.map(str::to_owned).into();
     let hosts = Hosts::Loopback { nodes: 3 };
     let mut cluster = Cluster::new(hosts, command, "killed").expect("certificates can be made");
     for node in 0..3 {
@@ -113,19 +119,4 @@ fn on_loopback_a_killed_node_is_known_to_be_gone_and_its_work_is_begun_elsewhere
     cluster.kill(host).expect("it runs");
     let elsewhere = |record: &Record| record.node != host && has_begun(record);
     assert!(cluster.watch_until(LIMIT, |log| log[begun..].iter().any(elsewhere)));
-    // A suspicion lasts a second and a half at least.
-    let name = format!("n{host:02}");
-    // The nodes' lines arrive in any order.
-    let first = |is: &dyn Fn(&Said) -> bool| {
-        let since = cluster.log()[begun..].iter();
-        let times = since.filter(|r| is(&r.said)).map(|r| r.at_us);
-        times.min().expect("it was said")
-    };
-    let suspected_us = first(&|said| matches!(said, Said::Suspected { node } if *node == name));
-    let lost_us = first(&|said| matches!(said, Said::Unreachable { node } if *node == name));
-    assert!(
-        lost_us.saturating_sub(suspected_us) < 1_400_000,
-        "{:#?}",
-        &cluster.log()[begun..]
-    );
 }

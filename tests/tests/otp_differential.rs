@@ -6,7 +6,7 @@
 //! scaled down to milliseconds.
 //!
 //! ```text
-//! TREEWARDEN_OTP_SCRIPTS=10000 TREEWARDEN_SEED=1 cargo test --release -p treewarden-tests --test otp_differential
+//! TREEWARDEN_OTP_SCRIPTS=10000 TREEWARDEN_SEED=1 cargo test --release -p treewarden-tests --test all otp_differential
 //! ```
 //!
 //! Where `erl` is missing, traces that were recorded from the real thing are replayed (`tests/otp/recorded.txt`;
@@ -19,6 +19,7 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
+use treewarden_test_support::skip;
 use treewarden_tests::supervision::{difference, generate, machine, otp};
 
 const RECORDED: &str = "otp/recorded.txt";
@@ -36,9 +37,7 @@ fn random_scripts_agree_with_otp() {
     let count = number_from_environment("TREEWARDEN_OTP_SCRIPTS", 500);
     let seed = number_from_environment("TREEWARDEN_SEED", 1);
     let Some(erlang) = otp::Erlang::find() else {
-        println!(
-            "skipped: there is no erl with the source of its supervisor; recorded traces are replayed instead"
-        );
+        skip("Erlang with the source of its supervisor");
         return;
     };
     println!(

@@ -1,30 +1,21 @@
 //! Partition policies in the simulated network: whether two sides ever act as the majority at the same time.
 //!
-//! `TREEWARDEN_SEED=N` runs one history; `TREEWARDEN_SEEDS=N` says how many are run (default 100).
+//! `TREEWARDEN_SEED=N` runs one history; `TREEWARDEN_SEEDS=N` says how many are run (default 10).
 
 use std::time::Duration;
 
 use treewarden_cluster::partition::{KeepOldest, PartitionPolicy, StaticQuorum};
+use treewarden_test_support::soak;
 use treewarden_tests::sim::{Scenario, keep_majority};
 
 type Policy = fn(Duration, usize) -> Box<dyn PartitionPolicy>;
 
-fn number(variable: &str) -> Option<u64> {
-    let text = std::env::var(variable).ok()?;
-    Some(
-        text.parse()
-            .unwrap_or_else(|_| panic!("{variable} has to be a number, not {text:?}")),
-    )
-}
-
 /// The histories in which two sides act, with what was seen first in each.
 fn two_majorities(policy: Policy) -> (u64, Vec<String>) {
-    let (first, count) = match number("TREEWARDEN_SEED") {
-        Some(seed) => (seed, 1),
-        None => (0, number("TREEWARDEN_SEEDS").unwrap_or(100)),
-    };
+    let seeds = treewarden_test_support::seeds::seeds(soak(10, 100));
+    let count = seeds.end - seeds.start;
     let mut found = Vec::new();
-    for seed in first..first + count {
+    for seed in seeds {
         let scenario = Scenario::from_seed(seed);
         let both = scenario
             .two_majorities(policy)

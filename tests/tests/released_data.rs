@@ -1,6 +1,7 @@
 //! Data that a release wrote opens with the current code, with all of its content.
 
 use treewarden_test_support::postgres as server;
+use treewarden_test_support::{TempDir, temp_dir, write_file};
 
 use std::fs::File;
 use std::path::Path;
@@ -10,16 +11,15 @@ use treewarden::persistence::backup::{Backup, Moment};
 use treewarden::persistence::storage::{Files, Storage};
 use treewarden::persistence::{Expected, NewEvent, Store};
 use treewarden_tests::samples::{cluster, regions, store};
-use treewarden_tests::scratch::Scratch;
 
 /// The releases that have a `data` directory.
 const RELEASES: [&str; 1] = ["8f7e94e"];
 
 /// Unpacks the samples with these names into one directory for each release.
-fn unpack(test: &str, samples: &[&str]) -> Vec<Scratch> {
+fn unpack(samples: &[&str]) -> Vec<TempDir> {
     let unpack_release = |release: &str| {
         let data = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("released/{release}/data"));
-        let dir = Scratch::new(&format!("{release}-{test}"));
+        let dir = temp_dir();
         for sample in samples {
             let file = File::open(data.join(format!("{sample}.tar.gz"))).unwrap();
             let mut archive = tar::Archive::new(GzDecoder::new(file));
@@ -30,7 +30,7 @@ fn unpack(test: &str, samples: &[&str]) -> Vec<Scratch> {
     RELEASES.map(unpack_release).into()
 }
 
-fn files(dir: &Scratch, name: &str) -> Files {
+fn files(dir: &TempDir, name: &str) -> Files {
     Files::at(dir.path().join(name)).file_length(store::FILE_LENGTH)
 }
 
@@ -40,7 +40,7 @@ async fn verify(storage: impl Storage) {
     opened.close().await.unwrap();
 }
 
-fn restore(dir: &Scratch) -> Files {
+fn restore(dir: &TempDir) -> Files {
     let mut backup = Backup::at(dir.path().join("backup"));
     let restored = dir.path().join("restored");
     backup.restore(restored, Moment::Newest).unwrap();
@@ -49,21 +49,21 @@ fn restore(dir: &Scratch) -> Files {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_released_store_opens() {
-    for dir in unpack("store", &["store"]) {
+    for dir in unpack(&["store"]) {
         verify(files(&dir, "store")).await;
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_released_backup_restores() {
-    for dir in unpack("backup", &["backup"]) {
+    for dir in unpack(&["backup"]) {
         verify(restore(&dir)).await;
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_released_backup_can_be_continued() {
-    for dir in unpack("continued", &["store", "backup"]) {
+    for dir in unpack(&["store", "backup"]) {
         let opened = Store::open(files(&dir, "store")).await.unwrap();
         let event = NewEvent::new("added", 1, b"later");
         let at_start = Expected::At(0);
@@ -81,7 +81,7 @@ async fn a_released_backup_can_be_continued() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn released_postgresql_tables_open() {
-    for dir in unpack("postgres", &["postgres"]) {
+    for dir in unpack(&["postgres"]) {
         let Some(server) = server::Server::start() else {
             return;
         };
@@ -90,7 +90,7 @@ async fn released_postgresql_tables_open() {
         let dump = dump
             .replace("\n\\restrict ", "\n-- ")
             .replace("\n\\unrestrict ", "\n-- ");
-        let dump = dir.file("portable.sql", dump.as_bytes());
+        let dump = write_file(dir.path(), "portable.sql", dump.as_bytes());
         let mut psql = server.program("psql");
         psql.args(["-X", "-q", "-v", "ON_ERROR_STOP=1", "--file"]);
         let loaded = psql.arg(dump).output().unwrap();
@@ -106,14 +106,14 @@ async fn released_postgresql_tables_open() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn released_regions_open_and_converge() {
-    for dir in unpack("regions", &["regions"]) {
+    for dir in unpack(&["regions"]) {
         regions::verify(&dir.path().join("regions")).await.unwrap();
     }
 }
 
 #[test]
 fn released_voters_volumes_and_ranges_open() {
-    for dir in unpack("cluster", &["cluster"]) {
+    for dir in unpack(&["cluster"]) {
         let node = env!("CARGO_BIN_EXE_durable_node");
         cluster::verify(&dir.path().join("cluster"), node).unwrap();
     }

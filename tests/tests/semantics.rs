@@ -73,14 +73,27 @@ fn forgotten_tests(manifest: &Path) -> Vec<String> {
         .unwrap()
         .flatten()
         .map(|entry| entry.path());
-    let names = names.filter(|path| path.extension().is_some_and(|is| is == "rs"));
+    // A directory without tests is a helper, which any file may declare.
+    let has_tests = |dir: &Path| {
+        let mut source = String::new();
+        read_all(dir, &mut source);
+        source.contains("#[test]") || source.contains("#[tokio::test")
+    };
+    let is_test = |path: &std::path::PathBuf| {
+        path.extension().is_some_and(|is| is == "rs")
+            || ["main.rs", "mod.rs"]
+                .iter()
+                .any(|root| path.join(root).exists())
+                && has_tests(path)
+    };
+    let names = names.filter(is_test);
     let names = names.map(|path| path.file_stem().unwrap().to_str().unwrap().to_owned());
     let has = |name: &str| {
         all.contains(&format!("mod {name};")) || text.contains(&format!("name = \"{name}\""))
     };
     let forgotten = names.filter(|name| !has(name));
     forgotten
-        .map(|name| format!("{}/{name}.rs", tests.display()))
+        .map(|name| format!("{}/{name}", tests.display()))
         .collect()
 }
 

@@ -5,7 +5,9 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::thread;
 
-use treewarden_tests::processes::{Run, wait_until};
+use treewarden_test_support::soak;
+use treewarden_test_support::until_blocking;
+use treewarden_tests::processes::Run;
 
 struct Shop {
     run: Run,
@@ -48,7 +50,7 @@ impl Shop {
     /// Waits until it is known of each of these orders that it was paid.
     fn settle(&self, orders: &[u64]) {
         for order in orders {
-            wait_until("the order is settled", || {
+            until_blocking("the order is settled", || {
                 let order = self.ask(&format!("GET /orders/{order}"));
                 order.text.contains("\"state\":\"paid\"")
             });
@@ -110,7 +112,7 @@ fn a_cart_is_filled_paid_and_becomes_an_order() {
 #[test]
 fn an_overloaded_shop_answers_503_with_retry_after_and_sells_nothing_twice() {
     const CUSTOMERS: u64 = 64;
-    const ROUNDS: u64 = 30;
+    let rounds: u64 = soak(8, 30);
     let shop = Shop::open();
     let before = shop.stock();
     let customers: Vec<_> = (0..CUSTOMERS)
@@ -118,8 +120,8 @@ fn an_overloaded_shop_answers_503_with_retry_after_and_sells_nothing_twice() {
             let address = shop.address.clone();
             thread::spawn(move || {
                 let (mut paid, mut pending, mut refused) = (0, Vec::new(), 0);
-                for round in 0..ROUNDS {
-                    let cart = customer * ROUNDS + round;
+                for round in 0..rounds {
+                    let cart = customer * rounds + round;
                     if ask(&address, &format!("POST /carts/{cart}/1/1")).status != 204 {
                         refused += 1;
                         continue;
@@ -150,7 +152,7 @@ fn an_overloaded_shop_answers_503_with_retry_after_and_sells_nothing_twice() {
     println!("{paid} paid, {} pending, {refused} refused", pending.len());
     assert_eq!(
         orders + refused,
-        CUSTOMERS * ROUNDS,
+        CUSTOMERS * rounds,
         "everybody was answered"
     );
     assert!(paid > 0);
@@ -188,7 +190,7 @@ fn a_crash_in_the_middle_leaves_an_order_that_is_settled_and_charged_once() {
     shop.settle(&orders);
     let orders = orders.len() as u64;
     assert!(orders > 0);
-    wait_until("what was sold is what is missing", || {
+    until_blocking("what was sold is what is missing", || {
         shop.stock() == before - orders
     });
     assert!(shop.ask("GET /tree").text.contains("restarts"));
@@ -221,7 +223,7 @@ fn while_the_bank_is_down_checkouts_are_refused_and_nothing_stays_reserved() {
         "the rest of the shop is open"
     );
     shop.ask("POST /bank/up");
-    wait_until("the breaker lets a checkout through", || {
+    until_blocking("the breaker lets a checkout through", || {
         shop.ask("POST /carts/1/checkout").status == 201
     });
     shop.run.signal("TERM");
@@ -265,7 +267,7 @@ fn the_health_of_the_shop_says_what_it_can_do() {
     assert_eq!(ready.status, 200, "{}", ready.text);
     assert!(ready.text.contains("\"status\":\"ok\""), "{}", ready.text);
     shop.ask("POST /bank/down");
-    wait_until("it says that the bank is away", || {
+    until_blocking("it says that the bank is away", || {
         shop.ask("POST /carts/1/1/1");
         shop.ask("POST /carts/1/checkout");
         let ready = shop.ask("GET /readyz");

@@ -1,13 +1,14 @@
 //! Singletons in the simulated network, with the default settings for a LAN: never do two members work at the same time, whatever is cut and
 //! whoever dies, as long as no process is stopped.
 //!
-//! `TREEWARDEN_SEED=N` runs one history; `TREEWARDEN_SEEDS=N` says how many are run (default 200).
+//! `TREEWARDEN_SEED=N` runs one history; `TREEWARDEN_SEEDS=N` says how many are run (default 20).
 
 use std::time::Duration;
 
 use treewarden_cluster::agent::Preset;
 use treewarden_cluster::membership::{Config, NodeName, Rng, State};
 use treewarden_cluster::singleton::{Machine, SingletonCommand, SingletonConfig, Voter};
+use treewarden_test_support::soak;
 use treewarden_tests::sim::truth::differences;
 use treewarden_tests::sim::{Fault, Latency, Network, World, WorldConfig, keep_majority};
 
@@ -96,7 +97,7 @@ impl History {
 
     fn fail(&self, what: &str) -> ! {
         panic!(
-            "seed {}: {what}\n{}\n{}\nreplay: TREEWARDEN_SEED={} cargo test -p treewarden-tests --test singleton_simulation",
+            "seed {}: {what}\n{}\n{}\nreplay: TREEWARDEN_SEED={} cargo test -p treewarden-tests --test all singleton_simulation",
             self.seed, self.world.trace, self.log, self.seed
         )
     }
@@ -248,19 +249,9 @@ impl History {
     }
 }
 
-fn number(variable: &str) -> Option<u64> {
-    let text = std::env::var(variable).ok()?;
-    let number = text.parse();
-    Some(number.unwrap_or_else(|_| panic!("{variable} has to be a number, not {text:?}")))
-}
-
 #[test]
 fn no_two_members_work_at_the_same_time_whatever_is_cut_and_whoever_dies() {
-    let (first, count) = match number("TREEWARDEN_SEED") {
-        Some(seed) => (seed, 1),
-        None => (0, number("TREEWARDEN_SEEDS").unwrap_or(200)),
-    };
-    for seed in first..first + count {
+    for seed in treewarden_test_support::seeds::seeds(soak(20, 200)) {
         let mut rng = Rng::new(seed ^ 0x51e6_1e70);
         let mut history = History::new(seed);
         let host = history.run_until_whole("at the start");
@@ -273,10 +264,10 @@ fn no_two_members_work_at_the_same_time_whatever_is_cut_and_whoever_dies() {
     }
 }
 
-/// How long it takes in a hundred histories, the shortest first.
+/// Returns the failover time of each history, the shortest first.
 fn times_until_begun_elsewhere(trouble: Trouble) -> Vec<Duration> {
     let mut times = Vec::new();
-    for seed in 0..100 {
+    for seed in 0..soak(20, 100) {
         let mut history = History::new(seed);
         let host = history.run_until_whole("at the start");
         history.run_for(TICK * (seed as u32 % 40));
@@ -294,7 +285,8 @@ fn times_until_begun_elsewhere(trouble: Trouble) -> Vec<Duration> {
     times.sort();
     println!(
         "{trouble:?}: after {:?} (median), {:?} (slowest)",
-        times[50], times[99]
+        times[times.len() / 2],
+        times[times.len() - 1]
     );
     times
 }
@@ -302,11 +294,11 @@ fn times_until_begun_elsewhere(trouble: Trouble) -> Vec<Duration> {
 #[test]
 fn the_work_of_a_process_that_is_known_to_be_gone_is_begun_elsewhere_within_five_seconds() {
     let times = times_until_begun_elsewhere(Trouble::Killed);
-    assert!(times[99] < SECOND * 5, "{:?}", times[99]);
+    assert!(times[times.len() - 1] < SECOND * 5, "{times:?}");
 }
 
 #[test]
 fn the_work_of_a_process_that_died_with_its_host_is_begun_elsewhere_within_a_quarter_minute() {
     let times = times_until_begun_elsewhere(Trouble::Died);
-    assert!(times[99] < SECOND * 15, "{:?}", times[99]);
+    assert!(times[times.len() - 1] < SECOND * 15, "{times:?}");
 }

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use treewarden_test_support::soak;
 use treewarden_tests::supervision::{difference, generate, machine, stage};
 
 fn number_from_environment(name: &str, default: u64) -> u64 {
@@ -27,7 +28,7 @@ fn traces(scripts: &[String]) -> Vec<String> {
 
 #[test]
 fn random_scripts_agree_with_the_machine() {
-    let count = number_from_environment("TREEWARDEN_SCRIPTS", 1000);
+    let count = number_from_environment("TREEWARDEN_SCRIPTS", soak(300, 1000));
     let seed = number_from_environment("TREEWARDEN_SEED", 1);
     println!(
         "{count} scripts from seed {seed}; TREEWARDEN_SCRIPTS and TREEWARDEN_SEED choose others"

@@ -7,17 +7,19 @@ use std::net::TcpStream;
 use std::time::Duration;
 
 use serde_json::Value;
+use treewarden_test_support::{free_port, skip, temp_dir, until_blocking, write_file};
 use treewarden_tests::processes::{Run, survivors};
-use treewarden_tests::scratch::Scratch;
 
 use treewarden_test_support::process::{Process, installed, quoted};
-use treewarden_test_support::{free_port, skip};
 
 fn only_the_higher_token_commits(lease: &str) {
-    let name = lease.split('=').next().unwrap();
-    let scratch = Scratch::new(&format!("two-coordinators-{name}"));
+    let scratch = temp_dir();
     let words = (0..40_000).map(|number| format!("w{} ", number % 999));
-    let input = scratch.file("in/text", words.collect::<String>().as_bytes());
+    let input = write_file(
+        scratch.path(),
+        "in/text",
+        words.collect::<String>().as_bytes(),
+    );
     let flags = ["--chaos", "pause", "--lease", lease, "--json", "--input"].map(Into::into);
     let arguments = flags.into_iter().chain([input.into_os_string()]);
     let run = Run::start(env!("CARGO_BIN_EXE_wordcount"), arguments);
@@ -78,6 +80,6 @@ fn the_same_holds_with_a_lease_from_etcd() {
          --initial-cluster default=http://127.0.0.1:{peers}"
     );
     let _server = Process::start("true", &server, "KILL");
-    treewarden_tests::processes::wait_until("etcd has a leader", || is_healthy(port));
+    until_blocking("etcd has a leader", || is_healthy(port));
     only_the_higher_token_commits(&format!("etcd=127.0.0.1:{port}"));
 }

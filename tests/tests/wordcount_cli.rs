@@ -3,15 +3,20 @@
 
 use std::{fs, os::unix::fs::PermissionsExt};
 
-use treewarden_tests::{
-    processes::{Run, survivors},
-    scratch::Scratch,
-};
+use treewarden_test_support::{temp_dir, write_file};
+use treewarden_tests::processes::{Run, survivors};
 
 const WORDCOUNT: &str = env!("CARGO_BIN_EXE_wordcount");
 
 fn check(line: &str, expected: &str) {
-    let run = Run::start(WORDCOUNT, line.split_whitespace());
+    check_run(
+        Run::start(WORDCOUNT, line.split_whitespace()),
+        line,
+        expected,
+    );
+}
+
+fn check_run(run: Run, line: &str, expected: &str) {
     let mark = run.mark();
     let output = run.finish();
     let errors = String::from_utf8_lossy(&output.stderr);
@@ -48,8 +53,8 @@ fn flags_that_make_no_sense_are_refused() {
 
 #[test]
 fn input_that_cannot_be_counted_is_refused() {
-    let scratch = Scratch::new("cli-input");
-    scratch.file("empty/.hidden", b"x");
+    let scratch = temp_dir();
+    write_file(scratch.path(), "empty/.hidden", b"x");
     std::os::unix::fs::symlink("nowhere", scratch.path().join("link")).unwrap();
     let at = scratch.path().display();
     check(&format!("--input {at}/missing"), "missing: No such file");
@@ -64,26 +69,37 @@ fn input_that_cannot_be_counted_is_refused() {
 
 #[test]
 fn a_folder_and_a_file_that_may_not_be_read_are_refused() {
-    let scratch = Scratch::new("cli-unreadable");
-    let file = scratch.file("file", b"x");
+    let scratch = temp_dir();
+    let file = write_file(scratch.path(), "file", b"x");
     let folder = scratch.path().join("folder/below");
     fs::create_dir_all(&folder).unwrap();
     for path in [&file, &folder] {
         fs::set_permissions(path, fs::Permissions::from_mode(0o000)).unwrap();
     }
-    if fs::read_dir(&folder).is_ok() {
-        eprintln!("skipped: this user may read everything");
-        return;
+    // Root reads everything unless it gives up these capabilities.
+    let as_root = "setpriv --bounding-set=-dac_override,-dac_read_search";
+    let prefix = if fs::read_dir(&folder).is_ok() {
+        as_root
+    } else {
+        ""
+    };
+    for (input, expected) in [
+        ("file", "file: Permission denied"),
+        ("folder", "below: Permission denied"),
+    ] {
+        let input = scratch.path().join(input).display().to_string();
+        let command = prefix
+            .split_whitespace()
+            .chain([WORDCOUNT, "--input", &input]);
+        check_run(Run::start("env", command), &input, expected);
     }
-    let at = scratch.path().display();
-    check(&format!("--input {at}/file"), "file: Permission denied");
-    check(&format!("--input {at}/folder"), "below: Permission denied");
+    fs::set_permissions(&folder, fs::Permissions::from_mode(0o700)).unwrap();
 }
 
 #[test]
 fn output_that_cannot_be_written_is_refused_before_the_work() {
-    let scratch = Scratch::new("cli-output");
-    scratch.file("in", b"x");
+    let scratch = temp_dir();
+    write_file(scratch.path(), "in", b"x");
     let at = scratch.path().display();
     let output = |path: &str| format!("--input {at}/in --output {at}/{path}");
     check(&output("no/such/folder"), "cannot write");
@@ -94,8 +110,8 @@ fn output_that_cannot_be_written_is_refused_before_the_work() {
 
 #[test]
 fn a_server_that_grants_no_leases_is_told_before_the_work() {
-    let scratch = Scratch::new("cli-lease");
-    let file = scratch.file("in", b"x");
+    let scratch = temp_dir();
+    let file = write_file(scratch.path(), "in", b"x");
     // It takes connections, and says nothing.
     let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let port = taken.local_addr().unwrap().port();

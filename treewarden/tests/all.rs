@@ -1,10 +1,12 @@
-//! Tests that share one program, because a program for each takes several times as long to build.
+//! The integration tests. They share one binary, because each binary takes seconds to link.
 #![allow(missing_docs)]
 
 #[cfg(all(feature = "axum", feature = "tonic"))]
 mod http;
+#[cfg(feature = "cluster")]
 mod placement;
 mod protection;
 mod released_placement;
+#[cfg(feature = "cluster")]
 mod singleton;
 mod steps;

@@ -113,22 +113,9 @@ impl Member {
     }
 
     /// Waits until the group is on these nodes, as this one sees it.
-    async fn until(&self, group: &str, is_so: impl Fn(&[NodeId]) -> bool) -> Vec<NodeId> {
-        let on = || {
-            let found = self.node.groups().addresses(group);
-            found
-                .into_iter()
-                .map(|found| found.address.node)
-                .collect::<Vec<_>>()
-        };
-        let wait = async {
-            while !is_so(&on()) {
-                tokio::time::sleep(Duration::from_millis(5)).await;
-            }
-            on()
-        };
-        let waited = tokio::time::timeout(LIMIT, wait).await;
-        waited.unwrap_or_else(|_| panic!("{group} stays on {:?}", on()))
+    async fn until_placed(&self, group: &str, is_so: impl Fn(&[NodeId]) -> bool) -> Vec<NodeId> {
+        let expected = async || Some(placed_on(self, group)).filter(|on| is_so(on));
+        treewarden_test_support::until_some(group, expected).await
     }
 }
 
@@ -151,12 +138,12 @@ async fn start(
 async fn a_child_of_a_kind_is_started_on_another_node_supervised_there_monitored_and_stopped() {
     let a = Member::start("a", "", &[], Vec::new()).await;
     let b = Member::start("b", "", &[&a], Vec::new()).await;
-    a.until("~hosts", |on| on.len() == 2).await;
+    a.until_placed("~hosts", |on| on.len() == 2).await;
     let there = b.id();
     let counter = start(&a, &there, "counter", "c1").await.unwrap();
     assert_eq!(counter.node(), &there);
     assert_eq!(counter.ask(CounterMsg::Add).timeout(LIMIT).await, Ok(101));
-    a.until("counter", |on| on == [there.clone()]).await;
+    a.until_placed("counter", |on| on == [there.clone()]).await;
 
     // It is restarted there, with the arguments that it was started with, and its references stay valid.
     let mut monitor = counter.monitor();
@@ -211,7 +198,7 @@ async fn a_child_of_a_kind_is_started_on_another_node_supervised_there_monitored
         }
     });
     gone.await.unwrap();
-    a.until("counter", |on| on.len() == 3).await;
+    a.until_placed("counter", |on| on.len() == 3).await;
 
     // A node that is cordoned, or drains, takes nothing new, and its children go on.
     assert_eq!(
@@ -228,7 +215,7 @@ async fn a_child_of_a_kind_is_started_on_another_node_supervised_there_monitored
     assert_eq!(draining, Refusal::Draining);
     // All of it ends with the host.
     assert!(b.tree.shutdown().await.is_clean());
-    a.until("counter", |on| on.is_empty()).await;
+    a.until_placed("counter", |on| on.is_empty()).await;
 }
 
 #[tokio::test]
@@ -252,7 +239,7 @@ async fn an_item_is_placed_again_when_its_node_dies_and_moves_away_before_one_le
         on.iter().filter(in_south).count()
     };
     let first = d
-        .until("users", |on| {
+        .until_placed("users", |on| {
             on.len() == 2 && south(on) == 1 && on.contains(&a.id())
         })
         .await;
@@ -260,7 +247,7 @@ async fn an_item_is_placed_again_when_its_node_dies_and_moves_away_before_one_le
     // Without a word, and it is the one who decides: what it had is placed again in its zone, once it is down.
     a.node.agent().shutdown().await;
     let second = b
-        .until("users", |on| {
+        .until_placed("users", |on| {
             on.len() == 2 && south(on) == 1 && on.contains(&b.id())
         })
         .await;

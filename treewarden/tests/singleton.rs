@@ -9,8 +9,7 @@ use treewarden::cluster::singleton::SingletonConfig;
 use treewarden::cluster::{Node, NodeConfig};
 use treewarden::prelude::*;
 use treewarden::singleton;
-
-const LIMIT: Duration = Duration::from_secs(30);
+use treewarden_test_support::until;
 
 /// A key of this test's own, by its thread. Members keep trying the port of one that is gone, and a test beside this one may get that port: with
 /// one key the two clusters would become one.
@@ -70,33 +69,25 @@ impl Member {
         self.system.snapshot().find("/work/worker").is_some()
     }
 
-    async fn until(&self, works: bool) {
-        let wait = async {
-            while self.works() != works {
-                tokio::time::sleep(Duration::from_millis(5)).await;
-            }
-        };
-        let waited = tokio::time::timeout(LIMIT, wait).await;
-        assert!(waited.is_ok(), "in vain until it works: {works}");
+    async fn until_works(&self, works: bool) {
+        until("the worker starts or stops", || self.works() == works).await;
     }
 }
 
 #[tokio::test]
 async fn the_tree_of_a_singleton_runs_on_one_member_and_moves_when_that_leaves() {
     let a = Member::start("a", &[]).await;
-    a.until(true).await;
+    a.until_works(true).await;
     let b = Member::start("b", &[&a]).await;
-    let know_each_other = async {
-        while a.node.member("b").is_none() || b.node.member("a").is_none() {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-    };
-    tokio::time::timeout(LIMIT, know_each_other).await.unwrap();
+    until("the members know each other", || {
+        a.node.member("b").is_some() && b.node.member("a").is_some()
+    })
+    .await;
     tokio::time::sleep(Duration::from_millis(300)).await;
     assert!(a.works() && !b.works());
     a.node.leave().await.unwrap();
     assert!(!a.works(), "it stops before the node leaves");
-    b.until(true).await;
+    b.until_works(true).await;
     assert!(b.tree.shutdown().await.is_clean());
     assert!(!b.works(), "the tree that it is in takes it along");
 }
@@ -104,7 +95,7 @@ async fn the_tree_of_a_singleton_runs_on_one_member_and_moves_when_that_leaves()
 #[tokio::test]
 async fn the_tree_around_a_singleton_goes_on_when_the_node_has_left() {
     let a = Member::start("a", &[]).await;
-    a.until(true).await;
+    a.until_works(true).await;
     a.node.leave().await.unwrap();
     let ended = tokio::time::timeout(Duration::from_millis(200), a.tree.wait()).await;
     assert!(ended.is_err(), "{ended:?}");
@@ -122,7 +113,7 @@ async fn a_tree_that_is_still_starting_ends_as_well_before_the_node_leaves() {
         Child::task("worker", never_ready).shutdown(Shutdown::BrutalKill)
     };
     let a = Member::start_with("a", &[], never_ready).await;
-    a.until(true).await;
+    a.until_works(true).await;
     a.node.leave().await.unwrap();
     assert!(!a.works());
 }

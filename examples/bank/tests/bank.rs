@@ -1,20 +1,15 @@
 //! The bank as a person uses it.
 
-use std::path::PathBuf;
 use std::process::{Command, Output};
 
-struct Data(PathBuf);
+use treewarden_test_support::{TempDir, temp_dir};
+
+struct Data(TempDir);
 
 impl Data {
-    fn new(name: &str) -> Self {
-        let directory = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(name);
-        let _ = std::fs::remove_dir_all(&directory);
-        Self(directory)
-    }
-
     fn run(&self, arguments: &[&str]) -> Output {
         let mut bank = Command::new(env!("CARGO_BIN_EXE_bank"));
-        bank.arg("--data").arg(&self.0).args(arguments);
+        bank.arg("--data").arg(self.0.path()).args(arguments);
         bank.output().expect("it starts")
     }
 
@@ -34,15 +29,9 @@ impl Data {
     }
 }
 
-impl Drop for Data {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
-    }
-}
-
 #[test]
 fn a_transfer_that_is_repeated_with_its_id_happens_once() {
-    let bank = Data::new("once");
+    let bank = Data(temp_dir());
     bank.ok(&["open", "anna", "100"]);
     bank.ok(&["open", "$(reboot) & 猫", "0.50"]);
     for _ in 0..3 {
@@ -66,7 +55,7 @@ fn a_transfer_that_is_repeated_with_its_id_happens_once() {
 
 #[test]
 fn what_cannot_be_done_is_explained_and_changes_nothing() {
-    let bank = Data::new("refused");
+    let bank = Data(temp_dir());
     for name in ["anna", "ben"] {
         bank.ok(&["open", name, "100"]);
     }
@@ -101,7 +90,7 @@ fn what_cannot_be_done_is_explained_and_changes_nothing() {
 #[test]
 #[cfg(unix)]
 fn no_money_is_lost_or_made_when_the_process_is_killed_again_and_again() {
-    let bank = Data::new("killed");
+    let bank = Data(temp_dir());
     let report = bank.ok(&["kill", "--times", "5"]);
     assert!(
         report.contains("answered transfers is there, once"),

@@ -1,47 +1,33 @@
-//! Each game day in its short form, on a shop of three processes.
+//! The game days in their short form, on a shop of three processes.
+//!
+//! Each takes about ten seconds, so only one runs by default. `TREEWARDEN_SOAK=1` runs them all.
 
 use std::{
     io::{BufRead, BufReader},
-    path::{Path, PathBuf},
+    path::Path,
     process::{Child, Command, Stdio},
-    time::Duration,
 };
 
 use treewarden::chaos::Experiment;
+use treewarden_test_support::{TempDir, free_port, soak, temp_dir};
 
 /// So many times as short.
 const FAST: u32 = 10;
-
-/// A port that nobody else gets, also while its node starts or is away.
-fn reserved_port() -> u16 {
-    let socket = tokio::net::TcpSocket::new_v4().expect("there are sockets");
-    socket.set_reuseaddr(true).expect("it can be set");
-    let anywhere = std::net::SocketAddr::from(([127, 0, 0, 1], 0));
-    socket.bind(anywhere).expect("there is a port");
-    let addr = socket.local_addr().expect("it has one");
-    // Linux lets a server listen beside a socket that is only bound, and gives the port to nobody who asks for any.
-    if cfg!(target_os = "linux") {
-        std::mem::forget(socket);
-    }
-    addr.port()
-}
 
 /// The shop, which ends with its test.
 struct Shop {
     process: Child,
     pages: Vec<String>,
-    /// Where its data is.
-    dir: PathBuf,
+    _data: TempDir,
 }
 
 impl Shop {
     fn open() -> Self {
-        let ports = [(); 3].map(|()| reserved_port().to_string());
-        let name = format!("treewarden-gamedays-test-{}", std::process::id());
-        let dir = std::env::temp_dir().join(name);
+        let ports = [(); 3].map(|()| free_port().to_string());
+        let data = temp_dir();
         let mut process = Command::new(env!("CARGO_BIN_EXE_gamedays"))
             .args(["--pages", &ports.join(","), "--dir"])
-            .arg(&dir)
+            .arg(data.path())
             .stdout(Stdio::piped())
             .spawn()
             .expect("it starts");
@@ -57,7 +43,7 @@ impl Shop {
         Self {
             process,
             pages: pages.into(),
-            dir,
+            _data: data,
         }
     }
 }
@@ -67,13 +53,6 @@ impl Drop for Shop {
         // Its reaper ends the nodes.
         let _ = self.process.kill();
         let _ = self.process.wait();
-        // They may still be writing.
-        for _ in 0..100 {
-            if std::fs::remove_dir_all(&self.dir).is_ok() {
-                break;
-            }
-            std::thread::sleep(Duration::from_millis(100));
-        }
     }
 }
 
@@ -91,6 +70,9 @@ fn the_shop_takes_each_game_day_well() {
         let day = Experiment::from_file(&file).unwrap_or_else(|error| panic!("{error}"));
         let at = shop.pages.iter().map(|page| (None, page.clone()));
         let day = day.faster(FAST).at(at).expect("it has three nodes");
+        if !soak(file.ends_with("lost_node.toml"), true) {
+            continue;
+        }
         let report = day.run("a test", &mut |line| println!("{line}"));
         let report = report.unwrap_or_else(|error| panic!("{}: {error}", file.display()));
         if !report.has_held() {

@@ -10,11 +10,11 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use treewarden_cli::certs;
+use treewarden_test_support::TempDir;
 
 use super::input::NodeSettings;
 use super::said::{Line, Said, now_us};
 use crate::netns::Lab;
-use crate::scratch::Scratch;
 
 /// Where nodes are.
 #[derive(Debug)]
@@ -76,7 +76,7 @@ pub struct Cluster {
     hosts: Hosts,
     port: u16,
     command: Vec<String>,
-    dir: Scratch,
+    dir: TempDir,
     parcels_per_s: u32,
     has_log_files: bool,
     processes: Vec<Option<Process>>,
@@ -95,7 +95,7 @@ impl Cluster {
     /// When certificates cannot be made, or no port is free.
     pub fn new(hosts: Hosts, command: Vec<String>, name: &str) -> io::Result<Self> {
         let nodes = hosts.nodes();
-        let dir = Scratch::new(name);
+        let dir = TempDir::with_prefix(format!("treewarden-{name}-"))?;
         certs::write(&certs::Plan {
             dir: dir.path().to_owned(),
             cluster: Some("lab".into()),
@@ -148,7 +148,7 @@ impl Cluster {
 
     /// Keeps the [directory](Self::dir) when the cluster is dropped.
     pub fn keep_dir(&mut self) {
-        self.dir.keep();
+        self.dir.disable_cleanup(true);
     }
 
     /// Removes and returns the records of the [log](Self::log).

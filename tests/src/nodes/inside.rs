@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use treewarden::cluster::membership::{Event, State};
+use treewarden::cluster::membership::{Config, Event, State};
 use treewarden::cluster::node::Key;
 use treewarden::cluster::singleton::{SingletonCommand, SingletonConfig, SingletonElection};
 use treewarden::cluster::transport::Credentials;
@@ -58,6 +58,14 @@ async fn serve(settings: NodeSettings, lease: Option<SocketAddr>) -> Result<(), 
         .seeds(settings.seeds.iter().copied())
         .key(Key::from_file(settings.dir.join("gossip.key"))?)
         .credentials(Credentials::from_dir(&settings.dir, &settings.name)?);
+    // With this variable, a suspicion lasts for hours unless the member's host refuses connections.
+    let config = match std::env::var_os("TREEWARDEN_ENDLESS_SUSPICION") {
+        Some(_) => config.membership(Config {
+            suspicion_alpha: 100_000.0,
+            ..Config::lan()
+        }),
+        None => config,
+    };
     let node = Arc::new(Node::start(&system, config).await?);
     let boot = node.id().boot.0;
     say(Said::Started { boot });

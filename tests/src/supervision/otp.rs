@@ -2,8 +2,10 @@
 
 use std::fmt::Write as _;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Stdio};
+
+use treewarden_test_support::{TempDir, temp_dir};
 
 use super::script::{ChildLine, Fate, Step, parse};
 use treewarden_supervisor::machine::{AutoShutdown, ChildRole, Flags, Restart, Shutdown, Strategy};
@@ -14,14 +16,7 @@ const CLOCK_CALL: &str = "erlang:monotonic_time(1)";
 /// An Erlang installation with the source of its supervisor, and a folder of compiled modules.
 #[derive(Debug)]
 pub struct Erlang {
-    folder: PathBuf,
-}
-
-impl Drop for Erlang {
-    fn drop(&mut self) {
-        // One that is left behind does no harm.
-        let _ = fs::remove_dir_all(&self.folder);
-    }
+    folder: TempDir,
 }
 
 impl Erlang {
@@ -45,11 +40,7 @@ impl Erlang {
         let answer = String::from_utf8(output.stdout).ok()?;
         let (stdlib, kernel) = answer.split_once('\n')?;
         let source = fs::read_to_string(Path::new(stdlib).join("src/supervisor.erl")).ok()?;
-        static FOLDERS: std::sync::atomic::AtomicU32 = std::sync::atomic::AtomicU32::new(0);
-        let unique = FOLDERS.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
-        let folder =
-            std::env::temp_dir().join(format!("treewarden-otp-{}-{unique}", std::process::id()));
-        fs::create_dir_all(&folder).expect("the folder for temporary files can be written");
+        let folder = temp_dir();
         assert_eq!(
             source.matches(CLOCK_CALL).count(),
             1,
@@ -64,10 +55,10 @@ impl Erlang {
                 "start_link(SupName, tw_supervisor,",
             )
             .replace("supervisor:format_log", "tw_supervisor:format_log");
-        fs::write(folder.join("tw_supervisor.erl"), source)
+        fs::write(folder.path().join("tw_supervisor.erl"), source)
             .expect("the folder for temporary files can be written");
         let driver = Path::new(env!("CARGO_MANIFEST_DIR")).join("otp/tw_driver.erl");
-        fs::copy(driver, folder.join("tw_driver.erl")).expect("the driver can be copied");
+        fs::copy(driver, folder.path().join("tw_driver.erl")).expect("the driver can be copied");
         let compiled = Command::new("erlc")
             .arg("-I")
             .arg(Path::new(kernel).join("include"))
@@ -97,7 +88,7 @@ impl Erlang {
             .enumerate()
             .map(|(number, script)| term(number, script))
             .collect();
-        fs::write(self.folder.join("scripts"), terms)
+        fs::write(self.folder.path().join("scripts"), terms)
             .expect("the folder for temporary files can be written");
         let status = Command::new("erl")
             .args([
@@ -110,8 +101,8 @@ impl Erlang {
             .status()
             .expect("erl was there a moment ago");
         assert!(status.success(), "erl failed: {status}");
-        let traces =
-            fs::read_to_string(self.folder.join("traces")).expect("the driver wrote its traces");
+        let traces = fs::read_to_string(self.folder.path().join("traces"))
+            .expect("the driver wrote its traces");
         let traces: Vec<_> = traces
             .split("script ")
             .skip(1)

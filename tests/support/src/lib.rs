@@ -4,6 +4,7 @@
 
 #![forbid(unsafe_code)]
 
+mod files;
 mod isolation;
 pub mod lease_server;
 mod ports;
@@ -13,18 +14,13 @@ pub mod postgres;
 pub mod process;
 pub mod seeds;
 mod skip;
+mod soak;
 mod wait;
 
+pub use files::{temp_dir, write_file};
 pub use isolation::{in_own_process, this_test};
 pub use ports::free_port;
 pub use skip::skip;
+pub use soak::soak;
 pub use tempfile::TempDir;
 pub use wait::{DEADLINE, soon, until, until_async, until_blocking, until_some};
-
-/// Creates an empty directory that is removed when the value is dropped.
-pub fn temp_dir() -> TempDir {
-    tempfile::Builder::new()
-        .prefix("treewarden-")
-        .tempdir()
-        .expect("failed to create a temporary directory")
-}

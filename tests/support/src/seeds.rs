@@ -27,13 +27,18 @@ impl Random {
     }
 }
 
-/// Runs `property` with each seed below `count`, on all processors, and names the seed that fails.
-pub fn for_seeds(count: u64, property: impl Fn(u64) + Sync) {
-    let seeds = match (number("TREEWARDEN_SEED"), number("TREEWARDEN_SEEDS")) {
+/// Returns the seeds to run: those below `count`, unless the environment selects others.
+pub fn seeds(count: u64) -> std::ops::Range<u64> {
+    match (number("TREEWARDEN_SEED"), number("TREEWARDEN_SEEDS")) {
         (Some(seed), _) => seed..seed + 1,
         (None, Some(count)) => 0..count,
         (None, None) => 0..count,
-    };
+    }
+}
+
+/// Runs `property` with each of the [`seeds`], on all processors, and prints the seed that fails.
+pub fn for_seeds(count: u64, property: impl Fn(u64) + Sync) {
+    let seeds = seeds(count);
     let threads = std::thread::available_parallelism().map_or(1, |count| count.get() as u64);
     std::thread::scope(|scope| {
         for thread in 0..threads {

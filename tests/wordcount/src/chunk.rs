@@ -135,14 +135,15 @@ impl Iterator for Chunks {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{plain, scratch::Scratch, tally::Tally, tally::count_chunk};
+    use crate::{plain, tally::Tally, tally::count_chunk};
+    use treewarden_test_support::{temp_dir, write_file};
 
     fn check(name: &str, files: &[&[u8]], chunk_bytes: usize, expected: &[&[u8]]) {
-        let scratch = Scratch::new(name);
+        let scratch = temp_dir();
         let paths: Vec<_> = files
             .iter()
             .enumerate()
-            .map(|(index, content)| scratch.file(&index.to_string(), content))
+            .map(|(index, content)| write_file(scratch.path(), &index.to_string(), content))
             .collect();
         let chunks: Vec<_> = Chunks::new(paths.clone(), chunk_bytes)
             .map(Result::unwrap)
@@ -208,9 +209,9 @@ mod tests {
             b"the lazy dog\n",
         ];
         for chunk_bytes in 1..50 {
-            let scratch = Scratch::new("chunk-any");
+            let scratch = temp_dir();
             let paths: Vec<_> = (0..4)
-                .map(|index| scratch.file(&index.to_string(), files[index]))
+                .map(|index| write_file(scratch.path(), &index.to_string(), files[index]))
                 .collect();
             let mut tally = Tally::default();
             for chunk in Chunks::new(paths.clone(), chunk_bytes) {
@@ -222,8 +223,8 @@ mod tests {
 
     #[test]
     fn a_file_that_went_away_is_an_error_and_ends_the_chunks() {
-        let scratch = Scratch::new("chunk-gone");
-        let first = scratch.file("first", b"a b");
+        let scratch = temp_dir();
+        let first = write_file(scratch.path(), "first", b"a b");
         let mut chunks = Chunks::new(vec![first, scratch.path().join("gone")], 100);
         let error = chunks.next().unwrap().unwrap_err();
         assert!(error.to_string().contains("gone"), "{error}");

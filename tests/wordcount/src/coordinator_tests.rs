@@ -5,20 +5,21 @@
 use std::{path::PathBuf, sync::Arc};
 
 use treewarden::{runtime::System, supervisor::Tree};
+use treewarden_test_support::{TempDir, temp_dir, write_file};
 
 use super::*;
-use crate::{chaos::Chaos, crew::Crew, node, plain, scratch::Scratch, tally::Tally};
+use crate::{chaos::Chaos, crew::Crew, node, plain, tally::Tally};
 
 const WORKERS: u32 = 2;
 
-fn input(scratch: &Scratch, files: usize, words: usize) -> Vec<PathBuf> {
+fn input(scratch: &TempDir, files: usize, words: usize) -> Vec<PathBuf> {
     let text = |file: usize| -> String {
         (0..words)
             .map(|word| format!("w{}\n", word * (file + 1) % 97))
             .collect()
     };
     (0..files)
-        .map(|file| scratch.file(&file.to_string(), text(file).as_bytes()))
+        .map(|file| write_file(scratch.path(), &file.to_string(), text(file).as_bytes()))
         .collect()
 }
 
@@ -171,7 +172,7 @@ async fn run_job(files: &[PathBuf], chaos: Chaos, is_reported: bool) -> Ran {
 
 #[tokio::test]
 async fn the_result_is_that_of_a_plain_count() {
-    let scratch = Scratch::new("coordinator-plain");
+    let scratch = temp_dir();
     let files = input(&scratch, 5, 20_000);
     let ran = run_job(&files, Chaos::None, true).await;
     ran.result.unwrap();
@@ -184,7 +185,7 @@ async fn the_result_is_that_of_a_plain_count() {
 #[tokio::test]
 async fn what_a_killed_node_had_in_hand_is_counted_by_others() {
     for is_reported in [true, false] {
-        let scratch = Scratch::new(&format!("coordinator-kill-{is_reported}"));
+        let scratch = temp_dir();
         let files = input(&scratch, 5, 20_000);
         let ran = run_job(&files, Chaos::Node, is_reported).await;
         ran.result.unwrap();
@@ -200,8 +201,12 @@ async fn what_a_killed_node_had_in_hand_is_counted_by_others() {
 
 #[tokio::test]
 async fn a_single_chunk_survives_the_node_that_has_it() {
-    let scratch = Scratch::new("coordinator-single");
-    let files = [scratch.file("one", b"a few words, and no more: a few")];
+    let scratch = temp_dir();
+    let files = [write_file(
+        scratch.path(),
+        "one",
+        b"a few words, and no more: a few",
+    )];
     let ran = run_job(&files, Chaos::Node, true).await;
     ran.result.unwrap();
     assert_eq!(ran.tally, plain::count(&files).unwrap());
@@ -211,7 +216,7 @@ async fn a_single_chunk_survives_the_node_that_has_it() {
 
 #[tokio::test]
 async fn when_the_coordinator_is_killed_the_next_one_takes_over_what_the_others_have_counted() {
-    let scratch = Scratch::new("coordinator-own");
+    let scratch = temp_dir();
     let files = input(&scratch, 5, 20_000);
     let ran = run_job(&files, Chaos::Coordinator, true).await;
     assert_eq!(ran.result.unwrap(), Outcome::Counted);
@@ -228,7 +233,7 @@ async fn when_the_coordinator_is_killed_the_next_one_takes_over_what_the_others_
 #[tokio::test]
 async fn of_five_nodes_two_can_be_killed_the_coordinators_included() {
     for is_reported in [true, false] {
-        let scratch = Scratch::new(&format!("coordinator-two-{is_reported}"));
+        let scratch = temp_dir();
         let files = input(&scratch, 5, 20_000);
         let ran = run_job_on(5, &files, Chaos::All, is_reported).await;
         ran.result.unwrap();
@@ -239,7 +244,7 @@ async fn of_five_nodes_two_can_be_killed_the_coordinators_included() {
 
 #[tokio::test]
 async fn what_a_node_that_is_cut_off_had_in_hand_is_counted_by_others() {
-    let scratch = Scratch::new("coordinator-cut");
+    let scratch = temp_dir();
     let files = input(&scratch, 5, 20_000);
     let ran = run_job(&files, Chaos::Partition, true).await;
     ran.result.unwrap();
@@ -250,8 +255,8 @@ async fn what_a_node_that_is_cut_off_had_in_hand_is_counted_by_others() {
 
 #[tokio::test]
 async fn a_node_that_is_lost_before_it_has_answered_holds_nobody_up() {
-    let scratch = Scratch::new("coordinator-mute");
-    let files = [scratch.file("one", b"a few words")];
+    let scratch = temp_dir();
+    let files = [write_file(scratch.path(), "one", b"a few words")];
     // Nothing but the answer of the one worker is waited for when the other node is lost.
     let slow = Node::with_pace(Duration::from_millis(500)).await;
     let mute = Node::new().await;
@@ -277,8 +282,12 @@ async fn a_node_that_is_lost_before_it_has_answered_holds_nobody_up() {
 
 #[tokio::test]
 async fn a_single_chunk_survives_the_coordinator() {
-    let scratch = Scratch::new("coordinator-single-own");
-    let files = [scratch.file("one", b"a few words, and no more: a few")];
+    let scratch = temp_dir();
+    let files = [write_file(
+        scratch.path(),
+        "one",
+        b"a few words, and no more: a few",
+    )];
     let ran = run_job(&files, Chaos::Coordinator, true).await;
     ran.result.unwrap();
     assert_eq!(ran.tally, plain::count(&files).unwrap());
@@ -287,7 +296,7 @@ async fn a_single_chunk_survives_the_coordinator() {
 
 #[tokio::test]
 async fn a_coordinator_ends_when_a_younger_one_is_in_office() {
-    let scratch = Scratch::new("coordinator-superseded");
+    let scratch = temp_dir();
     let files = input(&scratch, 1, 100);
     let node = Node::new().await;
     node.crew.enlist(7).await.unwrap().unwrap();
@@ -299,10 +308,10 @@ async fn a_coordinator_ends_when_a_younger_one_is_in_office() {
 
 #[tokio::test]
 async fn a_word_that_is_too_long_to_travel_is_counted_at_home() {
-    let scratch = Scratch::new("coordinator-long");
+    let scratch = temp_dir();
     let mut text = vec![b'x'; 3 * TRAVELLING_BYTES_MAX];
     text.extend_from_slice(b" short words behind it");
-    let files = [scratch.file("long", &text)];
+    let files = [write_file(scratch.path(), "long", &text)];
     let ran = run_job(&files, Chaos::None, true).await;
     ran.result.unwrap();
     assert_eq!(ran.tally, plain::count(&files).unwrap());
@@ -310,8 +319,8 @@ async fn a_word_that_is_too_long_to_travel_is_counted_at_home() {
 
 #[tokio::test]
 async fn no_input_is_counted_at_once() {
-    let scratch = Scratch::new("coordinator-empty");
-    let files = [scratch.file("empty", b"")];
+    let scratch = temp_dir();
+    let files = [write_file(scratch.path(), "empty", b"")];
     let ran = run_job(&files, Chaos::All, true).await;
     ran.result.unwrap();
     assert_eq!((ran.tally.words(), ran.counted), (0, Some((0, 0))));
@@ -320,9 +329,9 @@ async fn no_input_is_counted_at_once() {
 
 #[tokio::test]
 async fn a_file_that_went_away_fails_the_job() {
-    let scratch = Scratch::new("coordinator-gone");
+    let scratch = temp_dir();
     let mut files = input(&scratch, 1, 100);
-    let gone = scratch.file("gone", b"x");
+    let gone = write_file(scratch.path(), "gone", b"x");
     files.push(gone.clone());
     let (peers, heard) = mpsc::channel(1);
     let node = Node::new().await;

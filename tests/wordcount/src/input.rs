@@ -185,9 +185,9 @@ impl std::error::Error for InputError {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scratch::Scratch;
+    use treewarden_test_support::{TempDir, temp_dir, write_file};
 
-    fn names(scratch: &Scratch, input: &Input) -> Vec<String> {
+    fn names(scratch: &TempDir, input: &Input) -> Vec<String> {
         let strip = |path: &PathBuf| path.strip_prefix(scratch.path()).unwrap().to_owned();
         let text = |path: PathBuf| path.to_string_lossy().into_owned();
         input.files.iter().map(strip).map(text).collect()
@@ -195,11 +195,11 @@ mod tests {
 
     #[test]
     fn folders_are_taken_recursively_and_sorted_without_links_and_hidden_things() {
-        let scratch = Scratch::new("input-walk");
-        scratch.file("b/two", b"22");
-        scratch.file("b/.hidden", b"x");
-        scratch.file("b/.git/config", b"x");
-        scratch.file("a", b"1");
+        let scratch = temp_dir();
+        write_file(scratch.path(), "b/two", b"22");
+        write_file(scratch.path(), "b/.hidden", b"x");
+        write_file(scratch.path(), "b/.git/config", b"x");
+        write_file(scratch.path(), "a", b"1");
         std::os::unix::fs::symlink(scratch.path().join("a"), scratch.path().join("link")).unwrap();
         std::os::unix::fs::symlink(scratch.path(), scratch.path().join("b/loop")).unwrap();
         let input = Input::find(&[scratch.path().to_path_buf()]).unwrap();
@@ -209,15 +209,15 @@ mod tests {
 
     #[test]
     fn what_the_user_names_is_taken_even_if_hidden_and_as_often_as_it_is_named() {
-        let scratch = Scratch::new("input-named");
-        let hidden = scratch.file(".hidden", b"x");
+        let scratch = temp_dir();
+        let hidden = write_file(scratch.path(), ".hidden", b"x");
         let input = Input::find(&[hidden.clone(), hidden]).unwrap();
         assert_eq!(names(&scratch, &input), [".hidden", ".hidden"]);
     }
 
     #[test]
     fn bad_input_is_named() {
-        let scratch = Scratch::new("input-bad");
+        let scratch = temp_dir();
         let link = scratch.path().join("link");
         std::os::unix::fs::symlink("nowhere", &link).unwrap();
         std::fs::create_dir(scratch.path().join("empty")).unwrap();
@@ -233,11 +233,11 @@ mod tests {
 
     #[test]
     fn the_repository_is_counted_without_what_was_built() {
-        let scratch = Scratch::new("input-repository");
-        scratch.file("src/lib.rs", b"x");
-        scratch.file("target/debug/x", b"x");
-        scratch.file(".git/config", b"x");
-        scratch.file("README.md", b"x");
+        let scratch = temp_dir();
+        write_file(scratch.path(), "src/lib.rs", b"x");
+        write_file(scratch.path(), "target/debug/x", b"x");
+        write_file(scratch.path(), ".git/config", b"x");
+        write_file(scratch.path(), "README.md", b"x");
         let paths = Input::repository(scratch.path()).unwrap();
         let input = Input::find(&paths).unwrap();
         assert_eq!(names(&scratch, &input), ["README.md", "src/lib.rs"]);

@@ -51,8 +51,6 @@ pub mod protocol;
 mod pulse;
 pub mod report;
 pub mod results;
-#[cfg(test)]
-mod scratch;
 mod standstill;
 pub mod story;
 pub mod tally;

@@ -136,7 +136,7 @@ impl std::error::Error for OutputError {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scratch::Scratch;
+    use treewarden_test_support::{temp_dir, write_file};
 
     fn tally() -> Tally {
         let mut tally = Tally::default();
@@ -146,8 +146,12 @@ mod tests {
 
     #[test]
     fn an_old_file_is_kept_until_the_counts_are_there() {
-        let scratch = Scratch::new("output-old");
-        let path = scratch.file("out", b"a longer text that was there before");
+        let scratch = temp_dir();
+        let path = write_file(
+            scratch.path(),
+            "out",
+            b"a longer text that was there before",
+        );
         drop(Output::open(&path, &[]).unwrap());
         assert!(fs::read(&path).unwrap().starts_with(b"a longer"));
         Output::open(&path, &[]).unwrap().write(&tally()).unwrap();
@@ -156,7 +160,7 @@ mod tests {
 
     #[test]
     fn a_file_that_was_made_for_nothing_is_removed() {
-        let scratch = Scratch::new("output-new");
+        let scratch = temp_dir();
         let path = scratch.path().join("out");
         let output = Output::open(&path, &[]).unwrap();
         assert!(path.exists());
@@ -166,8 +170,8 @@ mod tests {
 
     #[test]
     fn an_input_and_what_cannot_be_written_are_refused() {
-        let scratch = Scratch::new("output-refused");
-        let input = scratch.file("in", b"x");
+        let scratch = temp_dir();
+        let input = write_file(scratch.path(), "in", b"x");
         let check = |path: &Path, expected: &str| {
             let error = Output::open(path, std::slice::from_ref(&input)).unwrap_err();
             assert!(error.to_string().contains(expected), "{error}");

@@ -1,7 +1,6 @@
 //! Rounds: the systems take turns.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use crate::cli::Plan;
@@ -25,7 +24,8 @@ pub(crate) fn run(plan: &Plan) -> Outcome<Vec<Row>> {
 }
 
 async fn measure(plan: &Plan) -> Outcome<Vec<Row>> {
-    let directory = Directory::new()?;
+    let directory =
+        tempfile::TempDir::with_prefix_in("consensus-", std::env::temp_dir().canonicalize()?)?;
     let is_wanted = |system| plan.system.is_none_or(|wanted| wanted == system);
     let mut treewarden = match is_wanted(System::Treewarden) {
         true => Some(Treewarden::start().await?),
@@ -33,7 +33,7 @@ async fn measure(plan: &Plan) -> Outcome<Vec<Row>> {
     };
     let mut etcd = None;
     if is_wanted(System::Etcd) {
-        match Etcd::start(&directory.0).await {
+        match Etcd::start(directory.path()).await {
             Ok(started) => etcd = Some(started),
             Err(why) => println!("etcd is left out: {why}"),
         }
@@ -136,24 +136,4 @@ fn rows(found: BTreeMap<Key, Vec<f64>>) -> Vec<Row> {
         Row::new((kind, clients, unit, system), median, ratio)
     };
     medians.iter().map(row).collect()
-}
-
-/// Removed at the end, with all that was written.
-pub(crate) struct Directory(PathBuf);
-
-impl Directory {
-    fn new() -> Outcome<Self> {
-        let name = format!("consensus-{}", std::process::id());
-        let directory = std::env::temp_dir().canonicalize()?.join(name);
-        std::fs::create_dir(&directory)?;
-        Ok(Self(directory))
-    }
-}
-
-impl Drop for Directory {
-    fn drop(&mut self) {
-        if let Err(error) = std::fs::remove_dir_all(&self.0) {
-            eprintln!("{} stays: {error}", self.0.display());
-        }
-    }
 }

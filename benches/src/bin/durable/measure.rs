@@ -1,7 +1,7 @@
 //! Rounds: each system in turn, each measurement with a process of its own.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File};
+use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
@@ -51,9 +51,9 @@ impl Found {
 }
 
 pub(crate) fn run(plan: &Plan) -> Outcome<Vec<Row>> {
-    let directory = Directory::new(plan.directory.as_deref())?;
-    let sync = sync_time(&directory.0)?;
-    println!("{}: a sync takes {sync:.0?}", directory.0.display());
+    let directory = store_directory(plan.directory.as_deref())?;
+    let sync = sync_time(directory.path())?;
+    println!("{}: a sync takes {sync:.0?}", directory.path().display());
     if sync < SYNC_MIN {
         println!(
             "That is no disk, but memory or a cache: what follows says nothing about durable appends. Choose another place with --dir."
@@ -62,7 +62,7 @@ pub(crate) fn run(plan: &Plan) -> Outcome<Vec<Row>> {
     let is_wanted = |system: &System| plan.systems.is_empty() || plan.systems.contains(system);
     let mut systems = Vec::new();
     for system in System::ALL.into_iter().filter(is_wanted) {
-        match Ready::new(system, &directory.0) {
+        match Ready::new(system, directory.path()) {
             Ok(ready) => systems.push(ready),
             Err(why) => println!("{} is left out: {why}", system.name()),
         }
@@ -168,24 +168,12 @@ fn sync_time(directory: &Path) -> io::Result<Duration> {
     Ok(times[times.len() / 2])
 }
 
-/// Removed at the end, with all stores.
-struct Directory(PathBuf);
-
-impl Directory {
-    fn new(parent: Option<&Path>) -> Outcome<Self> {
-        let program = std::env::current_exe()?;
-        let parent = parent.or(program.parent()).unwrap_or(Path::new("."));
-        let name = format!("durable-{}", std::process::id());
-        let directory = parent.canonicalize()?.join(name);
-        fs::create_dir(&directory)?;
-        Ok(Self(directory))
-    }
-}
-
-impl Drop for Directory {
-    fn drop(&mut self) {
-        if let Err(error) = fs::remove_dir_all(&self.0) {
-            eprintln!("{} stays: {error}", self.0.display());
-        }
-    }
+/// Creates the directory of the stores. By default it is beside this program, and so on a disk.
+fn store_directory(parent: Option<&Path>) -> Outcome<tempfile::TempDir> {
+    let program = std::env::current_exe()?;
+    let parent = parent.or(program.parent()).unwrap_or(Path::new("."));
+    Ok(tempfile::TempDir::with_prefix_in(
+        "durable-",
+        parent.canonicalize()?,
+    )?)
 }

@@ -3,7 +3,6 @@
 use std::fs::File;
 use std::net::SocketAddr;
 use std::os::unix::fs::FileExt;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -28,24 +27,10 @@ pub(crate) const CALLERS: u64 = 1000;
 const EVENT: [u8; 100] = [7; 100];
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Beside this program, and so on a disk. Removed in the end.
-pub(crate) struct Folder(pub(crate) PathBuf);
-
-impl Folder {
-    pub(crate) fn new() -> Result<Self, Failure> {
-        let path =
-            std::env::current_exe()?.with_file_name(format!("entities-{}", std::process::id()));
-        std::fs::create_dir(&path)?;
-        Ok(Self(path))
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        if let Err(error) = std::fs::remove_dir_all(&self.0) {
-            eprintln!("{} stays: {error}", self.0.display());
-        }
-    }
+/// Creates a temporary directory beside this program, and so on a disk.
+pub(crate) fn data_directory() -> std::io::Result<tempfile::TempDir> {
+    let beside = std::env::current_exe()?.with_file_name("");
+    tempfile::TempDir::with_prefix_in("entities-", beside)
 }
 
 pub(crate) fn settings(name: &str, seed: Option<SocketAddr>) -> NodeConfig {
@@ -86,12 +71,12 @@ struct Member<M> {
 /// Nodes that all have their share of the ranges.
 async fn start<E: Entity<Key = u64, Msg: RemoteMessage>>(
     names: &[&str],
-    folder: &Folder,
+    folder: &tempfile::TempDir,
     make: fn(&Stores) -> E,
 ) -> Result<Vec<Member<E::Msg>>, Failure> {
     let mut members: Vec<Member<E::Msg>> = Vec::new();
     for &name in names {
-        let (system, dir) = (System::new(name), folder.0.join(name));
+        let (system, dir) = (System::new(name), folder.path().join(name));
         let seed = members.first().map(|first| first.node.local_addr());
         let node = Arc::new(Node::start(&system, settings(name, seed)).await?);
         let consensus = Consensus::new(
@@ -149,7 +134,7 @@ impl Accounts for RemoteRef<Msg> {
 
 /// Nanoseconds for a tell to the other one of two nodes.
 pub(crate) async fn remote(system: systems::System, keys: u64) -> Result<f64, Failure> {
-    let folder = Folder::new()?;
+    let folder = data_directory()?;
     let members = start(&["a", "b"], &folder, |_| Account::default()).await?;
     let (here, there) = (&members[0], &members[1].node);
     if here.sharding.drain(PATIENCE).await > 0 {
@@ -196,7 +181,7 @@ impl Entity for Writer {
 
 /// Commands a second, with their events in volumes.
 pub(crate) async fn durable(keys: u64) -> Result<f64, Failure> {
-    let folder = Folder::new()?;
+    let folder = data_directory()?;
     let members = start(&["a", "b", "c"], &folder, |stores| Writer(stores.clone())).await?;
     let entities = members[0].entities.clone();
     let call = move |key| {
@@ -211,9 +196,9 @@ pub(crate) async fn durable(keys: u64) -> Result<f64, Failure> {
 
 /// Events a second, if those of all callers are written over the same blocks with one sync, and nothing else is done.
 pub(crate) fn file(keys: u64) -> Result<f64, Failure> {
-    let folder = Folder::new()?;
+    let folder = data_directory()?;
     let (file, group) = (
-        File::create_new(folder.0.join("events"))?,
+        File::create_new(folder.path().join("events"))?,
         EVENT.repeat(CALLERS as usize),
     );
     let begun = Instant::now();

@@ -12,7 +12,7 @@ use treewarden_regions::{
 use treewarden_runtime::{Failure, Reply, System};
 use treewarden_supervisor::Supervisor;
 
-use crate::cluster::{CALLERS, Folder, callers, settings};
+use crate::cluster::{CALLERS, callers, data_directory, settings};
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct Likes(Counter);
@@ -41,7 +41,7 @@ impl Replicated for Likes {
 /// Changes a second.
 pub(crate) async fn changes(keys: u64) -> Result<f64, Failure> {
     const NAMES: [&str; 2] = ["eu", "us"];
-    let folder = Folder::new()?;
+    let folder = data_directory()?;
     let (mut seed, mut all, mut trees) = (None, Vec::new(), Vec::new());
     for name in NAMES {
         let system = System::new(name);
@@ -52,7 +52,7 @@ pub(crate) async fn changes(keys: u64) -> Result<f64, Failure> {
         )
         .await?;
         seed = Some(regions.node().local_addr());
-        let store = Store::open(Files::at(folder.0.join(name))).await?;
+        let store = Store::open(Files::at(folder.path().join(name))).await?;
         let (likes, child) = regions.kind(ReplicatedKind::new("likes"), &store);
         trees.push(
             Supervisor::one_for_one("bench")

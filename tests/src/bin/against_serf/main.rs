@@ -25,6 +25,7 @@ use std::time::Duration;
 use cluster::Cluster;
 use report::Findings;
 use system::System;
+use treewarden_test_support::{temp_dir, write_file};
 use treewarden_tests::netns::Lab;
 
 const HELP: &str = "\
@@ -69,7 +70,7 @@ fn main() -> ExitCode {
         }
     };
     if let Some(missing) = missing(&plan) {
-        println!("against_serf: skipped, for want of {missing}");
+        treewarden_test_support::skip(&missing.to_string());
         return ExitCode::SUCCESS;
     }
     match compare(&plan) {
@@ -144,8 +145,8 @@ fn missing(plan: &Plan) -> Option<String> {
 
 /// Ours first.
 fn compare(plan: &Plan) -> io::Result<[Findings; 2]> {
-    let scratch = treewarden_tests::scratch::Scratch::new("against-serf");
-    let key = scratch.file("gossip.key", "5e".repeat(32).as_bytes());
+    let scratch = temp_dir();
+    let key = write_file(scratch.path(), "gossip.key", "5e".repeat(32).as_bytes());
     let systems = [
         System::Treewarden {
             program: plan.treewarden.clone(),

@@ -79,7 +79,7 @@ fn main() -> ExitCode {
         }
     };
     if let Some(missing) = Lab::missing() {
-        println!("chaos: skipped, for want of {missing}");
+        treewarden_test_support::skip(&missing.to_string());
         return ExitCode::SUCCESS;
     }
     match run(&plan) {

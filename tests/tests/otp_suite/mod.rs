@@ -3,7 +3,7 @@
 //! What can be said as a script stands in `tests/otp/suite.txt`: under the name of each case its scripts, each with the
 //! trace that must follow. The same trace is demanded of the decision machine, of supervisors as they really run, and,
 //! where Erlang is installed, of OTP itself ([`otp_itself_agrees`]). Cases that are marked as such in the file are not asked of
-//! OTP. `TREEWARDEN_BLESS=1` writes the traces anew, from the machine.
+//! OTP. The ignored test `bless` rewrites the traces from the machine.
 //!
 //! What needs more than a script is in the modules: `specifications`, `scale`, `subtrees`.
 //!
@@ -24,6 +24,7 @@ mod subtrees;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
+use treewarden_test_support::skip;
 use treewarden_tests::supervision::{difference, machine, otp, stage};
 
 fn suite() -> PathBuf {
@@ -177,7 +178,7 @@ cases! {
 #[test]
 fn otp_itself_agrees() {
     let Some(erlang) = otp::Erlang::find() else {
-        println!("skipped: there is no erl with the source of its supervisor");
+        skip("Erlang with the source of its supervisor");
         return;
     };
     let scripts: Vec<_> = cases()
@@ -198,12 +199,10 @@ fn otp_itself_agrees() {
     }
 }
 
-/// Writes the traces anew when that is asked for.
+/// Rewrites the expected traces from the state machine.
 #[test]
+#[ignore = "it rewrites otp/suite.txt"]
 fn bless() {
-    if std::env::var_os("TREEWARDEN_BLESS").is_none() {
-        return;
-    }
     let mut file = String::new();
     for line in std::fs::read_to_string(suite())
         .expect("the suite is there")

@@ -13,13 +13,13 @@ use axum::{Router, routing::get};
 use treewarden::prelude::*;
 use treewarden::supervisor::terminated;
 use treewarden_examples::web::{Farewell, serve};
+use treewarden_test_support::{DEADLINE, this_test, until_blocking};
 
-/// Nothing here takes long; whoever waits longer waits for ever.
-const SAFETY_NET: Duration = Duration::from_secs(60);
+/// Set in the process that runs the service.
+const SERVE: &str = "TREEWARDEN_TEST_SERVE";
 
-/// Not a test: the service that the next one starts and ends.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "it is started by another test"]
+/// Runs the service until its process receives `SIGTERM`.
+#[tokio::main(worker_threads = 2)]
 async fn a_web_service() -> Result<(), Failure> {
     let work = async || {
         tokio::time::sleep(Duration::from_millis(20)).await;
@@ -29,14 +29,14 @@ async fn a_web_service() -> Result<(), Failure> {
     let farewell = Farewell {
         // Longer than a busy machine keeps the clients, or this process, from running.
         quiet: Duration::from_secs(5),
-        at_most: SAFETY_NET / 2,
+        at_most: DEADLINE / 2,
     };
     let address = SocketAddr::from(([127, 0, 0, 1], 0));
     let server = Child::task("http", move |cx| {
         serve(cx, address, router.clone(), farewell)
     });
     let system = System::new("web");
-    let app = Supervisor::one_for_one("app").child(server.shutdown(Shutdown::Timeout(SAFETY_NET)));
+    let app = Supervisor::one_for_one("app").child(server.shutdown(Shutdown::Timeout(DEADLINE)));
     // The signal may come as soon as the server answers, so it is listened for first.
     let signal = async { terminated().await.map_err(Failure::from) };
     let started = async { app.start(&system).await.map_err(Failure::from) };
@@ -78,8 +78,11 @@ fn client(address: SocketAddr, is_sent_here: &AtomicBool, keeps: bool) -> io::Re
 
 #[test]
 fn a_web_server_under_load_breaks_no_connection_when_the_service_is_terminated() {
-    let mut service = Command::new(std::env::current_exe().expect("it runs"))
-        .args(["--exact", "a_web_service", "--ignored", "--nocapture"])
+    if std::env::var_os(SERVE).is_some() {
+        return a_web_service().expect("the service shuts down cleanly");
+    }
+    let mut service = this_test()
+        .env(SERVE, "1")
         .stdout(Stdio::piped())
         .spawn()
         .expect("it starts");
@@ -103,10 +106,10 @@ fn a_web_server_under_load_breaks_no_connection_when_the_service_is_terminated()
             })
         })
         .collect();
-    while warm.load(Ordering::SeqCst) < clients.len() {
+    until_blocking("every client has had a response", || {
         assert!(clients.iter().all(|client| !client.is_finished()));
-        thread::sleep(Duration::from_millis(5));
-    }
+        warm.load(Ordering::SeqCst) == clients.len()
+    });
     let id = service.id().to_string();
     let kill = Command::new("kill").args(["-s", "TERM", &id]).status();
     assert!(kill.expect("there is a kill").success());
@@ -116,9 +119,7 @@ fn a_web_server_under_load_breaks_no_connection_when_the_service_is_terminated()
         let answer = TcpStream::connect(address).and_then(|mut stream| ask(&mut stream, "/ready"));
         answer.is_ok_and(|answer| answer.starts_with("http/1.1 200"))
     };
-    while is_ready() {
-        thread::sleep(Duration::from_millis(10));
-    }
+    until_blocking("the service is not ready", || !is_ready());
     is_sent_here.store(false, Ordering::SeqCst);
     for client in clients {
         let answers = client.join().expect("no client panics");
