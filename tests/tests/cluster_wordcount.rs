@@ -216,7 +216,7 @@ fn has_namespaces() -> bool {
     match Lab::missing() {
         None => true,
         Some(missing) => {
-            skip(&missing.to_string());
+            skip(&missing);
             false
         }
     }

@@ -151,7 +151,7 @@ fn every_grant_that_was_answered_outlives_the_kill_of_the_leader_and_of_all_vote
 #[test]
 fn a_leader_whose_cable_is_pulled_grants_nothing_and_the_others_go_on() {
     if let Some(missing) = Lab::missing() {
-        skip(&missing.to_string());
+        skip(&missing);
         return;
     }
     let lab = Lab::new(CLIENT + 1).expect("namespaces can be made");

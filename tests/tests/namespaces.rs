@@ -13,7 +13,7 @@ const NODES: usize = 5;
 /// Five nodes that know each other; none where there are no namespaces.
 fn five(name: &str) -> Option<Cluster> {
     if let Some(missing) = Lab::missing() {
-        skip(&missing.to_string());
+        skip(&missing);
         return None;
     }
     let hosts = Hosts::Netns(Lab::new(NODES).expect("namespaces can be made"));

@@ -70,7 +70,7 @@ fn main() -> ExitCode {
         }
     };
     if let Some(missing) = missing(&plan) {
-        treewarden_test_support::skip(&missing.to_string());
+        treewarden_test_support::skip(&missing);
         return ExitCode::SUCCESS;
     }
     match compare(&plan) {

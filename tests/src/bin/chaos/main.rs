@@ -79,7 +79,7 @@ fn main() -> ExitCode {
         }
     };
     if let Some(missing) = Lab::missing() {
-        treewarden_test_support::skip(&missing.to_string());
+        treewarden_test_support::skip(&missing);
         return ExitCode::SUCCESS;
     }
     match run(&plan) {
