@@ -1,8 +1,7 @@
-//! Where a server is, and who asks.
+//! A server's addresses, and the credentials for it.
 
 use std::fmt;
-use std::io;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use tokio_rustls::rustls::ClientConfig;
 use treewarden_base::text;
@@ -11,10 +10,11 @@ use treewarden_base::tls::Identity;
 #[cfg(any(feature = "consul", feature = "kubernetes"))]
 use crate::settings::SettingError;
 
-/// Where a server is, and who asks: for etcd, Consul, Kubernetes and ZooKeeper.
+/// The addresses and credentials of an etcd, Consul, Kubernetes or ZooKeeper server.
 ///
-/// Files are read again for each new connection, and a token for each request, so certificates and tokens may be replaced at any time. Proxies that the
-/// environment names are not used.
+/// Certificate files are read for each new connection and token files for each request, so you can
+/// rotate them at any time. Proxy environment variables are ignored. Passwords and tokens never
+/// appear in errors, logs or `Debug` output.
 ///
 /// ```
 /// use treewarden_leases::Access;
@@ -32,14 +32,12 @@ pub struct Access {
     pub(crate) secret: Secret,
 }
 
-/// What only somebody who may ask knows.
 #[derive(Clone)]
 pub(crate) enum Secret {
     None,
-    // Others refuse it.
     #[cfg_attr(
         not(any(feature = "etcd", feature = "zookeeper")),
-        expect(dead_code, reason = "only some servers know passwords")
+        expect(dead_code, reason = "the other providers reject passwords")
     )]
     Password {
         user: String,
@@ -50,34 +48,36 @@ pub(crate) enum Secret {
 }
 
 impl Access {
-    /// The addresses of the server's members, with commas between them. If one doesn't answer, the next is asked.
+    /// Creates the configuration from a comma-separated list of the server's members.
     ///
-    /// For etcd, Consul and Kubernetes each is an URL; for ZooKeeper a host and a port.
+    /// If a member does not respond, the provider tries the next one. For etcd, Consul and
+    /// Kubernetes, each address is a URL. For ZooKeeper, each is `host:port`, and the list can end
+    /// with a chroot path, as in `zk-0:2181,zk-1:2181/shop`.
     #[must_use]
     pub fn at(places: impl Into<String>) -> Self {
         Self {
-            places: places.into(),
+            places: trim(&places.into()).to_owned(),
             authorities: None,
             identity: None,
             secret: Secret::None,
         }
     }
 
-    /// A file with the certificates to trust, in PEM, instead of those that this machine trusts.
+    /// Trusts the CA certificates in a PEM file instead of the system's trust store.
     #[must_use]
     pub fn authorities(mut self, file: impl Into<PathBuf>) -> Self {
         self.authorities = Some(file.into());
         self
     }
 
-    /// Files with a certificate and its private key, in PEM, to show to the server.
+    /// Sets the PEM files of a client certificate and its private key.
     #[must_use]
     pub fn certificate(mut self, certificate: impl Into<PathBuf>, key: impl Into<PathBuf>) -> Self {
         self.identity = Some((certificate.into(), key.into()));
         self
     }
 
-    /// A user, and the password.
+    /// Authenticates to etcd or ZooKeeper with a user name and a password, exactly as given.
     #[must_use]
     pub fn password(mut self, user: impl Into<String>, password: impl Into<String>) -> Self {
         let (user, password) = (user.into(), password.into());
@@ -85,79 +85,95 @@ impl Access {
         self
     }
 
-    /// A token.
+    /// Authenticates to etcd, Consul or Kubernetes with a token.
+    ///
+    /// Surrounding whitespace and a byte order mark are ignored.
     #[must_use]
     pub fn token(mut self, token: impl Into<String>) -> Self {
-        self.secret = Secret::Token(token.into());
+        self.secret = Secret::Token(trim(&token.into()).to_owned());
         self
     }
 
-    /// A file with a token.
+    /// Like [`token`](Self::token), but reads the token from a file for each request.
     #[must_use]
     pub fn token_file(mut self, file: impl Into<PathBuf>) -> Self {
         self.secret = Secret::TokenFile(file.into());
         self
     }
 
-    /// Whether a file for TLS is named.
-    pub(crate) fn has_tls_files(&self) -> bool {
-        self.authorities.is_some() || self.identity.is_some()
+    /// Returns the addresses. They cannot contain credentials, so messages may quote them.
+    pub(crate) fn checked_places(&self) -> Result<&str, String> {
+        match self.places.chars().find(|c| "@?#".contains(*c)) {
+            Some(found) => Err(format!(
+                "an address cannot contain {found:?}; it has no query, and credentials are set \
+                 with Access::password or Access::token"
+            )),
+            None => Ok(&self.places),
+        }
     }
 
-    /// Settings for a connection with TLS.
+    pub(crate) fn has_tls_files(&self) -> bool {
+        self.authorities.is_some() || self.has_certificate()
+    }
+
+    pub(crate) fn has_certificate(&self) -> bool {
+        self.identity.is_some()
+    }
+
+    /// Reads the certificate files, and returns a TLS configuration that uses them.
     pub(crate) fn tls(&self) -> Result<ClientConfig, String> {
-        let identity = self
-            .identity
-            .as_ref()
-            .map(|(certificate, key)| Identity { certificate, key });
-        treewarden_base::tls::client(self.authorities.as_deref(), identity)
+        let identity = self.identity.as_ref();
+        let identity = identity.map(|(certificate, key)| Identity { certificate, key });
+        let config = treewarden_base::tls::client(self.authorities.as_deref(), identity);
+        config.map_err(|operation| format!("failed to {operation}"))
     }
 }
 
 impl Secret {
-    /// For servers that know only tokens and certificates.
+    /// Rejects a password for a server that supports only tokens and certificates.
     #[cfg(any(feature = "consul", feature = "kubernetes"))]
     pub(crate) fn check_no_password(&self, server: &str) -> Result<(), SettingError> {
         match self {
             Self::Password { user, .. } => Err(SettingError::new(format!(
-                "{server} knows no passwords: give a token instead of the password of {user:?}"
+                "{server} does not support passwords; give a token instead of the password of \
+                 {user:?}"
             ))),
             _ => Ok(()),
         }
     }
 
-    /// The token as it is now, if there is one.
+    /// Returns the current token, if there is one.
     pub(crate) fn current_token(&self) -> Result<Option<String>, String> {
-        match self {
-            Self::None | Self::Password { .. } => Ok(None),
-            Self::Token(token) => Ok(Some(token.clone())),
-            Self::TokenFile(file) => read_token(file)
-                .map(Some)
-                .map_err(|error| format!("read the token in {}: {error}", file.display())),
+        let token = match self {
+            Self::None | Self::Password { .. } => return Ok(None),
+            Self::Token(token) => token.clone(),
+            Self::TokenFile(file) => match text::read(file).as_deref().map(trim) {
+                Ok("") => return Err(format!("failed to read {self:?}: the file is empty")),
+                Ok(token) => token.to_owned(),
+                Err(error) => return Err(format!("failed to read {self:?}: {error}")),
+            },
+        };
+        match token.contains(char::is_control) {
+            true => Err(format!(
+                "{self:?} contains a line break or a control character"
+            )),
+            false => Ok(Some(token)),
         }
     }
 }
 
-fn read_token(file: &Path) -> io::Result<String> {
-    let text = text::read(file)?;
-    match text.trim() {
-        "" => Err(io::Error::other("the file is empty")),
-        token => Ok(token.to_owned()),
-    }
+/// Removes what editors add around a value: whitespace, line endings and a byte order mark.
+fn trim(text: &str) -> &str {
+    text.trim_matches(|c: char| c.is_whitespace() || c == '\u{feff}')
 }
 
 impl fmt::Debug for Access {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // An address should have no password, and yet somebody may have written one.
-        let places = self
-            .places
-            .split(',')
-            .map(|place| match place.rsplit_once('@') {
-                Some((_, place)) => place,
-                None => place,
-            });
         f.debug_struct("Access")
-            .field("at", &places.collect::<Vec<_>>())
+            .field(
+                "at",
+                &self.checked_places().unwrap_or("<invalid, redacted>"),
+            )
             .field("authorities", &self.authorities)
             .field("certificate", &self.identity.as_ref().map(|(file, _)| file))
             .field("secret", &self.secret)
@@ -170,7 +186,7 @@ impl fmt::Debug for Secret {
         match self {
             Self::None => f.write_str("none"),
             Self::Password { user, .. } => write!(f, "the password of {user:?}"),
-            Self::Token(_) => f.write_str("a token"),
+            Self::Token(_) => f.write_str("the token"),
             Self::TokenFile(file) => write!(f, "the token in {}", file.display()),
         }
     }

@@ -1,9 +1,8 @@
-//! A setting that can't be used.
+//! The error for an invalid configuration.
 
-use std::fmt;
-
-/// A setting of a provider can't be used. The text says which, why, and what would do.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// An invalid provider configuration. The message names the setting, the cause and the remedy.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
 pub struct SettingError(String);
 
 impl SettingError {
@@ -11,11 +10,3 @@ impl SettingError {
         Self(text.into())
     }
 }
-
-impl fmt::Display for SettingError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for SettingError {}

@@ -1,5 +1,4 @@
 //! Leases in memory.
-#![cfg(feature = "conformance")]
 
 use std::pin::Pin;
 use std::sync::Arc;

@@ -6,7 +6,7 @@ use serde::Deserialize;
 
 use crate::http::Reply;
 use crate::provider::Failure;
-use crate::session::{Answer, Entry};
+use crate::session::{Answer, Entry, shorter_than};
 
 /// A transaction that was carried out (200), or wasn't (409).
 #[derive(Debug, Deserialize)]
@@ -86,9 +86,7 @@ pub(super) fn renewed(reply: &Reply, seconds: u64) -> Result<Answer<String>, Fai
         .map(|session| session.ttl.trim_end_matches('s'));
     match ttl.map(str::parse::<u64>) {
         None => Ok(Answer::Lost),
-        Some(Ok(granted)) if granted < seconds => Err(Failure::Lasting(format!(
-            "this owner took the lease for {granted} s; it can be had for {seconds} s once that is over, or given back"
-        ))),
+        Some(Ok(granted)) if granted < seconds => Err(shorter_than(granted, seconds)),
         Some(_) => Ok(Answer::Renewed),
     }
 }

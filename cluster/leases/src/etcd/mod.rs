@@ -1,36 +1,45 @@
-//! Leases from etcd 3.4 or later, over its JSON gateway.
+//! Leases from etcd 3.4 or later.
 //!
-//! Each lease is a key in a lease of etcd's own, which ends on the server. The token is the revision at which the key was made, above
-//! [`TOKENS_FROM`](crate::TOKENS_FROM).
+//! Each lease is a key that is attached to an etcd lease, which the server expires. The fencing
+//! token is the key's creation revision plus [`TOKENS_FROM`](crate::TOKENS_FROM).
 //!
-//! | | |
-//! |---|---|
-//! | least ttl | a second; with the usual election timeout etcd makes it 2 s |
-//! | parts of a second | rounded up |
-//! | kept for longer than it was taken for | refused until it has run out |
-//! | after a backup was restored | revisions fall, unless `etcdutl snapshot restore` was told `--bump-revision`. Raise them with [`Etcd::tokens_from`] |
-//! | user and password | [`Access::password`]. The gateway takes no user from a client certificate |
+//! # Limits
 //!
-//! A user needs to read and write keys that begin with `treewarden/leases/`.
+//! - A TTL is rounded up to whole seconds. With the default election timeout, etcd raises it to at
+//!   least 2 seconds.
+//! - A renewal with a longer TTL is rejected until the lease has expired or has been released.
+//! - Restoring a snapshot lowers revisions, unless `etcdutl snapshot restore` is given
+//!   `--bump-revision`. Use [`Etcd::tokens_from`] to compensate.
+//!
+//! # Authentication
+//!
+//! Use [`Access::password`], [`Access::certificate`] or both. Without a password, etcd takes the
+//! user name from the certificate's common name. The user needs read and write access to the key
+//! prefix `treewarden/leases/`.
+//!
+//! With a client certificate, the provider uses gRPC. Otherwise, and behind a proxy that does not
+//! support gRPC, it uses etcd's JSON gateway.
 
+mod messages;
 mod replies;
+mod transport;
 
 use std::fmt;
 use std::sync::Mutex;
 use std::time::Duration;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
-use serde_json::{Value, json};
 use treewarden_base::sync::MutexExt;
 
 use crate::access::{Access, Secret};
-use crate::http::{Call, Http, Reply};
+use crate::http::Http;
 use crate::provider::{Exchange, Failure, Provider, impl_lease, seconds};
 use crate::session::{Answer, Entries, Request, impl_entries};
 use crate::settings::SettingError;
+use messages::{Authenticate, Grant, KeepAlive, Method, Range, Revoke, Txn};
+use replies::Status;
+use transport::Transport;
 
-/// Grants leases that are kept in etcd.
+/// A lease provider that stores its leases in etcd.
 ///
 /// ```
 /// use treewarden_leases::{Access, etcd::Etcd};
@@ -42,37 +51,36 @@ use crate::settings::SettingError;
 /// ```
 #[derive(Debug)]
 pub struct Etcd {
-    provider: Provider<Entries<Gateway>>,
+    provider: Provider<Entries<Client>>,
 }
 
 impl_lease!(Etcd);
 impl_entries!(Etcd, "revisions");
 
 impl Etcd {
-    /// Nothing is asked before the first lease.
+    /// Creates a provider. It connects when the first lease is requested.
     ///
     /// # Errors
     ///
-    /// An address or a file that can't be used.
+    /// Returns an error if an address is invalid or a file is unusable.
     pub fn new(access: Access) -> Result<Self, SettingError> {
-        let gateway = Gateway {
-            http: Http::new(access).map_err(SettingError::new)?,
+        let client = Client {
+            transport: Transport::new(Http::new(access).map_err(SettingError::new)?),
             login: Mutex::default(),
         };
         Ok(Self {
-            provider: Provider::new(Entries::new(gateway)),
+            provider: Provider::new(Entries::new(client)),
         })
     }
 }
 
 #[derive(Debug)]
-struct Gateway {
-    http: Http,
+struct Client {
+    transport: Transport,
     login: Mutex<Option<Login>>,
 }
 
-/// The token for a user and a password. Empty: the server wants none.
-#[derive(Clone, PartialEq)]
+/// The token for a user and a password. It is empty if authentication is disabled.
 struct Login(String);
 
 impl fmt::Debug for Login {
@@ -81,98 +89,72 @@ impl fmt::Debug for Login {
     }
 }
 
-impl Exchange for Gateway {
-    type Request = Request<String>;
-    type Answer = Answer<String>;
+impl Exchange for Client {
+    type Request = Request<i64>;
+    type Answer = Answer<i64>;
 
     async fn request(
         &self,
         key: &str,
-        request: Request<String>,
-        time: Duration,
-    ) -> Result<Answer<String>, Failure> {
-        let key = BASE64.encode(key);
+        request: Request<i64>,
+        timeout: Duration,
+    ) -> Result<Answer<i64>, Failure> {
+        let key = key.into();
         match request {
-            Request::Read => {
-                let reply = self.call("/v3/kv/range", json!({ "key": key }), time);
-                replies::entry(&reply.await?)
-            }
+            Request::Read => replies::entry(self.call(Range { key }, timeout).await?),
             Request::Open(ttl) => {
-                let seconds = seconds(ttl, 1).to_string();
-                let reply = self.call("/v3/lease/grant", json!({ "TTL": seconds }), time);
-                replies::opened(&reply.await?)
+                let seconds = seconds(ttl, 1);
+                Ok(Answer::Opened(
+                    self.call(Grant { seconds }, timeout).await??.id,
+                ))
             }
             Request::Create { owner, session } => {
-                let value = BASE64.encode(owner);
-                let body = json!({
-                    "compare": [{ "key": key, "target": "CREATE", "create_revision": "0" }],
-                    "success": [{ "request_put": { "key": key, "value": value, "lease": session } }],
-                });
-                replies::created(&self.call("/v3/kv/txn", body, time).await?)
+                let create = Txn::create(key, owner.into(), session);
+                replies::created(self.call(create, timeout).await?)
             }
-            Request::Renew { session, ttl } => {
-                let body = json!({ "ID": session });
-                let reply = self.call("/v3/lease/keepalive", body, time).await?;
-                replies::renewed(&reply, seconds(ttl, 1))
+            Request::Renew { session: id, ttl } => {
+                replies::renewed(self.call(KeepAlive { id }, timeout).await?, seconds(ttl, 1))
             }
-            Request::Close(session) | Request::Remove { session, .. } => {
-                let body = json!({ "ID": session });
-                replies::revoked(&self.call("/v3/lease/revoke", body, time).await?)
+            Request::Close(id) | Request::Remove { session: id, .. } => {
+                replies::revoked(self.call(Revoke { id }, timeout).await?)
             }
         }
     }
 }
 
-impl Gateway {
-    /// Makes a request, with a new login if the last one has run out.
-    async fn call(&self, path: &str, body: Value, time: Duration) -> Result<Reply, Failure> {
-        let token = self.log_in(time).await?;
-        let reply = self.post(path, &body, &token, time).await?;
-        if token.is_none() || !replies::wants_login(&reply) {
-            return Ok(reply);
+impl Client {
+    /// Sends a request, and repeats it once with a new login if the old one has expired.
+    async fn call<M: Method>(
+        &self,
+        request: M,
+        timeout: Duration,
+    ) -> Result<Result<M::Response, Status>, Failure> {
+        let token = self.log_in(timeout).await?;
+        let response = self.transport.call(&request, token.as_deref(), timeout);
+        match (response.await?, token) {
+            (Err(status), Some(old)) if status.needs_login(!old.is_empty()) => {
+                self.login.locked().take_if(|login| login.0 == old);
+                let token = self.log_in(timeout).await?;
+                self.transport
+                    .call(&request, token.as_deref(), timeout)
+                    .await
+            }
+            (response, _) => Ok(response),
         }
-        self.login
-            .locked()
-            .take_if(|login| Some(&login.0) == token.as_ref());
-        let token = self.log_in(time).await?;
-        self.post(path, &body, &token, time).await
     }
 
-    async fn log_in(&self, time: Duration) -> Result<Option<String>, Failure> {
-        let secret = &self.http.access.secret;
+    async fn log_in(&self, timeout: Duration) -> Result<Option<String>, Failure> {
+        let secret = &self.transport.http.access.secret;
         let Secret::Password { user, password } = secret else {
             return secret.current_token().map_err(Failure::Lasting);
         };
         if let Some(login) = &*self.login.locked() {
             return Ok(Some(login.0.clone()));
         }
-        let body = json!({ "name": user, "password": password });
-        let reply = self
-            .post("/v3/auth/authenticate", &body, &None, time)
-            .await?;
-        let login = replies::login(&reply)?;
-        *self.login.locked() = Some(Login(login.clone()));
-        Ok(Some(login))
-    }
-
-    async fn post(
-        &self,
-        path: &str,
-        body: &Value,
-        token: &Option<String>,
-        time: Duration,
-    ) -> Result<Reply, Failure> {
-        let token = token.clone().filter(|token| !token.is_empty());
-        let headers: Vec<_> = token
-            .map(|token| ("authorization", token))
-            .into_iter()
-            .collect();
-        let call = Call {
-            method: "POST",
-            path,
-            headers: &headers,
-            body: Some(body.clone()),
-        };
-        self.http.call(&call, time).await
+        let (name, password) = (user.clone(), password.clone());
+        let request = Authenticate { name, password };
+        let token = replies::login(self.transport.call(&request, None, timeout).await?)?;
+        *self.login.locked() = Some(Login(token.clone()));
+        Ok(Some(token))
     }
 }

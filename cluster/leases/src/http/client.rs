@@ -1,4 +1,4 @@
-//! Connections, and one request over them.
+//! Connections to a server's members, failover between them, and HTTP/1.1 requests.
 
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -8,11 +8,12 @@ use bytes::Bytes;
 use http_body_util::{BodyExt as _, Full, Limited};
 use hyper::Request;
 use hyper::client::conn::http1::{SendRequest, handshake};
-use hyper::header::{CONTENT_TYPE, HOST, RETRY_AFTER};
+use hyper::header::{CONTENT_TYPE, HOST, HeaderValue, RETRY_AFTER};
+use hyper::http::request::Builder;
 use hyper_util::rt::TokioIo;
 use tokio::net::TcpStream;
-use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
+use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::pki_types::ServerName;
 use treewarden_base::sync::MutexExt;
 
@@ -21,40 +22,37 @@ use super::{Call, Reply};
 use crate::access::Access;
 use crate::provider::Failure;
 
-/// No answer that is asked for is longer.
-const ANSWER_BYTES_MAX: usize = 1 << 20;
-/// More connections aren't kept for later.
+pub(super) const RESPONSE_BYTES_MAX: usize = 1 << 20;
+/// The maximum number of idle connections.
 const IDLE_MAX: usize = 8;
 
 type Connection = SendRequest<Full<Bytes>>;
 
-/// Speaks to one member of a server, and to the next one when that doesn't answer.
+/// A client that uses one member of a server until that member fails.
 #[derive(Debug)]
 pub(crate) struct Http {
     pub(crate) access: Access,
     endpoints: Vec<Endpoint>,
-    /// Counts on; the member to ask is the remainder.
+    /// The number of failovers. Its remainder selects the current member.
     current: AtomicUsize,
     idle: Mutex<Vec<(usize, Connection)>>,
 }
 
-/// A request to one member. When it is dropped without an answer, the next request goes to another.
-struct Turn<'h> {
+/// A request to one member. Unless it succeeds, dropping it selects the next member.
+pub(super) struct Attempt<'h> {
     http: &'h Http,
-    number: usize,
-    is_answered: bool,
+    pub(super) number: usize,
+    is_healthy: bool,
 }
 
 impl Http {
-    /// # Errors
-    ///
-    /// An address or a file that can't be used.
+    /// Validates the addresses and the files of `access`.
     pub(crate) fn new(access: Access) -> Result<Self, String> {
-        let endpoints = Endpoint::parse_all(&access.places)?;
+        let endpoints = Endpoint::parse_all(access.checked_places()?)?;
         match endpoints.iter().any(|endpoint| endpoint.is_encrypted) {
             true => drop(access.tls()?),
             false if access.has_tls_files() => {
-                return Err("certificates are of no use with http://; write https://".into());
+                return Err("certificates have no effect with http://; use https://".into());
             }
             false => {}
         }
@@ -67,27 +65,20 @@ impl Http {
         })
     }
 
-    /// Makes a request, which takes no longer than `time`.
-    ///
-    /// # Errors
-    ///
-    /// There was no answer. The request may have been carried out.
-    pub(crate) async fn call(&self, call: &Call<'_>, time: Duration) -> Result<Reply, Failure> {
-        let mut turn = Turn {
+    /// Sends a request. After an error, the server may or may not have executed it.
+    pub(crate) async fn call(&self, call: &Call<'_>, timeout: Duration) -> Result<Reply, Failure> {
+        let attempt = self.attempt();
+        let exchange = self.exchange(attempt.number, call);
+        attempt
+            .run(timeout, exchange, |reply| reply.status < 500)
+            .await
+    }
+
+    pub(super) fn attempt(&self) -> Attempt<'_> {
+        Attempt {
             http: self,
             number: self.current.load(Ordering::Relaxed),
-            is_answered: false,
-        };
-        let endpoint = turn.endpoint();
-        let failed = |why: String| Failure::passing(format!("{}: {why}", endpoint.authority));
-        match timeout(time, self.exchange(turn.number, call)).await {
-            Ok(Ok(reply)) => {
-                // Whoever is out of order may be so alone.
-                turn.is_answered = reply.status < 500;
-                Ok(reply)
-            }
-            Ok(Err(why)) => Err(failed(why)),
-            Err(_) => Err(failed(format!("no answer within {time:?}"))),
+            is_healthy: false,
         }
     }
 
@@ -95,7 +86,7 @@ impl Http {
         let at = number % self.endpoints.len();
         let endpoint = &self.endpoints[at];
         let mut request = request(endpoint, call)?;
-        // A connection that has waited may have ended meanwhile. Then the request comes back unsent.
+        // If the server has closed an idle connection, the request is returned unsent.
         while let Some(mut connection) = self.take_idle(at) {
             match connection.try_send_request(request).await {
                 Ok(response) => return self.read(at, connection, response).await,
@@ -105,28 +96,33 @@ impl Http {
                 },
             }
         }
-        let mut connection = self.connect(endpoint).await?;
+        let mut connection = match endpoint.is_encrypted {
+            true => start(self.connect_tls(endpoint, &[]).await?).await?,
+            false => start(connect(endpoint).await?).await?,
+        };
         let response = connection.send_request(request).await;
         let response = response.map_err(|error| explain(&error))?;
         self.read(at, connection, response).await
     }
 
-    async fn connect(&self, endpoint: &Endpoint) -> Result<Connection, String> {
-        let stream = TcpStream::connect((&*endpoint.host, endpoint.port)).await;
-        let stream = stream.map_err(|error| format!("connect: {error}"))?;
-        // Requests are short, and somebody waits for each.
-        let _ = stream.set_nodelay(true);
-        if !endpoint.is_encrypted {
-            return begin(stream).await;
-        }
-        let config = self.access.tls()?;
+    /// Opens a TLS connection that offers the ALPN `protocols`.
+    pub(super) async fn connect_tls(
+        &self,
+        endpoint: &Endpoint,
+        protocols: &[&str],
+    ) -> Result<TlsStream<TcpStream>, String> {
+        let stream = connect(endpoint).await?;
+        let mut config = self.access.tls()?;
+        config.alpn_protocols = protocols
+            .iter()
+            .map(|name| name.as_bytes().into())
+            .collect();
         let name =
             ServerName::try_from(endpoint.host.clone()).map_err(|error| error.to_string())?;
-        let stream = TlsConnector::from(std::sync::Arc::new(config))
-            .connect(name, stream)
+        let connecting = TlsConnector::from(std::sync::Arc::new(config)).connect(name, stream);
+        connecting
             .await
-            .map_err(|error| format!("TLS: {error}"))?;
-        begin(stream).await
+            .map_err(|error| format!("the TLS handshake failed: {error}"))
     }
 
     async fn read(
@@ -136,8 +132,8 @@ impl Http {
         response: hyper::Response<hyper::body::Incoming>,
     ) -> Result<Reply, String> {
         let (head, body) = response.into_parts();
-        let body = Limited::new(body, ANSWER_BYTES_MAX).collect().await;
-        let body = body.map_err(|error| format!("read the answer: {error}"))?;
+        let body = Limited::new(body, RESPONSE_BYTES_MAX).collect().await;
+        let body = body.map_err(|error| format!("failed to read the response: {error}"))?;
         if connection.ready().await.is_ok() {
             let mut idle = self.idle.locked();
             if idle.len() < IDLE_MAX {
@@ -161,17 +157,30 @@ impl Http {
     }
 }
 
-impl<'h> Turn<'h> {
-    fn endpoint(&self) -> &'h Endpoint {
+impl<'h> Attempt<'h> {
+    pub(super) fn endpoint(&self) -> &'h Endpoint {
         &self.http.endpoints[self.number % self.http.endpoints.len()]
+    }
+
+    /// Runs `exchange`. The member stays selected if `is_healthy` accepts its response.
+    pub(super) async fn run<T>(
+        mut self,
+        timeout: Duration,
+        exchange: impl Future<Output = Result<T, String>>,
+        is_healthy: impl FnOnce(&T) -> bool,
+    ) -> Result<T, Failure> {
+        let result = tokio::time::timeout(timeout, exchange).await;
+        let result = result.unwrap_or_else(|_| Err(format!("no answer within {timeout:?}")));
+        self.is_healthy = result.as_ref().is_ok_and(is_healthy);
+        result.map_err(|why| Failure::passing(format!("{}: {why}", self.endpoint().authority)))
     }
 }
 
-impl Drop for Turn<'_> {
+impl Drop for Attempt<'_> {
     fn drop(&mut self) {
-        if !self.is_answered {
+        if !self.is_healthy {
             let (number, next) = (self.number, self.number.wrapping_add(1));
-            // Somebody else may have moved on already.
+            // A concurrent request may have failed over already.
             let _ = self.http.current.compare_exchange(
                 number,
                 next,
@@ -182,26 +191,32 @@ impl Drop for Turn<'_> {
     }
 }
 
-/// Speaks HTTP over a stream.
-async fn begin<S>(stream: S) -> Result<Connection, String>
+async fn connect(endpoint: &Endpoint) -> Result<TcpStream, String> {
+    let stream = TcpStream::connect((&*endpoint.host, endpoint.port)).await;
+    let stream = stream.map_err(|error| format!("failed to connect: {error}"))?;
+    // Requests are small, and a caller waits for each one.
+    let _ = stream.set_nodelay(true);
+    Ok(stream)
+}
+
+/// Starts HTTP/1.1 on a stream.
+async fn start<S>(stream: S) -> Result<Connection, String>
 where
     S: tokio::io::AsyncRead + tokio::io::AsyncWrite + Unpin + Send + 'static,
 {
     let begun = handshake(TokioIo::new(stream)).await;
     let (sender, connection) = begun.map_err(|error| explain(&error))?;
-    // Ends with the sender. Whoever waits for an answer gets the error as well.
+    // The task ends with the sender. A pending request receives its error.
     tokio::spawn(async move { drop(connection.await) });
     Ok(sender)
 }
 
 fn request(endpoint: &Endpoint, call: &Call<'_>) -> Result<Request<Full<Bytes>>, String> {
-    let mut request = Request::builder()
+    let request = Request::builder()
         .method(call.method)
         .uri(format!("{}{}", endpoint.base, call.path))
         .header(HOST, &endpoint.authority);
-    for (name, value) in call.headers {
-        request = request.header(*name, value);
-    }
+    let mut request = with_secrets(request, call.headers)?;
     let body = match &call.body {
         Some(body) => {
             request = request.header(CONTENT_TYPE, "application/json");
@@ -209,15 +224,27 @@ fn request(endpoint: &Endpoint, call: &Call<'_>) -> Result<Request<Full<Bytes>>,
         }
         None => Bytes::new(),
     };
-    // A header's value is not repeated: it may be a secret.
     request
         .body(Full::new(body))
         .map_err(|error| error.to_string())
 }
 
-fn explain(error: &hyper::Error) -> String {
+/// Adds headers that are hidden from `Debug` output and from HTTP/2's compression table.
+pub(super) fn with_secrets(
+    mut request: Builder,
+    headers: &[(&'static str, String)],
+) -> Result<Builder, String> {
+    for (name, value) in headers {
+        let mut value = HeaderValue::from_str(value).map_err(|error| format!("{name}: {error}"))?;
+        value.set_sensitive(true);
+        request = request.header(*name, value);
+    }
+    Ok(request)
+}
+
+pub(super) fn explain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
-    let mut source = std::error::Error::source(error);
+    let mut source = error.source();
     while let Some(cause) = source {
         text += ": ";
         text += &cause.to_string();

@@ -1,11 +1,8 @@
-//! Requests in JSON, to one of several members of a server.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `url` | addresses |
-//! | `client` | connections, and one request over them |
+//! JSON and gRPC requests to one of a server's members, with failover to the next.
 
 mod client;
+#[cfg(feature = "etcd")]
+pub(crate) mod grpc;
 mod url;
 
 use std::time::Duration;
@@ -17,37 +14,36 @@ use crate::provider::Failure;
 
 pub(crate) use client::Http;
 
-/// One request.
-#[derive(Debug)]
+/// One request. It does not implement `Debug`, because it contains credentials.
 pub(crate) struct Call<'c> {
     pub(crate) method: &'static str,
-    /// Behind the address, with its query.
+    /// The path and the query, relative to the member's URL.
     pub(crate) path: &'c str,
     pub(crate) headers: &'c [(&'static str, String)],
     pub(crate) body: Option<serde_json::Value>,
 }
 
-/// An answer, whatever it says.
+/// A response with any status.
 #[derive(Clone, Debug)]
 pub(crate) struct Reply {
     pub(crate) status: u16,
-    /// How long the server wants to be left alone.
+    /// The value of the `Retry-After` header.
     pub(crate) retry_after: Option<Duration>,
     pub(crate) body: Bytes,
 }
 
 impl Reply {
-    /// What the body says.
+    /// Decodes the body.
     pub(crate) fn json<T: DeserializeOwned>(&self) -> Result<T, Failure> {
         serde_json::from_slice(&self.body).map_err(|error| {
             let status = self.status;
             Failure::Lasting(format!(
-                "the answer ({status}) is none of this server: {error}; is the address right?"
+                "failed to decode the response ({status}): {error}; check the address"
             ))
         })
     }
 
-    /// The beginning of the body, for a message.
+    /// Returns the start of the body, for an error message.
     pub(crate) fn text(&self) -> String {
         let text = String::from_utf8_lossy(&self.body);
         let text = text.trim();
@@ -57,7 +53,7 @@ impl Reply {
         }
     }
 
-    /// An error that the server says, with what to do about it.
+    /// Classifies the server's error by its status, and adds the remedy.
     pub(crate) fn failure(&self, said: &str, remedy: &str) -> Failure {
         let status = self.status;
         let why = match remedy {

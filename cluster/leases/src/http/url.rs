@@ -1,6 +1,7 @@
-//! Addresses.
+//! The URLs of a server's members.
 
 use hyper::Uri;
+
 /// One member of a server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Endpoint {
@@ -8,23 +9,15 @@ pub(super) struct Endpoint {
     /// Without the brackets of an IPv6 address.
     pub(super) host: String,
     pub(super) port: u16,
-    /// As it is written, for messages and the `Host` header.
+    /// The host and the port as written, for messages and the `Host` header.
     pub(super) authority: String,
-    /// In front of each path; doesn't end with a slash.
+    /// The prefix of each path, without a trailing slash.
     pub(super) base: String,
 }
 
 impl Endpoint {
-    /// # Errors
-    ///
-    /// What is wrong. No part of a password is repeated.
-    pub(super) fn parse(url: &str) -> Result<Self, String> {
-        if url.contains('@') {
-            return Err(
-                "the address has an @; users, passwords and tokens are set beside it".into(),
-            );
-        }
-        let refused = |what: &str| Err(format!("{url:?} is no address of a server: {what}"));
+    fn parse(url: &str) -> Result<Self, String> {
+        let refused = |cause: &str| Err(format!("invalid server address {url:?}: {cause}"));
         let uri: Uri = match url.parse() {
             Ok(uri) => uri,
             Err(error) => return refused(&error.to_string()),
@@ -32,16 +25,17 @@ impl Endpoint {
         let is_encrypted = match uri.scheme_str() {
             Some("https") => true,
             Some("http") => false,
-            _ => return refused("it has to begin with http:// or https://"),
+            _ => return refused("it must start with http:// or https://"),
         };
-        if uri.query().is_some() {
-            return refused("it has a query");
-        }
         let (Some(host), Some(authority)) = (uri.host(), uri.authority()) else {
             return refused("it names no host");
         };
         if host.is_empty() {
             return refused("it names no host");
+        }
+        let has_port = authority.as_str().trim_end_matches(':') != host;
+        if has_port && uri.port_u16().is_none() {
+            return refused("the port must be a number up to 65535");
         }
         Ok(Self {
             is_encrypted,
@@ -55,12 +49,12 @@ impl Endpoint {
         })
     }
 
-    /// All that are named, with commas between them.
+    /// Parses a comma-separated list. Errors quote it, so it must not contain credentials.
     pub(super) fn parse_all(urls: &str) -> Result<Vec<Self>, String> {
         let urls = urls.split(',').map(str::trim).filter(|url| !url.is_empty());
         let endpoints: Vec<Self> = urls.map(Self::parse).collect::<Result<_, _>>()?;
         match endpoints.is_empty() {
-            true => Err("no address of a server is given".into()),
+            true => Err("no address was given for the server".into()),
             false => Ok(endpoints),
         }
     }
@@ -89,18 +83,16 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_address_is_explained_without_its_password() {
+    fn invalid_address_is_explained() {
         for (url, hint) in [
             ("", "no address"),
             ("a:2379", "http://"),
-            ("http://u:s3cret@a", "beside it"),
-            ("http://a/?x=s3", "query"),
+            ("http://a:23790000", "port"),
             ("http:///x", ""),
             ("http://a b", ""),
         ] {
             let error = Endpoint::parse_all(url).expect_err(url);
             assert!(error.contains(hint), "{url}: {error}");
-            assert!(!error.contains("s3cret"), "{error}");
         }
     }
 }

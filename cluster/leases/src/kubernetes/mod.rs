@@ -221,11 +221,11 @@ mod tests {
 
     #[test]
     fn a_pod_knows_its_cluster_its_account_and_its_namespace() {
-        let account = std::env::temp_dir().join(format!("treewarden-pod-{}", std::process::id()));
-        std::fs::create_dir_all(&account).expect("a folder");
+        let directory = treewarden_test_support::temp_dir();
+        let account = directory.path();
         std::fs::write(account.join("namespace"), "shop\n").expect("a file");
-        let found = in_pod(Some("fd00::1".into()), Some("443".into()), &account);
-        std::fs::remove_dir_all(&account).expect("it was there");
+        let found = in_pod(Some("fd00::1".into()), Some("443".into()), account);
+        std::fs::remove_file(account.join("namespace")).expect("it exists");
         let (access, namespace) = found.expect("a pod");
         assert_eq!(
             (&*access.places, &*namespace),
@@ -233,9 +233,9 @@ mod tests {
         );
         assert!(format!("{access:?}").contains("token in"), "{access:?}");
 
-        let elsewhere = in_pod(None, None, &account).expect_err("no pod");
+        let elsewhere = in_pod(None, None, account).expect_err("no pod");
         assert!(elsewhere.to_string().contains("no pod"), "{elsewhere}");
-        let without = in_pod(Some("a".into()), Some("1".into()), &account).expect_err("no account");
+        let without = in_pod(Some("a".into()), Some("1".into()), account).expect_err("no account");
         assert!(without.to_string().contains("service account"), "{without}");
     }
 }

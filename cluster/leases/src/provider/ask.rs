@@ -79,7 +79,7 @@ impl Failure {
         }
     }
 
-    pub(super) fn text(self) -> String {
+    pub(crate) fn text(self) -> String {
         match self {
             Self::Held => LeaseError::Held.to_string(),
             Self::Passing { why, .. } | Self::Lasting(why) => why,

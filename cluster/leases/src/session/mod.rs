@@ -71,6 +71,14 @@ where
     }
 }
 
+/// Returns the error for a renewal that requests more seconds than its session has.
+pub(crate) fn shorter_than(granted: u64, requested: u64) -> Failure {
+    Failure::Lasting(format!(
+        "this owner took the lease for {granted} s; a TTL of {requested} s can be granted only \
+         after the lease expires or is released"
+    ))
+}
+
 /// Takes or keeps a lease, and returns the revision of its entry.
 async fn acquire<S, E>(server: &E, key: &str, ask: &Ask<'_>) -> Result<u64, Failure>
 where

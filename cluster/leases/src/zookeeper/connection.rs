@@ -31,6 +31,8 @@ type Answer = Result<Reply, Refusal>;
 pub(super) struct Servers {
     access: Access,
     members: Vec<(String, u16)>,
+    /// The prefix of all paths. It is empty, or the path of a node that must already exist.
+    pub(super) chroot: String,
     current: AtomicUsize,
 }
 
@@ -41,7 +43,6 @@ pub(super) struct Connection {
     last: AtomicI32,
 }
 
-#[derive(Debug)]
 struct Sent {
     number: i32,
     frame: Vec<u8>,
@@ -50,11 +51,12 @@ struct Sent {
 
 impl Servers {
     pub(super) fn new(access: Access) -> Result<Self, String> {
-        let places = access.places.split(',').map(str::trim);
+        let (places, chroot) = split_chroot(access.checked_places()?)?;
+        let places = places.split(',').map(str::trim);
         let places = places.filter(|place| !place.is_empty());
         let members: Vec<_> = places.map(member).collect::<Result<_, _>>()?;
         if members.is_empty() {
-            return Err("no address of a server is given".into());
+            return Err("no address was given for the server".into());
         }
         if access.has_tls_files() {
             access.tls()?;
@@ -63,6 +65,7 @@ impl Servers {
             return Err("ZooKeeper knows no tokens: give a user and a password".into());
         }
         Ok(Self {
+            chroot: chroot.to_owned(),
             access,
             members,
             current: AtomicUsize::new(0),
@@ -216,15 +219,20 @@ async fn read<S: AsyncRead + Unpin>(stream: &mut S) -> std::io::Result<Bytes> {
     Ok(frame.into())
 }
 
-fn member(place: &str) -> Result<(String, u16), String> {
-    let refused = || {
-        // Somebody may have written a password.
-        let place = place.rsplit('@').next().unwrap_or_default();
-        format!("{place:?} is no address of a server: write host:port, with commas between several")
-    };
-    if place.contains(['/', '@']) {
-        return Err(refused());
+/// Splits a connection string such as `a:2181,b:2181/shop` into its hosts and its chroot.
+fn split_chroot(address: &str) -> Result<(&str, &str), String> {
+    match address.split_at(address.find('/').unwrap_or(address.len())) {
+        (hosts, "" | "/") => Ok((hosts, "")),
+        (hosts, chroot) if super::is_path(chroot) && !chroot.contains(',') => Ok((hosts, chroot)),
+        _ => Err(format!(
+            "invalid ZooKeeper address {address:?}: write host:port,host:port/chroot, without a \
+             scheme or a trailing slash, and with the optional chroot only at the end"
+        )),
     }
+}
+
+fn member(place: &str) -> Result<(String, u16), String> {
+    let refused = || format!("invalid ZooKeeper address {place:?}: write host:port");
     let (host, port) = match place
         .strip_prefix('[')
         .and_then(|rest| rest.split_once(']'))
@@ -251,9 +259,18 @@ mod tests {
         assert_eq!(member("a"), Ok(("a".into(), 2181)));
         assert_eq!(member("a:1"), Ok(("a".into(), 1)));
         assert_eq!(member("[::1]:1"), Ok(("::1".into(), 1)));
-        for place in [":1", "a:b", "http://a", "u:s3cret@a:1", "::1"] {
-            let error = member(place).expect_err(place);
-            assert!(!error.contains("s3cret"), "{error}");
+        for place in [":1", "a:b", "::1"] {
+            member(place).expect_err(place);
+        }
+    }
+
+    #[test]
+    fn chroot_follows_the_last_host() {
+        assert_eq!(split_chroot("a:1,b/x/y"), Ok(("a:1,b", "/x/y")));
+        assert_eq!(split_chroot("a:1/"), Ok(("a:1", "")));
+        assert_eq!(split_chroot("a:1"), Ok(("a:1", "")));
+        for address in ["http://a", "a:1/x/", "a:1/x/..", "a:1/x,b:1/x"] {
+            split_chroot(address).expect_err(address);
         }
     }
 }

@@ -74,17 +74,14 @@ impl ZooKeeper {
     /// No node can have this path.
     pub fn folder(mut self, path: impl Into<String>) -> Result<Self, SettingError> {
         let path = path.into();
-        let is_part =
-            |part: &str| !["", ".", ".."].contains(&part) && !part.chars().any(char::is_control);
-        match path.strip_prefix('/') {
-            Some(parts) if parts.split('/').all(is_part) => {
-                self.provider.server.folder = path;
-                Ok(self)
-            }
-            _ => Err(SettingError::new(format!(
-                "{path:?} is no path of a node: it begins with a /, ends without one, and has names between them"
-            ))),
+        if !is_path(&path) {
+            return Err(SettingError::new(format!(
+                "invalid ZooKeeper path {path:?}: it must start with a slash, not end with one, \
+                 and have a node name after each slash"
+            )));
         }
+        self.provider.server.folder = path;
+        Ok(self)
     }
 
     /// The number that is added to transaction ids, [`TOKENS_FROM`] if it isn't said. All who share leases need the same.
@@ -95,6 +92,13 @@ impl ZooKeeper {
         self.provider.server.tokens_from = number;
         self
     }
+}
+
+/// Returns whether `path` can be the path of a node other than the root.
+fn is_path(path: &str) -> bool {
+    let is_name = |name: &str| !["", ".", ".."].contains(&name) && !name.contains(char::is_control);
+    let names = path.strip_prefix('/');
+    names.is_some_and(|names| names.split('/').all(is_name))
 }
 
 #[derive(Debug)]
@@ -126,7 +130,12 @@ impl Exchange for Nodes {
         request: Request<Version>,
         time: Duration,
     ) -> Result<Answer<Version>, Failure> {
-        let path = format!("{}/{}", self.folder, node::name(name));
+        let path = format!(
+            "{}{}/{}",
+            self.servers.chroot,
+            self.folder,
+            node::name(name)
+        );
         let path = &*path;
         match request {
             Request::Read => match self.call(Operation::Read { path }, time).await? {
@@ -163,12 +172,16 @@ impl Exchange for Nodes {
 }
 
 impl Nodes {
-    /// Creates a node, and those above it, unless they are there.
+    /// Creates a node and its missing ancestors below the chroot.
+    ///
+    /// The chroot is never created. With a mistyped one, two groups of processes would each
+    /// acquire the same lease.
     async fn create(&self, path: &str, data: &[u8], time: Duration) -> Result<(), Failure> {
+        let chroot = &self.servers.chroot;
         let ends = path
             .match_indices('/')
             .map(|(at, _)| at)
-            .filter(|at| *at > 0);
+            .filter(|at| *at > chroot.len());
         let mut missing: Vec<&str> = ends.map(|end| &path[..end]).collect();
         let is_owned = self.servers.has_user();
         let create = |path, data| Operation::Create {
@@ -186,6 +199,12 @@ impl Nodes {
             for path in &above {
                 match self.call(create(path, b""), time).await? {
                     Ok(_) | Err(Refusal::NODE_EXISTS) => {}
+                    Err(Refusal::NO_NODE) if !chroot.is_empty() => {
+                        return Err(Failure::Lasting(format!(
+                            "the chroot {chroot} does not exist; correct the address, or run \
+                             `zkCli.sh create {chroot}`"
+                        )));
+                    }
                     Err(refusal) => return Err(refusal.failure(path)),
                 }
             }

@@ -13,8 +13,8 @@ const ALL_RIGHTS: i32 = 31;
 const ANY_VERSION_OF_PROTOCOL: i32 = 0;
 const PASSWORD_LENGTH: usize = 16;
 
-/// A request.
-#[derive(Clone, Copy, Debug)]
+/// A request. It does not implement `Debug`, because it can contain a password.
+#[derive(Clone, Copy)]
 pub(super) enum Operation<'o> {
     Read {
         path: &'o str,
@@ -181,7 +181,7 @@ impl Refusal {
     /// What it means for the node at this path.
     pub(super) fn failure(self, path: &str) -> Failure {
         let why = match self.0 {
-            -101 => "the node above it is missing; a chroot in the address has to exist",
+            -101 => "its parent node does not exist",
             -102 => "this user may not use the node; it belongs to the user who created it",
             -112 | -118 => return Failure::passing("the session is over"),
             -114 => "the server refuses the rights of the node; does it know the scheme digest?",

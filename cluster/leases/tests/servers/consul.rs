@@ -11,9 +11,9 @@ use treewarden_leases::Access;
 use treewarden_leases::conformance::{self, Subject};
 use treewarden_leases::consul::{Consul, TTL_MAX};
 
-use crate::Coming;
-use crate::mock::{Answers, Asked, Mock, Said, with_moving_clock};
-use crate::proxy::answers_get_lost;
+use super::Coming;
+use super::mock::{Answers, Asked, Mock, Said, with_moving_clock};
+use super::proxy::answers_get_lost;
 
 const SECRET: &str = "s3cret";
 const TTL: Duration = Duration::from_secs(10);

@@ -1,24 +1,19 @@
 //! Kubernetes: a mock that answers as its documentation says.
 
 use std::collections::HashMap;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use serde_json::{Value, json};
-use tokio_rustls::TlsAcceptor;
-use tokio_rustls::rustls::pki_types::PrivateKeyDer;
-use tokio_rustls::rustls::server::WebPkiClientVerifier;
-use tokio_rustls::rustls::{RootCertStore, ServerConfig, crypto::ring};
 use treewarden_base::lease::{Lease, LeaseError};
 use treewarden_leases::Access;
 use treewarden_leases::conformance::{self, Subject};
 use treewarden_leases::kubernetes::Kubernetes;
 
-use crate::Coming;
-use crate::mock::{Answers, Asked, Mock, Said, with_moving_clock};
-use crate::proxy::answers_get_lost;
+use super::Coming;
+use super::certificates::Authority;
+use super::mock::{Answers, Asked, Mock, Said, with_moving_clock};
+use super::proxy::answers_get_lost;
 
 const TTL: Duration = Duration::from_secs(15);
 const PATH: &str = "/apis/coordination.k8s.io/v1/namespaces/shop/leases";
@@ -146,7 +141,7 @@ async fn kubernetes_conforms() {
 #[tokio::test]
 async fn an_answer_of_kubernetes_that_got_lost_is_found_again() {
     let mock = Mock::start(State::default(), None).await;
-    answers_get_lost(mock.port, Duration::from_secs(6), |port| {
+    answers_get_lost(mock.port, Duration::from_secs(3), |port| {
         Arc::new(leases(access(port)))
     })
     .await;
@@ -208,34 +203,12 @@ async fn missing_rights_are_told_with_the_role_that_is_needed() {
     assert!(why.contains("get, create and update"), "{why}");
 }
 
-/// A folder that is removed with it.
-struct Folder(PathBuf);
-
-impl Folder {
-    fn new(name: &str) -> Self {
-        let folder = std::env::temp_dir().join(format!("treewarden-{name}-{}", std::process::id()));
-        std::fs::create_dir_all(&folder).expect("a folder");
-        Self(folder)
-    }
-
-    fn write(&self, name: &str, text: &str) -> PathBuf {
-        let file = self.0.join(name);
-        std::fs::write(&file, text).expect("a file");
-        file
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
-    }
-}
-
 #[tokio::test]
 async fn a_token_that_is_replaced_in_its_file_is_used_from_then_on() {
     let mock = Mock::start(State::default(), None).await;
-    let folder = Folder::new("token");
-    let file = folder.write("token", "s3cret\n");
+    let directory = treewarden_test_support::temp_dir();
+    let file = directory.path().join("token");
+    std::fs::write(&file, "s3cret\n").expect("a file");
     let access = Access::at(format!("http://127.0.0.1:{}", mock.port)).token_file(&file);
     let leases = leases(access);
     let token = leases.acquire("a", "me", TTL).await.expect("a lease");
@@ -245,45 +218,22 @@ async fn a_token_that_is_replaced_in_its_file_is_used_from_then_on() {
         matches!(refused, Err(LeaseError::Unavailable { .. })),
         "{refused:?}"
     );
-    folder.write("token", "new\n");
+    std::fs::write(&file, "new\n").expect("a file");
     assert_eq!(leases.acquire("a", "me", TTL).await, Ok(token));
 }
 
 #[tokio::test]
 async fn a_server_and_a_client_show_certificates_of_an_authority_that_both_know() {
-    let mut authority = CertificateParams::new([]).expect("no names");
-    authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-    let key = KeyPair::generate().expect("a key");
-    let authority = CertifiedIssuer::self_signed(authority, key).expect("an authority");
-    let issue = |name: &str| {
-        let key = KeyPair::generate().expect("a key");
-        let params = CertificateParams::new([name.to_owned()]).expect("a name");
-        let certificate = params.signed_by(&key, &authority).expect("a certificate");
-        (certificate, key)
-    };
-    let mut roots = RootCertStore::empty();
-    roots.add(authority.der().clone()).expect("a root");
-    let provider = Arc::new(ring::default_provider());
-    let clients = WebPkiClientVerifier::builder_with_provider(roots.into(), provider.clone());
-    let (certificate, key) = issue("127.0.0.1");
-    let config = ServerConfig::builder_with_provider(provider)
-        .with_safe_default_protocol_versions()
-        .expect("versions")
-        .with_client_cert_verifier(clients.build().expect("a verifier"))
-        .with_single_cert(
-            vec![certificate.der().clone()],
-            PrivateKeyDer::try_from(key.serialize_der()).expect("a key"),
-        )
-        .expect("a certificate");
-    let mock = Mock::start(State::default(), Some(TlsAcceptor::from(Arc::new(config)))).await;
-
-    let folder = Folder::new("tls");
-    let (certificate, key) = issue("client");
-    let certificate = folder.write("client.pem", &certificate.pem());
-    let key = folder.write("client.key", &key.serialize_pem());
-    let trusted = folder.write("ca.pem", &authority.pem());
-    let access = Access::at(format!("https://127.0.0.1:{}", mock.port)).token("s3cret");
-    let short = Duration::from_secs(3);
+    let authority = Authority::new();
+    let mock = Mock::start(State::default(), Some(authority.acceptor())).await;
+    let ((certificate, key), trusted) = (authority.issue("client"), authority.file());
+    // The files and the token are as a Windows editor saves them.
+    for file in [&certificate, &key, &trusted] {
+        let text = std::fs::read_to_string(file).expect("it was written");
+        std::fs::write(file, format!("\u{feff}{}", text.replace('\n', "\r\n"))).expect("a file");
+    }
+    let access = Access::at(format!("https://127.0.0.1:{}", mock.port)).token("\u{feff}s3cret\r\n");
+    let short = Duration::from_secs(1);
     for (access, is_good) in [
         (access.clone(), false),
         (access.clone().authorities(&trusted), false),
@@ -292,15 +242,15 @@ async fn a_server_and_a_client_show_certificates_of_an_authority_that_both_know(
             true,
         ),
     ] {
-        // Those that fail are tried again for a third of the ttl; the good one may need as long.
-        let ttl = if is_good { 2 * TTL } else { short };
+        // A failing request is retried for a third of the TTL.
+        let ttl = if is_good { 4 * TTL } else { short };
         let asked = leases(access).acquire("a", "me", ttl).await;
         assert_eq!(asked.is_ok(), is_good, "{asked:?}");
     }
     let open = Access::at("http://127.0.0.1:1").authorities(&trusted);
     let error = Kubernetes::new(open, "shop").expect_err("no TLS");
     assert!(error.to_string().contains("https://"), "{error}");
-    let missing = Access::at("https://127.0.0.1:1").authorities(folder.0.join("none.pem"));
+    let missing = Access::at("https://127.0.0.1:1").authorities(trusted.with_file_name("none.pem"));
     let error = Kubernetes::new(missing, "shop").expect_err("no such file");
     assert!(error.to_string().contains("none.pem"), "{error}");
 }

@@ -8,8 +8,8 @@ use treewarden_base::lease::{Lease, LeaseError};
 use treewarden_leases::conformance::{self, Subject};
 use treewarden_leases::postgres::{self, Postgres};
 
-use crate::proxy::{answers_get_lost, slow_to_connect};
-use crate::{Coming, eventually};
+use super::proxy::{answers_get_lost, slow_to_connect};
+use super::{Coming, eventually};
 use treewarden_test_support::postgres::Server;
 use treewarden_test_support::until_async;
 
@@ -69,7 +69,7 @@ async fn postgresql_conforms() {
 #[tokio::test]
 async fn an_answer_of_postgresql_that_got_lost_is_found_again() {
     if let Some(server) = Server::shared() {
-        answers_get_lost(server.port, Duration::from_secs(6), |port| {
+        answers_get_lost(server.port, Duration::from_secs(3), |port| {
             Arc::new(Postgres::new(&server.trusted_url_at(port)).expect("a good address"))
         })
         .await;

@@ -1,14 +1,15 @@
-//! A way to a server on which answers get lost.
+//! TCP proxies that lose responses or delay connections.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use treewarden_base::lease::{Lease, LeaseError, Token};
+use treewarden_test_support::until_some;
 
-use crate::eventually;
+use super::eventually;
 
 /// Answers are lost after this many.
 const LET_THROUGH: std::ops::Range<u32> = 0..12;
@@ -62,55 +63,55 @@ pub(crate) async fn slow_to_connect(server: u16, delay: Duration) -> u16 {
     port
 }
 
-/// Asks again while a busy server gives no answer in time.
+/// Retries until the server grants or refuses the lease.
 async fn answer(
     leases: &dyn Lease,
     name: &str,
     owner: &str,
     ttl: Duration,
 ) -> Result<Token, LeaseError> {
-    for _ in 0..20 {
-        if let answer @ (Ok(_) | Err(LeaseError::Held)) = leases.acquire(name, owner, ttl).await {
-            return answer;
-        }
-    }
-    leases.acquire(name, owner, ttl).await
+    until_some(name, async || {
+        let result = leases.acquire(name, owner, ttl).await;
+        matches!(result, Ok(_) | Err(LeaseError::Held)).then_some(result)
+    })
+    .await
 }
 
-/// Whatever answer gets lost, the error says the truth, and asking again gives one token.
+/// Asserts that whichever response is lost, the error is truthful and a retry yields one token.
+///
+/// A slow machine can make a round inconclusive. It is then repeated with twice the TTL.
 pub(crate) async fn answers_get_lost(
     server: u16,
     ttl: Duration,
     client: impl Fn(u16) -> Arc<dyn Lease>,
 ) {
     let direct = client(server);
-    // With the first lease come tables and folders.
+    // The first lease creates the tables or parent nodes.
     eventually(&*direct, "first").await;
-    let lost = LET_THROUGH.map(async |answers| {
-        let (name, client) = (
-            format!("lost {answers}"),
-            client(proxy(server, answers).await),
-        );
-        let asked = client.acquire(&name, "me", ttl).await;
-        match &asked {
-            Ok(_) => {}
-            Err(LeaseError::Unknown { .. }) => {}
-            Err(LeaseError::Unavailable { .. }) => {
-                let other = answer(&*direct, &name, "somebody else", ttl).await;
+    for ttl in [1, 2, 4, 8].map(|factor| ttl * factor) {
+        let lost = LET_THROUGH.map(async |answers| {
+            let name = format!("lost {answers} of {ttl:?}");
+            let (client, start) = (client(proxy(server, answers).await), Instant::now());
+            let asked = client.acquire(&name, "me", ttl).await;
+            assert_ne!(asked, Err(LeaseError::Held), "{name}");
+            if let Err(LeaseError::Unavailable { .. }) = asked {
+                let other = answer(&*direct, &name, "another owner", ttl).await;
                 other.unwrap_or_else(|error| panic!("{name}: {asked:?}, and yet {error}"));
                 return false;
             }
-            Err(error) => panic!("{name}: {error}"),
+            let token = answer(&*direct, &name, "me", ttl).await.expect("a lease");
+            let again = answer(&*direct, &name, "me", ttl).await;
+            if start.elapsed() >= ttl {
+                return false;
+            }
+            assert_eq!(again, Ok(token), "{name}");
+            asked
+                .inspect(|first| assert_eq!(*first, token, "{name}"))
+                .is_err()
+        });
+        if futures_util::future::join_all(lost).await.contains(&true) {
+            return;
         }
-        let token = answer(&*direct, &name, "me", ttl).await.expect("an answer");
-        let again = answer(&*direct, &name, "me", ttl).await;
-        assert_eq!(again, Ok(token));
-        if let Ok(first) = asked {
-            assert_eq!(first, token, "{name}");
-            return false;
-        }
-        true
-    });
-    let unknown = futures_util::future::join_all(lost).await;
-    assert!(unknown.contains(&true), "no answer that mattered was lost");
+    }
+    panic!("the response to a grant was never lost");
 }

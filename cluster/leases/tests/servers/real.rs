@@ -14,7 +14,7 @@ use treewarden_leases::conformance::{self, Subject};
 use treewarden_leases::consul::{self, Consul};
 use treewarden_leases::kubernetes::Kubernetes;
 
-use crate::{Coming, eventually};
+use super::{Coming, eventually};
 use treewarden_test_support::free_port;
 use treewarden_test_support::process::{Process, quoted};
 

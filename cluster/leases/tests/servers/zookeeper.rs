@@ -1,4 +1,4 @@
-//! ZooKeeper: a server of our own.
+//! Leases from a real ZooKeeper.
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -8,8 +8,8 @@ use treewarden_leases::Access;
 use treewarden_leases::conformance::{self, Subject};
 use treewarden_leases::zookeeper::ZooKeeper;
 
-use crate::proxy::answers_get_lost;
-use crate::{Coming, eventually};
+use super::proxy::answers_get_lost;
+use super::{Coming, eventually};
 use treewarden_test_support::process::{Process, installed, quoted};
 use treewarden_test_support::{free_port, skip};
 
@@ -67,7 +67,11 @@ impl Server {
     /// The server that most tests share.
     fn shared() -> Option<&'static Self> {
         static SHARED: OnceLock<Option<Server>> = OnceLock::new();
-        SHARED.get_or_init(Self::start).as_ref()
+        match SHARED.get_or_init(Self::start) {
+            Some(server) => Some(server),
+            // This reports the skip for each test.
+            None => Self::start().and(None),
+        }
     }
 }
 
@@ -84,7 +88,14 @@ impl Subject for Server {
         Arc::new(leases(access(self.port)))
     }
 
-    is_a_process!();
+    fn ttl(&self) -> Duration {
+        Duration::from_secs(1)
+    }
+
+    fn set_running(&self, is_running: bool) -> Coming<'_, bool> {
+        self.process.set_running(is_running);
+        Box::pin(async { true })
+    }
 
     fn delete<'s>(&'s self, name: &'s str) -> Coming<'s, bool> {
         let (java, port) = (&self.java, self.port);
@@ -105,6 +116,7 @@ impl Subject for Server {
 #[tokio::test(flavor = "multi_thread")]
 async fn zookeeper_conforms() {
     if let Some(server) = Server::start() {
+        eventually(&leases(access(server.port)), "started").await;
         conformance::run(&server).await;
     }
 }
@@ -112,7 +124,7 @@ async fn zookeeper_conforms() {
 #[tokio::test]
 async fn an_answer_of_zookeeper_that_got_lost_is_found_again() {
     if let Some(server) = Server::shared() {
-        answers_get_lost(server.port, Duration::from_secs(6), |port| {
+        answers_get_lost(server.port, Duration::from_secs(3), |port| {
             Arc::new(leases(access(port)))
         })
         .await;
@@ -134,4 +146,40 @@ async fn the_leases_of_a_user_are_closed_to_others() {
     assert!(why.contains("belongs to the user"), "{why}");
     let again = leases(access(server.port).password("app", "s3cret"));
     again.acquire("a", "me", TTL).await.expect("a lease");
+}
+
+#[tokio::test]
+async fn chroot_prefixes_all_paths_and_must_exist() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let address = format!(
+        "127.0.0.1:{},127.0.0.1:{}/apps/shop",
+        free_port(),
+        server.port
+    );
+    let inside = leases(Access::at(address));
+    let outside = leases(access(server.port));
+    eventually(&outside, "chrooted").await;
+    let refused = inside.acquire("chrooted", "inside", TTL).await;
+    let Err(LeaseError::Unavailable { why }) = refused else {
+        panic!("{refused:?}");
+    };
+    assert!(
+        why.contains("the chroot /apps/shop does not exist"),
+        "{why}"
+    );
+
+    let at = |path| leases(access(server.port)).folder(path).expect(path);
+    eventually(&at("/apps/shop"), "creates the chroot").await;
+    let token = inside
+        .acquire("chrooted", "me", TTL)
+        .await
+        .expect("a lease");
+    let same = at("/apps/shop/treewarden/leases");
+    assert_eq!(same.acquire("chrooted", "me", TTL).await, Ok(token));
+    assert_eq!(
+        same.acquire("chrooted", "you", TTL).await,
+        Err(LeaseError::Held)
+    );
 }

@@ -1,5 +1,4 @@
-//! Holding a lease, with a paused clock. Each test's name is the promise.
-#![allow(missing_docs)]
+//! Holding a lease, with a paused clock.
 
 use treewarden_test_support::lease_server as server;
 
