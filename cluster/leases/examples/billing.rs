@@ -1,4 +1,5 @@
-//! Of all processes that run this, one writes an invoice each second. Stop it, or let it sleep with Ctrl-Z, and another goes on.
+//! Leader election with PostgreSQL. Of all processes that run this example, one writes an invoice
+//! each second. If you stop it, or suspend it with Ctrl-Z, another process takes over.
 //!
 //! ```console
 //! $ cargo run -p treewarden-leases --features postgres --example billing -- postgres://app@127.0.0.1/shop
@@ -20,23 +21,23 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let url = std::env::args().nth(1);
     let url = url.ok_or("usage: billing postgres://user:password@host/database")?;
     let leases = Arc::new(Postgres::new(&url)?);
-    // Differs from process to process, so only one has the lease.
+    // Each process needs its own owner name.
     let owner = format!("process {}", std::process::id());
     loop {
-        println!("{owner} waits for its turn");
+        println!("{owner} is waiting for the lease");
         let held = hold(leases.clone(), "billing", &owner, TTL).await;
-        println!("{owner} writes, with the token {}", held.token());
+        println!("{owner} is writing with fencing token {}", held.token());
         tokio::select! {
-            failed = write(&url, held.token()) => println!("{owner} can't write: {failed:?}"),
-            end = held.ended() => println!("{owner} stops: {end}"),
+            failed = write(&url, held.token()) => println!("{owner} failed to write: {failed:?}"),
+            end = held.ended() => println!("{owner} lost the lease: {end}"),
         }
         if let Err(error) = held.release().await {
-            println!("the next one has to wait: {error}");
+            println!("failed to release the lease: {error}");
         }
     }
 }
 
-/// Writes until that fails.
+/// Writes invoices until a write fails.
 async fn write(url: &str, token: Token) -> Result<(), Box<dyn Error>> {
     let (mut client, connection) = tokio_postgres::connect(url, NoTls).await?;
     tokio::spawn(connection);
@@ -51,7 +52,7 @@ async fn write(url: &str, token: Token) -> Result<(), Box<dyn Error>> {
 async fn invoice(client: &mut Client, token: Token) -> Result<(), tokio_postgres::Error> {
     let token = token.0 as i64;
     let transaction = client.transaction().await?;
-    // Fails if somebody else may write by now, however late this process is.
+    // This fails if the lease has expired, however long this process was paused.
     let check = "SELECT treewarden_leases.require_token('billing', $1)";
     transaction.query(check, &[&token]).await?;
     let write = "INSERT INTO invoices VALUES ($1, now())";

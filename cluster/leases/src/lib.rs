@@ -1,20 +1,22 @@
-//! Holds [leases](treewarden_base::lease), and asks the servers for them that somebody runs already.
+//! Leader election and distributed locks, using [leases](treewarden_base::lease) with fencing
+//! tokens.
 //!
 //! **Maturity: beta.** It is complete, but still being hardened.
 //!
-//! [`hold()`] waits for a lease and keeps it renewed.
+//! [`hold()`] waits for a lease, renews it, and signals its loss before another owner can acquire
+//! it. A *provider* grants the leases:
 //!
-//! | module | leases from |
-//! |---|---|
-//! | [`memory`] | this process: for tests, and programs that run once |
-//! | `postgres` | PostgreSQL (feature `postgres`) |
-//! | `etcd` | etcd (feature `etcd`) |
-//! | `consul` | Consul (feature `consul`) |
-//! | `kubernetes` | `Lease` objects of Kubernetes (feature `kubernetes`) |
-//! | `zookeeper` | ZooKeeper (feature `zookeeper`) |
+//! | Module | Provider | Feature |
+//! |---|---|---|
+//! | [`memory`] | In-process leases, for tests and single processes | |
+//! | `postgres` | PostgreSQL | `postgres` |
+//! | `etcd` | etcd | `etcd` |
+//! | `consul` | Consul | `consul` |
+//! | `kubernetes` | Kubernetes `Lease` objects | `kubernetes` |
+//! | `zookeeper` | ZooKeeper | `zookeeper` |
 //!
-//! All keep the [`limits`], and pass the same suite: `conformance` (feature `conformance`). The features `servers` and `http` are what providers share, and no
-//! part of the interface.
+//! All providers enforce the same [`limits`] and pass the test suite in `conformance`, which needs
+//! the feature of that name. The features `servers` and `http` are internal.
 
 #![forbid(unsafe_code)]
 

@@ -1,26 +1,22 @@
-//! What a lease can be called, who can have it, and for how long: the same for all providers.
+//! The limits on names, owners and TTLs that all providers share.
 
 use std::time::Duration;
 
-/// The longest name of a lease, in bytes.
+/// The maximum length of a lease name, in bytes.
 pub const NAME_MAX: usize = 2048;
-/// The longest name of an owner, in bytes.
+/// The maximum length of an owner name, in bytes.
 pub const OWNER_MAX: usize = 2048;
-/// The longest time to live. Whoever needs a lease for longer keeps it by asking again.
+/// The maximum time to live (TTL), which is one day. Renew a lease to hold it for longer.
 pub const TTL_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// Makes sure that a request is one that every provider can grant.
-///
-/// # Errors
-///
-/// What is wrong, and what would do.
+/// Checks a request against the limits. The error names the limit.
 pub(crate) fn check(name: &str, owner: &str, ttl: Duration) -> Result<(), String> {
     check_text("the name of a lease", name, NAME_MAX)?;
     check_text("the owner of a lease", owner, OWNER_MAX)?;
     match ttl {
-        Duration::ZERO => Err("a lease needs a ttl above 0".into()),
+        Duration::ZERO => Err("the TTL of a lease must be above 0".into()),
         _ if ttl > TTL_MAX => Err(format!(
-            "a ttl of {} s is too long: take a lease for a day at most, and ask again to keep it",
+            "a TTL of {} s is too long; acquire a lease for a day at most, and renew it",
             ttl.as_secs()
         )),
         _ => Ok(()),
@@ -28,14 +24,14 @@ pub(crate) fn check(name: &str, owner: &str, ttl: Duration) -> Result<(), String
 }
 
 fn check_text(what: &str, text: &str, max: usize) -> Result<(), String> {
-    // Whoever wrote it finds it by its beginning.
+    // The start is enough to identify the text.
     let begin: String = text.chars().take(40).collect();
     match text.len() {
-        0 => Err(format!("{what} is empty; it has to have 1 to {max} bytes")),
+        0 => Err(format!("{what} is empty; it must have 1 to {max} bytes")),
         length if length > max => Err(format!(
-            "{what} has {length} bytes, and {max} are allowed: {begin:?}…"
+            "{what} has {length} bytes, but only {max} are allowed: {begin:?}…"
         )),
-        _ if text.contains('\0') => Err(format!("{what} may not have a NUL byte: {begin:?}")),
+        _ if text.contains('\0') => Err(format!("{what} must not contain a NUL byte: {begin:?}")),
         _ => Ok(()),
     }
 }

@@ -1,4 +1,4 @@
-//! Leases within one process: for tests, and for programs that run once.
+//! In-process leases, for tests and single processes.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -12,13 +12,13 @@ use treewarden_base::sync::MutexExt;
 
 use crate::limits;
 
-/// From so many leases on, those that ended are removed now and then.
+/// Expired leases are removed once the table has at least this many entries.
 const CLEAN_MIN: usize = 64;
 
-/// Grants leases to whoever has a clone of it.
+/// An in-memory lease provider. Its clones share the same leases.
 ///
-/// It counts time with tokio's clock, which a test can pause and advance. Tokens begin at the milliseconds of the wall clock, so they rise from one
-/// start of the process to the next.
+/// It uses tokio's clock, which a test can pause and advance. Fencing tokens start at the
+/// wall-clock time in milliseconds, so they also increase across restarts of the process.
 ///
 /// ```
 /// # #[tokio::main(flavor = "current_thread")] async fn main() {
@@ -31,7 +31,7 @@ const CLEAN_MIN: usize = 64;
 /// let token = leases.acquire("billing", "node-1", ttl).await.unwrap();
 /// assert_eq!(leases.acquire("billing", "node-2", ttl).await, Err(LeaseError::Held));
 ///
-/// // What a test does to see what happens when a lease is lost.
+/// // A test can simulate the loss of a lease.
 /// leases.end("billing");
 /// assert!(leases.acquire("billing", "node-2", ttl).await.unwrap() > token);
 /// # }
@@ -55,23 +55,26 @@ struct Granted {
 }
 
 impl Memory {
-    /// Without any lease.
+    /// Creates a provider without any leases.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Ends a lease now, as if its time were over. Its owner is not told.
+    /// Expires a lease immediately, without notifying its owner.
     pub fn end(&self, name: &str) {
         self.0.locked().leases.remove(name);
     }
 
-    /// Answers each request with [`LeaseError::Unavailable`] from now on, or grants leases again. Time goes on meanwhile.
+    /// Simulates an outage, or ends it.
+    ///
+    /// During an outage, each request fails with [`LeaseError::Unavailable`], and leases still
+    /// expire.
     pub fn set_available(&self, is_available: bool) {
         self.0.locked().is_away = !is_available;
     }
 
-    /// Who has a lease now, and with which token.
+    /// Returns the current owner of a lease and its fencing token.
     #[must_use]
     pub fn owner(&self, name: &str) -> Option<(String, Token)> {
         let table = self.0.locked();
@@ -111,7 +114,7 @@ impl Table {
         match self.is_away {
             false => Ok(()),
             true => Err(LeaseError::Unavailable {
-                why: "leases in memory were set to be unavailable".into(),
+                why: "the in-memory provider is simulating an outage".into(),
             }),
         }
     }

@@ -4,10 +4,10 @@ use super::subject::{Bench, TooSlow};
 use super::{Case, cases};
 
 pub(super) const CASES: &[Case] = cases![
-    "a lease runs out, and the next owner gets a higher token" => run_out,
-    "whoever asks again in time keeps a lease for longer than its ttl" => prolonged,
-    "a renewal with a shorter ttl does not cut the earlier grant short" => shortened,
-    "whoever had a lease that ran out gets a higher token" => own,
+    "a lease expires, and the next owner gets a higher token" => run_out,
+    "timely renewals keep a lease for longer than its TTL" => prolonged,
+    "a renewal with a shorter TTL does not cut the earlier grant short" => shortened,
+    "the previous owner of an expired lease gets a higher token" => own,
 ];
 
 async fn run_out(bench: &Bench<'_>) -> Result<(), TooSlow> {

@@ -1,4 +1,4 @@
-//! What every provider of leases must do. Run it on one of your own:
+//! The test suite that every lease provider must pass. Use it to test your own provider:
 //!
 //! ```
 //! use std::sync::Arc;
@@ -23,16 +23,11 @@
 //! # }
 //! ```
 //!
-//! | file | subject |
-//! |---|---|
-//! | `subject` | what the suite has to know of a provider |
-//! | `taking` | who gets a lease, keeps it, and gives it back |
-//! | `ending` | leases that run out |
-//! | `outages` | a server that is away, restarts, or forgets |
-//! | `script` | random requests, answered as [`Memory`](crate::memory::Memory) answers them |
+//! The suite covers acquiring, renewing and releasing leases, expiry, server outages, and random
+//! scripts whose results are compared with [`Memory`](crate::memory::Memory).
 //!
-//! Each case panics with its name when the provider fails it. None depends on how fast the machine is: when a lease may have run out before an answer
-//! came, the case begins again with a ttl twice as long.
+//! No case depends on the speed of the machine. If a lease may have expired before a response
+//! arrived, the case restarts with twice the TTL.
 
 mod ending;
 mod outages;
@@ -49,7 +44,7 @@ use futures_util::future::join_all;
 pub use subject::Subject;
 use subject::{Bench, TooSlow};
 
-/// How often a case begins again.
+/// The maximum number of runs of one case.
 const TRIES: u32 = 6;
 
 /// What a case comes to.
@@ -65,13 +60,13 @@ macro_rules! cases {
 }
 use cases;
 
-/// Runs all cases, one after the other where a test moves the clock, and else together.
+/// Runs all cases. They run concurrently unless [`Subject::is_clock_moved`] returns `true`.
 ///
-/// The leases have names that nobody else uses, so the server may be in use.
+/// The leases have unique names, so other clients can use the server at the same time.
 ///
 /// # Panics
 ///
-/// If the provider fails a case; the message names it.
+/// Panics if the provider fails a case, after printing the name of that case.
 pub async fn run(subject: &dyn Subject) {
     let together = taking::CASES
         .iter()
@@ -87,7 +82,7 @@ pub async fn run(subject: &dyn Subject) {
             join_all(together.map(|case| run_case(subject, case))).await;
         }
     }
-    // These take the server away from all others.
+    // These cases stop the server, so they run alone.
     for case in outages::CASES {
         run_case(subject, case).await;
     }
@@ -100,10 +95,10 @@ async fn run_case(subject: &dyn Subject, (name, case): &Case) {
             Ok(Ok(())) => return,
             Ok(Err(TooSlow)) => {}
             Err(panic) => {
-                eprintln!("the provider fails the case {name:?}");
+                eprintln!("the provider failed the case {name:?}");
                 std::panic::resume_unwind(panic);
             }
         }
     }
-    panic!("{name:?}: answers came later than after the ttl, {TRIES} times in a row");
+    panic!("{name:?}: responses took longer than the TTL, {TRIES} times in a row");
 }

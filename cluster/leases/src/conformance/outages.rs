@@ -6,15 +6,18 @@ use super::subject::{Bench, TooSlow};
 use super::{Case, cases};
 
 pub(super) const CASES: &[Case] = cases![
-    "tokens rise over the deletion of a lease" => deleted,
-    "a server that is away grants nothing; when it is back it knows who has a lease, and tokens rise on" => away,
+    "tokens increase after a lease is deleted" => deleted,
+    "a stopped server grants nothing, and keeps its leases and tokens across a restart" => away,
 ];
 
-/// What can't be done is said, also where the output of tests that pass is hidden.
+/// Reports a skipped case, bypassing the test harness's output capture.
 fn left_out(what: &str) {
     use std::io::Write;
-    // Nobody to hear it is no reason to fail.
-    let _ = writeln!(std::io::stderr(), "left out: {what} can't be done here");
+    // A closed stderr is no reason to fail.
+    let _ = writeln!(
+        std::io::stderr(),
+        "SKIPPED a conformance case: the subject does not support {what}"
+    );
 }
 
 async fn deleted(bench: &Bench<'_>) -> Result<(), TooSlow> {
@@ -22,7 +25,7 @@ async fn deleted(bench: &Bench<'_>) -> Result<(), TooSlow> {
     let name = bench.name("deleted");
     let first = bench.take(&a, &name).await;
     if !bench.subject.delete(&name).await {
-        left_out("deleting a lease by hand");
+        left_out("deleting a lease");
         return Ok(());
     }
     let second = bench.take(&b, &name).await;
@@ -40,7 +43,7 @@ async fn away(bench: &Bench<'_>) -> Result<(), TooSlow> {
     let before = bench.take(&a, &released).await;
     bench.release(&a, &released, before.token).await;
     if !bench.subject.set_running(false).await {
-        left_out("ending the server");
+        left_out("stopping the server");
         return Ok(());
     }
     for asker in [&a, &b] {

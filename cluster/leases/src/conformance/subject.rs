@@ -1,4 +1,4 @@
-//! What the suite has to know of a provider.
+//! The interface between the suite and a provider.
 
 use std::future::ready;
 use std::pin::Pin;
@@ -16,10 +16,10 @@ type Coming<'s, T> = Pin<Box<dyn Future<Output = T> + Send + 's>>;
 
 /// A provider under test.
 pub trait Subject: Sync {
-    /// Another client of the same server, as another process has it.
+    /// Creates an independent client of the same server, as a separate process would.
     fn client(&self) -> Arc<dyn Lease>;
 
-    /// A short time to live that the server grants as it is. The suite waits for its end a few times.
+    /// Returns a short TTL that the server grants unchanged. The suite waits for it several times.
     fn ttl(&self) -> Duration;
 
     /// Returns the longest TTL that the provider grants. It must refuse longer ones.
@@ -29,33 +29,39 @@ pub trait Subject: Sync {
         TTL_MAX
     }
 
-    /// How long after its end a lease may still be refused to others.
+    /// Returns how long an expired lease may remain unavailable to others. The default is zero.
     fn slack(&self) -> Duration {
         Duration::ZERO
     }
 
-    /// Lets time pass.
+    /// Lets `time` pass. The default implementation sleeps.
     fn pass(&self, time: Duration) -> Coming<'_, ()> {
         Box::pin(tokio::time::sleep(time))
     }
 
-    /// Whether [`pass`](Self::pass) moves a clock that all cases share.
+    /// Returns whether [`pass`](Self::pass) advances a clock that all cases share.
     fn is_clock_moved(&self) -> bool {
         false
     }
 
-    /// Ends the server as a crash does, or starts it again. `false`: it can't be done here, and the cases that need it are left out.
+    /// Crashes the server, or starts it again.
+    ///
+    /// The default implementation returns `false` for "not supported", which skips the cases that
+    /// need it.
     fn set_running(&self, _is_running: bool) -> Coming<'_, bool> {
         Box::pin(ready(false))
     }
 
-    /// Deletes all that the server has of a lease, as an operator can. `false`: it can't be done here.
+    /// Deletes a lease from the server, as an operator could.
+    ///
+    /// The default implementation returns `false` for "not supported", which skips the case that
+    /// needs it.
     fn delete<'s>(&'s self, _name: &'s str) -> Coming<'s, bool> {
         Box::pin(ready(false))
     }
 }
 
-/// The machine was too slow to show anything: a lease may have run out meanwhile.
+/// The case is inconclusive, because a lease may have expired while it ran.
 #[derive(Debug)]
 pub(super) struct TooSlow;
 
@@ -80,8 +86,8 @@ pub(super) struct Grant {
     pub(super) since: Instant,
 }
 
-/// Requests that the provider couldn't answer are made again so often.
-const PATIENCE: u32 = 200;
+/// The maximum number of retries of a failed request.
+const RETRIES_MAX: u32 = 200;
 const PAUSE: Duration = Duration::from_millis(100);
 
 impl<'s> Bench<'s> {
@@ -107,9 +113,9 @@ impl<'s> Bench<'s> {
         Asker { client, owner }
     }
 
-    /// `None`: somebody else has the lease. Asks again while there is no answer, as whoever wants a lease does.
+    /// Retries until there is a response. Returns `None` if another owner holds the lease.
     pub(super) async fn ask(&self, asker: &Asker, name: &str, ttl: Duration) -> Option<Grant> {
-        for _ in 0..PATIENCE {
+        for _ in 0..RETRIES_MAX {
             let since = Instant::now();
             match asker.client.acquire(name, &asker.owner, ttl).await {
                 Ok(token) => return Some(Grant { token, since }),
@@ -118,16 +124,16 @@ impl<'s> Bench<'s> {
             }
         }
         let last = asker.client.acquire(name, &asker.owner, ttl).await;
-        panic!("{} gets no answer for {name:?}: {last:?}", asker.owner);
+        panic!("{} got no response for {name:?}: {last:?}", asker.owner);
     }
 
-    /// A lease that nobody else has.
+    /// Acquires a lease that must be free.
     pub(super) async fn take(&self, asker: &Asker, name: &str) -> Grant {
         let taken = self.ask(asker, name, self.ttl).await;
-        taken.unwrap_or_else(|| panic!("{} does not get {name:?}, which is free", asker.owner))
+        taken.unwrap_or_else(|| panic!("{} did not get {name:?}, which is free", asker.owner))
     }
 
-    /// Asks for a lease that somebody else has had since `grant`.
+    /// Asserts that a lease is refused, because another owner has held it since `grant`.
     pub(super) async fn is_refused(
         &self,
         asker: &Asker,
@@ -136,7 +142,11 @@ impl<'s> Bench<'s> {
     ) -> Result<(), TooSlow> {
         let taken = self.ask(asker, name, self.ttl).await;
         self.is_in_time(grant)?;
-        assert!(taken.is_none(), "{} gets what is held", asker.owner);
+        assert!(
+            taken.is_none(),
+            "{} acquired a lease that is held",
+            asker.owner
+        );
         Ok(())
     }
 
@@ -150,14 +160,14 @@ impl<'s> Bench<'s> {
 
     /// Gives a lease back, and asks again until the server has heard it.
     pub(super) async fn release(&self, asker: &Asker, name: &str, token: Token) {
-        for _ in 0..PATIENCE {
+        for _ in 0..RETRIES_MAX {
             let released = asker.client.release(name, &asker.owner, token).await;
             match released {
                 Ok(()) => return,
                 Err(_) => self.subject.pass(PAUSE).await,
             }
         }
-        panic!("{} can't give {name:?} back", asker.owner);
+        panic!("{} failed to release {name:?}", asker.owner);
     }
 
     /// Lets a lease run out.

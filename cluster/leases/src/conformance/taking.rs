@@ -12,13 +12,13 @@ use crate::limits::{NAME_MAX, OWNER_MAX};
 
 pub(super) const CASES: &[Case] = cases![
     "a lease has one owner, who keeps its token" => kept,
-    "a lease that was given back is free at once, and comes with a higher token" => released,
-    "giving back what somebody else has does nothing" => released_late,
-    "of many who ask at once one gets it" => raced,
-    "a request that was dropped is made again, and there is one token" => dropped,
-    "names and owners are any text, and none is taken for another" => odd,
-    "what is out of bounds is refused" => refused,
-    "a token comes after all wall clocks, and fits into 63 bits" => comparable,
+    "a released lease is free immediately, and its next token is higher" => released,
+    "releasing another owner's lease has no effect" => released_late,
+    "exactly one of several concurrent requests succeeds" => raced,
+    "repeating a cancelled request yields one token" => dropped,
+    "names and owners can be any text, and never collide" => odd,
+    "requests beyond the limits are rejected" => refused,
+    "a token exceeds earlier wall-clock times, and fits into 63 bits" => comparable,
 ];
 
 async fn kept(bench: &Bench<'_>) -> Result<(), TooSlow> {

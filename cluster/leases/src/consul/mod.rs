@@ -1,20 +1,23 @@
 //! Leases from Consul 1.7 or later.
 //!
-//! Each lease is a locked key in a session of its own, which ends on the server. The token is the index at which the key was locked, above
-//! [`TOKENS_FROM`](crate::TOKENS_FROM).
+//! Each lease is a key that is locked by a dedicated session, which the server expires. The fencing
+//! token is the index at which the key was locked, plus [`TOKENS_FROM`](crate::TOKENS_FROM).
 //!
-//! | | |
-//! |---|---|
-//! | least ttl | 10 s; shorter ones become 10 s |
-//! | greatest ttl | 60 s; longer ones are refused. See [`TTL_MAX`] |
-//! | after a crash | the next owner waits for the ttl, which Consul may double, and for the lock delay, which is another ttl |
-//! | kept for longer than it was taken for | refused until it has run out |
-//! | lock delay | kept in the servers' memory: a server that restarts from a snapshot during the delay forgets it |
-//! | health checks | none: they would end a session before its ttl. The lock delay covers the agents that leave |
-//! | after a snapshot was restored | indexes fall. Raise them with [`Consul::tokens_from`] |
-//! | authentication | [`Access::token`] or [`Access::token_file`] |
+//! # Limits
 //!
-//! The token needs `key_prefix "treewarden/leases/" { policy = "write" }` and `session_prefix "" { policy = "write" }`.
+//! - A TTL below 10 seconds is raised to 10 seconds, and a TTL above [`TTL_MAX`] is rejected.
+//! - After a holder crashes, the next owner waits for up to three TTLs. Consul may double the
+//!   session's TTL, and the lock delay adds another one.
+//! - A renewal with a longer TTL is rejected until the lease has expired or has been released.
+//! - Consul keeps lock delays in memory. A server that restarts from a snapshot forgets them.
+//! - Sessions have no health checks, which could end them before their TTL. The lock delay covers
+//!   agents that leave the cluster.
+//! - Restoring a snapshot lowers indexes. Use [`Consul::tokens_from`] to compensate.
+//!
+//! # Authentication
+//!
+//! Use [`Access::token`] or [`Access::token_file`]. The ACL token needs `key_prefix
+//! "treewarden/leases/" { policy = "write" }` and `session_prefix "" { policy = "write" }`.
 
 mod replies;
 
@@ -30,7 +33,7 @@ use crate::provider::{Exchange, Failure, Provider, impl_lease, seconds};
 use crate::session::{Answer, Entries, Request, impl_entries};
 use crate::settings::SettingError;
 
-/// Consul refuses sessions with less, in seconds.
+/// Consul's minimum session TTL, in seconds.
 const TTL_MIN: u64 = 10;
 
 /// The longest TTL that Consul can protect. A request for a longer one is refused.
@@ -40,7 +43,7 @@ const TTL_MIN: u64 = 10;
 /// and Consul limits that delay to 60 seconds.
 pub const TTL_MAX: Duration = Duration::from_secs(60);
 
-/// Grants leases that are kept in Consul.
+/// A lease provider that stores its leases in Consul.
 ///
 /// ```
 /// use treewarden_leases::{Access, consul::Consul};
@@ -59,11 +62,12 @@ impl_lease!(Consul);
 impl_entries!(Consul, "indexes");
 
 impl Consul {
-    /// Nothing is asked before the first lease.
+    /// Creates a provider. It connects when the first lease is requested.
     ///
     /// # Errors
     ///
-    /// An address or a file that can't be used.
+    /// Returns an error if an address is invalid, a file is unusable, or the server does not
+    /// support the kind of credentials.
     pub fn new(access: Access) -> Result<Self, SettingError> {
         access.secret.check_no_password("Consul")?;
         let agent = Agent(Http::new(access).map_err(SettingError::new)?);
@@ -96,7 +100,7 @@ impl Exchange for Agent {
         request: Request<String>,
         time: Duration,
     ) -> Result<Answer<String>, Failure> {
-        // A key stays text in a transaction; in a path, the server would tidy it up.
+        // A transaction preserves the key exactly, whereas Consul would normalize it in a URL path.
         let transaction = |operation: Value| json!([{ "KV": operation }]);
         match request {
             Request::Read => {

@@ -1,4 +1,4 @@
-//! What Consul answers.
+//! Interprets Consul's responses.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -117,14 +117,13 @@ fn transaction(reply: &Reply) -> Result<Option<Key>, Failure> {
     Ok(key.filter(|_| errors.is_empty()).map(|outcome| outcome.key))
 }
 
-const DENIED: &str =
-    "the token needs write on keys that begin with the prefix of leases, and on sessions";
+const DENIED: &str = "the ACL token needs write access to sessions and to the key prefix of leases";
 
 fn check(reply: &Reply) -> Result<(), Failure> {
     let remedy = match reply.status {
         200 => return Ok(()),
         401 | 403 => DENIED,
-        404 => "the address has to be one of Consul 1.7 or later",
+        404 => "the server must be Consul 1.7 or later",
         _ => "",
     };
     Err(reply.failure(&reply.text(), remedy))

@@ -1,7 +1,7 @@
-//! [`hold()`] and [`Held`]: the shell around the machine.
+//! [`hold()`] and [`Held`], which drive the state machine.
 //!
-//! The machine is behind a lock, and everybody who wants to know something lets it look at the clock first. So the end of a lease does not depend on the
-//! task that renews it, which may hang in a request.
+//! The machine is behind a lock, and every query checks the clock first. The end of a lease
+//! therefore does not depend on the renewal task, which may be stuck in a request.
 
 use std::fmt;
 use std::mem::discriminant;
@@ -17,23 +17,32 @@ use treewarden_base::sync::MutexExt;
 
 use super::machine::{Change, End, Machine, Next, TTL_LEAST};
 
-/// Timers stand still while the machine is suspended. So nobody sleeps longer without a look at the clock.
-const LOOK_AT_LEAST: Duration = Duration::from_secs(1);
+/// Timers stop while the machine is suspended, so every wait checks the clock at this interval.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Waits until `owner` has the lease `name`, and holds it from then on: it is renewed at a third of `ttl`, until the guard is released or dropped, or the
-/// lease is over.
+/// Waits until `owner` acquires the lease `name`, and then renews it in the background.
 ///
-/// `owner` is to be somebody who asks once at a time: a process and a number, for instance. Who asks twice under one name is granted the lease twice.
+/// The lease is renewed after each third of `ttl`, until the guard is released or dropped, or the
+/// lease is lost. Errors are logged and retried.
 ///
-/// **Choose `ttl`** at least four times as long as the work takes to stop: of that time the last quarter is left for it. It is also how long others
-/// wait when the holder has died. An outage of whoever grants the lease is not noticed if it is shorter than a quarter of it. Less than 100 ms are taken for
-/// 100 ms.
+/// Each concurrent caller needs its own `owner`, such as a node name with a process ID. Two callers
+/// with the same name both get the lease.
 ///
-/// What it waits for is in the log. Cancel safe; but a request that is under way may take the lease, and then nobody has it for `ttl`.
+/// # Choosing the TTL
+///
+/// Make `ttl` at least four times as long as the work takes to stop, because its last quarter is
+/// reserved for stopping. After the holder crashes, other owners wait for up to `ttl`. The holder
+/// survives a provider outage that is shorter than a quarter of `ttl`. A `ttl` below 100 ms is
+/// raised to 100 ms.
+///
+/// # Cancel safety
+///
+/// This function is cancel safe. However, a request in flight may still acquire the lease, which is
+/// then unavailable to other owners for `ttl`.
 ///
 /// # Panics
 ///
-/// Outside a tokio runtime with time.
+/// Panics outside a tokio runtime with timers enabled.
 pub async fn hold(
     lease: Arc<dyn Lease>,
     name: impl Into<String>,
@@ -65,11 +74,12 @@ pub async fn hold(
     }
 }
 
-/// A lease that is held. See [`hold()`].
+/// A guard for a lease that is being renewed. See [`hold()`].
 ///
-/// **Dropping it does not release it**, since the work may still run: it is renewed no more, and ends by itself. [Release](Self::release) it when the work
-/// has ended, so that the next one need not wait.
-#[must_use = "a lease that is dropped is renewed no more"]
+/// **Dropping the guard does not release the lease**, because the work may still be running. It
+/// stops the renewals, so the lease expires. Call [`release`](Self::release) after the work has
+/// stopped, so that the next owner need not wait.
+#[must_use = "dropping the guard stops the renewals"]
 pub struct Held {
     shared: Arc<Shared>,
     token: Token,
@@ -77,20 +87,25 @@ pub struct Held {
 }
 
 impl Held {
-    /// For whatever guards a resource: it refuses tokens that are lower than one that it has seen.
+    /// Returns the fencing token. A resource must reject tokens below the highest one it has seen.
     #[must_use]
     pub fn token(&self) -> Token {
         self.token
     }
 
-    /// Whether the work may go on. It costs a look at two clocks: ask before each effect that no token guards.
+    /// Returns whether the work may continue.
+    ///
+    /// This reads two clocks and sends no request. Call it before each effect that no fencing token
+    /// protects.
     #[must_use]
     pub fn is_held(&self) -> bool {
         self.shared.look().is_none()
     }
 
-    /// Resolves when the work has to stop, with the reason: a quarter of the ttl before the lease can be somebody else's, or at once when it is already.
-    /// Cancel safe.
+    /// Waits until the work must stop, and returns the reason.
+    ///
+    /// That is a quarter of the TTL before another owner can acquire the lease, or immediately if
+    /// one already has. This method is cancel safe.
     pub async fn ended(&self) -> End {
         loop {
             let mut news = self.shared.news.subscribe();
@@ -102,14 +117,18 @@ impl Held {
         }
     }
 
-    /// How long it takes at least until the lease can be somebody else's, if it is not renewed. Nothing of the work may be left by then.
+    /// Returns the minimum time until another owner can acquire the lease if it is not renewed.
+    ///
+    /// The work must have stopped completely by then.
     #[must_use]
     pub fn time_left(&self) -> Duration {
         let lapses_at = self.shared.machine.locked().lapses_at();
         lapses_at.saturating_sub(self.shared.now())
     }
 
-    /// Resolves when the lease can be somebody else's: the moment to kill what did not stop. Later than [`ended`](Self::ended). Cancel safe.
+    /// Waits until another owner can acquire the lease. Kill any work that is still running then.
+    ///
+    /// This is later than [`ended`](Self::ended). This method is cancel safe.
     pub async fn lapsed(&self) {
         loop {
             let mut news = self.shared.news.subscribe();
@@ -121,18 +140,21 @@ impl Held {
         }
     }
 
-    /// Gives the lease back, **after the work has ended**, so that somebody else can have it at once. Takes less than the ttl. If it is dropped
-    /// before it is done, the lease ends by itself.
+    /// Releases the lease, so that another owner can acquire it immediately.
+    ///
+    /// Call it only **after the work has stopped**. It takes less than the TTL. If the future is
+    /// dropped, the lease expires instead.
     ///
     /// # Errors
     ///
-    /// It may not have been given back, and then ends by itself. [`LeaseError::Held`] does not come: nothing happens to a lease that others have.
+    /// Returns an error if the release is not confirmed, in which case the lease expires. It never
+    /// returns [`LeaseError::Held`], because releasing another owner's lease has no effect.
     pub async fn release(mut self) -> Result<(), LeaseError> {
         self.shared.machine.locked().close();
         self.shared.news.send_replace(());
-        // A renewal that is under way would take it again.
+        // A renewal in flight would acquire the lease again.
         if let Err(error) = (&mut self.task).await {
-            tracing::debug!(lease = self.shared.name, %error, "the task that renewed a lease had ended");
+            tracing::debug!(lease = self.shared.name, %error, "the renewal task of a lease has failed");
         }
         let Shared {
             lease,
@@ -146,9 +168,9 @@ impl Held {
         let released = timeout(*ttl / 2, lease.release(name, owner, token)).await;
         let released = released.unwrap_or_else(|_| Err(no_answer(*ttl / 2)));
         match &released {
-            Ok(()) => tracing::debug!(lease = name, owner, %token, "gave a lease back"),
+            Ok(()) => tracing::debug!(lease = name, owner, %token, "released a lease"),
             Err(error) => {
-                tracing::warn!(lease = name, owner, %token, %error, "a lease was not given back, and ends by itself");
+                tracing::warn!(lease = name, owner, %token, %error, "failed to release a lease; it will expire");
             }
         }
         released
@@ -179,7 +201,7 @@ struct Shared {
     ttl: Duration,
     start: Moment,
     machine: Mutex<Machine>,
-    /// Something about the lease has changed.
+    /// Signals each change of the machine.
     news: watch::Sender<()>,
 }
 
@@ -188,7 +210,7 @@ impl Shared {
         self.start.elapsed()
     }
 
-    /// Why the lease has ended, if it has.
+    /// Checks the clock, and returns why the lease has ended if it has.
     fn look(&self) -> Option<End> {
         let mut machine = self.machine.locked();
         let noticed = machine.look(self.now());
@@ -201,20 +223,20 @@ impl Shared {
     }
 
     fn say_ended(&self, end: End) {
-        tracing::warn!(lease = self.name, owner = self.owner, %end, "a lease is over: its work stops");
+        tracing::warn!(lease = self.name, owner = self.owner, %end, "lost a lease; its work must stop");
         self.news.send_replace(());
     }
 
     async fn wait(&self, news: &mut watch::Receiver<()>, at: Duration) {
-        let pause = at.saturating_sub(self.now()).min(LOOK_AT_LEAST);
+        let pause = at.saturating_sub(self.now()).min(CHECK_INTERVAL);
         tokio::select! {
-            // The sender is in this very struct.
+            // This cannot fail, because `self` owns the sender.
             _ = news.changed() => {}
             () = sleep(pause) => {}
         }
     }
 
-    /// Does what the machine says next.
+    /// Executes the machine's next command.
     async fn step(&self, log: &mut Log) -> Change {
         let mut news = self.news.subscribe();
         let next = self.machine.locked().next(self.now());
@@ -236,7 +258,7 @@ impl Shared {
         match change {
             Change::None => {}
             Change::Began(token) => {
-                tracing::info!(lease = self.name, owner = self.owner, %token, "has a lease");
+                tracing::info!(lease = self.name, owner = self.owner, %token, "acquired a lease");
             }
             Change::Ended(end) => self.say_ended(end),
         }
@@ -258,11 +280,11 @@ async fn renew(shared: Arc<Shared>) {
 
 fn no_answer(limit: Duration) -> LeaseError {
     LeaseError::Unknown {
-        why: format!("there was no answer within {limit:?}"),
+        why: format!("no answer within {limit:?}"),
     }
 }
 
-/// Says what is waited for, once each time that it is something else.
+/// Logs the outcome of a request only when its kind changes.
 #[derive(Default)]
 struct Log(Option<LeaseError>);
 
@@ -275,13 +297,15 @@ impl Log {
         let (lease, owner) = (&shared.name, &shared.owner);
         match (&self.0, error) {
             (_, Some(error @ LeaseError::Held)) => {
-                tracing::info!(lease, owner, %error, "waits for a lease");
+                tracing::info!(lease, owner, %error, "waiting for a lease");
             }
             (_, Some(error)) => {
-                tracing::warn!(lease, owner, %error, "has no answer about a lease, and asks again and again");
+                tracing::warn!(lease, owner, %error, "a lease request failed; retrying");
             }
             (Some(LeaseError::Held) | None, None) => {}
-            (Some(_), None) => tracing::info!(lease, owner, "is answered about a lease again"),
+            (Some(_), None) => {
+                tracing::info!(lease, owner, "the lease provider is available again")
+            }
         }
         self.0 = error.cloned();
     }

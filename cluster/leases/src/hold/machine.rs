@@ -1,34 +1,36 @@
-//! When a lease is asked for, kept, and over. Pure: `now` comes in, by a clock that counts through a suspension.
+//! A sans-I/O state machine that decides when to request, renew and give up a lease.
 //!
-//! Order of calls: [`Machine::next`] says what to do; [`Machine::answered`] when an answer came, or none in its time. [`Machine::look`] may be
-//! called at any moment, by anybody who wants to know whether the lease is still held.
+//! The driver calls [`Machine::next`] for a command, and [`Machine::answered`] with each response
+//! or timeout. [`Machine::look`] can be called at any time. `now` comes from a clock that keeps
+//! counting while the machine is suspended.
 //!
-//! All times count from the moment in which the last request that succeeded was *sent*, because whoever grants the lease counts from when it
-//! came, which is later:
+//! All times count from when the last successful request was *sent*. The provider counts from when
+//! it arrived, which is later.
 //!
-//! | after | what |
+//! | Elapsed part of the TTL | Decision |
 //! |---|---|
-//! | a third of the ttl | it is renewed, again and again until that succeeds; a request that takes as long again is given up |
-//! | three quarters | it is over for the holder: the last quarter is for stopping the work |
-//! | 98 % | it can be somebody else's, by a clock that is 2 % slower |
+//! | One third | Renew until that succeeds. Each request times out after another third. |
+//! | Three quarters | The holder must stop. |
+//! | 98% | Another owner can acquire the lease, if this clock is 2% slow. |
 
 use std::fmt;
 use std::time::Duration;
 
 use treewarden_base::lease::{LeaseError, Token};
 
-/// The longest pause between two requests of somebody who waits.
+/// The longest pause between two requests.
 const PAUSE_MAX: Duration = Duration::from_secs(1);
-/// Less would be over before it has begun.
+/// A shorter lease would expire before it could be used.
 pub(super) const TTL_LEAST: Duration = Duration::from_millis(100);
 
-/// Why a lease is no longer held.
+/// The reason why a lease is no longer held.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum End {
-    /// It was not renewed in time: whoever grants it could not be asked, or this process did not run.
+    /// The lease was not renewed in time, because the provider was unavailable or this process was
+    /// paused.
     NotRenewed,
-    /// Somebody else has it, or had it.
+    /// Another owner holds the lease, or has held it since the last renewal.
     Lost,
 }
 
@@ -36,7 +38,7 @@ impl fmt::Display for End {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::NotRenewed => "it was not renewed in time",
-            Self::Lost => "somebody else got it",
+            Self::Lost => "another owner acquired it",
         })
     }
 }
@@ -44,11 +46,11 @@ impl fmt::Display for End {
 /// What to do next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Next {
-    /// Ask for the lease, and give up the request when it takes longer than this.
+    /// Request the lease with this timeout.
     Ask(Duration),
-    /// Nothing for so long.
+    /// Wait for this long.
     Sleep(Duration),
-    /// Nothing any more.
+    /// Stop.
     Done,
 }
 
@@ -103,7 +105,7 @@ impl Machine {
         let request_max = match self.phase {
             _ if self.is_done() => return Next::Done,
             _ if self.ask_again_at > now => return Next::Sleep(self.ask_again_at - now),
-            // Whoever waits may have to connect first.
+            // The first request may have to connect.
             Phase::Waits | Phase::Ended(_) => self.ttl / 2,
             Phase::Holds(_) => (self.ttl / 3).min(self.ends_at().saturating_sub(now)),
         };
@@ -125,7 +127,7 @@ impl Machine {
                     self.keep(token);
                     Change::Began(token)
                 }
-                // Nothing is left of it. Asked again, it begins anew.
+                // The grant has no usable time left. The next request renews it.
                 false => Change::None,
             },
             (Phase::Holds(held), Ok(token)) if token == held => {
@@ -137,14 +139,14 @@ impl Machine {
                 Change::Ended(End::Lost)
             }
             (Phase::Waits | Phase::Holds(_), Err(_)) => {
-                // One that took longer is followed at once.
+                // A request that took longer than the pause is retried immediately.
                 self.ask_again_at = self.asked_at + (self.ttl / 16).min(PAUSE_MAX);
                 Change::None
             }
         }
     }
 
-    /// Notices that time has passed: why the lease has ended, if that was noticed just now.
+    /// Checks the clock. Returns the reason if this call finds that the lease has ended.
     pub(super) fn look(&mut self, now: Duration) -> Option<End> {
         let is_over = matches!(self.phase, Phase::Holds(_)) && now >= self.ends_at();
         is_over.then(|| {
@@ -158,7 +160,7 @@ impl Machine {
         self.is_closed || self.ended().is_some()
     }
 
-    /// The holder is about to give the lease back: nothing is asked any more.
+    /// Stops all requests, because the holder is about to release the lease.
     pub(super) fn close(&mut self) {
         self.is_closed = true;
     }
@@ -176,7 +178,7 @@ impl Machine {
         self.kept_since + self.usable()
     }
 
-    /// From when on the lease can be somebody else's, unless it is renewed before.
+    /// Returns when another owner can acquire the lease, unless it is renewed first.
     pub(super) fn lapses_at(&self) -> Duration {
         match self.phase {
             Phase::Ended(End::Lost) => Duration::ZERO,

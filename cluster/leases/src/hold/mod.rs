@@ -1,34 +1,31 @@
-//! Holding a lease: [`hold()`] waits for it, keeps it renewed, and says in time that it is over.
+//! Holding a lease. [`hold()`] waits for the lease, renews it, and signals its loss in time.
 //!
 //! ```
 //! # use std::{sync::Arc, time::Duration};
 //! # use treewarden_base::lease::Lease;
 //! # async fn run(leases: Arc<dyn Lease>) {
 //! let held = treewarden_leases::hold(leases, "invoices", "node-1", Duration::from_secs(15)).await;
-//! println!("it is ours, with the token {}", held.token());
+//! println!("acquired with fencing token {}", held.token());
 //! tokio::select! {
 //!     () = work() => {}
-//!     end = held.ended() => eprintln!("stopped: {end}"),      // the work was dropped, and has ended with that
+//!     end = held.ended() => eprintln!("stopped: {end}"), // This cancels the work.
 //! }
 //! if let Err(error) = held.release().await {
-//!     eprintln!("the next one has to wait: {error}");
+//!     eprintln!("failed to release the lease: {error}");
 //! }
 //! # }
 //! # async fn work() {}
 //! ```
 //!
-//! # What it is worth
+//! # Guarantees
 //!
-//! The holder's own clock ends the lease, whatever the server says or a hanging request does, and before anybody else can get it. So two never hold
-//! it, **as long as** clocks run at nearly the same rate (within 2 %), and the process runs. One that was stopped (SIGSTOP, a suspended machine, a thread
-//! that blocks) is told at its first look that the lease is over; what it does before that look, only the [token](treewarden_base::lease::Token) can
-//! refuse.
+//! The holder's own clock ends the lease before another owner can acquire it, even if the server
+//! hangs. Two owners therefore never hold a lease at the same time, provided that their clocks run
+//! at the same rate within 2% and that neither process is paused.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `machine` | when it is asked for, kept and over; pure |
-//! | `held` | [`Held`], and the task that renews it |
-//! | `tests` | the decisions as a table |
+//! A paused process (`SIGSTOP`, a suspended machine or a blocked thread) learns of the loss at its
+//! next check. Only a resource that checks the [fencing token](treewarden_base::lease::Token) can
+//! reject what the process does before that check.
 
 mod held;
 mod machine;

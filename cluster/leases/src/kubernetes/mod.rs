@@ -1,17 +1,24 @@
 //! Leases from the `Lease` objects of Kubernetes 1.14 or later.
 //!
-//! Kubernetes ends no lease by itself. Whoever wants one waits until its object has stayed the same for the ttl, as seen by himself; so whoever has just
-//! begun to look waits for a ttl first. Other programs that follow the same rules (client-go's leader election) may share a lease.
+//! Kubernetes does not expire leases. Instead, a waiting owner takes a lease over once it has seen
+//! the object unchanged for one TTL. After a holder crashes, a new process therefore waits for a
+//! full TTL from its first request. Programs that follow the same rules, such as client-go's leader
+//! election, can share a lease.
 //!
-//! | | |
-//! |---|---|
-//! | least ttl | a second; parts of a second are rounded up |
-//! | token | the `resourceVersion`, above [`TOKENS_FROM`]; kept in the annotation `treewarden/token` |
-//! | after a backup of the cluster's etcd was restored | tokens may fall. Raise them with [`Kubernetes::tokens_from`] |
-//! | names | what an object may not be called is escaped; the annotation `treewarden/lease` has the name as it is |
-//! | authentication | the token of the service account, a token, or a client certificate |
+//! The fencing token is derived from the `resourceVersion` plus [`TOKENS_FROM`], and is stored in
+//! the annotation `treewarden/token`. Characters that an object's name cannot contain are escaped,
+//! and the annotation `treewarden/lease` has the original name.
 //!
-//! A role needs `get`, `create` and `update` on `leases` of the group `coordination.k8s.io`.
+//! # Limits
+//!
+//! - A TTL is rounded up to whole seconds.
+//! - Restoring the cluster's etcd from a backup can lower tokens. Use [`Kubernetes::tokens_from`]
+//!   to compensate.
+//!
+//! # Authentication
+//!
+//! Use the pod's service account, a token or a client certificate. The role needs `get`, `create`
+//! and `update` on `leases` in the API group `coordination.k8s.io`.
 
 mod names;
 mod objects;
@@ -30,10 +37,10 @@ use crate::record::{self, Answer, Request, Sightings};
 use crate::settings::SettingError;
 use objects::Object;
 
-/// Where a pod finds its service account.
+/// The directory of a pod's service account.
 const ACCOUNT: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
 
-/// Grants leases that are kept in `Lease` objects.
+/// A lease provider that stores its leases in `Lease` objects.
 ///
 /// ```no_run
 /// use treewarden_leases::kubernetes::Kubernetes;
@@ -51,16 +58,17 @@ pub struct Kubernetes {
 impl_lease!(Kubernetes);
 
 impl Kubernetes {
-    /// Leases in this namespace. Nothing is asked before the first lease.
+    /// Creates a provider for a namespace. It connects when the first lease is requested.
     ///
     /// # Errors
     ///
-    /// An address, a file or a name that can't be used.
+    /// Returns an error if an address or the namespace is invalid, if a file is unusable, or if
+    /// `access` has a password.
     pub fn new(access: Access, namespace: impl Into<String>) -> Result<Self, SettingError> {
         let namespace = namespace.into();
         if !names::is_label(&namespace) {
             return Err(SettingError::new(format!(
-                "{namespace:?} is no namespace: it has 1 to 63 of the characters a to z, 0 to 9 and -"
+                "invalid namespace {namespace:?}: use 1 to 63 of the characters a to z, 0 to 9 and -"
             )));
         }
         access.secret.check_no_password("Kubernetes")?;
@@ -76,11 +84,11 @@ impl Kubernetes {
         })
     }
 
-    /// Leases in the namespace of this pod, with its service account.
+    /// Creates a provider that uses this pod's namespace and service account.
     ///
     /// # Errors
     ///
-    /// This is no pod, or it has no service account.
+    /// Returns an error if the process does not run in a pod, or if the pod has no service account.
     pub fn in_cluster() -> Result<Self, SettingError> {
         let variable = |name| std::env::var(name).ok();
         let host = variable("KUBERNETES_SERVICE_HOST");
@@ -89,25 +97,29 @@ impl Kubernetes {
         Self::new(access, namespace)
     }
 
-    /// What the objects' names begin with, `treewarden-` if it isn't said. All who share leases need the same.
+    /// Sets the prefix of the objects' names. The default is `treewarden-`.
+    ///
+    /// All processes that share leases need the same prefix.
     ///
     /// # Errors
     ///
-    /// An object's name can't begin so.
+    /// Returns an error if an object's name cannot start with `prefix`.
     pub fn prefix(mut self, prefix: impl Into<String>) -> Result<Self, SettingError> {
         let prefix = prefix.into();
         if !prefix.is_empty() && !names::is_prefix(&prefix) {
             return Err(SettingError::new(format!(
-                "no object's name can begin with {prefix:?}: use up to 100 of the characters a to z, 0 to 9 and -, and begin with no -"
+                "invalid prefix {prefix:?}: use up to 100 of the characters a to z, 0 to 9 and -, \
+                 and do not start with -"
             )));
         }
         self.provider.server.prefix = prefix;
         Ok(self)
     }
 
-    /// The number that is added to versions, [`TOKENS_FROM`] if it isn't said. All who share leases need the same.
+    /// Sets the offset that is added to resource versions to form fencing tokens.
     ///
-    /// To be raised after a backup was restored, by more than the versions fell.
+    /// The default is [`TOKENS_FROM`]. All processes that share leases need the same value. After
+    /// restoring a backup, raise it by more than the versions fell.
     #[must_use]
     pub fn tokens_from(mut self, number: u64) -> Self {
         self.provider.server.tokens_from = number;
@@ -115,7 +127,7 @@ impl Kubernetes {
     }
 }
 
-/// What a pod is told about the cluster.
+/// Returns the API server's address and the namespace from a pod's environment.
 fn in_pod(
     host: Option<String>,
     port: Option<String>,
@@ -123,7 +135,7 @@ fn in_pod(
 ) -> Result<(Access, String), SettingError> {
     let (Some(host), Some(port)) = (host, port) else {
         return Err(SettingError::new(
-            "this is no pod: KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT aren't set",
+            "not running in a pod: KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set",
         ));
     };
     let host = match host.contains(':') {
@@ -134,7 +146,7 @@ fn in_pod(
     let namespace = text::read(&file).map_err(|error| {
         let file = file.display();
         SettingError::new(format!(
-            "the pod has no service account: read {file}: {error}"
+            "the pod has no service account: failed to read {file}: {error}"
         ))
     })?;
     let access = Access::at(format!("https://{host}:{port}"))
@@ -234,7 +246,10 @@ mod tests {
         assert!(format!("{access:?}").contains("token in"), "{access:?}");
 
         let elsewhere = in_pod(None, None, account).expect_err("no pod");
-        assert!(elsewhere.to_string().contains("no pod"), "{elsewhere}");
+        assert!(
+            elsewhere.to_string().contains("not running in a pod"),
+            "{elsewhere}"
+        );
         let without = in_pod(Some("a".into()), Some("1".into()), account).expect_err("no account");
         assert!(without.to_string().contains("service account"), "{without}");
     }

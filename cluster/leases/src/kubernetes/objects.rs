@@ -1,4 +1,4 @@
-//! `Lease` objects, and what the server says about them.
+//! `Lease` objects, and the API server's responses.
 
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -13,7 +13,7 @@ use crate::record::{Answer, Record, Stored};
 
 const TOKEN: &str = "treewarden/token";
 const NAME: &str = "treewarden/lease";
-/// How long somebody has a lease who doesn't say it.
+/// The TTL of a lease without `leaseDurationSeconds`.
 const TTL_UNSAID: Duration = Duration::from_secs(15);
 
 /// An object as the server has it. What others have written into it is kept.
@@ -74,7 +74,7 @@ pub(super) fn written(reply: &Reply) -> Result<Answer<Object>, Failure> {
     }
 }
 
-/// An object that nobody has.
+/// Returns an object without a holder.
 pub(super) fn free(object: &str, namespace: &str, name: &str) -> Value {
     json!({
         "apiVersion": "coordination.k8s.io/v1",
@@ -101,7 +101,7 @@ impl Object {
         let revision = self.version.parse().map_err(|_| {
             let version = &self.version;
             Failure::Lasting(format!(
-                "the resourceVersion of the object is {version:?}; tokens need a server that counts them"
+                "the resourceVersion of the object is {version:?}; fencing tokens need numeric versions"
             ))
         })?;
         let (metadata, spec) = (&self.value["metadata"], &self.value["spec"]);
@@ -159,8 +159,8 @@ fn refused(reply: &Reply) -> Failure {
         message => message.to_owned(),
     };
     let remedy = match reply.status {
-        401 => "the token or the certificate is not known to the cluster",
-        403 => "a role needs get, create and update on leases in coordination.k8s.io",
+        401 => "the cluster does not accept the token or the client certificate",
+        403 => "the role needs get, create and update on leases in coordination.k8s.io",
         404 => "check the address, and that the namespace exists",
         _ => "",
     };

@@ -1,20 +1,23 @@
-//! Leases from PostgreSQL 12 or later, and a check for those who write into the same database.
+//! Leases from PostgreSQL 12 or later, and a fencing check for writers to the same database.
 //!
-//! Each lease is a row. The server's clock says when it ends, so the clocks of its clients don't matter. The token is the last one plus 1, and at least the
-//! wall clock in milliseconds; so it also rises when the row is gone.
+//! Each lease is a row. The server's clock decides when it expires, so the clients' clocks do not
+//! matter. A new fencing token is the previous one plus 1, and at least the wall-clock time in
+//! milliseconds. Tokens therefore increase even if the row is deleted or a backup is restored,
+//! unless the clock was set back.
 //!
-//! | | |
-//! |---|---|
-//! | least ttl | none; the server needs some milliseconds for each request |
-//! | the server's clock is set | forward by more than a ttl: leases end early. Backward: they last longer |
-//! | after a failover | an asynchronous standby may lack the last leases: set `synchronous_standby_names`, or rely on tokens |
-//! | after a backup was restored | tokens rise all the same, unless the clock went back |
-//! | pooler | any; each request is one statement |
+//! # Limits
 //!
-//! # A resource that checks the token
+//! - There is no minimum TTL, but each request takes a few milliseconds.
+//! - Setting the server's clock forward ends leases early, and setting it back extends them.
+//! - After a failover, an asynchronous standby may lack the latest grants. Set
+//!   `synchronous_standby_names`, or rely on fencing tokens.
+//! - Any connection pooler works, because each statement is a separate transaction.
 //!
-//! A writer calls `treewarden_leases.require_token` first in its own transaction. If the lease is over, that fails with the code `TW001`, and nothing is written.
-//! If it isn't, nobody else gets the lease before the transaction ends.
+//! # Checking the fencing token
+//!
+//! A writer calls `treewarden_leases.require_token` at the start of its transaction. If the lease
+//! has expired, the call fails with the code `TW001`, and nothing is written. Otherwise no other
+//! owner can acquire the lease until the transaction ends.
 //!
 //! ```sql
 //! BEGIN;
@@ -23,13 +26,14 @@
 //! COMMIT;
 //! ```
 //!
-//! Keep such transactions short: as long as one is open, a lease that ran out can't go to somebody else. `idle_in_transaction_session_timeout` ends those whose
-//! client stands still.
+//! Keep such transactions short, because an open one blocks the takeover of an expired lease. Set
+//! `idle_in_transaction_session_timeout` to end the transactions of hung clients.
 //!
-//! # Rights
+//! # Privileges
 //!
-//! The tables are created with the first lease, if the role may do that. Otherwise somebody else runs [`setup`], and `GRANT USAGE ON SCHEMA`, and `SELECT`,
-//! `INSERT` and `UPDATE` on its table. Who only checks tokens needs the usage alone.
+//! The first request creates the schema and the table if the role may do so. Otherwise an
+//! administrator runs the SQL from [`setup`], and grants `USAGE` on the schema and `SELECT`,
+//! `INSERT` and `UPDATE` on its table. A role that only checks tokens needs only `USAGE`.
 
 mod link;
 mod statements;
@@ -45,10 +49,10 @@ use crate::settings::SettingError;
 use link::Link;
 use statements::{Schema, Statements};
 
-/// After this time the next of several servers is tried, if the address doesn't say another one.
+/// The default time after which the next of several servers is tried.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Grants leases that are kept in PostgreSQL.
+/// A lease provider that stores its leases in PostgreSQL.
 ///
 /// ```
 /// use treewarden_leases::postgres::Postgres;
@@ -66,13 +70,17 @@ pub struct Postgres {
 impl_lease!(Postgres);
 
 impl Postgres {
-    /// Leases in the schema `treewarden_leases` of the database at this address. Nothing is asked before the first lease.
+    /// Creates a provider. It connects when the first lease is requested.
     ///
-    /// The address is written as for PostgreSQL's own programs: `postgres://user:password@host:port/database?option=value`.
+    /// `url` is a libpq connection URL: `postgres://user:password@host:port/database?option=value`.
+    /// Omitted options come from `PGPASSWORD`, `PGSSLROOTCERT` and libpq's other variables and
+    /// files. Unlike `psql`, the provider verifies the server's certificate and host name with
+    /// `sslmode=prefer`, `require` and `verify-ca`, unless the URL contains `uselibpqcompat=true`.
+    /// See `docs/guides/postgresql.md` for all options.
     ///
     /// # Errors
     ///
-    /// An address or a file that can't be used.
+    /// Returns an error if the URL is invalid or a certificate file is unusable.
     pub fn new(url: &str) -> Result<Self, SettingError> {
         let invalid = |error: AddressError| SettingError::new(error.to_string());
         let address = Address::parse(url).map_err(invalid)?;
@@ -86,11 +94,13 @@ impl Postgres {
         })
     }
 
-    /// The schema with the leases, `treewarden_leases` if it isn't said. All who share leases need the same.
+    /// Sets the schema of the lease table. The default is `treewarden_leases`.
+    ///
+    /// All processes that share leases need the same schema.
     ///
     /// # Errors
     ///
-    /// No schema can be called so.
+    /// Returns an error unless `name` has 1 to 63 bytes and contains neither NUL nor `$$`.
     pub fn schema(mut self, name: &str) -> Result<Self, SettingError> {
         let schema = Schema::new(name).map_err(SettingError::new)?;
         self.provider.server.statements = Statements::new(&schema);
@@ -98,11 +108,11 @@ impl Postgres {
     }
 }
 
-/// The statements that create the tables of leases in a schema, for somebody who may. They can be run again.
+/// Returns the SQL that creates the lease table and `require_token` in a schema. It is idempotent.
 ///
 /// # Errors
 ///
-/// No schema can be called so.
+/// Returns an error if the name is invalid; see [`Postgres::schema`].
 pub fn setup(schema: &str) -> Result<String, SettingError> {
     let schema = Schema::new(schema).map_err(SettingError::new)?;
     Ok(Statements::new(&schema).setup)
@@ -127,7 +137,7 @@ impl Server for Rows {
             let taken = statements.take(&client, ask).await?;
             match taken {
                 Some(_) => Ok(taken),
-                // Another process that goes by the same name may have been faster.
+                // Another process with the same owner name may have acquired it first.
                 None => statements.keep(&client, ask).await,
             }
         };
@@ -155,7 +165,7 @@ impl Server for Rows {
     }
 }
 
-/// A duration as the server adds it to a time.
+/// Converts a TTL to microseconds, rounding up.
 fn micros(ttl: Duration) -> i64 {
     // No ttl is longer than a day.
     i64::try_from(ttl.as_nanos().div_ceil(1000)).unwrap_or(i64::MAX)

@@ -1,7 +1,8 @@
-//! The table of leases, and what is done in it.
+//! The lease table and its statements.
 //!
-//! A new owner changes the token, which is part of a unique index; whoever keeps a lease doesn't. So the lock that `require_token` takes on the row makes the
-//! first wait, and lets the second pass: a long transaction doesn't cost its own writer the lease.
+//! A new owner changes the token, which is part of a unique index, but a renewal does not. The row
+//! lock of `require_token` therefore blocks takeovers but not renewals, so a long transaction does
+//! not cost its own writer the lease.
 
 use std::fmt;
 
@@ -12,7 +13,7 @@ use treewarden_base::lease::Token;
 use super::micros;
 use crate::provider::Ask;
 
-/// Never without waiting for the disk, also if the role has it so; more than that (standbys) is the server's choice.
+/// Raises `synchronous_commit` from `off` to `on` for this transaction, and keeps stricter values.
 const DURABLY: &str = "set_config('synchronous_commit', \
     CASE current_setting('synchronous_commit') WHEN 'off' THEN 'on' ELSE current_setting('synchronous_commit') END, true) <> 'off'";
 
@@ -26,9 +27,6 @@ impl Schema {
     /// PostgreSQL cuts off what is longer.
     const LENGTH_MAX: usize = 63;
 
-    /// # Errors
-    ///
-    /// No schema can be called so.
     pub(super) fn new(name: &str) -> Result<Self, String> {
         // The body of a function ends at $$.
         let is_good = (1..=Self::LENGTH_MAX).contains(&name.len())
@@ -37,7 +35,7 @@ impl Schema {
         if !is_good {
             let max = Self::LENGTH_MAX;
             return Err(format!(
-                "{name:?} can't be the schema of leases: it has 1 to {max} bytes, without $$"
+                "invalid schema name {name:?}: it must have 1 to {max} bytes, without NUL or $$"
             ));
         }
         Ok(Self(format!("\"{}\"", name.replace('"', "\"\""))))
@@ -66,7 +64,7 @@ pub(super) struct Statements {
 
 impl Statements {
     pub(super) fn new(schema: &Schema) -> Self {
-        // Rows are written again all the time, which is cheap as long as there is room beside them.
+        // Rows are updated constantly. The low fill factor keeps these updates within their page.
         let setup = format!(
             "CREATE SCHEMA IF NOT EXISTS {schema};
 CREATE TABLE IF NOT EXISTS {schema}.lease (
@@ -76,7 +74,7 @@ CREATE TABLE IF NOT EXISTS {schema}.lease (
     ends timestamptz NOT NULL,
     UNIQUE (name, token)
 ) WITH (fillfactor = 50);
-COMMENT ON COLUMN {schema}.lease.owner IS 'nobody has it, if this is null or the end is over';
+COMMENT ON COLUMN {schema}.lease.owner IS 'the lease is free if this is null or its end is in the past';
 CREATE OR REPLACE FUNCTION {schema}.require_token(lease text, token bigint) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
@@ -84,8 +82,8 @@ BEGIN
         WHERE l.name = $1 AND l.token = $2 AND l.owner IS NOT NULL AND l.ends > clock_timestamp()
         FOR KEY SHARE;
     IF NOT FOUND THEN
-        RAISE EXCEPTION 'the token % of the lease \"%\" holds no more', $2, $1
-            USING ERRCODE = 'TW001', HINT = 'Somebody else may have the lease by now. End the work that it was for.';
+        RAISE EXCEPTION 'the token % of the lease \"%\" is no longer valid', $2, $1
+            USING ERRCODE = 'TW001', HINT = 'Another owner may hold the lease. Stop the work that it protects.';
     END IF;
 END
 $$;
@@ -95,7 +93,8 @@ $$;
             "UPDATE {schema}.lease SET ends = greatest(ends, clock_timestamp() + $3 * interval '1 microsecond') \
              WHERE name = $1 AND owner = $2 AND ends > clock_timestamp() AND {DURABLY} RETURNING token"
         );
-        // A row that somebody has locked is being taken, or a transaction that needs the token isn't over yet.
+        // A locked row is being acquired, or is in use by a transaction that called
+        // `require_token`.
         let take = format!(
             "WITH free AS MATERIALIZED ( \
                  SELECT name FROM {schema}.lease \
@@ -123,7 +122,7 @@ $$;
         }
     }
 
-    /// `None`: this owner doesn't have it.
+    /// Renews a lease. Returns `None` if this owner does not hold it.
     pub(super) async fn keep(
         &self,
         client: &Client,
@@ -138,7 +137,7 @@ $$;
         row.first().map(|row| token(row.try_get(0)?)).transpose()
     }
 
-    /// `None`: somebody has it.
+    /// Acquires a free lease. Returns `None` if it is held.
     pub(super) async fn take(
         &self,
         client: &Client,

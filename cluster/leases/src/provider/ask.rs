@@ -1,14 +1,14 @@
-//! One request, and why it came to nothing.
+//! One request for a lease, and the ways in which it can fail.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use treewarden_base::lease::{LeaseError, Token};
 
-/// No answer takes longer, however long the ttl is.
+/// The maximum timeout of a request, whatever its TTL.
 const ANSWER_MAX: Duration = Duration::from_secs(10);
 
-/// Somebody asks for a lease. Its parts are within the limits.
+/// A validated request for a lease.
 #[derive(Debug)]
 pub(crate) struct Ask<'a> {
     pub(crate) name: &'a str,
@@ -19,14 +19,14 @@ pub(crate) struct Ask<'a> {
     is_uncertain: AtomicBool,
 }
 
-/// Why a request came to nothing.
+/// The reason why an attempt failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Failure {
-    /// Somebody else has the lease.
+    /// Another owner holds the lease.
     Held,
-    /// It may succeed later without anybody's help, after this time at the earliest.
+    /// A transient failure. Retry after `after` at the earliest.
     Passing { why: String, after: Duration },
-    /// Somebody has to do something.
+    /// A failure that needs an operator.
     Lasting(String),
 }
 
@@ -41,22 +41,22 @@ impl<'a> Ask<'a> {
         }
     }
 
-    /// How long the answer may take.
+    /// Returns the timeout of the request, including retries.
     pub(super) fn time(&self) -> Duration {
         (self.ttl / 3).min(ANSWER_MAX)
     }
 
-    /// How long a single request to the server may take, so that another one of its members can be asked in time.
+    /// Returns the timeout of one round trip, which leaves time to try another member.
     pub(crate) fn time_each(&self) -> Duration {
         self.time() / 2
     }
 
-    /// Whether a request may have granted the lease, and nobody knows. Returns what was true before.
+    /// Records whether the lease may have been granted, and returns the previous value.
     pub(crate) fn set_uncertain(&self, is_uncertain: bool) -> bool {
         self.is_uncertain.swap(is_uncertain, Ordering::Relaxed)
     }
 
-    /// What a failure means for whoever asked.
+    /// Converts a failure to the caller's error.
     pub(super) fn explain(&self, failure: Failure) -> LeaseError {
         match failure {
             Failure::Held => LeaseError::Held,
@@ -71,7 +71,7 @@ impl<'a> Ask<'a> {
 }
 
 impl Failure {
-    /// It may succeed at once.
+    /// Creates a transient failure without a minimum delay.
     pub(crate) fn passing(why: impl Into<String>) -> Self {
         Self::Passing {
             why: why.into(),
@@ -87,7 +87,7 @@ impl Failure {
     }
 }
 
-/// Whole seconds, rounded up: what some servers count in.
+/// Returns the TTL in whole seconds, rounded up, and at least `least`.
 #[cfg(feature = "http")]
 pub(crate) fn seconds(ttl: Duration, least: u64) -> u64 {
     (ttl.as_secs() + u64::from(ttl.subsec_nanos() > 0)).max(least)

@@ -1,16 +1,16 @@
-//! Servers whose leases take several requests each: a pure machine says what to ask next.
+//! Servers that need several round trips for a lease. A state machine chooses each request.
 
 use std::time::Duration;
 
 use super::RELEASE_EACH;
 use super::ask::{Ask, Failure};
 
-/// A server that answers the requests of a machine.
+/// A server that executes a state machine's requests.
 pub(crate) trait Exchange: Send + Sync {
     type Request: Send;
     type Answer: Send;
 
-    /// Makes one request about what is called so, which takes no longer than `time`.
+    /// Sends one request for the lease `name`, with the timeout `time`.
     fn request(
         &self,
         name: &str,
@@ -19,7 +19,7 @@ pub(crate) trait Exchange: Send + Sync {
     ) -> impl Future<Output = Result<Self::Answer, Failure>> + Send;
 }
 
-/// Gives a lease back: makes the first request, and then those that `answered` returns for each answer.
+/// Releases a lease. Sends `first`, and then each request that `answered` returns.
 pub(crate) async fn give_back<E: Exchange>(
     server: &E,
     name: &str,
@@ -34,7 +34,9 @@ pub(crate) async fn give_back<E: Exchange>(
 }
 
 impl Ask<'_> {
-    /// Makes a request that may grant the lease. Whoever asked is told so if no answer comes; `is_refusal` knows the answers that say no.
+    /// Sends a request that may grant the lease, and records whether its outcome is unknown.
+    ///
+    /// `is_refusal` identifies the responses that certainly grant nothing.
     pub(crate) async fn request_grant<E: Exchange>(
         &self,
         server: &E,

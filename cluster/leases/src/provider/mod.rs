@@ -1,17 +1,16 @@
-//! What all providers that ask a server have in common.
+//! The logic that all server-backed providers share.
 //!
-//! A [`Server`] answers single requests; [`Provider`] makes a [`Lease`](treewarden_base::lease::Lease) of it. Its rules:
+//! A [`Server`] handles single attempts, and [`Provider`] turns it into a
+//! [`Lease`](treewarden_base::lease::Lease) with these rules:
 //!
-//! - Each request ends within a third of the ttl, so whoever keeps a lease has time for another try. Passing troubles are tried again until then.
-//! - What may have been granted is [`Unknown`](LeaseError::Unknown); only what certainly was not is [`Unavailable`](LeaseError::Unavailable).
-//! - A release whose outcome nobody knows is made again before the same owner takes the lease anew. So none arrives late and ends the new one.
-//! - A server whose tokens fall has been restored from an older state. Nobody is told that he has such a lease.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `ask` | one request, and why it came to nothing |
-//! | `exchange` | servers whose leases take several requests each |
-//! | `remembered` | what a provider remembers of leases |
+//! - A request ends within a third of the TTL, so a holder has time for another one. Transient
+//!   failures are retried until then.
+//! - The error is [`Unknown`](LeaseError::Unknown) if the lease may have been granted, and
+//!   [`Unavailable`](LeaseError::Unavailable) only if it certainly was not.
+//! - A release with an unknown outcome is repeated before the same owner acquires the lease again,
+//!   so that it cannot arrive late and end the new grant.
+//! - A token that is lower than an earlier one shows that the server was restored from a backup. It
+//!   is never reported as a grant.
 
 mod ask;
 #[cfg(any(feature = "http", feature = "zookeeper"))]
@@ -39,24 +38,25 @@ use remembered::Remembered;
 
 use crate::limits;
 
-/// Nobody waits longer for a lease to be given back: it ends by itself.
+/// The timeout for a release, including retries. After it, the lease expires instead.
 const RELEASE_MAX: Duration = Duration::from_secs(5);
-/// The same for a single request.
+/// The timeout for each request of a release.
 pub(crate) const RELEASE_EACH: Duration = Duration::from_millis(2500);
 const PAUSE: Duration = Duration::from_millis(20);
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
-/// The tokens of servers that count from 1 begin above this number.
+/// The default offset that turns a server's revision numbers into fencing tokens.
 ///
-/// It is greater than any wall clock in milliseconds until the year 2039, because resources may have seen such epochs before.
+/// It exceeds the wall-clock time in milliseconds until the year 2039, because a resource may have
+/// seen such timestamps as epochs.
 pub const TOKENS_FROM: u64 = 1 << 41;
 
-/// Grants leases, one request at a time. What it does is dropped when it takes too long.
+/// Makes single attempts. Its futures are dropped when they time out.
 pub(crate) trait Server: Debug + Send + Sync {
-    /// Takes or keeps a lease.
+    /// Acquires or renews a lease.
     fn acquire(&self, ask: &Ask<'_>) -> impl Future<Output = Result<Token, Failure>> + Send;
 
-    /// Gives a lease back if this owner has it with this token. Safe to do again.
+    /// Releases a lease if this owner holds it with this token. It is idempotent.
     fn release(
         &self,
         name: &str,
@@ -65,7 +65,7 @@ pub(crate) trait Server: Debug + Send + Sync {
     ) -> impl Future<Output = Result<(), Failure>> + Send;
 }
 
-/// A server, with what makes it a lease.
+/// Adds validation, timeouts and retries to a server.
 #[derive(Debug)]
 pub(crate) struct Provider<S> {
     pub(crate) server: S,
@@ -126,7 +126,7 @@ impl<S: Server> Provider<S> {
         owner: &str,
         token: Token,
     ) -> Result<(), LeaseError> {
-        // The longest ttl: it is not asked for here.
+        // A release has no TTL, so any valid one will do.
         let checked = limits::check(name, owner, limits::TTL_MAX);
         checked.map_err(|why| LeaseError::Unavailable { why })?;
         self.remembered.locked().begin(name, owner, token);
@@ -155,7 +155,7 @@ impl<S: Server> Provider<S> {
             true => Ok(token),
             false => Err(LeaseError::Unavailable {
                 why: format!(
-                    "the server gave the token {token} for {name:?} after {highest}, so it was restored from an older state; \
+                    "the server granted token {token} for {name:?} after {highest}, so it was restored from an older state; \
                      raise its tokens with tokens_from"
                 ),
             }),
@@ -163,7 +163,7 @@ impl<S: Server> Provider<S> {
     }
 }
 
-/// Attempts until one succeeds, fails for good, or the time is over.
+/// Retries until an attempt succeeds, fails permanently, or the deadline passes.
 struct Tries {
     time: Duration,
     end: Instant,
@@ -181,7 +181,7 @@ impl Tries {
         }
     }
 
-    /// `None`, after a pause: try again.
+    /// Returns the final result, or waits and returns `None` if the caller should retry.
     async fn outcome<T>(
         &mut self,
         attempt: Result<Result<T, Failure>, Elapsed>,
@@ -189,7 +189,7 @@ impl Tries {
         let Ok(outcome) = attempt else {
             let silence = format!("no answer within {:?}", self.time);
             return Some(Err(Failure::Lasting(match self.last.take() {
-                Some(last) => format!("{silence}; before that: {last}"),
+                Some(last) => format!("{silence}; the last error was: {last}"),
                 None => silence,
             })));
         };

@@ -1,12 +1,12 @@
-//! What a provider remembers of leases.
+//! A provider's memory of tokens and unconfirmed releases.
 //!
-//! None of it is needed for leases to be safe as long as the server keeps what it knows.
+//! Safety does not depend on it unless the server loses data.
 
 use std::collections::HashMap;
 
 use treewarden_base::lease::Token;
 
-/// Of so many leases something is remembered. With more, it begins anew.
+/// The capacity of each map. A full map is cleared.
 const LEASES_MAX: usize = 10_000;
 
 #[derive(Debug, Default)]

@@ -1,4 +1,4 @@
-//! What to ask the server next.
+//! The sans-I/O state machines that choose the next request.
 
 use std::time::Duration;
 
@@ -6,13 +6,13 @@ use treewarden_base::lease::Token;
 
 use crate::provider::Failure;
 
-/// After so many surprises somebody else is busy with the lease.
+/// After this many conflicts, the lease counts as held by another owner.
 const ROUNDS: u32 = 5;
 
 /// What is written of a lease.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Record {
-    /// `None`: nobody has it.
+    /// `None` if the lease is free.
     pub(crate) owner: Option<String>,
     /// The last one that was given; 0 if there was none.
     pub(crate) token: Token,
@@ -31,7 +31,7 @@ pub(crate) struct Stored<V> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Request<V> {
     Read,
-    /// Creates a record that nobody has, unless there is one.
+    /// Creates a free record unless one exists.
     Create,
     /// Writes it if it still has this version.
     Write {
@@ -47,7 +47,7 @@ pub(crate) enum Answer<V> {
     Created,
     /// With the version that it has now.
     Written(V),
-    /// Somebody has written or deleted it before.
+    /// Another client wrote or deleted the record first.
     Changed,
 }
 
@@ -125,7 +125,7 @@ impl Acquire {
             Some(owner) if !has_run_out && *owner != self.owner => {
                 return Next::Done(Err(Failure::Held));
             }
-            // Somebody who writes no tokens may have it under the same name.
+            // A program that writes no tokens may hold the lease under the same name.
             Some(_) if !has_run_out && record.token > Token(0) => record.token,
             _ => {
                 let revision = self.tokens_from.saturating_add(revision);

@@ -1,19 +1,20 @@
-//! Leases that nobody ends but those who want them: Kubernetes and ZooKeeper.
+//! Leases that competing clients expire: Kubernetes and ZooKeeper.
 //!
-//! The server keeps a record with a version, and writes it only for those who know the version. The record says who has the lease and for how long. Whoever
-//! keeps it writes it again. Whoever wants it watches: a record that stays the same for its ttl is nobody's any more. So no two clocks are compared, and
-//! nobody is early, whatever the clocks of the machines say. The price: whoever has just begun to look has to wait for a ttl first.
+//! The server stores a versioned record with the owner and the TTL, and supports compare-and-swap.
+//! The holder renews by rewriting the record. A waiting owner treats a record as expired once it
+//! has seen it unchanged for its TTL. No two clocks are compared, so clock offsets do not matter.
+//! The cost is that a new observer must wait for a full TTL.
 //!
-//! A token is chosen by whoever takes the lease: higher than the one in the record, and higher than the revision of the whole server. So it also rises
-//! over the deletion of the record.
+//! The new owner chooses a token above both the record's token and the server's revision, so tokens
+//! increase even if the record is deleted.
 //!
-//! [`Acquire`] and [`Release`] decide; [`acquire`] and [`release`] carry out what they say.
+//! [`Acquire`] and [`Release`] are the state machines, and [`acquire`] and [`release`] drive them.
 //!
 //! ```text
-//! read ─ no record ─────────────────────► create one that nobody has ─► read again
+//! read ─ no record ─────────────────────► create a free record ─► read again
 //!      ├ own, and not run out ──────────► write it again ─► kept
 //!      ├ free, or the same for its ttl ─► write it with a higher token ─► granted
-//!      └ somebody else's ───────────────► held            └─► somebody was faster: read again
+//!      └ another owner's ───────────────► held            └─► conflict: read again
 //! ```
 
 mod machine;

@@ -7,7 +7,7 @@ use tokio::time::Instant;
 
 use crate::limits::TTL_MAX;
 
-/// From so many records on, those that nobody looks at any more are forgotten.
+/// Records that are no longer polled are removed once there are this many.
 const CLEAN_MIN: usize = 1024;
 
 /// When this process first saw each record as it is.
@@ -45,7 +45,7 @@ impl<V: Clone + PartialEq> Sightings<V> {
             return now - sighting.since;
         }
         if self.seen.len() >= self.clean_at {
-            // No lease is longer, so whoever still waits for one has looked since.
+            // No TTL is longer, so an owner that still waits has polled since then.
             self.seen
                 .retain(|_, sighting| now - sighting.last < TTL_MAX);
             self.clean_at = CLEAN_MIN.max(2 * self.seen.len());

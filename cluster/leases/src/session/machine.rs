@@ -1,17 +1,17 @@
-//! What to ask the server next.
+//! The sans-I/O state machines that choose the next request.
 
 use std::time::Duration;
 
 use crate::provider::Failure;
 
-/// After so many surprises somebody else is busy with the lease.
+/// After this many conflicts, the lease counts as held by another owner.
 const ROUNDS: u32 = 3;
 
 /// An entry of the server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Entry<S> {
     pub(crate) owner: String,
-    /// `None`: nobody has it.
+    /// `None` if the entry is not locked.
     pub(crate) session: Option<S>,
     /// Rises with each entry that is made, whatever its name.
     pub(crate) revision: u64,
@@ -22,12 +22,12 @@ pub(crate) enum Request<S> {
     Read,
     /// Opens a session that ends after this time, or later.
     Open(Duration),
-    /// Makes the entry, unless somebody has it.
+    /// Creates the entry unless it is locked.
     Create {
         owner: String,
         session: S,
     },
-    /// Starts the time of a session anew. It has to be at least this long.
+    /// Renews a session, whose TTL must be at least `ttl`.
     Renew {
         session: S,
         ttl: Duration,
@@ -47,7 +47,7 @@ pub(crate) enum Answer<S> {
     Opened(S),
     /// At this revision.
     Created(u64),
-    /// Somebody has it, or it may not be taken yet.
+    /// The entry is locked, or is in its lock delay.
     Taken,
     Renewed,
     /// The session has ended.
@@ -123,7 +123,7 @@ impl<S: Clone + PartialEq> Acquire<S> {
         let used = entry.and_then(|entry| Some((entry.session.clone()?, entry)));
         let Some((session, entry)) = used else {
             return match self.was_taken {
-                // It may not be taken yet, or somebody has had it just now.
+                // The entry is in its lock delay, or another owner held it a moment ago.
                 true => Next::Done(Err(Failure::Held)),
                 false => Next::Request(Request::Open(self.ttl)),
             };

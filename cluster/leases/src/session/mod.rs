@@ -1,19 +1,20 @@
-//! Leases that end on the server: etcd and Consul.
+//! Leases that the server expires: etcd and Consul.
 //!
-//! The server has entries, and sessions that end when nobody renews them. An entry that was made in a session ends with it. A lease is an entry with
-//! the owner in it, in a session of its own; its token is the revision at which the entry was made.
+//! The server has entries, and sessions that expire unless they are renewed. An entry is deleted
+//! with its session. A lease is an entry that names the owner and has a dedicated session. Its
+//! token is the revision at which the entry was created.
 //!
-//! [`Acquire`] and [`Release`] decide; [`Entries`] carries out what they say. Nothing is remembered from one request to the next, so another process that
-//! goes by the same name keeps the lease as well.
+//! [`Acquire`] and [`Release`] are the state machines, and [`Entries`] drives them. They keep no
+//! state between requests, so another process with the same owner name can renew the lease.
 //!
 //! ```text
 //! read ─ no entry ──────────► open a session ─► create the entry ─► granted
-//!      ├ somebody else's ───► held                              └─► taken: close the session, read again
+//!      ├ another owner's ───► held                              └─► taken: close the session, read again
 //!      └ own ───────────────► renew its session ─► read again: still there ─► kept
 //! ```
 //!
-//! The entry is read again after its session was renewed. This proves that whoever answered was in charge at that moment: a leader that was cut off may
-//! still renew sessions, but doesn't get such a read confirmed.
+//! Reading the entry after a renewal proves that the server was the leader. A deposed leader may
+//! still renew sessions, but cannot confirm a linearizable read.
 
 mod machine;
 #[cfg(test)]
@@ -62,7 +63,7 @@ where
 
     async fn release(&self, name: &str, owner: &str, token: Token) -> Result<(), Failure> {
         let Some(revision) = token.0.checked_sub(self.tokens_from) else {
-            // Not from here.
+            // This provider did not issue the token.
             return Ok(());
         };
         let machine = Release::new(owner.to_owned(), revision);
@@ -113,17 +114,19 @@ where
 macro_rules! impl_entries {
     ($name:ty, $revisions:literal) => {
         impl $name {
-            /// What the keys begin with, `treewarden/leases/` if it isn't said. All who share leases need the same.
+            /// Sets the prefix of the keys. The default is `treewarden/leases/`.
+            ///
+            /// All processes that share leases need the same prefix.
             #[must_use]
             pub fn prefix(mut self, prefix: impl Into<String>) -> Self {
                 self.provider.server.prefix = prefix.into();
                 self
             }
 
-            #[doc = concat!("The number that is added to ", $revisions, ", [`TOKENS_FROM`](crate::TOKENS_FROM) if it isn't said.")]
-            /// All who share leases need the same.
+            #[doc = concat!("Sets the offset that is added to ", $revisions, " to form fencing tokens.")]
             ///
-            #[doc = concat!("To be raised after a backup was restored, by more than the ", $revisions, " fell.")]
+            /// The default is [`TOKENS_FROM`](crate::TOKENS_FROM). All processes that share leases
+            /// need the same value. After restoring a backup, raise it by more than the tokens fell.
             #[must_use]
             pub fn tokens_from(mut self, number: u64) -> Self {
                 self.provider.server.tokens_from = number;

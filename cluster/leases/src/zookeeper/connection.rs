@@ -1,6 +1,7 @@
-//! A connection to one of the servers.
+//! A connection to one ZooKeeper server.
 //!
-//! A task of its own sends requests as they come, and hands out the answers, which come in the same order. It ends when nobody uses the connection any more.
+//! A task pipelines the requests, and matches the responses, which arrive in the same order. It
+//! ends when the last user of the connection is dropped.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -19,9 +20,9 @@ use super::wire::{self, FRAME_MAX, LOGIN, Operation, PING, Refusal, Reply};
 use crate::access::{Access, Secret};
 
 const PORT: u16 = 2181;
-/// The session only carries requests, so it may end at any time.
+/// No state depends on the session, so it may expire at any time.
 const SESSION: Duration = Duration::from_secs(10);
-/// More requests wait for their turn.
+/// The capacity of the request queue.
 const WAITING_MAX: usize = 64;
 
 type Answer = Result<Reply, Refusal>;
@@ -36,7 +37,7 @@ pub(super) struct Servers {
     current: AtomicUsize,
 }
 
-/// One connection, to be used by many at once.
+/// One connection that concurrent requests share.
 #[derive(Debug)]
 pub(super) struct Connection {
     requests: mpsc::Sender<Sent>,
@@ -62,7 +63,7 @@ impl Servers {
             access.tls()?;
         }
         if access.secret.current_token()?.is_some() {
-            return Err("ZooKeeper knows no tokens: give a user and a password".into());
+            return Err("ZooKeeper does not support tokens; give a user and a password".into());
         }
         Ok(Self {
             chroot: chroot.to_owned(),
@@ -76,7 +77,7 @@ impl Servers {
         matches!(self.access.secret, Secret::Password { .. })
     }
 
-    /// Asks another member from now on. Returns the one that was asked until now.
+    /// Selects the next member, and returns the address of the previous one.
     pub(super) fn move_on(&self) -> String {
         let last = self.current.fetch_add(1, Ordering::Relaxed);
         let (host, port) = &self.members[last % self.members.len()];
@@ -87,8 +88,8 @@ impl Servers {
         let at = self.current.load(Ordering::Relaxed) % self.members.len();
         let (host, port) = &self.members[at];
         let stream = TcpStream::connect((&**host, *port)).await;
-        let stream = stream.map_err(|error| format!("connect: {error}"))?;
-        // Requests are short, and somebody waits for each.
+        let stream = stream.map_err(|error| format!("failed to connect: {error}"))?;
+        // Requests are small, and a caller waits for each one.
         let _ = stream.set_nodelay(true);
         if !self.access.has_tls_files() {
             return self.begin(stream).await;
@@ -96,16 +97,16 @@ impl Servers {
         let config = Arc::new(self.access.tls()?);
         let name = ServerName::try_from(host.clone()).map_err(|error| error.to_string())?;
         let stream = TlsConnector::from(config).connect(name, stream).await;
-        let stream = stream.map_err(|error| format!("TLS: {error}"))?;
+        let stream = stream.map_err(|error| format!("the TLS handshake failed: {error}"))?;
         self.begin(stream).await
     }
 
-    /// Opens a session, and says who asks.
+    /// Opens a session and authenticates.
     async fn begin<S>(&self, mut stream: S) -> Result<Connection, String>
     where
         S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
-        let failed = |error: std::io::Error| format!("the server ends the connection: {error}");
+        let failed = |error: std::io::Error| format!("the server closed the connection: {error}");
         let hello = wire::hello(SESSION);
         stream.write_all(&hello).await.map_err(failed)?;
         let session = wire::welcome(read(&mut stream).await.map_err(failed)?)?;
@@ -114,7 +115,7 @@ impl Servers {
             stream.write_all(&login).await.map_err(failed)?;
             let answer = wire::reply(read(&mut stream).await.map_err(failed)?);
             if !matches!(answer, Some((LOGIN, Ok(_)))) {
-                return Err("the server refuses the user or the password".into());
+                return Err("the server rejected the user or the password".into());
             }
         }
         let (requests, waiting) = mpsc::channel(WAITING_MAX);
@@ -131,13 +132,9 @@ impl Connection {
         self.requests.is_closed()
     }
 
-    /// Makes a request.
-    ///
-    /// # Errors
-    ///
-    /// The connection has ended. The request may have been carried out.
+    /// Sends a request. If the connection closes, the server may or may not have executed it.
     pub(super) async fn call(&self, operation: &Operation<'_>) -> Result<Answer, String> {
-        // Never negative: those numbers have a meaning.
+        // Negative numbers are reserved.
         let number = self.last.fetch_add(1, Ordering::Relaxed) & i32::MAX;
         let (answer, answered) = oneshot::channel();
         let sent = Sent {
@@ -145,7 +142,7 @@ impl Connection {
             frame: operation.encode(number),
             answer,
         };
-        let ended = "the connection has ended";
+        let ended = "the connection was closed";
         self.requests.send(sent).await.map_err(|_| ended)?;
         answered.await.map_err(|_| ended.into())
     }
@@ -184,7 +181,7 @@ where
     }
 }
 
-/// Hands out the answers that have come. `false`: they don't fit what was asked.
+/// Delivers the buffered responses. Returns `false` if they do not match the requests.
 fn answer(buffer: &mut BytesMut, pending: &mut VecDeque<Sent>) -> bool {
     while let Some(length) = buffer.first_chunk().copied().map(u32::from_be_bytes) {
         let length = length as usize;
@@ -196,10 +193,10 @@ fn answer(buffer: &mut BytesMut, pending: &mut VecDeque<Sent>) -> bool {
         }
         buffer.advance(4);
         match wire::reply(buffer.split_to(length).freeze()) {
-            // Pings, and news that nobody asked for.
+            // These are pings and watch events.
             Some((..0, _)) => {}
             Some((number, answer)) => match pending.pop_front() {
-                // Whoever asked may have given up.
+                // The caller may have timed out.
                 Some(sent) if sent.number == number => drop(sent.answer.send(answer)),
                 _ => return false,
             },
@@ -212,7 +209,7 @@ fn answer(buffer: &mut BytesMut, pending: &mut VecDeque<Sent>) -> bool {
 async fn read<S: AsyncRead + Unpin>(stream: &mut S) -> std::io::Result<Bytes> {
     let length = stream.read_u32().await? as usize;
     if length > FRAME_MAX {
-        return Err(std::io::Error::other("this is no ZooKeeper server"));
+        return Err(std::io::Error::other("the server is not ZooKeeper"));
     }
     let mut frame = vec![0; length];
     stream.read_exact(&mut frame).await?;

@@ -1,17 +1,27 @@
 //! Leases from ZooKeeper 3.5 or later.
 //!
-//! Each lease is a node below `/treewarden/leases`. It outlives the session in which it was written, on purpose: a server that has lost its leader answers the
-//! pings of its sessions for a while, so a session may be over while its client believes in it. Here a lease is kept by writing its node, which takes a
-//! majority. Whoever wants one waits until the node has stayed the same for the ttl, as seen by himself; so whoever has just begun to look waits for a
-//! ttl first.
+//! Each lease is a persistent node below `/treewarden/leases`. Ephemeral nodes would be unsafe: a
+//! server that has lost its leader keeps answering pings for a while, so a client can believe in a
+//! session that has expired. Instead, the holder renews its lease by writing the node, which needs
+//! a quorum. A waiting owner takes the lease over once it has seen the node unchanged for one TTL.
+//! After a holder crashes, a new process therefore waits for a full TTL from its first request.
 //!
-//! | | |
-//! |---|---|
-//! | least ttl | none; below a second, a slow disk of the server costs the lease |
-//! | token | the transaction id of the server, above [`TOKENS_FROM`]; kept in the node |
-//! | after a backup was restored | tokens may fall. Raise them with [`ZooKeeper::tokens_from`] |
-//! | authentication | user and password for the scheme `digest`: nodes are created for this user alone. Or none, and everybody may change them |
-//! | TLS | as soon as [`Access`] names a file for it |
+//! The fencing token is derived from the transaction ID plus [`TOKENS_FROM`], and is stored in the
+//! node.
+//!
+//! # Connecting
+//!
+//! The address is a connection string such as `zk-0:2181,zk-1:2181/shop`. Its optional chroot path
+//! is the prefix of all nodes, and must already exist. The provider uses TLS if [`Access`] names a
+//! CA file or a client certificate.
+//!
+//! With [`Access::password`], the provider uses the `digest` scheme, and only that user can access
+//! the nodes. Otherwise any client can change them.
+//!
+//! # Limits
+//!
+//! - There is no minimum TTL, but below one second a slow disk on the server can end the lease.
+//! - Restoring a backup can lower tokens. Use [`ZooKeeper::tokens_from`] to compensate.
 
 mod connection;
 mod node;
@@ -31,7 +41,7 @@ use connection::{Connection, Servers};
 use node::Version;
 use wire::{Operation, Refusal};
 
-/// Grants leases that are kept in ZooKeeper.
+/// A lease provider that stores its leases in ZooKeeper.
 ///
 /// ```
 /// use treewarden_leases::{Access, zookeeper::ZooKeeper};
@@ -49,11 +59,12 @@ pub struct ZooKeeper {
 impl_lease!(ZooKeeper);
 
 impl ZooKeeper {
-    /// Nothing is asked before the first lease.
+    /// Creates a provider. It connects when the first lease is requested.
     ///
     /// # Errors
     ///
-    /// An address or a file that can't be used.
+    /// Returns an error if an address is invalid, a file is unusable, or the server does not
+    /// support the kind of credentials.
     pub fn new(access: Access) -> Result<Self, SettingError> {
         let nodes = Nodes {
             servers: Servers::new(access).map_err(SettingError::new)?,
@@ -67,11 +78,14 @@ impl ZooKeeper {
         })
     }
 
-    /// The node below which leases are, `/treewarden/leases` if it isn't said. All who share leases need the same. It is created when it is missing.
+    /// Sets the parent node of the leases, relative to the chroot.
+    ///
+    /// The default is `/treewarden/leases`. The provider creates the node if it is missing. All
+    /// processes that share leases need the same path.
     ///
     /// # Errors
     ///
-    /// No node can have this path.
+    /// Returns an error if `path` is not a valid absolute path.
     pub fn folder(mut self, path: impl Into<String>) -> Result<Self, SettingError> {
         let path = path.into();
         if !is_path(&path) {
@@ -84,9 +98,10 @@ impl ZooKeeper {
         Ok(self)
     }
 
-    /// The number that is added to transaction ids, [`TOKENS_FROM`] if it isn't said. All who share leases need the same.
+    /// Sets the offset that is added to transaction IDs to form fencing tokens.
     ///
-    /// To be raised after a backup was restored, by more than the ids fell.
+    /// The default is [`TOKENS_FROM`]. All processes that share leases need the same value. After
+    /// restoring a backup, raise it by more than the IDs fell.
     #[must_use]
     pub fn tokens_from(mut self, number: u64) -> Self {
         self.provider.server.tokens_from = number;
@@ -211,7 +226,7 @@ impl Nodes {
         }
     }
 
-    /// Makes one request, over a new connection if the last one is gone.
+    /// Sends one request, and reconnects first if necessary.
     async fn call(
         &self,
         operation: Operation<'_>,
@@ -229,7 +244,7 @@ impl Nodes {
             Ok(Err(why)) => why,
             Err(_) => format!("no answer within {time:?}"),
         };
-        // Whoever was asked is asked no more.
+        // The next request goes to another member.
         let place = self.servers.move_on();
         if let Some(used) = used {
             let mut current = self.current.lock().await;

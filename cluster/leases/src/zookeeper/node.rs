@@ -1,4 +1,4 @@
-//! What a lease is as a node: its name, and text that people can read.
+//! The name and the contents of the node that stores a lease.
 //!
 //! ```text
 //! lease 1
@@ -7,7 +7,7 @@
 //! owner node-1
 //! ```
 //!
-//! The owner comes last, because it may have several lines. Without it, nobody has the lease.
+//! The owner comes last because it can contain line breaks. A free lease has no owner.
 
 use std::time::Duration;
 
@@ -21,10 +21,10 @@ use crate::record::Record;
 const HEAD: &str = "lease 1";
 const PLAIN: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
 
-/// Differs from write to write.
+/// Identifies one write of a node.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Version {
-    /// What a write names. Begins anew when the node is deleted.
+    /// The version that a write must match. It restarts at zero if the node is deleted.
     pub(super) number: i32,
     modified: i64,
 }
@@ -49,7 +49,7 @@ pub(super) fn name(lease: &str) -> String {
     utf8_percent_encode(lease, PLAIN).to_string()
 }
 
-/// What a node has that nobody has taken yet.
+/// Returns the contents of a node that has never been acquired.
 pub(super) fn free() -> Vec<u8> {
     write(&Record {
         owner: None,
@@ -60,7 +60,7 @@ pub(super) fn free() -> Vec<u8> {
 
 pub(super) fn write(record: &Record) -> Vec<u8> {
     let Record { owner, token, ttl } = record;
-    // Rounded up, so nobody is early.
+    // Rounding up ensures that no owner takes the lease over early.
     let ttl_ms = ttl.as_nanos().div_ceil(1_000_000);
     let mut text = format!("{HEAD}\ntoken {token}\nttl_ms {ttl_ms}");
     if let Some(owner) = owner {
@@ -73,7 +73,8 @@ pub(super) fn write(record: &Record) -> Vec<u8> {
 pub(super) fn read(path: &str, data: &[u8]) -> Result<Record, Failure> {
     parse(data).ok_or_else(|| {
         Failure::Lasting(format!(
-            "the node {path} has something that is no lease of this version; keep leases below another node"
+            "the node {path} does not contain a lease in a known format; choose another parent \
+             node with ZooKeeper::folder"
         ))
     })
 }

@@ -1,4 +1,5 @@
-//! The protocol, as far as it is used here: numbers are big-endian, text and bytes have their length in front.
+//! The part of ZooKeeper's protocol that leases use. Numbers are big-endian, and strings and byte
+//! arrays are prefixed with their length.
 
 use std::time::Duration;
 
@@ -132,8 +133,8 @@ pub(super) fn welcome(mut frame: Bytes) -> Result<Duration, String> {
     })();
     match timeout {
         Some(timeout @ 1..) => Ok(Duration::from_millis(timeout as u64)),
-        Some(_) => Err("the server refuses a session".into()),
-        None => Err("this is no ZooKeeper server".into()),
+        Some(_) => Err("the server refused to open a session".into()),
+        None => Err("the server is not ZooKeeper".into()),
     }
 }
 
@@ -170,7 +171,7 @@ impl Reply {
 }
 
 fn cut<E>(_: E) -> Failure {
-    Failure::passing("the answer of the server is cut off")
+    Failure::passing("the response is truncated")
 }
 
 impl Refusal {
@@ -182,11 +183,11 @@ impl Refusal {
     pub(super) fn failure(self, path: &str) -> Failure {
         let why = match self.0 {
             -101 => "its parent node does not exist",
-            -102 => "this user may not use the node; it belongs to the user who created it",
-            -112 | -118 => return Failure::passing("the session is over"),
-            -114 => "the server refuses the rights of the node; does it know the scheme digest?",
-            -115 => "the server refuses the user or the password",
-            -125 => "a quota is used up",
+            -102 => "access to the node is denied; it belongs to the user who created it",
+            -112 | -118 => return Failure::passing("the session has expired"),
+            -114 => "the node's ACL was rejected; check that the digest scheme is enabled",
+            -115 => "the server rejected the user or the password",
+            -125 => "a quota is exceeded",
             // The connection, the leader, a lack of time.
             code @ (-99..=-1 | -127) => {
                 return Failure::passing(format!("the server failed with code {code}"));

@@ -1,4 +1,4 @@
-//! What the verbs do in the tables.
+//! The SQL that reads and changes files.
 
 use std::sync::Arc;
 
@@ -11,9 +11,9 @@ use super::schema::Schema;
 use crate::storage::StorageErrorKind::NotFound;
 use crate::storage::{FileInfo, FileName};
 
-/// So many bytes make a row: two fill a page of the server.
+/// The bytes per row. Two rows fill one PostgreSQL page.
 const ROW: usize = 4000;
-/// So many tables are looked at by one statement.
+/// The maximum number of tables that one statement reads.
 const TABLES_MAX: usize = 100;
 
 /// One attempt to read or change something.
@@ -56,7 +56,7 @@ impl Change {
         match inserted.map_err(Failure::from) {
             Ok(inserted) if inserted == rows.len() as u64 => return Ok(()),
             Ok(_) => {}
-            // An earlier attempt was on its way until now.
+            // An earlier attempt was still in flight, and has committed.
             Err(failure) if self.is_again && failure.is_duplicate() => {}
             Err(failure) => return Err(failure),
         }
@@ -65,7 +65,7 @@ impl Change {
         let end: i64 = self.client.query_typed_one(&end, &[]).await?.try_get(0)?;
         match self.is_again && end == offset + bytes.len() as i64 {
             true => Ok(()),
-            false => Err(lost(&format!("bytes of a file, which ends at {end}"))),
+            false => Err(lost(&format!("bytes of a file (it now ends at {end})"))),
         }
     }
 
@@ -98,13 +98,14 @@ impl Change {
         self.right.change(client, schema, next, work).await
     }
 
-    /// Gives back the space of files that were removed.
+    /// Drops the tables of removed files.
     ///
-    /// Whoever reads all tables for a backup keeps them meanwhile. They go with the next file that is removed, or when the store is opened.
+    /// A running `pg_dump` blocks this. The tables are then dropped with the next removal, or when
+    /// the store is opened.
     pub(super) async fn drop_removed(&self) {
         if let Err(failure) = self.try_drop_removed().await {
             let error = failure.text();
-            tracing::info!(%error, "the space of removed files is given back later");
+            tracing::info!(%error, "failed to drop the tables of removed files; they will be dropped later");
         }
     }
 
@@ -141,7 +142,7 @@ impl Change {
             match FileName::new(name) {
                 Some(name) => found.push((name, number)),
                 None => {
-                    let text = format!("{schema}.file has a name that no file can have: {name:?}");
+                    let text = format!("{schema}.file contains an invalid file name: {name:?}");
                     return Err(Failure::Refused(text));
                 }
             }
@@ -180,7 +181,7 @@ async fn create(client: &Client, schema: &Schema, file: &FileName) -> Result<(),
     );
     let parameters = [(&file.as_str() as _, Type::TEXT)];
     let Some(row) = client.query_typed_opt(&insert, &parameters).await? else {
-        return Err(Failure::Refused("it exists already".into()));
+        return Err(Failure::Refused("it already exists".into()));
     };
     let table = schema.bytes(row.try_get(0)?);
     let create = format!("CREATE TABLE {table} (LIKE {schema}.bytes INCLUDING ALL)");

@@ -1,4 +1,4 @@
-//! What an error of the server means, and what to do about it.
+//! The classification of errors, and their remedies.
 
 use std::io;
 use std::sync::Arc;
@@ -12,15 +12,15 @@ use crate::storage::{StorageError, StorageErrorKind};
 /// Why a request did not succeed.
 #[derive(Debug)]
 pub(super) enum Failure {
-    /// The server, or the way to it.
+    /// An error from the server or the connection.
     Server(tokio_postgres::Error),
     /// No server accepted a connection.
     Connect(ConnectError),
     /// No connection was ready in time.
     Silence(Duration),
-    /// What its answer means for a storage.
+    /// A storage error that was derived from a response.
     Found(StorageErrorKind, String),
-    /// It cannot be done, and nothing was changed.
+    /// The request is invalid, and nothing was changed.
     Refused(String),
 }
 
@@ -35,7 +35,7 @@ impl Failure {
         Self::Found(kind, text.into())
     }
 
-    /// Whether it may succeed later without anybody's help: the server restarts, another one takes over, two transactions met.
+    /// Returns whether a retry can succeed, as after a restart, a failover or a deadlock.
     pub(super) fn may_pass(&self) -> bool {
         match self {
             Self::Server(error) => is_transient(error),
@@ -46,7 +46,7 @@ impl Failure {
         }
     }
 
-    /// Whether it is certain that nothing was changed, and that others changes can follow.
+    /// Returns whether nothing was changed for certain, so that further changes are safe.
     pub(super) fn is_certain(&self) -> bool {
         match self {
             Self::Refused(_) => true,
@@ -71,7 +71,7 @@ impl Failure {
         codes.iter().any(|code| self.is(code))
     }
 
-    /// The same for the caller of a storage, who attempted this.
+    /// Converts the failure to a storage error for the operation `attempt`.
     pub(super) fn into_storage(self, attempt: String) -> StorageError {
         let mut cause = io::ErrorKind::Other;
         let (kind, text) = match self {
@@ -102,7 +102,7 @@ impl Failure {
     pub(super) fn text(&self) -> String {
         match self {
             Self::Found(_, text) | Self::Refused(text) => text.clone(),
-            Self::Silence(time) => format!("no connection after {} s", time.as_secs()),
+            Self::Silence(time) => format!("failed to connect within {} s", time.as_secs()),
             Self::Connect(error) => error.to_string(),
             Self::Server(error) => describe(error),
         }

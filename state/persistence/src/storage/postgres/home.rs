@@ -1,6 +1,6 @@
-//! Finds out whether the tables came from somewhere else: a restored backup, or a standby that took over and may have been behind.
+//! Detects tables that were copied from elsewhere: a restored backup, or a promoted standby.
 //!
-//! Both have the name of their old home with them.
+//! A copy still records the identity of the server that it came from.
 
 use tokio_postgres::Client;
 use tokio_postgres::types::Type;
@@ -18,7 +18,8 @@ pub(super) struct Home {
 
 impl Home {
     pub(super) async fn find(client: &Client, schema: &Schema) -> Result<Self, Failure> {
-        // The first digits of a file of the write-ahead log are its timeline, which changes with each promotion and each restore.
+        // The first digits of a WAL file name are the timeline, which changes with each promotion
+        // and each restore.
         let here = "SELECT concat_ws('/', system_identifier, left(pg_walfile_name(pg_current_wal_lsn()), 8), d.oid, $1::text::regnamespace::oid) \
                     FROM pg_control_system(), pg_database d WHERE d.datname = current_database()";
         let here = client
@@ -27,7 +28,7 @@ impl Home {
         let here = match here {
             Ok(row) => row.try_get(0)?,
             Err(error) if error.as_db_error().is_some() => {
-                tracing::debug!(%error, "the server does not say which one it is, so copies are not recognised");
+                tracing::debug!(%error, "failed to read the server's identity, so restored copies are not detected");
                 String::new()
             }
             Err(error) => return Err(error.into()),

@@ -1,7 +1,7 @@
-//! What readers remember of the files, because each question to the server costs a round trip.
+//! A cache of file numbers and blocks, which saves round trips.
 //!
-//! The events of a journal lie far apart if many journals are written at once. So whoever wants a few bytes gets a whole block, and the
-//! next journal finds it here.
+//! The events of many journals are interleaved. A small read therefore fetches a whole block, which
+//! the next journal can reuse.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -9,9 +9,9 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use crate::storage::FileName;
 use treewarden_base::sync::MutexExt;
 
-/// So many bytes are asked for at once.
+/// The size of a block.
 pub(super) const BLOCK: usize = 128 << 10;
-/// So many blocks are kept: 32 MiB.
+/// The capacity of the cache, which amounts to 32 MiB.
 const BLOCKS_MAX: usize = 256;
 
 #[derive(Debug, Default)]
@@ -20,11 +20,11 @@ pub(super) struct Known {
     numbers: Mutex<HashMap<FileName, i64>>,
     /// The block that was used last comes first.
     blocks: Mutex<VecDeque<Block>>,
-    /// Held while one is read. Others who want it wait, and do not ask for it as well.
+    /// Held while a block is fetched, so that concurrent readers do not fetch it too.
     reading: Mutex<()>,
 }
 
-/// A part of a file. Bytes that were written stay as they are; if there are fewer than [`BLOCK`], there may be more by now.
+/// A part of a file. Its bytes never change, but one shorter than [`BLOCK`] may have grown.
 #[derive(Clone, Debug)]
 pub(super) struct Block {
     pub(super) file: i64,
@@ -49,7 +49,7 @@ impl Known {
         lock(&self.numbers).remove(file);
     }
 
-    /// To be held by whoever reads a block.
+    /// Returns the guard that a reader must hold while it fetches a block.
     pub(super) fn begin_reading(&self) -> MutexGuard<'_, ()> {
         lock(&self.reading)
     }
@@ -71,9 +71,9 @@ impl Known {
         blocks.push_front(block);
     }
 
-    /// The file was cut: other bytes may follow.
+    /// Discards the blocks of a truncated file.
     pub(super) fn forget_blocks(&self, file: i64) {
-        // What is read now may be what was there before.
+        // A fetch in flight may return bytes from before the truncation.
         let _reading = self.begin_reading();
         lock(&self.blocks).retain(|block| block.file != file);
     }

@@ -1,4 +1,4 @@
-//! A connection that comes back.
+//! A connection that reconnects and retries requests.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -14,15 +14,14 @@ use super::server::Server;
 const PAUSE: Duration = Duration::from_millis(20);
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
-/// Requests to a server, over one connection at a time. Several threads may use it at once; their requests follow each other without
-/// waiting for answers.
+/// One connection, on which the requests of several threads are pipelined.
 #[derive(Debug)]
 pub(super) struct Link {
     pub(super) server: Arc<Server>,
-    /// How long requests are repeated while the server is away.
+    /// How long requests are retried while the server is unavailable.
     retry_timeout: Duration,
     client: Mutex<Option<Arc<Client>>>,
-    /// A server that never answered is more likely a wrong address than an outage.
+    /// Until the first connection succeeds, a wrong address is more likely than an outage.
     has_answered: AtomicBool,
 }
 
@@ -36,8 +35,9 @@ impl Link {
         }
     }
 
-    /// Makes a request and blocks until it is answered. While the server is away, the request is made again; it is told so then, because
-    /// the earlier ones may have been carried out.
+    /// Sends a request, and blocks until it completes. Retries while the server is unavailable.
+    ///
+    /// The second argument of `request` is `true` if an earlier attempt may have been executed.
     pub(super) fn request<T, F>(
         self: &Arc<Self>,
         request: impl Fn(Arc<Client>, bool) -> F + Send + Sync + 'static,
@@ -71,7 +71,7 @@ impl Link {
                     Err(failure) => {
                         is_again = true;
                         if failure.may_pass() {
-                            // Another one may lead to another server.
+                            // A new connection may reach another server.
                             self.forget(&client).await;
                         }
                         failure

@@ -1,26 +1,13 @@
-//! [`Postgres`]: a schema of a PostgreSQL server.
+//! [`Postgres`], a storage in one schema of a PostgreSQL database.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `mod` | the verbs |
-//! | `server` | the thread that speaks to it, and what it must be able to promise |
-//! | `link` | a connection that comes back, and requests that are repeated |
-//! | `failure` | what errors mean |
-//! | `schema` | the tables |
-//! | `right` | who may write |
-//! | `change` | what the verbs do in the tables |
-//! | `home` | whether the tables are a copy of others |
-//! | `end` | the high-water mark of the log |
-//! | `reading` | the same files for readers |
-//! | `known` | what readers remember |
+//! Invariants:
 //!
-//! Rules:
-//!
-//! - Each verb that changes something is one transaction, and durable when it returns. So no lock is held while nothing happens, and
-//!   `sync` has nothing left to do.
-//! - An append is one statement, sent and answered in one go: it checks the right to write, and that the file ends where the bytes go.
-//! - A change can be made twice without harm. So when a connection breaks while one is on its way, it is made again.
-//! - Nothing depends on the session, so a pooler may give each transaction another connection.
+//! - Each change is one transaction, and is durable when it returns. No lock is held between calls,
+//!   and `sync` has nothing to flush.
+//! - An append is one statement and one round trip. It checks that this writer is not fenced, and
+//!   that the file ends at the offset of the append.
+//! - Changes are idempotent, so one whose connection breaks is sent again.
+//! - Nothing depends on the session, so a pooler may use another connection for each transaction.
 
 mod change;
 mod end;
@@ -51,12 +38,12 @@ use super::{
     DurableEnd, Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind,
 };
 
-/// How long a file is before the next one is begun.
+/// The default length at which the store starts a new file.
 const LENGTH: u64 = 32 << 20;
-/// Longer than another server takes to replace one that failed, where that is automatic.
+/// The default outlasts an automatic failover.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// Files in a schema of a PostgreSQL server, version 12 or later.
+/// A storage that keeps its files in a schema of PostgreSQL 12 or later.
 ///
 /// ```no_run
 /// use treewarden_persistence::{Store, storage::Postgres};
@@ -68,10 +55,11 @@ const RETRY_TIMEOUT: Duration = Duration::from_secs(120);
 /// # }
 /// ```
 ///
-/// The tables are made at the first start. Whoever opens the store last writes; the one before is fenced, also if it still lives.
+/// The first start creates the tables. The process that opened the store last is its only writer.
+/// The previous writer is fenced, even if it is still running.
 ///
-/// While the server is away, appends wait, and go on by themselves. `docs/guides/postgresql.md` has the rights that the role needs, limits, and what
-/// a failover means.
+/// While the server is unavailable, appends wait and then resume automatically. See
+/// `docs/guides/postgresql.md` for privileges, connection options, limits and failover.
 pub struct Postgres {
     url: String,
     schema: Result<Schema, String>,
@@ -81,27 +69,29 @@ pub struct Postgres {
     known: Arc<Known>,
     right: Option<Right>,
     home: Home,
-    /// Why nothing is written any more.
+    /// The error that has stopped all writes.
     ended: Option<StorageError>,
     /// Whether something was changed since the last sync.
     has_changed: bool,
-    /// Where the files end that were created or changed here.
+    /// The lengths of the files that this writer has created or changed.
     ends: HashMap<FileName, u64>,
     /// The file that the last recorded mark names.
     marked: Option<FileName>,
 }
 
-/// Long reads must not hold up the writer.
+/// Separate connections, so that long reads do not delay the writer.
 struct Links {
     writing: Arc<Link>,
     reading: Arc<Link>,
 }
 
 impl Postgres {
-    /// The schema `treewarden` of the database at this address. Nothing happens before the storage is used.
+    /// Creates a storage in the schema `treewarden`. It connects when it is first used.
     ///
-    /// The address is written as for PostgreSQL's own programs: `postgres://user:password@host:port/database?option=value`. If the server
-    /// offers TLS, its certificate is checked.
+    /// `url` is a libpq connection URL: `postgres://user:password@host:port/database?option=value`.
+    /// Omitted options come from `PGPASSWORD`, `PGSSLROOTCERT` and libpq's other variables and
+    /// files. Unlike `psql`, the storage verifies the server's certificate and host name with
+    /// `sslmode=prefer`, `require` and `verify-ca`, unless the URL contains `uselibpqcompat=true`.
     pub fn at(url: impl Into<String>) -> Self {
         Self {
             url: url.into(),
@@ -119,14 +109,19 @@ impl Postgres {
         }
     }
 
-    /// Another schema: each has a store of its own. Its name has the characters `a` to `z`, `0` to `9` and `_`.
+    /// Sets the schema. Each store needs its own.
+    ///
+    /// The name has up to 63 of the characters `a` to `z`, `0` to `9` and `_`, and does not start
+    /// with a digit or `pg_`. Any other name makes opening the store fail.
     #[must_use]
     pub fn schema(mut self, name: &str) -> Self {
         self.schema = Schema::new(name);
         self
     }
 
-    /// How many bytes a file has before the next one is begun. Space is given back a file at a time. Default: 32 MiB.
+    /// Sets the length in bytes at which the store starts a new file.
+    ///
+    /// Space is reclaimed one file at a time. The default is 32 MiB, and the minimum is 64 KiB.
     #[must_use]
     pub fn file_length(mut self, bytes: u64) -> Self {
         self.length = bytes.max(64 << 10);
@@ -161,7 +156,7 @@ impl Postgres {
         })
     }
 
-    /// Makes a request that changes no file.
+    /// Sends a request that changes no file.
     fn ask<T, F>(
         &self,
         attempt: &str,
@@ -175,7 +170,7 @@ impl Postgres {
             .map_err(|failure| self.error(failure, attempt))
     }
 
-    /// Changes something, as long as the right to write lasts.
+    /// Sends a change, unless this writer has been fenced or has failed.
     fn change<T, F>(
         &mut self,
         attempt: &str,
@@ -236,7 +231,7 @@ impl Postgres {
         if let Some(ended) = &self.ended {
             return Err(ended.clone());
         }
-        let text = "it was not claimed";
+        let text = "the store has not been claimed";
         let unclaimed = || self.error(Failure::found(StorageErrorKind::Fenced, text), attempt);
         self.right.ok_or_else(unclaimed)
     }
@@ -326,11 +321,11 @@ impl Storage for Postgres {
     }
 
     fn truncate(&mut self, file: &FileName, length: u64) -> Result<(), StorageError> {
-        // There is nothing to cut off: an append that found no room has left nothing, and no room is reserved.
+        // A rejected append leaves no bytes, and no space is reserved, so there is nothing to do.
         if self.ends.get(file) == Some(&length) {
             return Ok(());
         }
-        let attempt = format!("cut {file} to {length} bytes");
+        let attempt = format!("truncate {file} to {length} bytes");
         let number = self.number(file, &attempt)?;
         self.restructure(&attempt, Restructuring::Truncate(number, length as i64))?;
         self.known.forget_blocks(number);
@@ -396,7 +391,7 @@ impl Storage for Postgres {
 
 impl fmt::Debug for Postgres {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // The address may have a password.
+        // The URL can contain a password.
         let place = self.links().writing.server.place();
         write!(f, "Postgres({place})")
     }

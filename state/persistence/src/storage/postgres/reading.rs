@@ -1,4 +1,4 @@
-//! The same files for readers, over a connection of their own.
+//! Reads files over a separate connection.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use super::schema::Schema;
 use crate::storage::StorageErrorKind::Failed;
 use crate::storage::{FileName, Reader, StorageError};
 
-/// One answer of the server has at most about as many bytes.
+/// The approximate maximum size of one response.
 const ANSWER_MAX: usize = 4 << 20;
 
 #[derive(Debug)]
@@ -51,7 +51,7 @@ impl PostgresReader {
         while filled < into.len() {
             let from = offset + filled as u64;
             let rest = into.len() - filled;
-            // Whoever reads much reads on, and does not come back.
+            // A large read is a sequential scan, so it bypasses the cache.
             let (wanted, read) = match rest >= BLOCK {
                 true => {
                     let wanted = rest.min(ANSWER_MAX);

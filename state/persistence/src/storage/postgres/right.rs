@@ -1,12 +1,14 @@
-//! The right to write, and changes that only its owner can make.
+//! Fencing: the right to write, and the changes that need it.
 //!
-//! Each claim raises the epoch and draws a new *stamp*, a random number. A change names the stamp that it builds on, and holds the row
-//! of the store until it is committed. So a claimant waits for a change that has begun, and no change begins after a claim.
+//! Each claim raises the epoch and draws a new *stamp*, which is a random number. A change names
+//! the stamp that it expects, and locks the store's row until it commits. A claim therefore waits
+//! for a change in progress, and no change of the old writer starts after a claim.
 //!
-//! An epoch alone would not do: a server that was restored, or replaced by a standby that was behind, gives the same one out again.
+//! The epoch alone is not enough, because a restored server or a lagging standby issues the same
+//! epoch again.
 //!
-//! The stamp changes with each file that is created, cut or removed, too. Should a change arrive late, because it was on its way when a connection
-//! broke and was made again over the next one, it has no effect.
+//! Creating, truncating or removing a file also changes the stamp. If such a change was retried on
+//! a new connection, the original has no effect when it arrives late.
 
 use std::time::Duration;
 
@@ -21,17 +23,17 @@ use super::server::Server;
 use crate::storage::Epoch;
 use crate::storage::StorageErrorKind::{Failed, Fenced, InUse};
 
-/// Never without waiting for the disk, also if the role has it so; more than that (standbys) is the server's choice.
+/// Raises `synchronous_commit` from `off` to `on` for this transaction, and keeps stricter values.
 pub(super) const DURABLY: &str = "set_config('synchronous_commit', \
     CASE current_setting('synchronous_commit') WHEN 'off' THEN 'on' ELSE current_setting('synchronous_commit') END, true) <> 'off'";
 
-/// A transaction whose client stands still ends after this time, and gives the row of the store back.
+/// The server ends a hung client's transaction after this time, which unlocks the store's row.
 const IDLE_MAX: Duration = Duration::from_secs(10);
-/// How long a claimant waits for the change of the last owner, before it ends that transaction.
+/// How long a claim waits for the previous writer's transaction before terminating it.
 const OTHERS_MAX: Duration = Duration::from_secs(3);
-/// So long an ended transaction takes to be gone.
+/// The time that a terminated transaction needs to disappear.
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
-/// How long it waits altogether.
+/// The timeout for the lock on the store's row.
 const LOCK_MAX: Duration = Duration::from_secs(10);
 
 /// Who may write.
@@ -55,9 +57,9 @@ pub(super) async fn claim(
     );
     transaction(client, async {
         let prepare = "SELECT pg_backend_pid(), set_config('lock_timeout', $1, true)";
-        let patience = LOCK_MAX.as_millis().to_string();
+        let lock_timeout = LOCK_MAX.as_millis().to_string();
         let own = client
-            .query_typed_one(prepare, &[(&patience, Type::TEXT)])
+            .query_typed_one(prepare, &[(&lock_timeout, Type::TEXT)])
             .await?;
         let own: i32 = own.try_get(0)?;
         let parameters = [(&floor as _, Type::INT8), (&stamp as _, Type::INT8)];
@@ -75,9 +77,9 @@ pub(super) async fn claim(
     .await
 }
 
-/// Ends the transactions that this process of the server waits for. Whoever they belong to has not been told that they succeeded.
+/// Terminates the transactions that block the backend `waiting`. None of them was acknowledged.
 ///
-/// Behind one that waits in front of it there may be another, on which both wait: so it looks again, until nothing is in the way.
+/// A blocker can itself be queued behind another one, so this repeats until none is left.
 async fn end_others(server: &Server, waiting: i32) -> Result<(), Failure> {
     let client = server.connect().await?;
     let others = "SELECT unnest(pg_blocking_pids($1))";
@@ -92,8 +94,12 @@ async fn end_others(server: &Server, waiting: i32) -> Result<(), Failure> {
             let pid: i32 = other.try_get(0)?;
             let end = "SELECT pg_terminate_backend($1)";
             if let Err(error) = client.query_typed(end, &[(&pid, Type::INT4)]).await {
+                // Otherwise the rollback would wait for the lock timeout, which is the fallback.
+                let cancel = "SELECT pg_cancel_backend($1)";
+                let _ = client.query_typed(cancel, &[(&waiting, Type::INT4)]).await;
                 let text = format!(
-                    "the process {pid} of the server has changed it in a transaction that does not end, and this role may not end it: {}",
+                    "the server process {pid} has locked the store in an open transaction, and \
+                     this role may not terminate it: {}",
                     describe(&error)
                 );
                 return Err(Failure::found(InUse, text));
@@ -101,7 +107,7 @@ async fn end_others(server: &Server, waiting: i32) -> Result<(), Failure> {
             tracing::warn!(
                 server = server.place(),
                 pid,
-                "ended a transaction that kept the last owner's right to write"
+                "terminated a transaction of the store's previous writer"
             );
         }
         sleep(LOOK_AGAIN).await;
@@ -109,9 +115,9 @@ async fn end_others(server: &Server, waiting: i32) -> Result<(), Failure> {
 }
 
 impl Right {
-    /// Changes which files there are, or cuts one, in one transaction. Returns the right that holds afterwards.
+    /// Creates, truncates or removes a file in one transaction, and returns the new right.
     ///
-    /// `next` is the stamp to leave; with it, a transaction whose end nobody heard of is recognised.
+    /// `next` is the new stamp. It identifies a transaction whose commit was not acknowledged.
     pub(super) async fn change(
         self,
         client: &Client,
@@ -139,13 +145,14 @@ impl Right {
         Ok(own)
     }
 
-    /// Makes sure that nobody else has claimed the store, and that all that was changed before is durable.
+    /// Checks that no other writer has claimed the store, and that all earlier changes are durable.
     ///
     /// # Errors
     ///
-    /// [`Fenced`], or that the server has lost changes.
+    /// Returns [`Fenced`], or an error that the server has lost changes.
     pub(super) async fn check(self, client: &Client, schema: &Schema) -> Result<(), Failure> {
-        // A row that is locked makes this a transaction that writes: its end waits for all before it, on the disk and on standbys.
+        // Locking the row makes this a writing transaction, so its commit waits until earlier ones
+        // are on disk and on synchronous standbys.
         let current = format!("SELECT epoch, stamp FROM {schema}.store WHERE {DURABLY} FOR UPDATE");
         let row = client.query_typed_one(&current, &[]).await?;
         let found = Self {
@@ -169,7 +176,7 @@ impl Right {
 /// The server does not have what it had confirmed.
 pub(super) fn lost(what: &str) -> Failure {
     let text = format!(
-        "the server has lost {what}, which it had confirmed: it was restored, or replaced by a standby that was behind"
+        "the server has lost {what}, that it had acknowledged: it was restored, or replaced by a standby that was behind"
     );
     Failure::found(Failed, text)
 }
@@ -177,7 +184,7 @@ pub(super) fn lost(what: &str) -> Failure {
 /// A number that no other change has.
 pub(super) fn new_stamp() -> Result<i64, Failure> {
     let random = getrandom::u64().map_err(|error| {
-        let text = format!("draw a random number from the operating system: {error}");
+        let text = format!("failed to get a random number from the operating system: {error}");
         Failure::found(Failed, text)
     })?;
     Ok((random >> 1) as i64)

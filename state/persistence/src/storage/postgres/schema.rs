@@ -1,13 +1,13 @@
 //! The tables of a store, and the version of their layout.
 //!
-//! | table | has |
+//! | Table | Contents |
 //! |---|---|
-//! | `store` | one row: the version of this layout, the epoch, the stamp, and where it belongs |
-//! | `file` | the name and the number of each file |
-//! | `bytes_<number>` | the bytes of one file, in rows that follow each other |
-//! | `bytes` | the template for the tables of files. Its only row is the high-water mark of the log |
+//! | `store` | One row with the layout's version, the epoch, the stamp and the server's identity |
+//! | `file` | The name and the number of each file |
+//! | `bytes_<number>` | The bytes of one file, in consecutive rows |
+//! | `bytes` | The template for these tables. Its only row is the high-water mark of the log |
 //!
-//! Each file has a table of its own, so removing one gives its space back at once, and leaves nothing to vacuum.
+//! Each file has its own table, so removing it frees its space immediately, without a vacuum.
 
 use std::fmt;
 use std::sync::Arc;
@@ -41,8 +41,8 @@ impl Schema {
         match is_good {
             true => Ok(Self(name.into())),
             false => Err(format!(
-                "the name of the schema, {name:?}, has to be made of up to {} of the characters a to z, 0 to 9 and _, and not begin with a digit \
-                 or pg_",
+                "invalid schema name {name:?}: use up to {} of the characters a to z, 0 to 9 and _, \
+                 and do not start with a digit or pg_",
                 Self::LENGTH_MAX
             )),
         }
@@ -53,17 +53,17 @@ impl Schema {
         format!("{self}.bytes_{number}")
     }
 
-    /// Creates the tables, unless they are there.
+    /// Creates the tables unless they exist.
     ///
     /// # Errors
     ///
-    /// A later version has made them, or the role may not.
+    /// Returns an error if a later version created them, or if the role lacks the privilege.
     pub(super) async fn prepare(&self, client: &Client) -> Result<(), Failure> {
         if self.is_prepared(client).await? {
             return Ok(());
         }
         match self.create(client).await {
-            // Somebody else may have begun the same store meanwhile.
+            // Another process may have created the same store concurrently.
             Err(failure) if failure.is_duplicate() => match self.is_prepared(client).await? {
                 true => Ok(()),
                 false => Err(failure),
@@ -116,11 +116,12 @@ impl Schema {
             .await?
             > 0;
         let schema = match exists {
-            // Whoever may not create one can use one that was made for him.
+            // A role that may not create schemas can still use an existing one.
             true => String::new(),
             false => format!("CREATE SCHEMA {self};"),
         };
-        // One message is one transaction. Rows of bytes are never compressed or moved elsewhere: they are short, and read in order.
+        // The batch is one transaction. Rows of bytes are short and read in order, so they are
+        // neither compressed nor stored out of line.
         let tables = format!(
             "{schema}
              CREATE TABLE {self}.store (

@@ -1,4 +1,4 @@
-//! The server as one storage uses it: where it is, and the thread that speaks to it.
+//! A storage's server: its address, its requirements, and the thread for its connections.
 
 use std::sync::OnceLock;
 use std::sync::mpsc::{RecvTimeoutError, sync_channel};
@@ -15,21 +15,21 @@ use treewarden_postgres::{Address, AddressError};
 use super::failure::Failure;
 use crate::storage::StorageErrorKind::Failed;
 
-/// Older ones are not maintained any more, and not tried.
+/// Older versions are unmaintained and untested.
 const VERSION_MIN: i32 = 12;
-/// A connection that is not ready after this time is not waited for.
+/// The timeout for connecting, including the TLS handshake and authentication.
 const READY: Duration = Duration::from_secs(20);
-/// Somebody should hear of an answer that takes longer.
+/// The interval of warnings about a slow request.
 const SLOW: Duration = Duration::from_secs(10);
 
-/// A server, or why the address names none.
+/// A server, or the reason why its address is invalid.
 #[derive(Debug)]
 pub(super) struct Server {
     address: Result<Address, AddressError>,
     thread: OnceLock<Result<Thread, String>>,
 }
 
-/// All connections of a storage live in a runtime of their own, so it can be used in any thread, inside and outside of a runtime.
+/// A dedicated runtime, so that the storage works on any thread, with or without a runtime.
 #[derive(Debug)]
 struct Thread {
     runtime: Handle,
@@ -53,7 +53,7 @@ impl Server {
         }
     }
 
-    /// Does `work` beside the connections, and blocks until it is done.
+    /// Runs `work` on the connections' runtime, and blocks until it completes.
     pub(super) fn wait<T: Send + 'static>(
         &self,
         work: impl Future<Output = T> + Send + 'static,
@@ -65,7 +65,7 @@ impl Server {
         };
         let (done, result) = sync_channel(1);
         thread.runtime.spawn(async move {
-            // Whoever waits is still there.
+            // The caller is blocked on the receiver.
             let _ = done.send(work.await);
         });
         let mut waited = Duration::ZERO;
@@ -87,7 +87,7 @@ impl Server {
         }
     }
 
-    /// Opens a connection, and makes sure that the server can keep what a storage promises.
+    /// Opens a connection, and checks that the server can keep the storage's guarantees.
     pub(super) async fn connect(&self) -> Result<Client, Failure> {
         let address = self.address.as_ref();
         let address = address.map_err(|error| Failure::found(Failed, error.to_string()))?;
@@ -103,7 +103,7 @@ impl Server {
 
 impl Thread {
     fn start() -> Result<Self, String> {
-        let failed = |error| format!("start a thread for connections: {error}");
+        let failed = |error| format!("failed to start a thread for connections: {error}");
         let runtime = Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(failed)?;
         let handle = runtime.handle().clone();
@@ -121,7 +121,8 @@ impl Thread {
     }
 }
 
-/// That writes are allowed was found out when connecting; `synchronous_commit` is set for each transaction.
+/// Connecting has checked that the server is writable, and each transaction sets
+/// `synchronous_commit`.
 async fn check(client: &Client) -> Result<(), Failure> {
     let settings = client
         .query_typed_one(
@@ -131,12 +132,12 @@ async fn check(client: &Client) -> Result<(), Failure> {
         .await?;
     let version: i32 = settings.try_get(0)?;
     if version < VERSION_MIN {
-        let text = format!("PostgreSQL {version} is too old; {VERSION_MIN} or later is needed");
+        let text = format!("PostgreSQL {version} is too old; {VERSION_MIN} or later is required");
         return Err(Failure::found(Failed, text));
     }
     let fsync: &str = settings.try_get(1)?;
     if fsync != "on" {
-        let text = "the server has fsync = off, so a power cut can damage all that it has; turn it on, also for tests";
+        let text = "the server has fsync = off, so a power cut can corrupt all its data; turn it on, even for tests";
         return Err(Failure::found(Failed, text));
     }
     Ok(())
