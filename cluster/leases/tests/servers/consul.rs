@@ -12,7 +12,7 @@ use treewarden_leases::conformance::{self, Subject};
 use treewarden_leases::consul::{Consul, TTL_MAX};
 
 use super::Coming;
-use super::mock::{Answers, Asked, Mock, Said, with_moving_clock};
+use super::mock::{Answers, Asked, Mock, Said};
 use super::proxy::answers_get_lost;
 
 const SECRET: &str = "s3cret";
@@ -247,7 +247,7 @@ impl Subject for Mock<State> {
 #[tokio::test(start_paused = true)]
 async fn consul_conforms() {
     let mock = Mock::start(State::default(), None).await;
-    with_moving_clock(conformance::run(&mock)).await;
+    mock.with_moving_clock(conformance::run(&mock)).await;
 }
 
 #[tokio::test]
@@ -279,7 +279,7 @@ async fn a_lease_is_free_at_once_when_it_is_given_back_and_late_when_its_session
 async fn granted_ttl_is_protected_when_the_session_ends_early() {
     let mock = Mock::start(State::default(), None).await;
     let leases = leases(mock.port);
-    with_moving_clock(async {
+    mock.with_moving_clock(async {
         for seconds in [10, 60, 61, 120] {
             let (name, ttl) = (seconds.to_string(), Duration::from_secs(seconds));
             let asked = Instant::now();

@@ -12,7 +12,7 @@ use treewarden_leases::kubernetes::Kubernetes;
 
 use super::Coming;
 use super::certificates::Authority;
-use super::mock::{Answers, Asked, Mock, Said, with_moving_clock};
+use super::mock::{Answers, Asked, Mock, Said};
 use super::proxy::answers_get_lost;
 
 const TTL: Duration = Duration::from_secs(15);
@@ -135,7 +135,7 @@ impl Subject for Mock<State> {
 #[tokio::test(start_paused = true)]
 async fn kubernetes_conforms() {
     let mock = Mock::start(State::default(), None).await;
-    with_moving_clock(conformance::run(&mock)).await;
+    mock.with_moving_clock(conformance::run(&mock)).await;
 }
 
 #[tokio::test]

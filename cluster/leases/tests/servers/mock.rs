@@ -98,7 +98,7 @@ impl<A: Answers> Mock<A> {
 async fn accept<A: Answers>(stream: TcpStream, tls: Option<TlsAcceptor>, state: Arc<Mutex<A>>) {
     match tls {
         None => serve(stream, state).await,
-        // Whoever isn't trusted gets no answer.
+        // An untrusted client gets no response.
         Some(tls) => {
             if let Ok(stream) = tls.accept(stream).await {
                 serve(stream, state).await;
@@ -132,25 +132,30 @@ async fn serve<A: Answers>(
             Ok::<_, Infallible>(response.expect("a good answer"))
         }
     });
-    // Whoever asks may end the connection at any time.
+    // The client may close the connection at any time.
     let _ = http1::Builder::new()
         .serve_connection(TokioIo::new(stream), service)
         .await;
 }
 
-/// Lets the paused clock of a test go on with the real one, so that what waits for a socket has its time. It can be moved on top.
-pub(crate) async fn with_moving_clock(test: impl Future<Output = ()>) {
-    const STEP: Duration = Duration::from_millis(2);
-    let flow = async {
-        loop {
-            // While a thread is busy, tokio doesn't move the clock by itself.
-            let slept = tokio::task::spawn_blocking(|| std::thread::sleep(STEP));
-            slept.await.expect("it sleeps");
-            tokio::time::advance(STEP).await;
+impl<A> Mock<A> {
+    /// Runs `test` while the paused clock follows real time, so that sockets have time to respond.
+    ///
+    /// While the mock is stopped, clients only wait for their timeouts, so the clock runs faster.
+    pub(crate) async fn with_moving_clock(&self, test: impl Future<Output = ()>) {
+        const STEP: Duration = Duration::from_millis(2);
+        let flow = async {
+            loop {
+                // tokio does not auto-advance the clock while a blocking task runs.
+                let slept = tokio::task::spawn_blocking(|| std::thread::sleep(STEP));
+                slept.await.expect("it sleeps");
+                let is_running = self.is_running.load(Ordering::Relaxed);
+                tokio::time::advance(if is_running { STEP } else { 50 * STEP }).await;
+            }
+        };
+        tokio::select! {
+            () = test => {}
+            () = flow => {}
         }
-    };
-    tokio::select! {
-        () = test => {}
-        () = flow => {}
     }
 }
