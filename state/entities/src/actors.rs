@@ -11,32 +11,24 @@ use std::fmt;
 use std::future::Future;
 use std::mem;
 use std::pin::Pin;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, OnceLock};
-use std::time::Duration;
+use std::sync::Arc;
 
-use tokio::runtime::Handle;
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep};
 use treewarden_base::lease::Token;
-use treewarden_base::sync::MutexExt;
-use treewarden_runtime::plumbing::host::{HostHandle, HostSpec, Life, Observer};
+use treewarden_runtime::plumbing::guest::{self, Travelling};
+use treewarden_runtime::plumbing::host::{HostHandle, HostSpec};
 use treewarden_runtime::{
-    Actor, ActorRef, AddressState, ExitReason, Failure, Init, System, TellError,
+    Actor, ActorRef, AddressState, DeadLetterReason, ExitReason, Failure, Init, TellError,
 };
 
 use crate::context::EntityContext;
+use crate::cycle::as_entity;
 use crate::entity::{EndReason, Entity};
-use crate::failures::{FailureLimit, Failures, Recovery};
-use crate::key::Key;
+use crate::host::{Order, Own};
+use crate::key::{self, Key};
 use crate::kind::Kind;
+use crate::restarter::{Phase, Restarter};
 use crate::watched::{Activity, Watched};
-
-/// So often an actor may crash before its entity is given up.
-const LIMIT: FailureLimit = FailureLimit {
-    failures: 5,
-    within: Duration::from_secs(60),
-};
 
 /// An [`Actor`] as an [`Entity`]: see [`Kind::of_actors`].
 pub struct WholeActor<K: Key, A: Actor> {
@@ -124,76 +116,101 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
     type Msg = A::Msg;
     type Error = Failure;
 
+    const FORWARDS: bool = true;
+
     async fn started(&mut self, cx: &mut EntityContext<Self>) -> Result<(), Failure> {
         let (make, key, token) = (self.make.clone(), cx.key().clone(), cx.token());
-        let (phase, mut news) = watch::channel(Phase::Starting);
-        let keeper = Arc::new(Keeper {
-            host: OnceLock::new(),
-            system: cx.system().clone(),
-            failures: Mutex::default(),
-            is_stopping: AtomicBool::new(false),
-            phase,
-        });
-        let activity = Arc::new(Activity::default());
+        let hash = key::hash(&key);
+        let activity = Arc::new(Activity::new(cx.entities.guest(hash)));
+        let (entities, stopped) = (cx.entities.clone(), key.clone());
+        let on_self_stop = move || {
+            if let Some(host) = entities.inner.station(hash).host.get() {
+                // If the mailbox is full, the entity is passivated when it has been idle.
+                let _ = host.try_tell(Order::own(Own::ActorStopped(hash, stopped.clone())));
+            }
+        };
+        let restarter = Restarter::new(cx.system().clone(), activity.clone(), on_self_stop);
+        let restarter = Arc::new(restarter);
         let (shared, memory_of) = (activity.clone(), self.memory_of);
         let factory = move |init| {
-            let (making, activity) = (make(key.clone(), token, init), shared.clone());
+            let (mut making, activity) = (make(key.clone(), token, init), shared.clone());
             async move {
-                making.await.map(|actor| {
-                    Some(Watched {
-                        actor,
-                        activity,
-                        memory_of,
-                    })
-                })
+                let actor = as_entity(activity.entity(), making.as_mut()).await?;
+                Ok(Some(Watched {
+                    actor,
+                    activity,
+                    memory_of,
+                }))
             }
         };
         let spec = HostSpec::new(cx.path());
-        let (actor, host) = cx
-            .system()
-            .host::<Watched<A>, _, _>(spec, factory, keeper.clone())?;
-        drop(keeper.host.set(host.clone()));
+        let (actor, host) =
+            cx.system()
+                .host::<Watched<A>, _, _>(spec, factory, restarter.clone())?;
+        drop(restarter.host.set(host.clone()));
         let running = self.running.insert(Running {
             actor,
             host,
-            keeper,
+            phase: restarter.phase.subscribe(),
+            restarter,
             activity,
-            news: news.clone(),
         });
         running.host.start();
-        let phase = news
+        let phase = running
+            .phase
             .wait_for(|phase| !matches!(phase, Phase::Starting))
             .await;
         match phase.map(|phase| phase.clone()) {
-            Ok(Phase::Over(reason)) => Err(failure_of(reason)),
-            _ => Ok(()),
+            Ok(Phase::Over(ExitReason::Normal)) => cx.stop(),
+            Ok(Phase::Over(reason)) => return Err(failure_of(reason)),
+            _ if running.activity.stopped_at_start() => cx.stop(),
+            _ => {}
         }
+        Ok(())
     }
 
     async fn handle(&mut self, msg: A::Msg, cx: &mut EntityContext<Self>) -> Result<(), Failure> {
         let running = self.running.as_ref().expect("it has started");
-        // The receipt is told when the actor has handled it.
+        // The receipt moves with the message, and reports when the actor has handled it.
         let (actor, travelling) = (&running.actor, mem::take(&mut cx.travelling));
         let can_move = cx.entities.inner.elsewhere.is_some();
-        // It is weighed when this returns.
+        let queued = || running.restarter.message_queued();
+        // The host reads the memory use when this returns.
         let told = if can_move || self.memory_of.is_some() {
-            running.activity.tell_and_wait(actor, msg, travelling).await
-        } else if let Some(context) = travelling.into_context() {
-            actor.tell_with(msg, context).await
+            let activity = &running.activity;
+            activity.tell_and_wait(actor, msg, travelling, queued).await
         } else {
-            actor.tell(msg).await
+            let told = match travelling.into_context() {
+                Some(context) => actor.tell_with(msg, context).await,
+                None => actor.tell(msg).await,
+            };
+            told.map(|()| queued())
         };
         match told {
-            Ok(()) => Ok(()),
-            Err(TellError::Full(_) | TellError::TooHeavy(_)) => {
-                Err(Failure::msg("the actor has no room for the message"))
+            Ok(()) => {
+                // The host ignores the actor's notice while this handler is waiting.
+                if running.restarter.is_dormant() {
+                    cx.stop();
+                }
+                Ok(())
             }
-            Err(TellError::Stopped(_) | TellError::Gone(_)) => {
-                let reason = running.news.borrow().clone();
-                Err(match reason {
-                    Phase::Over(reason) => Failure::permanent(format!("given up: {reason}")),
-                    _ => Failure::msg("the actor has ended"),
-                })
+            Err(TellError::Full(_) | TellError::TooHeavy(_)) => Err(Failure::msg(
+                "the mailbox of the actor rejected the message",
+            )),
+            Err(TellError::Stopped(msg) | TellError::Gone(msg)) => {
+                let phase = running.phase.borrow().clone();
+                match phase {
+                    Phase::Over(ExitReason::Normal) => {
+                        let (path, reason) = (|| cx.path(), DeadLetterReason::Stopped);
+                        guest::discard(cx.system(), path, msg, Travelling::default(), reason);
+                        cx.stop();
+                        Ok(())
+                    }
+                    Phase::Over(reason) => Err(Failure::permanent(format!(
+                        "the actor is not restarted any more: {reason}"
+                    ))),
+                    _ => Err(Failure::msg("the actor has stopped")),
+                }
             }
         }
     }
@@ -202,12 +219,17 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
         let Some(mut running) = self.running.take() else {
             return;
         };
-        running.keeper.is_stopping.store(true, Ordering::SeqCst);
-        // What it has accepted is handled first.
+        running.restarter.stop_restarting();
+        // The actor handles the messages in its mailbox first.
         running.host.stop(true);
-        let is_over = |phase: &Phase| matches!(phase, Phase::Over(_));
-        // An error says that nobody is left who could be running.
-        let _ = running.news.wait_for(is_over).await;
+        let has_ended = |phase: &Phase| matches!(phase, Phase::Dormant | Phase::Over(_));
+        // This cannot fail, because `running` holds the sender.
+        let _ = running.phase.wait_for(has_ended).await;
+    }
+
+    fn has_stopped(&self) -> bool {
+        let running = self.running.as_ref();
+        running.is_some_and(|running| running.restarter.has_stopped())
     }
 
     fn is_busy_by_itself(&self) -> bool {
@@ -235,99 +257,24 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
 struct Running<M> {
     actor: ActorRef<M>,
     host: HostHandle,
-    keeper: Arc<Keeper>,
+    restarter: Arc<Restarter>,
     activity: Arc<Activity>,
-    news: watch::Receiver<Phase>,
+    phase: watch::Receiver<Phase>,
 }
 
 impl<M> Drop for Running<M> {
     fn drop(&mut self) {
-        if !matches!(*self.news.borrow(), Phase::Over(_)) {
+        self.restarter.stop_restarting();
+        // This also cancels a pending restart.
+        let phase = self
+            .restarter
+            .phase
+            .send_replace(Phase::Over(ExitReason::Killed));
+        if !matches!(phase, Phase::Dormant | Phase::Over(_)) {
             self.host.kill();
         }
         self.host.mark(AddressState::Stopped);
         self.host.retire();
-    }
-}
-
-#[derive(Clone, Debug)]
-enum Phase {
-    Starting,
-    Running,
-    Over(ExitReason),
-}
-
-/// Starts the actor anew when it has crashed.
-struct Keeper {
-    host: OnceLock<HostHandle>,
-    system: System,
-    failures: Mutex<Failures>,
-    /// It is not started anew any more.
-    is_stopping: AtomicBool,
-    phase: watch::Sender<Phase>,
-}
-
-impl Observer for Keeper {
-    fn on_life(&self, event: Life) {
-        let is_first = matches!(*self.phase.borrow(), Phase::Starting);
-        match event {
-            Life::Started { .. } => {
-                self.failures.locked().has_started();
-                self.phase.send_replace(Phase::Running);
-            }
-            // The entity tries again.
-            Life::StartFailed { reason, .. } if is_first => self.end(reason),
-            Life::StartFailed { reason, .. } => self.start_anew(reason, true),
-            Life::Exited { reason, .. } => match reason {
-                ExitReason::Shutdown | ExitReason::Killed => self.end(reason),
-                reason if self.is_stopping.load(Ordering::SeqCst) => self.end(reason),
-                reason => self.start_anew(reason, false),
-            },
-            Life::Ignored { .. } => self.end(ExitReason::Normal),
-            Life::Overran { .. } => {}
-        }
-    }
-}
-
-impl Keeper {
-    fn end(&self, reason: ExitReason) {
-        self.phase.send_replace(Phase::Over(reason));
-    }
-
-    fn start_anew(&self, reason: ExitReason, was_starting: bool) {
-        let Some(host) = self.host.get() else {
-            return;
-        };
-        let path = host.path();
-        if reason.is_orderly() {
-            host.mark(AddressState::Restarting);
-            return host.start();
-        }
-        let is_permanent = matches!(&reason, ExitReason::Failed(failure) if failure.is_permanent());
-        let now = Instant::now();
-        let verdict = self
-            .failures
-            .locked()
-            .note(now, LIMIT, was_starting, is_permanent);
-        tracing::warn!(%path, %reason, follows = ?verdict, "the actor of an entity failed");
-        match verdict {
-            Recovery::StartAnew => {
-                host.mark(AddressState::Restarting);
-                host.start();
-            }
-            Recovery::TryAgainAfter(pause) => {
-                host.mark(AddressState::Restarting);
-                let host = host.clone();
-                self.system.spawn_task(&Handle::current(), async move {
-                    sleep(pause).await;
-                    host.start();
-                });
-            }
-            Recovery::Down(_) => {
-                host.mark(AddressState::Stopped);
-                self.end(reason);
-            }
-        }
     }
 }
 

@@ -10,14 +10,14 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use tokio::sync::oneshot;
-use tokio::time::{Instant, Sleep, sleep, timeout_at};
-use treewarden_runtime::plumbing::guest::{self, Travelling};
+use tokio::time::{Instant, timeout_at};
+use treewarden_runtime::plumbing::guest::Travelling;
 use treewarden_runtime::{AskError, MessageContext, Reply, TellError};
 
-use crate::circle::{self, Wait};
+use crate::cycle::{self, Wait};
 use crate::handle::{Entities, Inner};
 use crate::host::Order;
-use crate::key::Key;
+use crate::key::{Key, ShardId};
 use crate::session::ReplyGuard;
 
 /// The future of an answer, created by [`Entities::ask`]. Nothing is sent before it is first polled.
@@ -36,9 +36,7 @@ pub struct Ask<'a, K: Send + 'static, M: Send + 'static, T: Send + 'static, F> {
     /// Who is asked; 0 once that has been looked at.
     guest: usize,
     /// Who waits, if that is an entity.
-    wait: Option<Wait>,
-    /// When an ask that closes a circle is over.
-    patience: Option<Pin<Box<Sleep>>>,
+    wait: Option<Box<Wait>>,
 }
 
 enum Way<'a, K: Send + 'static, M: Send + 'static, T: Send + 'static, F> {
@@ -97,7 +95,25 @@ where
             guard,
             guest,
             wait: None,
-            patience: None,
+        }
+    }
+
+    #[cold]
+    pub(crate) fn key_too_long(entities: &'a Inner<K, M>) -> Self {
+        let bytes_max = entities.key_max as u32;
+        let rejected = std::future::ready(Err(AskError::TooLarge { bytes_max }));
+        Self {
+            way: Way::Later(Box::new(Later {
+                entities,
+                hash: 0,
+                question: None,
+                deadline: None,
+                context: None,
+                asking: Some(Box::pin(rejected)),
+            })),
+            guard: ReplyGuard::default(),
+            guest: 0,
+            wait: None,
         }
     }
 
@@ -151,12 +167,12 @@ where
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         let this = &mut *self;
         let asked = std::mem::take(&mut this.guest);
-        // Addresses of actors are even.
-        if asked != 0 && guest::current() & 1 == 1 {
-            if asked == guest::current() {
-                return Poll::Ready(Err(AskError::SelfAsk));
+        if asked != 0 {
+            match cycle::current_entity() {
+                0 => {}
+                waiter if waiter == asked => return Poll::Ready(Err(AskError::SelfAsk)),
+                waiter => this.note_wait(waiter, asked),
             }
-            this.note_wait(asked);
         }
         let polled = match &mut this.way {
             Way::Direct(ask, entities, hash) => {
@@ -170,7 +186,7 @@ where
         };
         if polled.is_ready() {
             this.wait = None;
-        } else if this.patience.is_some() && this.gives_up(cx) {
+        } else if this.wait.is_some() && this.gives_up(cx) {
             return Poll::Ready(Err(AskError::Timeout));
         }
         polled.map(|reply| this.guard.release(reply))
@@ -178,33 +194,34 @@ where
 }
 
 impl<K: Send + 'static, M: Send + 'static, T: Send + 'static, F> Ask<'_, K, M, T, F> {
-    #[cold]
-    fn note_wait(&mut self, asked: usize) {
-        let wait = Wait::begin(guest::current(), asked);
-        if wait.is_in_circle() {
-            self.patience = Some(Box::pin(sleep(circle::PATIENCE)));
+    /// Returns the entity type and the key hash of the target.
+    fn target(&self) -> (&Inner<K, M>, u64) {
+        match &self.way {
+            Way::Direct(_, entities, hash) => (entities, *hash),
+            Way::Later(later) => (later.entities, later.hash),
         }
-        self.wait = Some(wait);
     }
 
-    /// Whether it waits for somebody who waits for it, and has done so for long enough.
+    #[cold]
+    fn note_wait(&mut self, waiter: usize, asked: usize) {
+        let scope = self.target().0.scope.get().copied();
+        self.wait = Some(Box::new(Wait::new(waiter, asked, scope)));
+    }
+
+    /// Returns whether this ask must fail to break a cycle.
     #[cold]
     fn gives_up(&mut self, cx: &mut Context<'_>) -> bool {
-        let patience = self.patience.as_mut();
-        if patience.is_none_or(|patience| patience.as_mut().poll(cx).is_pending()) {
+        if self.wait.take_if(|wait| wait.poll_deadlock(cx)).is_none() {
             return false;
         }
-        self.patience = None;
-        let is_in_circle = self.wait.as_ref().is_some_and(Wait::is_in_circle);
-        if is_in_circle {
-            self.wait = None;
-            tracing::warn!(
-                "entities ask each other in their handlers, in a circle: one ask has given up after {:?}. To avoid this, have one of them \
-                 tell instead, or ask from a task of its own",
-                circle::PATIENCE
-            );
-        }
-        is_in_circle
+        let (entities, hash) = self.target();
+        tracing::warn!(
+            kind = %entities.kind, shard = %ShardId::of_hash(hash),
+            "deadlock: entities ask each other in their handlers, in a circle; one ask has failed \
+             after {:?} to break the cycle; let one of them use tell, or ask from a separate task",
+            cycle::TIMEOUT
+        );
+        true
     }
 }
 

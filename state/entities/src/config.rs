@@ -17,6 +17,8 @@ pub(crate) struct Config {
     pub(crate) failures: FailureLimit,
     /// How long entities have to end when the tree stops.
     pub(crate) shutdown: Duration,
+    /// The longest key text in bytes.
+    pub(crate) key_max: usize,
 }
 
 impl Default for Config {
@@ -34,6 +36,7 @@ impl Default for Config {
                 within: Duration::from_secs(60),
             },
             shutdown: Duration::from_secs(10),
+            key_max: usize::MAX,
         }
     }
 }

@@ -130,9 +130,14 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
         F: Fn(K, Init<A::Msg>) -> Fut + Send + Sync + 'static,
         Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
     {
-        let kind = name.clone();
+        let (kind, key_max) = (name.clone(), crate::key::text_max(&name));
         let check = Arc::new(KeyCheck::new(name.clone(), by_shard));
         let make = move |key: K, token, init| -> crate::actors::Making<Persistent<A>> {
+            // Senders check this too, but not those on nodes of an earlier release.
+            if key.text().len() > key_max {
+                let error = format!("the key is longer than the limit of {key_max} bytes");
+                return Box::pin(std::future::ready(Err(Failure::permanent(error))));
+            }
             let opening = stores(ShardId::of(&key), token);
             let journal = format!("{kind}/{}", key.text());
             let (options, making) = (options.clone(), factory(key.clone(), init));
@@ -144,7 +149,7 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
                 Ok(options.actor(actor, &store.journal(journal)))
             })
         };
-        Self::made_by(name, Arc::new(make), false)
+        Self::made_by(name, Arc::new(make), false).with_journals()
     }
 }
 

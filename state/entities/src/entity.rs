@@ -107,6 +107,16 @@ pub trait Entity: Sized + Send + 'static {
         false
     }
 
+    /// Returns whether the actor of this entity has stopped itself. Not part of the public API.
+    #[doc(hidden)]
+    fn has_stopped(&self) -> bool {
+        false
+    }
+
+    /// Whether `handle` only passes messages on to an actor. Not part of the public API.
+    #[doc(hidden)]
+    const FORWARDS: bool = false;
+
     /// A name for the message in reports, used if the entity fails while handling it: the name of the enum variant, for example.
     fn label(msg: &Self::Msg) -> &'static str {
         let _ = msg;

@@ -8,12 +8,13 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use treewarden_base::lease::Token;
-use treewarden_runtime::plumbing::guest;
+use treewarden_base::random;
 use treewarden_runtime::{ActorRef, MessageContext, Reply, System, TellError};
 
 use crate::ask::Ask;
-use crate::circle;
+use crate::config::Config;
 use crate::context::EntityTimer;
+use crate::cycle::{self, WaitScope};
 use crate::figures::{Figure, Figures};
 use crate::gate::{Closed, Gates};
 use crate::host::{Order, Own};
@@ -40,8 +41,14 @@ pub(crate) struct Inner<K, M> {
     /// How many messages each shard has had; empty if nobody balances them.
     loads: Box<[Figure]>,
     pub(crate) elsewhere: Option<Arc<dyn Elsewhere<K, M>>>,
-    /// Tells the entities of this kind from those of others.
-    guests: u64,
+    /// Combined with the hash of a key to form the guest number of its entity.
+    guests: AtomicU64,
+    /// Set if the entity type is sharded.
+    pub(crate) scope: OnceLock<WaitScope>,
+    /// The longest key text in bytes.
+    pub(crate) key_max: usize,
+    #[cfg(feature = "persistence")]
+    pub(crate) reminders: Arc<crate::reminders::Monitor>,
     next_timer: AtomicU64,
     queue_capacity: usize,
 }
@@ -57,11 +64,9 @@ pub(crate) struct Station<K, M> {
 impl<K: Key, M: Send + 'static> Entities<K, M> {
     pub(crate) fn new(
         kind: Arc<str>,
-        hosts: usize,
-        queue_capacity: usize,
+        config: &Config,
         elsewhere: Option<Arc<dyn Elsewhere<K, M>>>,
     ) -> Self {
-        static KINDS: AtomicU64 = AtomicU64::new(1);
         let station = || Station {
             host: OnceLock::new(),
             gates: Gates::default(),
@@ -70,17 +75,19 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
         };
         let balanced = if elsewhere.is_some() { SHARDS } else { 0 };
         let inner = Inner {
+            #[cfg(feature = "persistence")]
+            reminders: Arc::new(crate::reminders::Monitor::new(kind.clone())),
             kind,
-            stations: (0..hosts).map(|_| station()).collect(),
+            stations: (0..config.hosts).map(|_| station()).collect(),
             loads: (0..balanced).map(|_| Figure::default()).collect(),
             tokens: (0..SHARDS).map(|_| AtomicU64::new(0)).collect(),
             open: (0..SHARDS).map(|_| AtomicBool::new(false)).collect(),
             elsewhere,
-            guests: KINDS
-                .fetch_add(1, Ordering::Relaxed)
-                .wrapping_mul(0x9e37_79b9_7f4a_7c15),
+            guests: AtomicU64::new(random::fresh_seed()),
+            scope: OnceLock::new(),
+            key_max: config.key_max,
             next_timer: AtomicU64::new(1),
-            queue_capacity,
+            queue_capacity: config.queue,
         };
         Self {
             inner: Arc::new(inner),
@@ -98,7 +105,9 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
     /// Cancel safety: when you drop the future, the message is either on its way or dropped.
     #[inline]
     pub fn tell(&self, key: &K, message: M) -> Tell<'_, K, M> {
-        let hash = key::hash(key);
+        let Some(hash) = self.inner.checked_hash(key) else {
+            return Tell::too_heavy(message);
+        };
         match self.inner.direct(hash) {
             Some(host) => {
                 let order = Order::letter(hash, key.clone(), message);
@@ -110,7 +119,9 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
 
     /// [`tell`](Self::tell), with a context sent along.
     pub fn tell_with(&self, key: &K, message: M, context: MessageContext) -> Tell<'_, K, M> {
-        let hash = key::hash(key);
+        let Some(hash) = self.inner.checked_hash(key) else {
+            return Tell::too_heavy(message);
+        };
         match self.inner.direct(hash) {
             Some(host) => {
                 let order = Order::letter(hash, key.clone(), message);
@@ -123,7 +134,9 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
     /// Tells the entity with this key something if there is room for it at once. A message that is not accepted is handed back.
     #[inline]
     pub fn try_tell(&self, key: &K, message: M) -> Result<(), TellError<M>> {
-        let hash = key::hash(key);
+        let Some(hash) = self.inner.checked_hash(key) else {
+            return Err(TellError::TooHeavy(message));
+        };
         match self.inner.direct(hash) {
             Some(host) => {
                 let told = host.try_tell(Order::letter(hash, key.clone(), message));
@@ -146,7 +159,9 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
         T: Send + 'static,
         F: FnOnce(Reply<T>) -> M,
     {
-        let hash = key::hash(key);
+        let Some(hash) = self.inner.checked_hash(key) else {
+            return Ask::key_too_long(&self.inner);
+        };
         let to = key.clone();
         let guard = match self.inner.elsewhere {
             Some(_) => ReplyGuard::armed(),
@@ -159,8 +174,9 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
 
     /// Starts the entity with this key, if it is in this process and asleep. Messages do that by themselves.
     pub async fn wake(&self, key: &K) {
-        let hash = key::hash(key);
-        if let Some(host) = self.inner.host_of(ShardId::of_hash(hash)) {
+        if let Some(hash) = self.inner.checked_hash(key)
+            && let Some(host) = self.inner.host_of(ShardId::of_hash(hash))
+        {
             let key = key.clone();
             // Without a host nothing can be awake.
             let _ = host
@@ -205,7 +221,18 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
     /// The number of the entity while its handler is polled.
     #[inline]
     pub(crate) fn guest(&self, hash: u64) -> usize {
-        (hash ^ self.inner.guests) as usize | 1
+        (hash ^ self.inner.guests.load(Ordering::Relaxed)) as usize | 1
+    }
+
+    /// Gives the entities numbers that all nodes of `sharding` share, so that wait cycles across
+    /// nodes can be found. Call it before the hosts start.
+    #[doc(hidden)]
+    pub fn join_wait_scope(&self, scope: WaitScope, sharding: &str) {
+        if self.inner.scope.set(scope).is_ok() {
+            let shared = key::hash_text(&format!("{sharding}/{}", self.inner.kind));
+            let guests = scope.convert(shared);
+            self.inner.guests.store(guests, Ordering::Relaxed);
+        }
     }
 
     pub(crate) fn next_timer(&self) -> EntityTimer {
@@ -326,6 +353,17 @@ impl<K: Send + 'static, M: Send + 'static> Inner<K, M> {
 }
 
 impl<K: Key, M: Send + 'static> Inner<K, M> {
+    /// Returns the hash of a key, or `None` if the key is too long for this entity type.
+    #[inline]
+    fn checked_hash(&self, key: &K) -> Option<u64> {
+        // The text may need an allocation, so it is measured only for keys with many bytes. The
+        // activation checks all others.
+        const SHORT: usize = 128;
+        let (hash, len) = key::hash_and_len(key);
+        (len <= SHORT || self.key_max == usize::MAX || key.text().len() <= self.key_max)
+            .then_some(hash)
+    }
+
     /// Sends a message on whichever way there is, and waits if need be.
     pub(crate) async fn send(&self, hash: u64, letter: Letter<K, M>) -> Result<(), TellError<M>> {
         match (self.send_here(hash, letter).await, &self.elsewhere) {
@@ -365,13 +403,20 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
             return Ok(());
         }
         let passing = gates.pass(hash);
-        // Two that wait for room at each other would wait for ever. Addresses of actors are even.
-        match guest::current() & 1 == 1 {
-            true => tokio::time::timeout(circle::PATIENCE, passing)
-                .await
-                .unwrap_or(Err(Closed::Full)),
-            false => passing.await,
+        if cycle::current_entity() == 0 {
+            return passing.await;
         }
+        // Two entities that wait for capacity in each other's queues would deadlock.
+        let passed = tokio::time::timeout(cycle::TIMEOUT, passing).await;
+        passed.unwrap_or_else(|_| {
+            tracing::warn!(
+                kind = %self.kind, shard = %ShardId::of_hash(hash),
+                "the handler of an entity has waited {:?} for capacity in the queue of another \
+                 entity, which may be waiting for it; the message is returned",
+                cycle::TIMEOUT
+            );
+            Err(Closed::Full)
+        })
     }
 
     /// Sends to the host, past the gates. It waits for the mailbox of the host alone, which never waits for an entity.
@@ -429,7 +474,7 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
         let host = self.station(key::hash(key)).host.get().map(ActorRef::path);
         let parent = host.as_deref().and_then(|path| path.rsplit_once('/'));
         let parent = parent.map_or(&*self.kind, |(parent, _)| parent);
-        format!("{parent}/{}", key.text()).into()
+        format!("{parent}/{}", key::abbreviated(&key.text())).into()
     }
 }
 

@@ -42,6 +42,10 @@ const SHARD_BITS: u32 = 12;
 ///     fn text(&self) -> Cow<'_, str> {
 ///         self.0.text()
 ///     }
+///
+///     fn parse(text: &str) -> Option<Self> {
+///         u64::parse(text).map(Self)
+///     }
 /// }
 /// ```
 pub trait Key: Clone + Eq + fmt::Debug + Send + Sync + 'static {
@@ -134,6 +138,49 @@ impl fmt::Display for ShardId {
 #[inline]
 pub(crate) fn hash<K: Key>(key: &K) -> u64 {
     key.with_bytes(|bytes| SipHasher13::new().hash(bytes))
+}
+
+/// Returns the hash and the number of bytes of a key.
+#[inline]
+pub(crate) fn hash_and_len<K: Key>(key: &K) -> (u64, usize) {
+    key.with_bytes(|bytes| (SipHasher13::new().hash(bytes), bytes.len()))
+}
+
+pub(crate) fn hash_text(text: &str) -> u64 {
+    SipHasher13::new().hash(text.as_bytes())
+}
+
+/// Returns the longest key text that fits in the journal name `KIND/KEY`.
+pub(crate) fn text_max(kind: &str) -> usize {
+    const JOURNAL_NAME_MAX: usize = 1024;
+    JOURNAL_NAME_MAX.saturating_sub(kind.len() + 1)
+}
+
+/// Returns a caller's text in the form for paths and logs.
+///
+/// Control characters are escaped. A text of more than 128 bytes is cut, and followed by its length
+/// and its hash so that different texts stay different.
+pub(crate) fn abbreviated(text: &str) -> Cow<'_, str> {
+    const WHOLE_MAX: usize = 128;
+    const PREFIX_CHARS: usize = 48;
+    let is_long = text.len() > WHOLE_MAX;
+    if !is_long && !text.contains(char::is_control) {
+        return text.into();
+    }
+    let mut shown = String::new();
+    for char in text
+        .chars()
+        .take(if is_long { PREFIX_CHARS } else { WHOLE_MAX })
+    {
+        match char.is_control() {
+            true => shown.extend(char.escape_default()),
+            false => shown.push(char),
+        }
+    }
+    match is_long {
+        true => format!("{shown}...({} bytes, {:016x})", text.len(), hash_text(text)).into(),
+        false => shown.into(),
+    }
 }
 
 macro_rules! texts {
@@ -271,6 +318,15 @@ mod tests {
         assert_eq!(again([0u8, 171, 7]), Some([0, 171, 7]));
         assert_eq!(<[u8; 3]>::parse("00-ab-0x"), None);
         assert_eq!(u8::parse("256"), None);
+    }
+
+    #[test]
+    fn long_keys_are_abbreviated_and_stay_distinct() {
+        assert_eq!(abbreviated("käse/7"), "käse/7");
+        assert_eq!(abbreviated("a\nb"), "a\\nb");
+        let [one, two] = [1, 2].map(|end| format!("{}{end}", "ä".repeat(5000)));
+        assert!(abbreviated(&one).len() < 160);
+        assert_ne!(abbreviated(&one), abbreviated(&two));
     }
 
     #[test]

@@ -160,6 +160,13 @@ impl<E: Entity> Kind<E> {
         self.build(None)
     }
 
+    /// Rejects keys that are too long for the journal name `KIND/KEY` when a message is sent.
+    #[doc(hidden)]
+    pub fn with_journals(mut self) -> Self {
+        self.config.key_max = crate::key::text_max(&self.name);
+        self
+    }
+
     /// Has each entity changed when it was made.
     pub(crate) fn adjusted(mut self, adjust: impl Fn(&mut E) + Send + Sync + 'static) -> Self {
         let factory = self.behaviour.factory;
@@ -190,11 +197,11 @@ impl<E: Entity> Kind<E> {
             config,
         } = self;
         if let Err(error) = config.check() {
-            let entities = Entities::new(name.clone(), 1, 1, elsewhere);
+            let entities = Entities::new(name.clone(), &Config::default(), elsewhere);
             let child = Child::custom(name, move |_| Err(Failure::permanent(error)));
             return (entities, child);
         }
-        let entities = Entities::new(name.clone(), config.hosts, config.queue, elsewhere);
+        let entities = Entities::new(name.clone(), &config, elsewhere);
         let shutdown = config.shutdown;
         let (config, is_shown) = (Arc::new(config), Arc::new(AtomicBool::new(false)));
         let (known, count) = (entities.clone(), config.hosts);

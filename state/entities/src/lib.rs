@@ -52,9 +52,9 @@
 mod actors;
 mod ask;
 mod busiest;
-mod circle;
 mod config;
 mod context;
+mod cycle;
 #[cfg(feature = "persistence")]
 mod durable;
 mod entity;
@@ -74,10 +74,13 @@ pub mod plumbing;
 mod recipient;
 #[cfg(feature = "persistence")]
 mod reminders;
+mod restarter;
 mod seen;
 mod session;
 mod stragglers;
 mod tell;
+#[cfg_attr(not(feature = "persistence"), allow(dead_code))]
+mod ticket;
 mod watched;
 
 pub use actors::WholeActor;

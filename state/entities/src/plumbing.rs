@@ -19,10 +19,14 @@ use treewarden_runtime::{MessageContext, TellError};
 use crate::gate::Closed;
 use crate::handle::Entities;
 use crate::key::{self, Key, ShardId};
+use crate::ticket::Ticket;
 
+pub use crate::cycle::{LongWait, WaitScope};
 pub use crate::host::{Order, Own};
 #[cfg(feature = "persistence")]
 pub use crate::key_type::{KeyCheck, KeyEvidence};
+#[cfg(feature = "persistence")]
+pub use crate::reminders::ReminderCheck;
 pub use crate::session::{ReplyGuard, Session};
 
 /// A message with its address. If it expects an answer, the reply is in the message.
@@ -54,6 +58,12 @@ impl<K, M> Letter<K, M> {
     pub fn guarded(mut self, guard: ReplyGuard) -> Self {
         self.guard = guard;
         self
+    }
+
+    /// Returns whether this is a reminder, and if so withdraws it unless its handler has started.
+    pub(crate) fn withdraw(&self) -> bool {
+        let ticket = Ticket::of(self.travelling.get());
+        ticket.map(|ticket| ticket.withdraw()).is_some()
     }
 
     /// The key, the message and its context.

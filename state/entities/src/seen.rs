@@ -7,7 +7,7 @@ use treewarden_runtime::{Action, ActionOrder, Failure, MetricFamily, System};
 
 use crate::figures::Figures;
 use crate::handle::{Entities, Inner};
-use crate::key::{Key, SHARDS, ShardId};
+use crate::key::{Key, SHARDS, ShardId, abbreviated};
 
 /// Shows them for as long as somebody holds them.
 pub(crate) fn show<K: Key, M: Send + 'static>(entities: &Entities<K, M>, system: &System) {
@@ -100,7 +100,7 @@ fn offered<K: Key, M: Send + 'static>(inner: &Arc<Inner<K, M>>) -> Vec<Action> {
             for (at, busy) in busiest.iter().take(5).enumerate() {
                 let before = if at == 0 { "; busiest: " } else { ", " };
                 let percent = (100.0 * busy.share).round();
-                said += &format!("{before}{} ({percent} %)", busy.key.text());
+                said += &format!("{before}{} ({percent} %)", abbreviated(&busy.key.text()));
             }
             Ok(said)
         }
@@ -110,7 +110,8 @@ fn offered<K: Key, M: Send + 'static>(inner: &Arc<Inner<K, M>>) -> Vec<Action> {
         async move {
             let inner = inner?;
             let key = K::parse(&order.value).ok_or_else(|| {
-                Failure::msg(format!("{:?} is no key of {}", order.value, inner.kind))
+                let text = abbreviated(&order.value);
+                Failure::msg(format!("{text:?} is no key of {}", inner.kind))
             })?;
             Ok(Entities { inner }.locate(&key).await.to_string())
         }

@@ -61,6 +61,12 @@ impl<'a, K: Send + 'static, M: Send + 'static> Tell<'a, K, M> {
         })
     }
 
+    #[cold]
+    pub(crate) fn too_heavy(message: M) -> Self {
+        let rejected = std::future::ready(Err(TellError::TooHeavy(message)));
+        Self::later(Box::pin(rejected))
+    }
+
     pub(crate) fn later(sending: Sending<'a, M>) -> Self {
         Self(Way::Later(sending))
     }

@@ -1,4 +1,4 @@
-//! [`Watched`]: an actor that lets its [entity](crate::WholeActor) know what it does.
+//! [`Watched`]: wraps the actor of a [`WholeActor`](crate::WholeActor) and reports its activity.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -6,51 +6,94 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use futures_util::future::select;
 use tokio::sync::{Notify, oneshot};
-use treewarden_runtime::plumbing::guest::Travelling;
+use treewarden_runtime::plumbing::guest::{self, Travelling};
 use treewarden_runtime::{
-    Actor, ActorRef, Context, ExitReason, MessageContext, Receipt, TellError,
+    Actor, ActorRef, Context, DeadLetterReason, ExitReason, MessageContext, Receipt, TellError,
 };
 
-/// What an entity knows of its actor.
+use crate::cycle::as_entity;
+use crate::ticket::Ticket;
+
+/// The state that an entity shares with the incarnations of its actor.
 #[derive(Default)]
 pub(crate) struct Activity {
+    /// The guest number of the entity.
+    entity: usize,
     is_busy: AtomicBool,
-    /// What it holds on the heap, as far as anybody says.
+    /// Whether the current incarnation has received a message.
+    has_received: AtomicBool,
+    /// Whether the current incarnation asked to stop while it started.
+    stopped_at_start: AtomicBool,
+    /// Whether the handler of a reminder is running or has failed.
+    is_in_reminder: AtomicBool,
+    /// The heap memory that the actor reports, in bytes.
     memory: AtomicUsize,
-    /// A handler has ended.
+    /// Notified when a handler has returned.
     returned: Notify,
 }
 
 impl Activity {
-    /// Whether it is in a handler, or has something stashed.
+    pub(crate) fn new(entity: usize) -> Self {
+        Self {
+            entity,
+            ..Self::default()
+        }
+    }
+
+    pub(crate) fn entity(&self) -> usize {
+        self.entity
+    }
+
+    /// Returns whether the actor is in a handler or has stashed messages.
     pub(crate) fn is_busy(&self) -> bool {
         self.is_busy.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn has_received(&self) -> bool {
+        self.has_received.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn stopped_at_start(&self) -> bool {
+        self.stopped_at_start.load(Ordering::Relaxed)
+    }
+
+    /// Returns whether the last incarnation ended in the handler of a reminder, and forgets that.
+    pub(crate) fn take_is_in_reminder(&self) -> bool {
+        self.is_in_reminder.swap(false, Ordering::Relaxed)
     }
 
     pub(crate) fn memory(&self) -> usize {
         self.memory.load(Ordering::Relaxed)
     }
 
-    /// Tells the actor something, and returns when it is done with that: its handler has ended, or it will never be handled.
+    /// Sends a message to the actor, and waits until its handler has returned or will never run.
+    /// `queued` is called when the message is in the mailbox.
     pub(crate) async fn tell_and_wait<M: Send + 'static>(
         &self,
         actor: &ActorRef<M>,
         message: M,
         travelling: Travelling,
+        queued: impl FnOnce(),
     ) -> Result<(), TellError<M>> {
         let context = travelling.get().map(MessageContext::once_more);
+        let ticket = Ticket::of(travelling.get());
         let (settles, settled) = oneshot::channel::<()>();
-        let receipt = Receipt::new(move |is_handled| {
+        let mut receipt = Receipt::new(move |is_handled| {
             match is_handled {
                 true => travelling.handled(),
                 false => drop(travelling),
             }
             drop(settles);
         });
-        // The receipt of a message that is stashed waits with it, and that of a persistent actor for its events.
+        if let Some(ticket) = ticket {
+            receipt = receipt.tagged(ticket);
+        }
+        // The receipt alone may come too late: that of a stashed message waits with the message,
+        // and that of a persistent actor waits for its events.
         let returned = pin!(self.returned.notified());
         let context = context.unwrap_or_default().with_receipt(receipt);
         actor.tell_with(message, context).await?;
+        queued();
         select(settled, returned).await;
         Ok(())
     }
@@ -60,7 +103,7 @@ impl Activity {
     }
 }
 
-/// One incarnation.
+/// One incarnation of the actor.
 pub(crate) struct Watched<A> {
     pub(crate) actor: A,
     pub(crate) activity: Arc<Activity>,
@@ -81,25 +124,46 @@ impl<A: Actor> Actor for Watched<A> {
     type Error = A::Error;
 
     async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), A::Error> {
-        self.actor.started(&mut cx.wrapped()).await?;
+        let activity = &self.activity;
+        activity.has_received.store(false, Ordering::Relaxed);
+        as_entity(activity.entity, pin!(self.actor.started(&mut cx.wrapped()))).await?;
+        let is_stopping = cx.is_stopping();
+        activity
+            .stopped_at_start
+            .store(is_stopping, Ordering::Relaxed);
         self.weigh();
         Ok(())
     }
 
     async fn handle(&mut self, msg: A::Msg, cx: &mut Context<Self>) -> Result<(), A::Error> {
-        self.activity.set_busy(true);
-        let handled = self.actor.handle(msg, &mut cx.wrapped()).await;
-        self.activity.set_busy(cx.stashed() > 0);
+        let activity = &self.activity;
+        activity.has_received.store(true, Ordering::Relaxed);
+        if let Some(ticket) = Ticket::of(cx.message()) {
+            if !ticket.start() {
+                let (travelling, reason) = (Travelling::take(cx), DeadLetterReason::Stale);
+                guest::discard(cx.system(), || cx.path(), msg, travelling, reason);
+                return Ok(());
+            }
+            activity.is_in_reminder.store(true, Ordering::Relaxed);
+        }
+        activity.set_busy(true);
+        let entity = activity.entity;
+        let handled = as_entity(entity, pin!(self.actor.handle(msg, &mut cx.wrapped()))).await;
+        activity.set_busy(cx.stashed() > 0);
         self.weigh();
-        // What the entity waits for has a context; the messages of timers have none.
-        if handled.is_ok() && cx.message().is_some() {
-            self.activity.returned.notify_waiters();
+        if handled.is_ok() {
+            activity.is_in_reminder.store(false, Ordering::Relaxed);
+            // The entity waits only for messages with a context. Those of timers have none.
+            if cx.message().is_some() {
+                activity.returned.notify_waiters();
+            }
         }
         handled
     }
 
     async fn stopped(&mut self, reason: &ExitReason, cx: &mut Context<Self>) {
-        self.actor.stopped(reason, &mut cx.wrapped()).await;
+        let entity = self.activity.entity;
+        as_entity(entity, pin!(self.actor.stopped(reason, &mut cx.wrapped()))).await;
     }
 
     fn label(msg: &A::Msg) -> &'static str {

@@ -4,11 +4,15 @@
 mod actors;
 mod common;
 #[cfg(feature = "persistence")]
+mod containment;
+#[cfg(feature = "persistence")]
 mod durable;
 mod failures;
 mod fates;
 mod floods;
 mod messages;
+#[cfg(feature = "persistence")]
+mod reminders;
 mod seen;
 mod shards;
 mod sleep;

@@ -217,9 +217,14 @@ impl Puppets {
 
     /// A figure, summed over its samples.
     pub(crate) fn figure(&self, name: &str) -> f64 {
-        let families = self.system.metrics().read();
-        let family = families.iter().find(|family| family.name == name);
-        let family = family.unwrap_or_else(|| panic!("there is no {name}"));
-        family.samples.iter().map(|sample| sample.value).sum()
+        metric(&self.system, name)
     }
+}
+
+/// Returns the sum of the samples of a metric.
+pub(crate) fn metric(system: &System, name: &str) -> f64 {
+    let families = system.metrics().read();
+    let family = families.iter().find(|family| family.name == name);
+    let family = family.unwrap_or_else(|| panic!("there is no {name}"));
+    family.samples.iter().map(|sample| sample.value).sum()
 }

@@ -14,39 +14,52 @@ use treewarden_runtime::{AskError, TellError};
 use crate::common::{Log, Msg, Puppets, SECOND, kind, start};
 
 /// Keeps what was not for this process.
-#[derive(Clone, Default)]
-pub(crate) struct Others(Arc<Mutex<Vec<Letter<u32, Msg>>>>);
+pub(crate) struct Others<M = Msg>(Arc<Mutex<Vec<Letter<u32, M>>>>);
 
-impl Elsewhere<u32, Msg> for Others {
-    fn tell(&self, letter: Letter<u32, Msg>) -> Telling<'_, Msg> {
+impl<M: Send + 'static> Elsewhere<u32, M> for Others<M> {
+    fn tell(&self, letter: Letter<u32, M>) -> Telling<'_, M> {
         let told = self.try_tell(letter);
         Box::pin(async move { told })
     }
 
-    fn try_tell(&self, letter: Letter<u32, Msg>) -> Result<(), TellError<Msg>> {
+    fn try_tell(&self, letter: Letter<u32, M>) -> Result<(), TellError<M>> {
         self.0.lock().unwrap().push(letter);
         Ok(())
     }
 
-    fn hand_over(&self, shard: ShardId, letters: Vec<Letter<u32, Msg>>) {
+    fn hand_over(&self, shard: ShardId, letters: Vec<Letter<u32, M>>) {
         for letter in &letters {
             assert_eq!(ShardId::of(&letter.key), shard);
         }
         self.0.lock().unwrap().extend(letters);
     }
 
-    fn opened(&self, shard: ShardId) -> Vec<Letter<u32, Msg>> {
+    fn opened(&self, shard: ShardId) -> Vec<Letter<u32, M>> {
         let mut kept = self.0.lock().unwrap();
-        let is_for_it = |letter: &mut Letter<u32, Msg>| ShardId::of(&letter.key) == shard;
+        let is_for_it = |letter: &mut Letter<u32, M>| ShardId::of(&letter.key) == shard;
         kept.extract_if(.., is_for_it).collect()
     }
 }
 
-impl Others {
-    fn take(&self) -> Vec<Letter<u32, Msg>> {
+impl<M> Default for Others<M> {
+    fn default() -> Self {
+        Self(Arc::default())
+    }
+}
+
+impl<M> Clone for Others<M> {
+    fn clone(&self) -> Self {
+        Self(self.0.clone())
+    }
+}
+
+impl<M> Others<M> {
+    pub(crate) fn take(&self) -> Vec<Letter<u32, M>> {
         std::mem::take(&mut self.0.lock().unwrap())
     }
+}
 
+impl Others {
     pub(crate) fn notes(&self) -> Vec<u32> {
         let letters = self.take();
         let note = |letter: Letter<u32, Msg>| match letter.message {

@@ -27,6 +27,8 @@ const SPARE_MAX: usize = 16;
 pub(crate) enum Task<M> {
     Start,
     Handle(M),
+    /// Like `Handle`, for the message of a reminder.
+    Remind(M),
     End(EndReason),
 }
 
@@ -35,6 +37,7 @@ impl<M> Task<M> {
         match self {
             Self::Start => Work::Starting,
             Self::Handle(message) => Work::Handling(E::label(message)),
+            Self::Remind(message) => Work::Reminding(E::label(message)),
             Self::End(_) => Work::Ending,
         }
     }
@@ -65,7 +68,7 @@ pub(crate) fn run<E: Entity>(
 ) -> impl Future<Output = Done<E>> + Send + 'static {
     async move {
         let task = match task {
-            Task::Handle(message) => {
+            Task::Handle(message) | Task::Remind(message) => {
                 let handled = entity.handle(message, &mut cx).await;
                 DoneTask::Handled(handled.map_err(Into::into))
             }
@@ -108,6 +111,8 @@ pub(super) enum Work {
     Starting,
     /// A message with this label.
     Handling(&'static str),
+    /// A reminder with this label.
+    Reminding(&'static str),
     Ending,
 }
 

@@ -37,6 +37,7 @@ use crate::gate::Gates;
 use crate::handle::{Entities, Station};
 use crate::kind::{Behaviour, ShardChange};
 use crate::plumbing::{Letter, ReplyGuard, Session};
+use crate::ticket::Ticket;
 
 /// An entity handles so many messages in a row; then others have their turn.
 const IN_A_ROW: usize = 64;
@@ -239,6 +240,12 @@ where
         if let Some(extra) = &mut of.extra
             && let Some(reason) = extra.ends.take()
         {
+            // Otherwise the message that caused the activation would cause the next one.
+            if mem::take(&mut extra.stopped_at_start)
+                && let Some(letter) = next.take().or_else(|| self.dequeue(of))
+            {
+                self.discard(letter, DeadLetterReason::Stopped);
+            }
             return self.end(of, token, reason);
         }
         // The messages stay queued until the shard is closed, and then move to its next owner.
@@ -256,6 +263,12 @@ where
             self.discard(letter, DeadLetterReason::Expired);
             return true;
         }
+        // The ticket of a forwarded message is claimed when the actor receives it.
+        let ticket = Ticket::of(letter.travelling.get()).filter(|_| !E::FORWARDS);
+        if ticket.as_ref().is_some_and(|ticket| !ticket.start()) {
+            self.discard(letter, DeadLetterReason::Stale);
+            return true;
+        }
         let Letter {
             key,
             message,
@@ -268,7 +281,11 @@ where
         let Stage::Idle(entity) = mem::replace(&mut of.stage, Stage::Waiting) else {
             unreachable!("it was looked at above");
         };
-        self.begin(of, entity, token, (key, travelling), Task::Handle(message))
+        let task = match ticket {
+            None => Task::Handle(message),
+            Some(_) => Task::Remind(message),
+        };
+        self.begin(of, entity, token, (key, travelling), task)
     }
 
     #[cold]
@@ -381,13 +398,14 @@ where
             DoneTask::Handled(Err(failure)) => {
                 let extra = of.extra();
                 extra.ends = Some(EndReason::Failed(failure));
-                if let Work::Handling(label) = work {
-                    extra.failed_at = Some(label);
-                }
+                extra.failed_at = Some(work);
                 of.stage = Stage::Idle(entity);
             }
             DoneTask::Started(Ok(())) => {
                 self.has_started(of);
+                if wishes.as_ref().is_some_and(|wishes| wishes.stops) {
+                    of.extra().stopped_at_start = true;
+                }
                 self.weigh(of, &entity);
                 of.stage = Stage::Idle(entity);
             }
@@ -400,8 +418,7 @@ where
                 self.forget_state(of);
                 return match reason {
                     EndReason::Failed(failure) => {
-                        let failed_at = of.extra().failed_at.take();
-                        let work = failed_at.map_or(work, Work::Handling);
+                        let work = of.extra().failed_at.take().unwrap_or(work);
                         self.failed(of, work, ExitReason::Failed(failure));
                     }
                     reason => {
@@ -454,6 +471,7 @@ where
         let Some(extra) = &mut of.extra else {
             return;
         };
+        extra.stopped_at_start = false;
         for (_, timer) in extra.timers.drain(..) {
             cancel(timer);
         }
@@ -477,7 +495,11 @@ where
         let is_permanent = matches!(&reason, ExitReason::Failed(failure) if failure.is_permanent());
         let (now, was_starting) = (Instant::now(), work == Work::Starting);
         let extra = of.extra();
-        let verdict = extra.failures.note(now, limit, was_starting, is_permanent);
+        let verdict = match work {
+            // A reminder has its own limit, and must not make the entity unavailable.
+            Work::Reminding(_) => Recovery::StartAnew,
+            _ => extra.failures.note(now, limit, was_starting, is_permanent),
+        };
         self.figures().failed.add(1);
         let look_after = match verdict {
             Recovery::StartAnew => {
@@ -673,7 +695,7 @@ where
         let path = self.entities.path_of(key);
         let (while_, label) = match work {
             Work::Starting => ("while it started", None),
-            Work::Handling(label) => ("in a handler", Some(label)),
+            Work::Handling(label) | Work::Reminding(label) => ("in a handler", Some(label)),
             Work::Ending => ("while it ended", None),
         };
         let follows = match verdict {

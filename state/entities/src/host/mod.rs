@@ -209,6 +209,15 @@ where
                 }
                 reply.send(());
             }
+            Own::ActorStopped(hash, key) => {
+                if let Some((resident, token)) = self.shards.find(hash, &key)
+                    && resident.is_at_rest()
+                    && matches!(&resident.stage, Stage::Idle(entity) if entity.has_stopped())
+                {
+                    self.lifecycle.end(resident, token, EndReason::Stopped);
+                    self.after(hash);
+                }
+            }
             Own::Look(hash, key) => {
                 if let Some((resident, token)) = self.shards.find(hash, &key) {
                     self.lifecycle.look_at(resident, token);

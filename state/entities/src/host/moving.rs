@@ -165,6 +165,12 @@ where
     }
 
     fn hand_over(&self, id: ShardId, letters: Vec<Letter<E::Key, E::Msg>>) {
+        // The next owner finds the reminders in the store, and would get them twice.
+        let (reminders, letters): (Vec<_>, Vec<_>) =
+            letters.into_iter().partition(Letter::withdraw);
+        for reminder in reminders {
+            self.lifecycle.discard(reminder, DeadLetterReason::Stale);
+        }
         if letters.is_empty() {
             return;
         }

@@ -61,6 +61,8 @@ pub enum Own<K, M> {
     },
     /// Starts an entity if it is asleep.
     Wake(u64, K, Reply<()>),
+    /// Passivates an entity if its actor has stopped itself.
+    ActorStopped(u64, K),
     /// It is time to look at an entity that failed.
     Look(u64, K),
     /// Says how an entity is.

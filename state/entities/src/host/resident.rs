@@ -8,6 +8,7 @@ use std::collections::VecDeque;
 use tokio::time::Instant;
 use treewarden_runtime::Timer;
 
+use super::handlers::Work;
 use crate::context::EntityTimer;
 use crate::entity::{EndReason, Entity};
 use crate::eviction::USES_MAX;
@@ -52,8 +53,10 @@ pub(super) struct Extra<E: Entity> {
     look: Option<Timer>,
     /// Why it ends after the current message, if it does.
     pub(super) ends: Option<EndReason>,
-    /// The label of the message whose handler failed, until it has ended.
-    pub(super) failed_at: Option<&'static str>,
+    /// The work that failed, until the entity has stopped.
+    pub(super) failed_at: Option<Work>,
+    /// Whether the entity asked to stop during its activation.
+    pub(super) stopped_at_start: bool,
     /// Whether its gate is closed.
     pub(super) is_full: bool,
     /// Whether it waits for its turn, because too many handlers wait.
@@ -165,6 +168,7 @@ impl<E: Entity> Default for Extra<E> {
             look: None,
             ends: None,
             failed_at: None,
+            stopped_at_start: false,
             is_full: false,
             is_lined_up: false,
         }

@@ -51,6 +51,7 @@ impl KeyTypeError {
     }
 
     fn shared(kind: &str, key: &str, other: &str) -> Self {
+        let key = crate::key::abbreviated(key);
         Self(format!(
             "entity type {kind:?} cannot use the key {key:?}, because its journal belongs to the \
              entity type {other:?}; use another key, or give the types separate names or stores"

@@ -1,40 +1,63 @@
-//! Reminders: messages to entities, later. They outlive the process, and wake whom they are for.
+//! Durable reminders: messages that are delivered to entities at a later time.
 //!
-//! All reminders of a kind are in one journal, so that none has to be looked for in those of entities that sleep. A persistent actor keeps them, and tells
-//! an entity what is due. When the entity has handled it the reminder is gone; until then it is offered again. So it comes at least once, and a second time
-//! after a failure, or if its entity is so busy that it has not been handled within 30 s.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `mod` | what the user holds |
-//! | `schedule` | which reminder is due when; no clock, no I/O |
-//! | `record` | events and state, and their format |
-//! | `keeper` | the actor |
+//! One journal holds the reminders of an entity type, so that no passivated entity has to be read
+//! to find them. A scheduler actor keeps them in memory and drives a sans-I/O state machine. A
+//! reminder is removed when the receipt of its message reports that the entity has handled it.
 
-mod keeper;
+mod check;
+mod journal;
+mod log;
+mod machine;
+mod monitor;
+mod outcomes;
 mod record;
-mod schedule;
+mod scheduler;
+mod table;
+#[cfg(test)]
+mod tests;
 
 use std::fmt;
+use std::marker::PhantomData;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime};
 
 use treewarden_base::clock;
-use treewarden_persistence::actor::{PersistentOptions, Snapshots, Stored};
-use treewarden_persistence::{Journal, Store};
+use treewarden_persistence::Store;
+use treewarden_persistence::actor::Stored;
 use treewarden_runtime::{ActorRef, AskError, Reply, System};
 use treewarden_supervisor::Child;
 
-use self::keeper::{Keeper, Order};
+pub use self::check::ReminderCheck;
+pub(crate) use self::monitor::Monitor;
+use self::outcomes::Outcomes;
+use self::record::Record;
+use self::scheduler::{Command, KillOnDrop, Scheduler};
 use crate::handle::Entities;
 use crate::key::Key;
 
-/// So many changes lie between two snapshots.
-const SNAPSHOT_AFTER: u64 = 10_000;
-
-/// Messages that entities get later, also if the process is started anew or the entity sleeps meanwhile.
+/// Durable timers that deliver a message to an entity, and activate the entity if necessary.
 ///
-/// `R` is what is written; the messages of the entities are made from it.
+/// A reminder survives passivation and restarts of the process. `R` is the type that is stored, and
+/// the entity's message is converted from it. The key type must implement [`Key::parse`].
+///
+/// # Delivery
+///
+/// A reminder has at most one delivery in flight, however long its entity is busy. It is delivered
+/// again only if its handler fails, or if the process or the store fails before the success is
+/// recorded. For a persistent entity, success means that the resulting events are durable.
+///
+/// After a failure, the reminder is retried after one second. The pause doubles up to one hour.
+/// After 16 attempts, about four hours, the reminder becomes a [dead letter](Self::dead_letters).
+/// These failures do not count toward the entity's [limit](crate::Kind::failures_max).
+///
+/// # Errors of changes
+///
+/// A method that changes reminders returns when the change is durable. After
+/// [`AskError::TooLarge`], [`AskError::NotEncoded`] or an error that is
+/// [safe to retry](AskError::is_safe_to_retry), nothing was changed. After any other error, the
+/// change may have taken effect. While the disk is full, changes fail with [`AskError::Refused`].
+///
+/// # Examples
 ///
 /// ```
 /// use std::time::Duration;
@@ -50,7 +73,7 @@ const SNAPSHOT_AFTER: u64 = 10_000;
 ///     IsOver(Over),
 /// }
 ///
-/// /// What is written.
+/// /// The stored form of the reminder.
 /// struct Over;
 ///
 /// impl From<Over> for Msg {
@@ -78,35 +101,40 @@ const SNAPSHOT_AFTER: u64 = 10_000;
 /// # async fn main() -> Result<(), Failure> {
 /// # let store = Store::open(SimulatedDisk::seeded(1).storage()).await?;
 /// let (trials, child) = Kind::new("trials", |_: &String| Trial).child();
-/// let (reminders, keeper) = Reminders::new("trials", &store, &trials);
-/// let tree = Supervisor::one_for_one("app").child(child).child(keeper).start(&System::new("shop")).await?;
+/// let (reminders, scheduler) = Reminders::new("trials", &store, &trials);
+/// let tree = Supervisor::one_for_one("app").child(child).child(scheduler).start(&System::new("shop")).await?;
 ///
 /// const DAY: Duration = Duration::from_secs(24 * 3600);
-/// reminders.set(&"alice".to_string(), "over", 30 * DAY, Over).await?; // durable from here on
+/// reminders.set(&"alice".to_string(), "over", 30 * DAY, Over).await?; // now durable
 /// # tree.shutdown().await;
 /// # Ok(())
 /// # }
 /// ```
 pub struct Reminders<K, R> {
-    keeper: Arc<OnceLock<ActorRef<Order<K, R>>>>,
+    scheduler: Arc<OnceLock<ActorRef<Command>>>,
+    check: ReminderCheck,
+    types: PhantomData<fn(K, R)>,
 }
 
-/// A reminder that is set.
+/// A description of a stored reminder.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Reminder {
-    /// The text of the key of its entity.
+    /// The [text](Key::text) of its entity's key.
     pub key: String,
     /// Its name.
     pub name: String,
-    /// When it is due.
+    /// The time of its next delivery. For a dead letter, the time of its last failure.
     pub due: SystemTime,
+    /// The number of its deliveries that have failed.
+    pub failures: u32,
 }
 
 impl<K: Key, R: Stored + Send + 'static> Reminders<K, R> {
-    /// The reminders of a kind, and the child that keeps them. It belongs behind the child of the entities. Its journal is `$reminders/` and the name.
+    /// Creates the reminders for `entities`, and the child that delivers them.
     ///
-    /// If a key that was written cannot be [read](Key::parse) any more, its reminders wait, and the log says so.
+    /// Add the child to the tree after the child of the entities. The reminders are stored in the
+    /// journal `$reminders/NAME`.
     pub fn new<M>(name: &str, store: &Store, entities: &Entities<K, M>) -> (Self, Child)
     where
         M: From<R> + Send + 'static,
@@ -114,7 +142,9 @@ impl<K: Key, R: Stored + Send + 'static> Reminders<K, R> {
         Self::new_by(clock::now, name, store, entities)
     }
 
-    /// The same with another wall clock, for simulations. It says how much time has passed while the process was away.
+    /// Like [`new`](Self::new), with another wall clock, for simulations.
+    ///
+    /// The wall clock determines how much time has passed while the process was not running.
     pub fn new_by<M>(
         wall_clock: fn() -> SystemTime,
         name: &str,
@@ -124,20 +154,21 @@ impl<K: Key, R: Stored + Send + 'static> Reminders<K, R> {
     where
         M: From<R> + Send + 'static,
     {
-        let reminders = Self {
-            keeper: Arc::default(),
-        };
-        let (known, entities) = (reminders.keeper.clone(), entities.clone());
-        let (options, journal) = Self::kept(name, store);
-        let child = options.child(format!("{name}-reminders"), &journal, move |init| {
-            known.get_or_init(|| init.myself());
-            let keeper = Keeper::new(entities.clone(), wall_clock);
-            async move { Ok(keeper) }
+        let (reminders, outcomes) = Self::unstarted(name, store, entities);
+        let (address, entities) = (reminders.scheduler.clone(), entities.clone());
+        let child = Child::actor(format!("{name}-reminders"), move |init| {
+            address.get_or_init(|| init.myself());
+            let (entities, outcomes) = (entities.clone(), outcomes.clone());
+            std::future::ready(Ok(Scheduler::<K, M, R>::new(
+                entities, outcomes, wall_clock,
+            )))
         });
         (reminders, child)
     }
 
-    /// The same outside a tree, for stores that come and go. The keeper runs until the future is dropped, which resolves if it ends before.
+    /// Runs the scheduler outside a tree, for the store of a range.
+    ///
+    /// The scheduler runs until the future is dropped. The future resolves if it stops earlier.
     #[doc(hidden)]
     pub fn spawn<M>(
         name: &str,
@@ -148,39 +179,38 @@ impl<K: Key, R: Stored + Send + 'static> Reminders<K, R> {
     where
         M: From<R> + Send + 'static,
     {
-        struct KillOnDrop<M: Send + 'static>(ActorRef<M>);
-
-        impl<M: Send + 'static> Drop for KillOnDrop<M> {
-            fn drop(&mut self) {
-                self.0.kill();
-            }
-        }
-
-        let (options, journal) = Self::kept(name, store);
-        let keeper = options.actor(Keeper::new(entities.clone(), clock::now), &journal);
-        let running = KillOnDrop(system.spawn(keeper));
-        let keeper = Arc::new(OnceLock::from(running.0.clone()));
-        (Self { keeper }, async move {
+        let (reminders, outcomes) = Self::unstarted(name, store, entities);
+        let scheduler = Scheduler::<K, M, R>::new(entities.clone(), outcomes.clone(), clock::now);
+        let running = KillOnDrop(system.spawn(scheduler), outcomes);
+        reminders.scheduler.get_or_init(|| running.0.clone());
+        (reminders, async move {
             running.0.closed().await;
+            drop(running);
         })
     }
 
-    fn kept<M>(name: &str, store: &Store) -> (PersistentOptions<Keeper<K, M, R>>, Journal)
-    where
-        M: From<R> + Send + 'static,
-    {
-        let snapshots = Snapshots::every(SNAPSHOT_AFTER).delete_events();
-        (
-            PersistentOptions::new().snapshots(snapshots),
-            store.journal(format!("$reminders/{name}")),
-        )
+    fn unstarted<M>(name: &str, store: &Store, entities: &Entities<K, M>) -> (Self, Arc<Outcomes>) {
+        let reminders = Self {
+            scheduler: Arc::default(),
+            check: ReminderCheck::new(entities),
+            types: PhantomData,
+        };
+        let journal = store.journal(format!("$reminders/{name}"));
+        (reminders, Arc::new(Outcomes::new(journal)))
     }
 
-    /// Has the entity with this key told `message` after `delay`. One with the same name for the same key is replaced.
+    /// Schedules `message` for the entity with this key, to be delivered after `delay`.
+    ///
+    /// This replaces a reminder with the same key and name. The replaced reminder is not delivered
+    /// any more, even if its message is already in the entity's queue.
     ///
     /// # Errors
     ///
-    /// If it is not known to be durable. It may have been set all the same.
+    /// - [`AskError::TooLarge`] if the key is too long for the entity type, or if the key, name and
+    ///   message together exceed 16 MiB less 1 KiB.
+    /// - [`AskError::NotEncoded`] if the message fails to encode or to decode again, or if
+    ///   [`Key::parse`] does not restore the key. The log has the cause.
+    /// - The [errors of all changes](Self#errors-of-changes).
     pub async fn set(
         &self,
         key: &K,
@@ -188,62 +218,84 @@ impl<K: Key, R: Stored + Send + 'static> Reminders<K, R> {
         delay: Duration,
         message: R,
     ) -> Result<(), AskError> {
-        let (key, name) = (key.clone(), name.into());
-        let set = |reply| Order::Set {
-            key,
-            name,
-            delay,
-            message,
-            reply,
-        };
-        self.ask(set).await
+        let (key, name) = (self.check.key(key)?, name.into());
+        let bytes = self.check.message(&key, &name, &message)?;
+        let record = Record::new(&key, &name, message.format(), &bytes);
+        self.ask(|reply| Command::Set(record, delay, reply)).await
     }
 
-    /// Cancels a reminder. `false`: there is none with this name.
+    /// Removes a reminder or a dead letter.
+    ///
+    /// Returns `true` if the reminder will not be delivered, even if its message is already in the
+    /// entity's queue. Returns `false` if there is no such reminder, or if its handler has already
+    /// started. In that case the reminder is not retried if the handler fails.
     ///
     /// # Errors
     ///
-    /// If that is not known to be durable.
+    /// See the [errors of all changes](Self#errors-of-changes).
     pub async fn cancel(&self, key: &K, name: impl Into<String>) -> Result<bool, AskError> {
-        let (key, name) = (key.clone(), name.into());
-        self.ask(|reply| Order::Cancel { key, name, reply }).await
+        let (key, name) = (key.text().into_owned(), name.into());
+        self.ask(|reply| Command::Cancel(key, name, reply)).await
     }
 
-    /// Has the entity with this key awake after each start of the process, without waiting for a message: for those with something to do of their own.
+    /// Activates the entity with this key after each start of the process, without a message.
+    ///
+    /// Use this for entities that do background work.
     ///
     /// # Errors
     ///
-    /// If that is not known to be durable.
+    /// Returns the same errors for the key as [`set`](Self::set).
     pub async fn remember(&self, key: &K) -> Result<(), AskError> {
-        let key = key.clone();
-        self.ask(|reply| Order::Remember(key, true, reply)).await
+        let key = self.check.key(key)?;
+        self.ask(|reply| Command::Remember(key, true, reply)).await
     }
 
-    /// The opposite of [`remember`](Self::remember).
+    /// Reverses [`remember`](Self::remember).
     ///
     /// # Errors
     ///
-    /// If that is not known to be durable.
+    /// See the [errors of all changes](Self#errors-of-changes).
     pub async fn forget(&self, key: &K) -> Result<(), AskError> {
-        let key = key.clone();
-        self.ask(|reply| Order::Remember(key, false, reply)).await
+        let key = key.text().into_owned();
+        self.ask(|reply| Command::Remember(key, false, reply)).await
     }
 
-    /// All reminders that are set, those that are due first in front.
+    /// Returns the reminders that have not been handled, earliest first, without the dead letters.
     ///
     /// # Errors
     ///
-    /// If nobody answers.
+    /// Returns an error if the scheduler is not running.
     pub async fn pending(&self) -> Result<Vec<Reminder>, AskError> {
-        self.ask(Order::Pending).await
+        self.ask(Command::Pending).await
+    }
+
+    /// Returns the reminders that have failed too often, oldest first.
+    ///
+    /// They stay in the journal, and the node's health is degraded, until they are
+    /// [retried](Self::retry_dead_letters), [cancelled](Self::cancel) or [replaced](Self::set).
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the scheduler is not running.
+    pub async fn dead_letters(&self) -> Result<Vec<Reminder>, AskError> {
+        self.ask(Command::DeadLetters).await
+    }
+
+    /// Schedules all dead letters for immediate delivery, and returns their number.
+    ///
+    /// # Errors
+    ///
+    /// See the [errors of all changes](Self#errors-of-changes).
+    pub async fn retry_dead_letters(&self) -> Result<usize, AskError> {
+        self.ask(Command::RetryDead).await
     }
 
     async fn ask<T: Send + 'static>(
         &self,
-        question: impl FnOnce(Reply<T>) -> Order<K, R>,
+        question: impl FnOnce(Reply<T>) -> Command,
     ) -> Result<T, AskError> {
-        match self.keeper.get() {
-            Some(keeper) => keeper.ask(question).await,
+        match self.scheduler.get() {
+            Some(scheduler) => scheduler.ask(question).await,
             None => Err(AskError::Dead),
         }
     }
@@ -252,7 +304,9 @@ impl<K: Key, R: Stored + Send + 'static> Reminders<K, R> {
 impl<K, R> Clone for Reminders<K, R> {
     fn clone(&self) -> Self {
         Self {
-            keeper: self.keeper.clone(),
+            scheduler: self.scheduler.clone(),
+            check: self.check.clone(),
+            types: PhantomData,
         }
     }
 }
@@ -260,7 +314,7 @@ impl<K, R> Clone for Reminders<K, R> {
 impl<K, R> fmt::Debug for Reminders<K, R> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_tuple("Reminders")
-            .field(&self.keeper.get())
+            .field(&self.scheduler.get())
             .finish()
     }
 }

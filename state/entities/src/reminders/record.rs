@@ -1,162 +1,205 @@
-//! What the journal of reminders has, and what it leads to.
+//! The stored format of reminders.
 //!
-//! Numbers have eight bytes, the lowest first; texts and bytes have their length in front. A snapshot is the events that lead to the state.
+//! Numbers are eight bytes, little-endian. Texts and byte strings are prefixed with their length.
+//! A snapshot holds the last id, the `set` events of its reminders, and the remembered keys.
+//!
+//! Release 8f7e94e reads everything that is written here, so a range can move to an older node
+//! during a rolling upgrade. The failure count follows the last field that release knows.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use treewarden_persistence::actor::CodecError;
 
-use treewarden_persistence::actor::{CodecError, Stored};
+/// The format version of all events and snapshots.
+pub(super) const VERSION: u32 = 1;
+pub(super) const SNAPSHOT: &str = "reminders";
 
-/// What happened.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Event {
-    Set(u64, Record),
-    /// It was handled, cancelled or replaced.
-    Gone(u64),
-    Remembered(String),
-    Forgotten(String),
-}
+/// The limit on the key, name, format name and message of one reminder together. The rest of the
+/// 16 MiB of an append is left for the other fields.
+pub(super) const BYTES_MAX: usize = (16 << 20) - 1024;
 
-/// A reminder as it is written.
+/// The size of the fixed fields of a `set` event.
+const FIXED: usize = 7 * 8;
+/// The size of the header of [`Record::body`].
+const HEADER: usize = 4 * 4;
+
+/// One reminder. It makes a single allocation, because a process can hold millions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Record {
-    /// The text of the key.
-    pub(super) key: String,
-    pub(super) name: String,
-    /// Unix time, in milliseconds.
+    pub(super) id: u64,
+    /// The Unix time of the next attempt, in milliseconds.
     pub(super) due_ms: u64,
-    /// The format of the message, its version, and its bytes.
-    pub(super) format: String,
-    pub(super) version: u32,
-    pub(super) message: Vec<u8>,
+    /// The number of failed deliveries.
+    pub(super) failures: u32,
+    /// Whether it is a dead letter, which is kept but not delivered.
+    pub(super) is_dead: bool,
+    /// Three lengths and the message's version, then the key, name, format name and message.
+    body: Box<[u8]>,
 }
 
-/// What the events lead to.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct State {
-    pub(super) last_id: u64,
-    pub(super) reminders: BTreeMap<u64, Record>,
-    /// Keys and names.
-    pub(super) ids: HashMap<(String, String), u64>,
-    pub(super) remembered: BTreeSet<String>,
-}
-
-impl State {
-    pub(super) fn apply(&mut self, event: &Event) {
-        match event {
-            Event::Set(id, record) => {
-                self.last_id = self.last_id.max(*id);
-                let name = (record.key.clone(), record.name.clone());
-                if let Some(replaced) = self.ids.insert(name, *id) {
-                    self.reminders.remove(&replaced);
-                }
-                self.reminders.insert(*id, record.clone());
-            }
-            Event::Gone(id) => {
-                if let Some(record) = self.reminders.remove(id) {
-                    self.ids.remove(&(record.key, record.name));
-                }
-            }
-            Event::Remembered(key) => {
-                self.remembered.insert(key.clone());
-            }
-            Event::Forgotten(key) => {
-                self.remembered.remove(key);
-            }
+impl Record {
+    /// Creates a record without an id or a due time. Each text must be shorter than 4 GiB.
+    pub(super) fn new(key: &str, name: &str, format: (&str, u32), message: &[u8]) -> Self {
+        let texts = [key, name, format.0];
+        let [key, name, format_name] = texts.map(str::len);
+        let mut body = Vec::with_capacity(HEADER + key + name + format_name + message.len());
+        for number in [key as u32, name as u32, format_name as u32, format.1] {
+            body.extend(number.to_le_bytes());
         }
-    }
-}
-
-impl Stored for Event {
-    fn format(&self) -> (&'static str, u32) {
-        match self {
-            Self::Set(..) => ("set", 1),
-            Self::Gone(_) => ("gone", 1),
-            Self::Remembered(_) => ("remembered", 1),
-            Self::Forgotten(_) => ("forgotten", 1),
+        for text in texts {
+            body.extend(text.as_bytes());
+        }
+        body.extend(message);
+        Self {
+            id: 0,
+            due_ms: 0,
+            failures: 0,
+            is_dead: false,
+            body: body.into(),
         }
     }
 
-    fn encode(&self, into: &mut Vec<u8>) -> Result<(), CodecError> {
-        match self {
-            Self::Set(id, record) => {
-                put(into, *id);
-                put_bytes(into, record.key.as_bytes());
-                put_bytes(into, record.name.as_bytes());
-                put(into, record.due_ms);
-                put_bytes(into, record.format.as_bytes());
-                put(into, record.version.into());
-                put_bytes(into, &record.message);
-            }
-            Self::Gone(id) => put(into, *id),
-            Self::Remembered(key) | Self::Forgotten(key) => put_bytes(into, key.as_bytes()),
-        }
-        Ok(())
+    pub(super) fn key(&self) -> &str {
+        self.text(0)
     }
 
-    fn decode(name: &str, version: u32, mut bytes: &[u8]) -> Result<Self, CodecError> {
+    pub(super) fn name(&self) -> &str {
+        self.text(1)
+    }
+
+    /// Returns the name and version of the message's format.
+    pub(super) fn format(&self) -> (&str, u32) {
+        (self.text(2), self.header(3))
+    }
+
+    pub(super) fn message(&self) -> &[u8] {
+        &self.body[self.offset(3)..]
+    }
+
+    /// Returns the size of its `set` event, without the failure count.
+    pub(super) fn encoded_len(&self) -> usize {
+        FIXED + self.body.len() - HEADER
+    }
+
+    #[cfg(test)]
+    pub(super) fn heap_bytes(&self) -> usize {
+        self.body.len()
+    }
+
+    fn header(&self, field: usize) -> u32 {
+        u32::from_le_bytes(self.body.as_chunks().0[field])
+    }
+
+    fn offset(&self, field: usize) -> usize {
+        let before: u32 = (0..field).map(|field| self.header(field)).sum();
+        HEADER + before as usize
+    }
+
+    fn text(&self, field: usize) -> &str {
+        let bytes = &self.body[self.offset(field)..][..self.header(field) as usize];
+        str::from_utf8(bytes).expect("it was copied from a string")
+    }
+}
+
+/// An event in the form in which it is appended.
+#[derive(Clone, Debug)]
+pub(super) struct Encoded {
+    pub(super) name: &'static str,
+    pub(super) payload: Vec<u8>,
+}
+
+impl Encoded {
+    pub(super) fn set(record: &Record) -> Self {
+        let mut payload = Vec::with_capacity(record.encoded_len());
+        let (format, version) = record.format();
+        put(&mut payload, record.id);
+        put_bytes(&mut payload, record.key().as_bytes());
+        put_bytes(&mut payload, record.name().as_bytes());
+        put(&mut payload, record.due_ms);
+        put_bytes(&mut payload, format.as_bytes());
+        put(&mut payload, version.into());
+        put_bytes(&mut payload, record.message());
+        // An earlier release could fill an append completely.
+        if record.failures > 0 && payload.len() <= FIXED + BYTES_MAX {
+            put(&mut payload, record.failures.into());
+            put(&mut payload, record.is_dead.into());
+        }
+        let name = "set";
+        Self { name, payload }
+    }
+
+    pub(super) fn gone(id: u64) -> Self {
+        let (name, payload) = ("gone", id.to_le_bytes().into());
+        Self { name, payload }
+    }
+
+    pub(super) fn remembered(key: &str, is_remembered: bool) -> Self {
+        let mut payload = Vec::new();
+        put_bytes(&mut payload, key.as_bytes());
+        let name = match is_remembered {
+            true => "remembered",
+            false => "forgotten",
+        };
+        Self { name, payload }
+    }
+}
+
+/// A decoded event.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Event<'a> {
+    /// Adds a reminder, and replaces the one with the same key and name.
+    Set(Record),
+    /// The reminder with this id was handled or cancelled.
+    Gone(u64),
+    /// Whether the entity with this key is activated after each start.
+    Remembered(&'a str, bool),
+}
+
+impl<'a> Event<'a> {
+    pub(super) fn decode(
+        name: &str,
+        version: u32,
+        mut bytes: &'a [u8],
+    ) -> Result<Self, CodecError> {
         let from = &mut bytes;
         Ok(match (name, version) {
-            ("set", 1) => Self::Set(
-                take(from)?,
-                Record {
-                    key: take_text(from)?,
-                    name: take_text(from)?,
-                    due_ms: take(from)?,
-                    format: take_text(from)?,
-                    version: take(from)?.try_into()?,
-                    message: take_bytes(from)?.into(),
-                },
-            ),
-            ("gone", 1) => Self::Gone(take(from)?),
-            ("remembered", 1) => Self::Remembered(take_text(from)?),
-            ("forgotten", 1) => Self::Forgotten(take_text(from)?),
-            _ => return Err("unknown".into()),
+            ("set", VERSION) => {
+                let mut record = take_record(from)?;
+                if !from.is_empty() {
+                    record.failures = take(from)?.try_into()?;
+                    record.is_dead = take(from)? != 0;
+                }
+                Self::Set(record)
+            }
+            ("gone", VERSION) => Self::Gone(take(from)?),
+            ("remembered", VERSION) => Self::Remembered(take_text(from)?, true),
+            ("forgotten", VERSION) => Self::Remembered(take_text(from)?, false),
+            _ => return Err("unknown event format".into()),
         })
     }
 }
 
-impl Stored for State {
-    fn format(&self) -> (&'static str, u32) {
-        ("reminders", 1)
-    }
+/// Encodes a snapshot without reminders. Compaction repeats the live ones as events after it.
+pub(super) fn empty_snapshot(last_id: u64) -> Vec<u8> {
+    [last_id, 0].map(u64::to_le_bytes).concat()
+}
 
-    fn encode(&self, into: &mut Vec<u8>) -> Result<(), CodecError> {
-        put(into, self.last_id);
-        put(into, self.reminders.len() as u64);
-        for (id, record) in &self.reminders {
-            Event::Set(*id, record.clone()).encode(into)?;
-        }
-        for key in &self.remembered {
-            put_bytes(into, key.as_bytes());
-        }
-        Ok(())
+/// Returns the last id in a snapshot, and the events that lead to its state.
+pub(super) fn decode_snapshot<'a>(
+    name: &str,
+    version: u32,
+    mut bytes: &'a [u8],
+) -> Result<(u64, Vec<Event<'a>>), CodecError> {
+    if (name, version) != (SNAPSHOT, VERSION) {
+        return Err("unknown snapshot format".into());
     }
-
-    fn decode(name: &str, version: u32, mut bytes: &[u8]) -> Result<Self, CodecError> {
-        if (name, version) != ("reminders", 1) {
-            return Err("unknown".into());
-        }
-        let from = &mut bytes;
-        let mut state = Self {
-            last_id: take(from)?,
-            ..Self::default()
-        };
-        for _ in 0..take(from)? {
-            let before = *from;
-            let event = Event::decode("set", 1, before)?;
-            let Event::Set(_, record) = &event else {
-                return Err("no reminder".into());
-            };
-            let texts = [record.key.len(), record.name.len(), record.format.len()];
-            let length = 7 * 8 + texts.iter().sum::<usize>() + record.message.len();
-            *from = &before[length..];
-            state.apply(&event);
-        }
-        while !from.is_empty() {
-            state.remembered.insert(take_text(from)?);
-        }
-        Ok(state)
+    let from = &mut bytes;
+    let (last_id, mut events) = (take(from)?, Vec::new());
+    for _ in 0..take(from)? {
+        events.push(Event::Set(take_record(from)?));
     }
+    while !from.is_empty() {
+        events.push(Event::Remembered(take_text(from)?, true));
+    }
+    Ok((last_id, events))
 }
 
 fn put(into: &mut Vec<u8>, number: u64) {
@@ -168,64 +211,83 @@ fn put_bytes(into: &mut Vec<u8>, bytes: &[u8]) {
     into.extend_from_slice(bytes);
 }
 
+fn take_record(from: &mut &[u8]) -> Result<Record, CodecError> {
+    let (id, key, name, due_ms) = (take(from)?, take_text(from)?, take_text(from)?, take(from)?);
+    let format = (take_text(from)?, take(from)?.try_into()?);
+    Ok(Record {
+        id,
+        due_ms,
+        ..Record::new(key, name, format, take_bytes(from)?)
+    })
+}
+
 fn take(from: &mut &[u8]) -> Result<u64, CodecError> {
-    let (number, rest) = from.split_first_chunk().ok_or("cut off")?;
+    let (number, rest) = from.split_first_chunk().ok_or("truncated number")?;
     *from = rest;
     Ok(u64::from_le_bytes(*number))
 }
 
 fn take_bytes<'b>(from: &mut &'b [u8]) -> Result<&'b [u8], CodecError> {
     let length = usize::try_from(take(from)?)?;
-    let (bytes, rest) = from.split_at_checked(length).ok_or("cut off")?;
+    let (bytes, rest) = from.split_at_checked(length).ok_or("truncated field")?;
     *from = rest;
     Ok(bytes)
 }
 
-fn take_text(from: &mut &[u8]) -> Result<String, CodecError> {
-    Ok(std::str::from_utf8(take_bytes(from)?)?.into())
+fn take_text<'b>(from: &mut &'b [u8]) -> Result<&'b str, CodecError> {
+    Ok(str::from_utf8(take_bytes(from)?)?)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn record(key: &str, name: &str) -> Record {
+    /// A `set` event as release 8f7e94e wrote it.
+    const RELEASED: &[u8] = b"\x07\0\0\0\0\0\0\0\x05\0\0\0\0\0\0\0k\xc3\xa4se\x01\0\0\0\0\0\0\0n\
+        \x09\0\0\0\0\0\0\0\x04\0\0\0\0\0\0\0over\x03\0\0\0\0\0\0\0\x02\0\0\0\0\0\0\0\x01\x02";
+
+    fn record() -> Record {
         Record {
-            key: key.into(),
-            name: name.into(),
-            due_ms: 1_800_000_000_000,
-            format: "over".into(),
-            version: 3,
-            message: vec![1, 2, 3],
+            id: 7,
+            due_ms: 9,
+            ..Record::new("käse", "n", ("over", 3), &[1, 2])
         }
     }
 
     #[test]
-    fn events_and_states_are_read_as_they_were_written() {
-        let events = [
-            Event::Set(1, record("alice", "over")),
-            Event::Set(2, record("käse", "")),
-            Event::Set(3, record("alice", "over")),
-            Event::Gone(2),
-            Event::Remembered("bob".into()),
-            Event::Remembered("eve".into()),
-            Event::Forgotten("bob".into()),
-        ];
-        let mut state = State::default();
-        for event in &events {
-            let (mut bytes, (name, version)) = (Vec::new(), event.format());
-            event.encode(&mut bytes).unwrap();
-            assert_eq!(Event::decode(name, version, &bytes).unwrap(), *event);
-            assert!(Event::decode(name, version, &bytes[1..]).is_err());
-            state.apply(event);
+    fn set_event_keeps_the_released_format() {
+        assert_eq!(Encoded::set(&record()).payload, RELEASED);
+        assert_eq!(record().encoded_len(), RELEASED.len());
+        let decoded = Event::decode("set", 1, RELEASED).unwrap();
+        assert_eq!(decoded, Event::Set(record()));
+    }
+
+    #[test]
+    fn failure_count_follows_the_released_fields() {
+        let dead = Record {
+            failures: 16,
+            is_dead: true,
+            ..record()
+        };
+        let payload = Encoded::set(&dead).payload;
+        assert!(payload.starts_with(RELEASED));
+        assert_eq!(Event::decode("set", 1, &payload).unwrap(), Event::Set(dead));
+    }
+
+    #[test]
+    fn released_snapshot_is_decoded() {
+        let head = [8, 1].map(u64::to_le_bytes).concat();
+        let snapshot = [&head, RELEASED, b"\x03\0\0\0\0\0\0\0eve"].concat();
+        let events = vec![Event::Set(record()), Event::Remembered("eve", true)];
+        let decoded = decode_snapshot("reminders", 1, &snapshot).unwrap();
+        assert_eq!(decoded, (8, events));
+    }
+
+    #[test]
+    fn truncated_and_unknown_events_are_errors() {
+        for length in 0..RELEASED.len() {
+            assert!(Event::decode("set", 1, &RELEASED[..length]).is_err());
         }
-        assert_eq!(
-            state.reminders.keys().collect::<Vec<_>>(),
-            [&3],
-            "replaced and gone"
-        );
-        let mut bytes = Vec::new();
-        state.encode(&mut bytes).unwrap();
-        assert_eq!(State::decode("reminders", 1, &bytes).unwrap(), state);
+        assert!(Event::decode("set", 2, RELEASED).is_err());
     }
 }

@@ -1,0 +1,109 @@
+//! Reads and writes the journal of a [`Machine`].
+
+use treewarden_persistence::actor::{CodecError, RecoveryError};
+use treewarden_persistence::{AppendError, Appending, Expected, Journal, NewEvent, ReadError};
+use treewarden_runtime::Failure;
+
+use super::machine::{Machine, Now};
+use super::record::{self, Encoded, Event, SNAPSHOT, VERSION};
+
+/// Fills an empty machine from the newest readable snapshot and the events after it.
+pub(super) async fn recover(
+    journal: &Journal,
+    machine: &mut Machine,
+    now: Now,
+) -> Result<(), Failure> {
+    // Waits for the appends of earlier incarnations.
+    journal.store().transaction().commit().await?;
+    let mut replay = journal.replay(restore(journal, machine, now).await + 1..);
+    while let Some(events) = replay
+        .next()
+        .await
+        .map_err(|error| failed(journal, error))?
+    {
+        for event in events.iter() {
+            let decoded = Event::decode(event.name, event.version, event.payload);
+            let decoded = decoded.map_err(|cause| {
+                Failure::permanent(RecoveryError::Unreadable {
+                    journal: journal.name().clone(),
+                    sequence: event.sequence,
+                    name: event.name.into(),
+                    version: event.version,
+                    cause,
+                })
+            })?;
+            machine.replay(decoded, now);
+            machine.log.recovered(event.sequence, event.payload.len());
+        }
+        tokio::task::yield_now().await;
+    }
+    Ok(())
+}
+
+/// Applies the newest readable snapshot and returns its sequence, or 0. If a skipped snapshot was
+/// needed, the replay fails because its events are deleted.
+async fn restore(journal: &Journal, machine: &mut Machine, now: Now) -> u64 {
+    let mut up_to = u64::MAX;
+    loop {
+        let (sequence, error): (u64, CodecError) = match journal.snapshot(up_to).await {
+            Ok(None) => return 0,
+            Ok(Some(found)) => {
+                match record::decode_snapshot(&found.name, found.version, &found.payload) {
+                    Ok((last_id, events)) => {
+                        machine.restore(last_id, events, now);
+                        machine.log.recovered(found.sequence, found.payload.len());
+                        return found.sequence;
+                    }
+                    Err(error) => (found.sequence, error),
+                }
+            }
+            Err(error) => (error.sequence, error.into()),
+        };
+        tracing::warn!(
+            journal = %journal.name(), sequence, %error,
+            "failed to read a snapshot of the reminders; trying an older one"
+        );
+        let Some(before) = sequence.checked_sub(1) else {
+            return 0;
+        };
+        up_to = before;
+    }
+}
+
+fn failed(journal: &Journal, error: ReadError) -> Failure {
+    let is_transient = matches!(error, ReadError::Storage(_));
+    let journal = journal.name().clone();
+    let error = RecoveryError::Storage { journal, error };
+    match is_transient {
+        true => error.into(),
+        false => Failure::permanent(error),
+    }
+}
+
+pub(super) fn append(journal: &Journal, expected: Expected, events: &[Encoded]) -> Appending {
+    let events = events.iter();
+    let events = events.map(|event| NewEvent::new(event.name, VERSION, &event.payload));
+    journal.append(expected, &events.collect::<Vec<_>>())
+}
+
+/// Makes all pending events durable.
+pub(super) async fn write(journal: &Journal, machine: &mut Machine) -> Result<(), AppendError> {
+    while let Some((last, events)) = machine.log.next_append() {
+        let count = events.len();
+        append(journal, Expected::At(last), events).await?;
+        machine.log.appended(count);
+    }
+    Ok(())
+}
+
+/// Deletes the events that a compaction has made redundant, if there are any.
+pub(super) async fn truncate(journal: &Journal, machine: &mut Machine) -> Result<(), AppendError> {
+    if let Some(sequence) = machine.log.next_truncation() {
+        let payload = record::empty_snapshot(machine.last_id());
+        let snapshot = NewEvent::new(SNAPSHOT, VERSION, &payload);
+        journal.save_snapshot(sequence, snapshot).await?;
+        journal.delete_to(sequence).await?;
+        machine.log.truncated();
+    }
+    Ok(())
+}

@@ -1,0 +1,190 @@
+//! Supervises the actor of a [`WholeActor`](crate::WholeActor).
+//!
+//! An actor that crashes is restarted with its mailbox, up to a limit. An actor that stops itself
+//! is restarted only if a message is waiting. Otherwise its entity is passivated. If it stops
+//! before it has received any message, the waiting messages become dead letters, because a restart
+//! would stop in the same way.
+
+use std::sync::atomic::{AtomicBool, Ordering, fence};
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
+
+use tokio::runtime::Handle;
+use tokio::sync::watch;
+use tokio::time::{Instant, timeout};
+use treewarden_base::sync::MutexExt;
+use treewarden_runtime::plumbing::host::{HostHandle, Life, Observer};
+use treewarden_runtime::{AddressState, ExitReason, System};
+
+use crate::failures::{FailureLimit, Failures, Recovery};
+use crate::watched::Activity;
+
+/// How often an actor may crash before its entity fails.
+const LIMIT: FailureLimit = FailureLimit {
+    failures: 5,
+    within: Duration::from_secs(60),
+};
+
+#[derive(Clone, Debug)]
+pub(crate) enum Phase {
+    Starting,
+    Running,
+    /// The actor stopped itself. Its mailbox is open, and a message restarts it.
+    Dormant,
+    /// The actor is not restarted any more.
+    Over(ExitReason),
+}
+
+pub(crate) struct Restarter {
+    pub(crate) host: OnceLock<HostHandle>,
+    activity: Arc<Activity>,
+    pub(crate) phase: watch::Sender<Phase>,
+    system: System,
+    failures: Mutex<Failures>,
+    /// Whether the entity is stopping, so that crashes are final.
+    is_stopping: AtomicBool,
+    /// Mirrors [`Phase::Dormant`], so that a message needs no lock.
+    is_dormant: AtomicBool,
+    /// Asks the host to passivate the entity.
+    on_self_stop: Box<dyn Fn() + Send + Sync>,
+}
+
+impl Restarter {
+    pub(crate) fn new(
+        system: System,
+        activity: Arc<Activity>,
+        on_self_stop: impl Fn() + Send + Sync + 'static,
+    ) -> Self {
+        Self {
+            host: OnceLock::new(),
+            activity,
+            phase: watch::Sender::new(Phase::Starting),
+            system,
+            failures: Mutex::default(),
+            is_stopping: AtomicBool::new(false),
+            is_dormant: AtomicBool::new(false),
+            on_self_stop: Box::new(on_self_stop),
+        }
+    }
+
+    pub(crate) fn stop_restarting(&self) {
+        self.is_stopping.store(true, Ordering::SeqCst);
+    }
+
+    /// Returns whether the actor has stopped itself and has no message to handle.
+    pub(crate) fn has_stopped(&self) -> bool {
+        let phase = self.phase.borrow();
+        matches!(*phase, Phase::Dormant | Phase::Over(ExitReason::Normal))
+    }
+
+    #[inline]
+    pub(crate) fn is_dormant(&self) -> bool {
+        self.is_dormant.load(Ordering::Relaxed) && self.has_stopped()
+    }
+
+    /// Restarts a dormant actor. Call it after a message was put in the mailbox.
+    #[inline]
+    pub(crate) fn message_queued(&self) {
+        // With the fence in `self_stopped`: either the flag is seen here, or the message there.
+        fence(Ordering::SeqCst);
+        if self.is_dormant.load(Ordering::Relaxed) {
+            self.phase.send_modify(|phase| self.resume(phase));
+        }
+    }
+
+    fn resume(&self, phase: &mut Phase) {
+        if let (Phase::Dormant, Some(host)) = (&*phase, self.host.get())
+            && host.queue_depth() > 0
+        {
+            self.is_dormant.store(false, Ordering::Relaxed);
+            *phase = Phase::Running;
+            host.start();
+        }
+    }
+
+    fn self_stopped(&self, host: &HostHandle) {
+        if self.activity.has_received() {
+            host.mark(AddressState::Restarting);
+            self.phase.send_modify(|phase| {
+                *phase = Phase::Dormant;
+                self.is_dormant.store(true, Ordering::Relaxed);
+                fence(Ordering::SeqCst);
+                self.resume(phase);
+            });
+        } else {
+            self.give_up(host, ExitReason::Normal);
+        }
+        if self.has_stopped() {
+            (self.on_self_stop)();
+        }
+    }
+
+    fn end(&self, reason: ExitReason) {
+        self.phase.send_replace(Phase::Over(reason));
+    }
+
+    /// Closes the mailbox. The phase is set first, so that a rejected sender finds the reason.
+    fn give_up(&self, host: &HostHandle, reason: ExitReason) {
+        self.end(reason);
+        host.mark(AddressState::Stopped);
+    }
+
+    fn failed(&self, host: &HostHandle, reason: ExitReason, was_starting: bool) {
+        let is_permanent = matches!(&reason, ExitReason::Failed(failure) if failure.is_permanent());
+        // A reminder has its own limit, and must not make the entity unavailable.
+        let recovery = match self.activity.take_is_in_reminder() {
+            true => Recovery::StartAnew,
+            false => {
+                let mut failures = self.failures.locked();
+                failures.note(Instant::now(), LIMIT, was_starting, is_permanent)
+            }
+        };
+        tracing::warn!(path = %host.path(), %reason, ?recovery, "the actor of an entity failed");
+        match recovery {
+            Recovery::StartAnew => {
+                host.mark(AddressState::Restarting);
+                host.start();
+            }
+            Recovery::TryAgainAfter(pause) => {
+                host.mark(AddressState::Restarting);
+                let (host, mut phase) = (host.clone(), self.phase.subscribe());
+                self.system.spawn_task(&Handle::current(), async move {
+                    let over = phase.wait_for(|phase| matches!(phase, Phase::Over(_)));
+                    if timeout(pause, over).await.is_err() {
+                        host.start();
+                    }
+                });
+            }
+            Recovery::Down(_) => self.give_up(host, reason),
+        }
+    }
+}
+
+impl Observer for Restarter {
+    fn on_life(&self, event: Life) {
+        let host = self.host.get().expect("it is set before the first start");
+        let is_first = matches!(*self.phase.borrow(), Phase::Starting);
+        let is_stopping = self.is_stopping.load(Ordering::SeqCst);
+        match event {
+            Life::Started { .. } => {
+                self.failures.locked().has_started();
+                self.phase.send_replace(Phase::Running);
+                // The request to stop may have been given to the previous incarnation.
+                if self.is_stopping.load(Ordering::SeqCst) {
+                    host.stop(true);
+                }
+            }
+            // The host of the entity retries a failed activation.
+            Life::StartFailed { reason, .. } if is_first || is_stopping => self.end(reason),
+            Life::StartFailed { reason, .. } => self.failed(host, reason, true),
+            Life::Exited { reason, .. } => match reason {
+                ExitReason::Shutdown => self.end(reason),
+                reason if is_stopping => self.end(reason),
+                reason if reason.is_orderly() => self.self_stopped(host),
+                reason => self.failed(host, reason, false),
+            },
+            Life::Ignored { .. } => self.end(ExitReason::Normal),
+            Life::Overran { .. } => {}
+        }
+    }
+}
