@@ -10,7 +10,8 @@ use serde::{Deserialize, Serialize};
 use treewarden_cluster::remote::RemoteMessage;
 use treewarden_entities::{Entity, EntityContext, Key, ShardId};
 use treewarden_persistence::{Expected, Journal, Store};
-use treewarden_runtime::{Failure, Reply};
+use treewarden_runtime::plumbing::guest;
+use treewarden_runtime::{AskError, Failure, Reply};
 use treewarden_sharding::Stores;
 
 use crate::crdt::Replica;
@@ -80,12 +81,6 @@ impl<S: Replicated> ReplicatedEntity<S> {
 
     /// Refuses a change that other regions could not follow.
     fn check(&self, key: &S::Key, next: &S, record: &Record) -> Result<(), Failure> {
-        if record.len() > STATE_BYTES_MAX.max(self.bytes) {
-            return Err(Failure::msg(format!(
-                "the state would have {} bytes, and may have {STATE_BYTES_MAX}: divide it among several keys",
-                record.len()
-            )));
-        }
         let mut merged = self.state.clone();
         merged.merge(next);
         match Record::new(key, &merged)? == *record {
@@ -142,6 +137,16 @@ impl<S: Replicated> Entity for ReplicatedEntity<S> {
         }
         let record = Record::new(key, &next)?;
         if record != Record::new(key, &self.state)? {
+            if is_local && record.len() > STATE_BYTES_MAX.max(self.bytes) {
+                tracing::warn!(
+                    path = %cx.path(), bytes = record.len(),
+                    "rejected a change, because the state would exceed {STATE_BYTES_MAX} bytes; \
+                     divide it among several keys"
+                );
+                let bytes_max = STATE_BYTES_MAX as u32;
+                guest::reject(AskError::TooLarge { bytes_max }, change.replies);
+                return Ok(());
+            }
             if is_local {
                 self.check(key, &next, &record)?;
             }

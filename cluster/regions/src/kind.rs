@@ -37,9 +37,8 @@ impl<S: Replicated> ReplicatedKind<S> {
 
     pub(crate) fn at(self, home: Home) -> Plain<S> {
         let home = Arc::new(home);
-        (self.settings)(Kind::new(self.name, move |_| {
-            ReplicatedEntity::new(home.clone())
-        }))
+        let kind = Kind::new(self.name, move |_| ReplicatedEntity::new(home.clone()));
+        (self.settings)(kind.with_journals())
     }
 }
 

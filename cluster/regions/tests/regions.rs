@@ -335,7 +335,12 @@ fn a_change_that_forgets_is_too_large_or_is_not_durable_is_not_answered() {
     let eu = Process::<1>::start("eu", &disk, &[]);
     eu.add(1, "a");
     eu.ask(1, Do::Replace).unwrap_err();
-    eu.ask(1, Do::Add("b".repeat(STATE_BYTES_MAX))).unwrap_err();
+    let bytes_max = STATE_BYTES_MAX as u32;
+    // More often than an entity may fail.
+    for _ in 0..6 {
+        let too_large = eu.ask(1, Do::Add("b".repeat(STATE_BYTES_MAX)));
+        assert_eq!(too_large, Err(AskError::TooLarge { bytes_max }));
+    }
     assert_eq!(eu.ask(1, Do::Look).unwrap(), "a/1");
     disk.inject(Operation::Sync, 0, Fault::Fails);
     eu.ask(1, Do::Add("c".into())).unwrap_err();
