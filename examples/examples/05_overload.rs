@@ -9,10 +9,10 @@ use tokio::time::sleep;
 use treewarden::prelude::*;
 use treewarden::runtime::{Criticality, MessageContext, Shedding};
 
-/// Renders a page in two milliseconds, one after the other: 500 a second.
+/// Renders one page at a time in two milliseconds, so it can serve 500 pages per second.
 struct Pages;
 
-/// Which page, and where the answer goes.
+/// The number of the page, and the reply channel.
 struct Render(u64, Reply<String>);
 
 impl Actor for Pages {
@@ -43,7 +43,8 @@ async fn main() -> Result<(), Failure> {
         .await?;
     let pages: ActorRef<Render> = tree.actor("pages")?;
 
-    // 5000 requests a second for two seconds. Of twenty, one is a checkout, five are pages, fourteen are prefetched.
+    // The load is 5000 requests per second for two seconds. Of every twenty requests, one is a
+    // checkout, five are page views and fourteen are prefetches.
     let mut requests = Vec::new();
     for number in 0..10_000_u64 {
         let criticality = match number % 20 {

@@ -10,14 +10,14 @@ struct Counter(u64);
 
 #[treewarden::actor]
 impl Counter {
-    /// Adds `n`. If there is no room for the sum, the counter crashes.
+    /// Adds `n`. The counter crashes if the sum overflows.
     #[tell]
     fn add(&mut self, n: u64) -> Result<(), Failure> {
         self.0 = self.0.checked_add(n).ok_or(Failure::msg("overflow"))?;
         Ok(())
     }
 
-    /// The total, and in which incarnation it was reached.
+    /// Returns the total and the current incarnation.
     #[ask]
     async fn total(&mut self, cx: &mut Context<Self>) -> (u64, u64) {
         (self.0, cx.incarnation())
@@ -41,7 +41,7 @@ async fn main() -> Result<(), Failure> {
 
     let counter = CounterClient::from(tree.actor("counter")?);
     counter.add(2).await?;
-    counter.add(u64::MAX).await?; // fails: the counter begins again from 0
+    counter.add(u64::MAX).await?; // fails, so the counter restarts at 0
     counter.add(3).await?;
     let (total, incarnation) = counter.total().timeout(Duration::from_secs(1)).await?;
     println!("{total} in incarnation {incarnation}");

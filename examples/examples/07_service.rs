@@ -1,4 +1,5 @@
-//! An order service that survives overload and crashes: it answers 503 when it is full, and leaves without breaking a connection on SIGTERM.
+//! An order service that survives overload and crashes. It responds with 503 when it is full, and
+//! shuts down on SIGTERM without breaking a connection.
 //!
 //! Run `cargo run --release --example service [ADDRESS]`. In another terminal:
 //!

@@ -40,7 +40,7 @@ impl Actor for Greeter {
     }
 }
 
-/// A node that runs greeters for others, and knows that two of them are wanted.
+/// A node that hosts greeters, and that takes part in keeping two of them running.
 async fn start(name: &str, zone: &str, seeds: &[Arc<Node>]) -> Result<Arc<Node>, Failure> {
     let system = System::new(name);
     let config = NodeConfig::new("demo", name)
@@ -80,7 +80,7 @@ async fn start(name: &str, zone: &str, seeds: &[Arc<Node>]) -> Result<Arc<Node>,
     Ok(node)
 }
 
-/// Waits until two greeters run, one in each zone and none on `but`; asks both, wherever they are.
+/// Waits until two greeters run, one in each zone and none on `but`, and then asks both.
 async fn greetings(node: &Node, but: &str) -> Result<String, Failure> {
     let groups = node.groups();
     loop {
@@ -118,11 +118,11 @@ async fn main() -> Result<(), Failure> {
     }
     println!("{}", greetings(&nodes[1], "").await?);
 
-    // Without a word, as when its machine loses power. It may be the one that decides what runs where.
+    // The node stops abruptly, as in a power failure. It may be the placement controller.
     nodes[0].agent().shutdown().await;
     println!("a is gone: {}", greetings(&nodes[1], "a").await?);
 
-    // In good order: what runs on c runs elsewhere before it ends there.
+    // A drain starts the children of c on other nodes before it stops them on c.
     let left = placement::drain(&nodes[2], Duration::from_secs(30)).await?;
     println!(
         "c is drained, {left} left there: {}",

@@ -1,11 +1,12 @@
-//! A service before and after its background loops became children of a tree. `docs/guides/embedding.md` goes through the steps.
+//! A service before and after its background loops became children of a supervision tree.
+//! `docs/guides/embedding.md` explains each step.
 //!
 //! ```sh
 //! cargo run --example adopting            # with a tree
 //! cargo run --example adopting -- before  # on tokio alone
 //! ```
 //!
-//! The database goes away after five seconds, and comes back after ten. Ctrl-C ends the service.
+//! The database fails after five seconds and recovers after ten. Ctrl-C stops the service.
 
 use std::time::Duration;
 

@@ -1,8 +1,9 @@
-//! A node that is started by hand: it joins the others, greets them, and says what it sees.
+//! A node that you start by hand. It joins a cluster, greets the other nodes, and prints membership
+//! changes.
 //!
-//! Every node has a supervised actor that answers greetings, and greets each node that joins. A greeting is an ask that
-//! goes to another process and back; the code is the same as for an actor in this process. One node at a time, the host
-//! of a singleton, also lists the greeters of the whole cluster.
+//! Every node has a supervised actor that replies to greetings, and it greets each node that joins.
+//! A greeting is an ask to another process, written in the same way as an ask to a local actor. A
+//! cluster singleton lists the greeters of all nodes.
 
 use std::{ffi::OsString, fmt, net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
@@ -21,7 +22,7 @@ use treewarden::{
     singleton,
 };
 
-/// What `--help` prints.
+/// The text that `--help` prints.
 pub const HELP: &str = "\
 Starts a cluster node, and prints what it sees of the others.
 
@@ -39,7 +40,8 @@ exit codes: 0 stopped by Ctrl-C or SIGTERM, 1 the node failed, 2 invalid argumen
 /// The name of the cluster: the default of `treewarden certs`.
 const CLUSTER: &str = "dev";
 
-/// The key of nodes without certificates. It is no secret, as it stands here; therefore they listen on loopback only.
+/// The gossip key of nodes without certificates. It is public, so those nodes listen only on
+/// loopback.
 const KEY: [u8; 32] = *b"treewarden example: not a secret";
 
 /// The name under which greeters are exposed.
@@ -51,36 +53,36 @@ const GREETERS: &str = "greeters";
 /// How long a greeting may take.
 const GREETING_TIME_MAX: Duration = Duration::from_secs(5);
 
-/// How long to wait before a node is greeted again that could not be.
+/// The delay before a failed greeting is retried.
 const GREETING_RETRY: Duration = Duration::from_millis(50);
 
-/// What to start.
+/// The options of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Options {
-    /// Where to listen.
+    /// The address to listen on.
     pub listen: SocketAddr,
-    /// Nodes that are there already.
+    /// The addresses of nodes that are already running.
     pub seeds: Vec<SocketAddr>,
     /// The name in the cluster.
     pub name: Option<String>,
-    /// The folder with the key and the certificates; `None`: no encryption.
+    /// The directory with the key and the certificates. With `None`, links are not encrypted.
     pub certs: Option<PathBuf>,
 }
 
-/// What was typed.
+/// A parsed command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request {
-    /// Start it.
+    /// Start a node.
     Run(Options),
     /// Print [`HELP`].
     Help,
 }
 
-/// Why no node was started.
+/// The reason why no node was started.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum BadInput {
-    /// There is no such flag, or its value is missing or no address.
+    /// A flag is unknown, or its value is missing or invalid.
     Syntax(lexopt::Error),
     /// The address is not on loopback.
     NotLoopback(SocketAddr),
@@ -120,11 +122,11 @@ impl From<lexopt::Error> for BadInput {
     }
 }
 
-/// Reads what was typed behind the name of the program.
+/// Parses the arguments that follow the program's name.
 ///
 /// # Errors
 ///
-/// The first thing that makes no sense.
+/// Returns an error for the first invalid argument.
 pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Request, BadInput> {
     use lexopt::prelude::*;
 
@@ -151,14 +153,14 @@ pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Request, B
     Ok(Request::Run(options))
 }
 
-/// Answers greetings.
+/// An actor that replies to greetings.
 struct Greeter {
     name: String,
 }
 
 #[derive(Serialize, Deserialize)]
 enum GreeterMsg {
-    /// `from` says hello.
+    /// Replies to a greeting of the node `from`.
     Hello { from: String, reply: Reply<String> },
 }
 
@@ -178,7 +180,8 @@ impl Actor for Greeter {
     }
 }
 
-/// Protects the node with the key and the certificates in `certs`; without, it can only talk on loopback.
+/// Secures the node with the key and certificates in `certs`. Without them, the node works only on
+/// loopback.
 fn protect(config: NodeConfig, name: &str, certs: Option<&PathBuf>) -> Result<NodeConfig, Failure> {
     let Some(certs) = certs else {
         return Ok(config
@@ -194,7 +197,7 @@ fn protect(config: NodeConfig, name: &str, certs: Option<&PathBuf>) -> Result<No
 ///
 /// # Errors
 ///
-/// [`BadInput`] in the failure if the node cannot be started as the options say; else what went wrong later.
+/// The failure contains a [`BadInput`] if the node cannot start with these options.
 pub async fn run(options: Options, stop: impl Future<Output = ()>) -> Result<(), Failure> {
     let name = options.name.unwrap_or_else(|| match options.listen.port() {
         0 => format!("node-{}", std::process::id()),
@@ -209,7 +212,7 @@ pub async fn run(options: Options, stop: impl Future<Output = ()>) -> Result<(),
     let node = Node::start(&system, config).await.map_err(BadInput::Node)?;
     let node = Arc::new(node);
     let mut membership = node.events();
-    // Who joined before the line above is told by no event.
+    // No event reports the members that joined before the subscription above.
     let known = node.members();
 
     let greeter_name = name.clone();
@@ -252,7 +255,8 @@ pub async fn run(options: Options, stop: impl Future<Output = ()>) -> Result<(),
     Ok(())
 }
 
-/// A singleton: of all nodes that have this child, one does its work. It lists the greeters whenever they change.
+/// A cluster singleton, which runs on one node at a time. It lists the greeters whenever they
+/// change.
 fn roll_call(node: &Arc<Node>) -> Child {
     let groups = node.groups();
     let list = move || {
@@ -279,7 +283,7 @@ fn roll_call(node: &Arc<Node>) -> Child {
     })
 }
 
-/// Says what happened to another node, and shows the tree as it is now.
+/// Prints a membership event and the current supervision tree.
 async fn tell(node: &Node, name: &str, event: Event) {
     match event {
         Event::MemberJoined(member) => {
@@ -306,7 +310,8 @@ async fn tell(node: &Node, name: &str, event: Event) {
     println!("{}", node.system().snapshot());
 }
 
-/// A node that has just joined may not have exposed its greeter yet; whatever surely was not handled is asked again.
+/// Greets a node. A new node may not have exposed its greeter yet, so errors that are safe to retry
+/// are retried.
 async fn greet(node: &Node, name: &str, other: &NodeId) {
     let greeter = node.remote::<GreeterMsg>(other, GREETER);
     let deadline = Instant::now() + GREETING_TIME_MAX;

@@ -1,11 +1,12 @@
 //! A supervision tree inside a web service that has its own `main`, runtime and signals.
 //!
-//! The service counts visits. The count is an actor and a reporter is a task, both supervised: a crash of either costs
-//! what it had in its hands, and the service goes on. Nothing else changes for the service: no macro around `main`, no
-//! runtime, no signal handler, no logger comes with the tree.
+//! The service counts visits. A supervised actor holds the count, and a supervised task reports it.
+//! If either crashes, only its current work is lost and the service keeps running. The tree needs
+//! no macro around `main`, and installs no runtime, signal handler or logger.
 //!
-//! At the end the order matters: first no new requests, then those in flight are finished, with the actor still there to
-//! answer them, then the tree is stopped in reverse start order, so that the reporter can ask the actor a last time.
+//! The order of the shutdown matters. First the server stops accepting requests. Then it finishes
+//! the requests in flight, while the actor can still reply. Finally the tree stops in reverse start
+//! order, so the reporter can ask the actor one last time.
 
 use std::{io, time::Duration};
 
@@ -33,9 +34,9 @@ struct Visits {
 }
 
 enum VisitsMsg {
-    /// Counts one more, and tells how many that makes.
+    /// Counts a visit and replies with the new total.
     Visit(Reply<u64>),
-    /// Tells how many there were.
+    /// Replies with the total.
     Count(Reply<u64>),
     /// Crashes.
     Crash,
@@ -58,7 +59,7 @@ impl Actor for Visits {
     }
 }
 
-/// Says now and then how many visits there were, and once more when it is stopped.
+/// Prints the number of visits periodically, and once more when it is stopped.
 async fn report(cx: TaskContext, visits: ActorRef<VisitsMsg>) -> Result<(), Failure> {
     cx.ready();
     loop {
@@ -74,7 +75,7 @@ async fn report(cx: TaskContext, visits: ActorRef<VisitsMsg>) -> Result<(), Fail
     }
 }
 
-/// What the requests need.
+/// The state that the request handlers share.
 #[derive(Clone)]
 struct App {
     system: System,
@@ -85,7 +86,7 @@ async fn visit(State(app): State<App>) -> Result<String, (StatusCode, String)> {
     let visit = app.visits.ask(VisitsMsg::Visit).timeout(COUNT_TIME_MAX);
     match visit.await {
         Ok(count) => Ok(format!("visit {count}\n")),
-        // An actor that cannot answer in time is no reason to let requests pile up.
+        // The timeout keeps requests from piling up behind a slow actor.
         Err(error) => Err((StatusCode::SERVICE_UNAVAILABLE, format!("{error}\n"))),
     }
 }
@@ -107,18 +108,18 @@ async fn tree(State(app): State<App>) -> String {
     app.system.snapshot().to_string()
 }
 
-/// Serves on `listener` until `stop` resolves, and ends in order.
+/// Serves on `listener` until `stop` resolves, and then shuts down gracefully.
 ///
 /// | request | |
 /// |---|---|
 /// | `GET /` | counts a visit |
 /// | `GET /slow` | counts a visit, a second later |
 /// | `POST /crash` | crashes the actor that counts; its supervisor restarts it, from 0 |
-/// | `GET /tree` | the tree as it is |
+/// | `GET /tree` | shows the supervision tree |
 ///
 /// # Errors
 ///
-/// If the tree cannot be started, or the listener fails. The tree is stopped then.
+/// Fails if the tree cannot start or the listener fails. The tree is stopped before this returns.
 pub async fn serve(
     listener: TcpListener,
     stop: impl Future<Output = ()> + Send + 'static,

@@ -8,8 +8,8 @@
 //! | `cargo run --example adopting` | background loops that move from `tokio::spawn` to a tree |
 //! | `cargo run --example overload` | a service under ten times its load |
 //! | `cargo run --release --example service` | an order service behind HTTP, with all parts together |
-//! | `cargo run -p treewarden-bank -- kill` | a bank whose process is killed again and again, and whose books balance |
-//! | `cargo run --example node` | a cluster node, and the command that starts the next one; `docs/guides/cluster.md` goes through it |
+//! | `cargo run -p treewarden-bank -- kill` | a bank whose books balance although its process is killed repeatedly |
+//! | `cargo run --example node` | a cluster node, and the command that starts the next one; see `docs/guides/cluster.md` |
 //! | `cargo run --example placement` | actors that keep running while nodes die and leave |
 //! | `cargo run --release --example cluster` | three processes that count words together while parts of them are killed |
 //!
@@ -22,5 +22,5 @@ pub mod embed;
 pub mod service;
 pub mod web;
 
-// The word count is as large as all others together, and a crate of its own.
+// The word count is as large as all other examples together, so it is a separate crate.
 pub use treewarden_wordcount::{self as wordcount, netns};

@@ -1,11 +1,14 @@
-//! An axum server as a child of a tree, which breaks no connection when the service ends.
+//! An axum server as a supervised child, which breaks no connection when the service stops.
 //!
-//! `with_graceful_shutdown` finishes the requests that have begun. But it cuts off clients that have connected and not asked yet, and those that
-//! ask at that moment over a connection which they have kept. So clients are sent away before: [`serve`] answers `/ready` with 503, for load
-//! balancers, and all other requests with `Connection: close`. Only when no more requests come the server is shut down.
+//! axum's `with_graceful_shutdown` finishes the requests in flight. But it cuts off clients that
+//! have connected without sending a request yet, and clients that send one at that moment on a
+//! keep-alive connection. So [`serve`] first drains its clients: it responds to `/ready` with 503
+//! for the load balancer, and adds `Connection: close` to every other response. It shuts the server
+//! down only when no more requests arrive.
 //!
-//! The server binds its address itself, in each incarnation. A listener that the child's factory keeps for the next incarnation stays open when
-//! the server has ended: clients go on connecting, nobody answers, and all are cut off at the end of the process.
+//! Each incarnation binds the address itself. A listener that the child's factory kept would stay
+//! open after the server has stopped. Clients would keep connecting, get no response, and be cut
+//! off when the process exits.
 
 use std::io;
 use std::net::SocketAddr;
@@ -19,20 +22,22 @@ use axum::routing::get;
 use tokio::{net::TcpListener, sync::watch, time::timeout};
 use treewarden::supervisor::TaskContext;
 
-/// When the clients are gone.
+/// The conditions under which the clients count as drained.
 #[derive(Clone, Copy, Debug)]
 pub struct Farewell {
-    /// When no request has come for so long: longer than the load balancer takes to notice `/ready`.
+    /// The time without a request. It must be longer than the load balancer takes to notice
+    /// `/ready`.
     pub quiet: Duration,
-    /// After so long in any case. The `shutdown` of the child has to be longer, by the time of the longest request.
+    /// The limit on the whole drain. The child's `shutdown` timeout must exceed it by the duration
+    /// of the longest request.
     pub at_most: Duration,
 }
 
-/// Serves until the tree stops it, for `Child::task`.
+/// Serves until the tree stops the child. Use it with `Child::task`.
 ///
 /// # Errors
 ///
-/// If the address cannot be bound.
+/// Fails if the address cannot be bound.
 pub async fn serve(
     cx: TaskContext,
     address: SocketAddr,
@@ -56,7 +61,7 @@ pub async fn serve(
                 response
             }
         }))
-        // Not a request that anybody would wait for.
+        // A readiness probe does not delay the shutdown.
         .route("/ready", get(async move || ready(&asked)));
     cx.ready();
     axum::serve(listener, router)
@@ -71,7 +76,7 @@ fn ready(cx: &TaskContext) -> StatusCode {
     }
 }
 
-/// Resolves when the server is to stop and no more requests come.
+/// Resolves when the child is asked to stop and the clients are drained.
 async fn gone(cx: TaskContext, mut requests: watch::Receiver<()>, farewell: Farewell) {
     cx.cancelled().await;
     let quiet = async { while timeout(farewell.quiet, requests.changed()).await.is_ok() {} };

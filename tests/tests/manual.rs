@@ -262,3 +262,23 @@ fn every_feature_of_a_crate_is_in_its_documentation() {
         "not in the first lines of `lib.rs`: {missing:#?}"
     );
 }
+
+#[test]
+fn the_reference_lists_each_cargo_feature_with_those_that_it_includes() {
+    let manifest = include_str!("../../treewarden/Cargo.toml");
+    let page = include_str!("../../docs/reference/features.md");
+    let section = manifest.split_once("[features]").unwrap().1;
+    let lines = section.split("\n[").next().unwrap().lines();
+    let features: Vec<_> = lines.filter_map(|line| line.split_once(" = ")).collect();
+    let rows: Vec<_> = page.lines().filter(|row| row.starts_with("| `")).collect();
+    assert_eq!(rows.len(), features.len());
+    for (name, enables) in features {
+        let start = format!("| `{name}` |");
+        let row = rows.iter().find(|row| row.starts_with(&start));
+        let includes = row.expect(name).rsplit('|').nth(1).unwrap();
+        let listed: Vec<_> = includes.split('`').skip(1).step_by(2).collect();
+        let enabled = enables.split('"').skip(1).step_by(2);
+        let enabled: Vec<_> = enabled.filter(|it| !it.contains([':', '/'])).collect();
+        assert_eq!(listed, enabled, "{name}");
+    }
+}

@@ -1,4 +1,4 @@
-//! An actor runtime with supervision trees for tokio, modelled on Erlang/OTP.
+//! An actor runtime with supervision trees for tokio, modeled on Erlang/OTP.
 //!
 //! **Maturity: stable.** This applies to the default build. Each optional feature has the maturity
 //! of its own crate.
@@ -57,45 +57,48 @@
 //!
 //! # What to know
 //!
-//! - **References survive restarts.** If the counter above crashes, `counter` stays valid. Queued messages wait for the next
-//!   incarnation; an ask whose request was in the handler fails with an error that says so.
-//! - **State does not survive restarts**, unless you choose so. The factory given to `Child::actor` builds each incarnation from scratch;
-//!   a persistent actor (feature `persistence`) goes on with what it knew, also after a crash of the process.
-//! - **Mailboxes are bounded.** `tell` waits for room, `try_tell` hands the message back. The receiver's
-//!   [`Overflow`](runtime::Overflow) policy decides what a full mailbox does.
-//! - **No message is lost silently.** If it is not handled, it is handed back, or counted with a reason in
-//!   [`DeadLetters`](runtime::DeadLetters).
-//! - **Stop and kill overtake messages.** A stop takes effect after the current handler, a kill at its next await. Code that never
-//!   awaits cannot be stopped in Rust, so run it on a [thread of its own](runtime::Dispatcher::OwnThread).
-//! - **Your application keeps its own `main`.** Starting a tree returns a handle. It installs nothing, opens no port, starts no
-//!   runtime, and runs next to whatever else uses the same tokio runtime.
+//! - **References survive restarts.** If the counter above crashes, `counter` stays valid. Queued
+//!   messages wait for the next incarnation. An ask that was being handled fails with an error.
+//! - **State does not survive restarts by default.** The factory given to `Child::actor` builds each
+//!   incarnation from scratch. A persistent actor (feature `persistence`) recovers its state, even
+//!   after a crash of the process.
+//! - **Mailboxes are bounded.** `tell` waits for capacity, and `try_tell` returns the message. The
+//!   receiver's [`Overflow`](runtime::Overflow) policy decides what a full mailbox does.
+//! - **No message is lost silently.** A message that is not handled is returned to its sender, or
+//!   counted with a reason in [`DeadLetters`](runtime::DeadLetters).
+//! - **Stop and kill overtake messages.** A stop takes effect after the current handler, and a kill
+//!   at its next await. Rust cannot stop code that never awaits, so run such code on a
+//!   [dedicated thread](runtime::Dispatcher::OwnThread).
+//! - **Your application keeps its own `main`.** Starting a tree returns a handle. It installs
+//!   nothing, opens no port and starts no runtime, so it runs beside your other tokio tasks.
 //! - **Do not use `panic = "abort"`.** A panic can only be isolated if it unwinds.
 //!
-//! # How do I ...
+//! # Common tasks
 //!
-//! | | |
+//! | To | Use |
 //! |---|---|
-//! | give an actor a database pool or a configuration? | capture it in the factory, and clone it for each incarnation |
-//! | keep state across restarts? | [`Child::keeping`](supervisor::Child::keeping), in a sibling, or in a store: [see below](#keeping-state) |
-//! | reach an actor from its sibling? | [`Child::using`](supervisor::Child::using): [see below](#reaching-a-sibling) |
-//! | run a plain future or a blocking function under supervision? | [`Child::task`](supervisor::Child::task), [`Child::blocking`](supervisor::Child::blocking) |
-//! | replace `tokio::spawn` in a program that exists? | [`Tree::spawn`](supervisor::Tree::spawn); `docs/guides/embedding.md` goes through it |
-//! | have a child wait while its database is away? | [`Child::waits_for`](supervisor::Child::waits_for) |
-//! | handle several reads at a time? | [`Shared`](runtime::Shared) |
-//! | run an actor without a supervisor? | [`System::spawn`](runtime::System::spawn); it is not restarted |
-//! | send a message later, or periodically? | [`Context::send_after`](runtime::Context::send_after), [`send_every`](runtime::Context::send_every) |
-//! | have an actor for each user or order? | [entities](https://github.com/treewarden/treewarden/blob/main/docs/concepts/entities.md) (feature `entities`) |
-//! | spread work over several workers? | [`Pool`](supervisor::Pool), [`Router`](runtime::Router), [`WorkQueue`](runtime::WorkQueue) |
-//! | stop on Ctrl-C or `SIGTERM`? | start the tree in `supervisor::run` (feature `signal`), which runs a program to its exit code; or await `supervisor::terminated()` |
-//! | not leave an order half done when the client hangs up? | [`steps`] |
-//! | see what is running? | print [`System::snapshot`](runtime::System::snapshot) |
-//! | see which breakers are open, and which limits are reached? | [`protection::show`] |
-//! | see what happened? | install a `tracing` subscriber; for file and line of panics, call [`record_panic_locations`](runtime::record_panic_locations) first in `main` |
+//! | give an actor a database pool or configuration | a factory that captures it and clones it for each incarnation |
+//! | keep state across restarts | [`Child::keeping`](supervisor::Child::keeping); see [Keeping state](#keeping-state) |
+//! | reach an actor from its sibling | [`Child::using`](supervisor::Child::using); see [Reaching a sibling](#reaching-a-sibling) |
+//! | supervise a future or a blocking function | [`Child::task`](supervisor::Child::task), [`Child::blocking`](supervisor::Child::blocking) |
+//! | replace `tokio::spawn` in an existing program | [`Tree::spawn`](supervisor::Tree::spawn); see `docs/guides/embedding.md` |
+//! | delay a restart while a database is down | [`Child::waits_for`](supervisor::Child::waits_for) |
+//! | handle several reads concurrently | [`Shared`](runtime::Shared) |
+//! | run an actor without restarts | [`System::spawn`](runtime::System::spawn) |
+//! | send a message later or periodically | [`Context::send_after`](runtime::Context::send_after), [`send_every`](runtime::Context::send_every) |
+//! | have one actor per user or order | entities (feature `entities`); see `docs/concepts/entities.md` |
+//! | spread work over several workers | [`Pool`](supervisor::Pool), [`Router`](runtime::Router), [`WorkQueue`](runtime::WorkQueue) |
+//! | stop on Ctrl-C or `SIGTERM` | `supervisor::run` or `supervisor::terminated` (feature `signal`) |
+//! | finish an operation after its client disconnects | [`steps`] |
+//! | list the running actors | [`System::snapshot`](runtime::System::snapshot) |
+//! | monitor circuit breakers and limits | [`protection::register`] |
+//! | log crashes and restarts | a `tracing` subscriber, and [`record_panic_locations`](runtime::record_panic_locations) for the file and line of each panic |
 //!
 //! # Reaching a sibling
 //!
-//! A child names those that it uses, and is given them at each start: siblings that start before it, by their ids, pools, and children of the supervisors
-//! above. A name or type that is wrong is an error of `start`, before anything has started.
+//! A child names its dependencies and receives references to them at each start. It can name earlier
+//! siblings, pools, and children of its ancestors. A wrong name or message type makes `start` fail
+//! before any child has started.
 //!
 //! ```
 //! use treewarden::prelude::*;
@@ -133,7 +136,8 @@
 //!
 //! # Keeping state
 //!
-//! A restarted actor begins anew, because what it knew may be what made it crash. What may outlive that is said:
+//! A restarted actor normally starts with fresh state, because its old state may have caused the
+//! crash. Use [`Kept`](supervisor::Kept) for the values that should survive:
 //!
 //! ```
 //! use treewarden::prelude::*;
@@ -143,7 +147,7 @@
 //! }
 //!
 //! impl Actor for Counter {
-//!     type Msg = (u64, Reply<u64>); // what to add, and who wants to know the total
+//!     type Msg = (u64, Reply<u64>); // the amount to add, and the reply channel
 //!     type Error = Failure;
 //!
 //!     async fn handle(&mut self, (n, reply): Self::Msg, _cx: &mut Context<Self>) -> Result<(), Failure> {
@@ -166,7 +170,7 @@
 //! }
 //! ```
 //!
-//! `docs/concepts/supervision.md` says where else it can lie, and what not to carry over.
+//! `docs/concepts/supervision.md` describes other places for state, and what is unsafe to keep.
 //!
 //! # With the macro
 //!
@@ -205,69 +209,36 @@
 //! # }
 //! ```
 //!
-//! # Modules
+//! # Modules and features
 //!
-//! Depend on this crate alone: it re-exports the others.
+//! Depend on this crate alone, because it re-exports the others. No feature is on by default.
+//! `docs/reference/features.md` lists every feature, including the integrations with other crates.
 //!
-//! | module | crate | contents |
+//! | Module | Feature | Contents |
 //! |---|---|---|
-//! | [`runtime`] | `treewarden-runtime` | actors, mailboxes, references, monitors, names, dead letters |
-//! | [`supervisor`] | `treewarden-supervisor` | supervision trees of actors, tasks and supervisors |
-//! | [`resilience`] | `treewarden-resilience` | circuit breakers, retries, budgets, limits; usable without actors |
-//! | [`protection`] | | shows the policies of `resilience` in the snapshot and the metrics of a system |
-//! | [`steps`] | | operations of several steps that must not stay half done |
-//! | `http` (features `http`, `axum`, `tonic`) | `treewarden-runtime` | asks behind HTTP and gRPC: errors as answers, deadlines that come with requests |
-//! | `config` (feature `config`) | `treewarden-supervisor` | settings of a program and its tree, from TOML and the environment |
-//! | `persistence` (feature `persistence`) | `treewarden-persistence` | journals on disk, persistent actors, an outbox, durable timers |
-//! | `cluster` (feature `cluster`) | `treewarden-cluster` | gossip membership, references to actors on other nodes |
-//! | [`lease`] | `treewarden-base` | who may do a piece of work, and the token by which a resource can tell |
-//! | `singleton` (feature `cluster`) | `treewarden-placement` | a tree that runs on one member of a cluster at a time, with failover |
-//! | `placement` (feature `cluster`) | `treewarden-placement` | children on other nodes: started there, or kept at a number of replicas |
-//! | `entities` (feature `entities`) | `treewarden-entities` | millions of small actors, each found by its key and awake while it is needed |
-//! | `standby` (feature `standby`) | `treewarden-standby` | a store on several nodes: one writes it, the others follow and take over |
-//! | `leases` (feature `leases`) | `treewarden-leases` | leases that are held, and the servers that grant them |
-//! | `consensus` (feature `consensus`) | `treewarden-consensus` | leases and a small map that a majority of some nodes agrees on |
-//! | `sharding` (feature `sharding`) | `treewarden-sharding` | entities spread over the nodes of a cluster |
-//! | `volumes` (feature `volumes`) | `treewarden-volumes` | files that several nodes keep, for stores |
-//! | `regions` (feature `regions`) | `treewarden-regions` | entities that several regions change at once |
-//! | `operate` (feature `operate`) | `treewarden-operate` | a page, metrics, health, logs, traces and alerts |
-//! | `chaos` (feature `chaos`) | `treewarden-chaos` | faults on purpose, which end by themselves, and experiments with them |
-//! | `actor` (feature `macros`) | `treewarden-macros` | the macro above |
-//! | `testkit` (feature `testkit`) | `treewarden-testkit` | for tests: probes, fault injection, schedules that replay from a seed |
-//!
-//! # Features
-//!
-//! None is on by default.
-//!
-//! | feature | adds |
-//! |---|---|
-//! | `macros` | `#[treewarden::actor]` |
-//! | `cluster` | membership, remote references, singletons, placement |
-//! | `persistence` | state that outlives the process, without a server |
-//! | `entities` | small actors that are found by a key; with `persistence` their state outlives the process |
-//! | `postgres` | the same in a PostgreSQL server; includes `persistence` |
-//! | `standby` | a store that another node takes over; includes `cluster` and `persistence` |
-//! | `leases` | holding leases |
-//! | `lease-postgres`, `lease-etcd`, `lease-zookeeper`, `lease-kubernetes`, `lease-consul` | the server that grants them; includes `leases` |
-//! | `consensus` | leases and a map from your own nodes; includes `cluster` and `leases` |
-//! | `sharding` | entities on all nodes of a cluster; includes `consensus`, `entities` and `persistence` |
-//! | `volumes` | stores on the disks of several nodes; includes `consensus` and `persistence` |
-//! | `regions` | active-active entities, with convergent types; includes `sharding` and `persistence` |
-//! | `operate` | a page for people, and what Prometheus, Kubernetes and load balancers ask for |
-//! | `operate-tls` | that page over TLS, for people on other machines; includes `operate` |
-//! | `otlp`, `webhook` | traces to a collector; alerts to an address; include `operate` |
-//! | `chaos` | faults on purpose, and experiments with them; includes `operate` |
-//! | `cluster-file` | node settings from a TOML file; includes `cluster` |
-//! | `signal` | `supervisor::run`: a program that is a tree, to its exit code; `supervisor::terminated()`: resolves at `SIGTERM` or Ctrl-C |
-//! | `config` | one typed configuration of a program and its tree, from TOML and the environment |
-//! | `cancellation` | `CancellationToken` of tokio-util: tasks get one, and one can end a tree |
-//! | `process` | OS processes as children (Unix) |
-//! | `ractor` | actors of the ractor crate as children |
-//! | `tower` | an ask as a tower `Service` |
-//! | `axum`, `tonic` | services behind HTTP and gRPC: errors of actors are answers, and deadline, criticality and trace come with a request |
-//! | `http` | the same layer for any other server that speaks tower |
-//! | `metrics` | reports what [`Observed`](runtime::Observed) measures, and the state of [protections](protection), to a recorder of the `metrics` crate |
-//! | `testkit` | the test kit; enable it in `[dev-dependencies]` |
+//! | [`runtime`] | | Actors, mailboxes, references, monitors, names and dead letters |
+//! | [`supervisor`] | | Supervision trees of actors, tasks and supervisors |
+//! | [`resilience`] | | Circuit breakers, retries, budgets and limits, also without actors |
+//! | [`protection`] | | Monitoring for the policies of `resilience` |
+//! | [`steps`] | | Multi-step operations that must not stop halfway |
+//! | [`lease`] | | The lease trait and fencing tokens |
+//! | `actor` | `macros` | The macro shown above |
+//! | `http` | `http`, `axum`, `tonic` | Status codes for actor errors, and deadline propagation |
+//! | `config` | `config` | Typed configuration from TOML and the environment |
+//! | `persistence` | `persistence` | Event sourcing, an outbox, durable timers, read models and backups |
+//! | `entities` | `entities` | Virtual actors that are addressed by key and passivated when idle |
+//! | `cluster` | `cluster` | SWIM membership and references to actors on other nodes |
+//! | `singleton` | `cluster` | A tree that runs on one node at a time, with failover |
+//! | `placement` | `cluster` | Children on other nodes, kept at a number of replicas |
+//! | `leases` | `leases` | Leader election and distributed locks |
+//! | `consensus` | `consensus` | A built-in Raft store for leases and small values |
+//! | `sharding` | `sharding` | Entities across a cluster, with rebalancing and failover |
+//! | `volumes` | `volumes` | Raft-replicated storage for stores |
+//! | `standby` | `standby` | A hot standby that takes over a store |
+//! | `regions` | `regions` | Active-active entities built from CRDTs |
+//! | `operate` | `operate` | A dashboard, metrics, health checks, logs, traces and alerts |
+//! | `chaos` | `chaos` | Fault injection and chaos experiments |
+//! | `testkit` | `testkit` | Probes, injected faults and seeded schedules for tests |
 
 #![forbid(unsafe_code)]
 
@@ -331,7 +302,7 @@ pub use treewarden_volumes as volumes;
 pub mod protection;
 pub mod steps;
 
-/// What most programs need.
+/// The types that most programs need.
 pub mod prelude {
     pub use treewarden_runtime::{
         Actor, ActorRef, AskError, Context, ExitReason, Failure, Init, Mailbox, Overflow, Reply,

@@ -1,11 +1,15 @@
-//! Breakers, limiters and other policies of [`resilience`](crate::resilience), seen from outside: which are open or at their limit.
+//! Monitoring for the circuit breakers, limiters and other policies of
+//! [`resilience`](crate::resilience).
 //!
-//! [`show`] gives a policy a name in a [`System`]. From then on
-//! - [`System::snapshot`] pictures it while it holds something back;
-//! - [`System::protections`] has all that were shown, with their numbers;
-//! - the feature `metrics` adds `Protections::publish`, which tells them to a recorder of the crate `metrics`.
+//! [`register`] adds a policy to a [`System`] under a name. After that:
 //!
-//! A policy is asked only when somebody looks, and disappears when it is dropped. [`show_adjustable`] also lets people change it.
+//! - [`System::snapshot`] lists the policy while it restricts calls.
+//! - [`System::protections`] returns every registered policy with its metrics.
+//! - With the feature `metrics`, `Protections::publish` reports those metrics to a recorder of the
+//!   `metrics` crate.
+//!
+//! A policy is read only when a snapshot is taken, and it is unregistered when it is dropped.
+//! [`register_adjustable`] also lets an operator change the policy.
 //!
 //! ```
 //! use std::sync::Arc;
@@ -17,7 +21,7 @@
 //! # fn main() -> Result<(), Failure> {
 //! let system = System::new("shop");
 //! let breaker = Arc::new(BreakerConfig::default().build()?);
-//! protection::show(&system, "card provider", &breaker);
+//! protection::register(&system, "card provider", &breaker);
 //!
 //! breaker.force_open(Instant::now());
 //! println!("{}", system.snapshot());
@@ -42,20 +46,43 @@ use treewarden_runtime::protection::{Figure, Passage, ProtectionSnapshot};
 use treewarden_runtime::{Setup, System};
 use treewarden_supervisor::Need;
 
-pub use adjust::{Adjust, Offer, show_adjustable};
+#[allow(deprecated)]
+pub use adjust::show_adjustable;
+pub use adjust::{Adjust, Offer, register_adjustable};
 
-/// Shows a policy in the snapshot and the metrics of `system`, until it is dropped. Give each a name of its own.
+/// Adds a policy to the snapshots and metrics of `system` until the policy is dropped.
 ///
-/// A breaker, a rate, a budget or a throttle has to be in an [`Arc`]; the others are shared as they are.
-pub fn show(system: &System, name: impl Into<Arc<str>>, policy: &impl Watch) {
+/// Give each policy a unique name. Wrap a breaker, rate limit, budget or throttle in an [`Arc`].
+/// The other policies are already shared handles.
+pub fn register(system: &System, name: impl Into<Arc<str>>, policy: &impl Watch) {
     let watched = policy.watch(name);
     let look = move || Some(picture(watched.name().clone(), watched.status_now()?));
     system.protections().add(look);
 }
 
-/// Tells how one part of the system calls another, for `treewarden audit`: it finds retries that multiply, and callers that wait for less time than
-/// those they call. `from` and `to` are paths of actors (`/app/api`), or names of what is outside (`card provider`).
+/// The former name of [`register`].
+#[deprecated(since = "0.1.0", note = "renamed to `register`")]
+pub fn show(system: &System, name: impl Into<Arc<str>>, policy: &impl Watch) {
+    register(system, name, policy);
+}
+
+/// The former name of [`register_call`].
+#[deprecated(since = "0.1.0", note = "renamed to `register_call`")]
 pub fn show_call(system: &System, from: impl Into<Arc<str>>, to: impl Into<String>, retry: &Retry) {
+    register_call(system, from, to, retry);
+}
+
+/// Declares that one part of the system calls another with this retry policy.
+///
+/// `treewarden audit` uses these declarations to find retries that multiply, and callers whose
+/// timeout is shorter than their callee's. `from` and `to` are actor paths, such as `/app/api`, or
+/// names of external systems, such as `card provider`.
+pub fn register_call(
+    system: &System,
+    from: impl Into<Arc<str>>,
+    to: impl Into<String>,
+    retry: &Retry,
+) {
     let call = Setup::call(from, to)
         .with("timeout", retry.deadline())
         .with("attempts", u64::from(retry.attempts_max()))
@@ -63,8 +90,9 @@ pub fn show_call(system: &System, from: impl Into<Arc<str>>, to: impl Into<Strin
     system.setups().add(move || Some(vec![call.clone()]));
 }
 
-/// A breaker or another policy as something that a child [waits for](treewarden_supervisor::Child::waits_for): while it lets nothing pass, a child that has
-/// failed is not restarted. One that was dropped holds nobody up.
+/// Turns a policy into a dependency that a child [waits for](treewarden_supervisor::Child::waits_for).
+///
+/// A failed child is not restarted while the policy blocks all calls. A dropped policy blocks nothing.
 ///
 /// ```
 /// # use std::sync::Arc;

@@ -1,5 +1,9 @@
-//! Operations of several steps, as an order whose goods are reserved, paid and settled. They must not stay half done when whoever asked for them goes away,
-//! or when an actor has no room for a moment.
+//! Multi-step operations that must not stop halfway, such as reserving, paying for and settling
+//! an order.
+//!
+//! [`finish`] runs an operation to completion even if its caller is cancelled. [`insist`] retries
+//! one step while an actor is overloaded or restarting. Neither survives the process; use the
+//! outbox of the feature `persistence` for that.
 //!
 #![cfg_attr(feature = "macros", doc = "```")]
 #![cfg_attr(not(feature = "macros"), doc = "```ignore")]
@@ -8,7 +12,7 @@
 //! # struct Books;
 //! #[treewarden::actor]
 //! impl Books {
-//!     /// Doing it again changes nothing.
+//!     /// Settles an order. It is idempotent.
 //!     #[ask]
 //!     fn settle(&mut self, order: u64) {
 //!         # let _ = order;
@@ -16,11 +20,11 @@
 //! }
 //!
 //! async fn pay(books: BooksClient, order: u64) -> Result<(), AskError> {
-//!     // .. the card is charged: from here on there is no way back
+//!     // The card is charged here, so the order must be settled.
 //!     steps::insist(|| books.settle(order)).await
 //! }
 //!
-//! /// A handler of a web server, which is dropped when the client hangs up.
+//! /// A web handler. The server drops it if the client disconnects.
 //! async fn handle(books: BooksClient, order: u64) -> Result<(), AskError> {
 //!     steps::finish(pay(books, order)).await?
 //! }
@@ -37,20 +41,21 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use treewarden_runtime::{AskError, Criticality, MessageContext};
 
-/// How long [`insist`] waits for an answer.
+/// The timeout of each attempt of [`insist`].
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(1);
-/// How long it waits before it asks again: at first, and at most.
+/// The first and the longest delay between attempts.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
-/// A request that crashes its actor again and again would end the tree in the end.
+/// The limit on crashes, because a request that keeps crashing its actor would stop the tree.
 const CRASHES_MAX: u32 = 3;
 
-/// Goes on with `work` to its end, also if this future is dropped. Asks in it inherit deadline, criticality, request id and trace.
+/// Runs `work` to completion in a separate task, even if this future is dropped.
 ///
-/// It ends with the process: whoever stops the tree stops what began it first, and waits for it.
+/// Asks within `work` inherit the caller's deadline, criticality, request ID and trace. The task
+/// is not supervised and ends with the process, so stop and drain its callers before the tree.
 ///
 /// # Errors
 ///
-/// [`AskError::CrashedWhileHandling`] if it panics.
+/// Returns [`AskError::CrashedWhileHandling`] if `work` panics.
 pub async fn finish<T>(work: impl Future<Output = T> + Send + 'static) -> Result<T, AskError>
 where
     T: Send + 'static,
@@ -60,13 +65,16 @@ where
     work.await.map_err(|_| AskError::CrashedWhileHandling)
 }
 
-/// Asks again and again until there is an answer, for a step that must be done however busy everybody is, and whatever the deadline of the request was: each
-/// attempt has a second, and is critical. It may be handled several times, so doing it again must change nothing.
+/// Retries an ask until it gets a reply, regardless of load and of the request's deadline.
+///
+/// Each attempt is critical and has a timeout of one second. The actor may handle the request more
+/// than once, so the request must be idempotent.
 ///
 /// # Errors
 ///
-/// If there will be no answer: [`AskError::Dead`]; [`AskError::SelfAsk`]; [`AskError::CrashedWhileHandling`], if that has happened three times.
-/// A request that the actor rejects, for example as [too large](AskError::TooLarge), is not repeated.
+/// Returns the errors that a retry cannot overcome: [`AskError::Dead`], [`AskError::SelfAsk`],
+/// [`AskError::TooLarge`], [`AskError::TooMany`] and [`AskError::NotEncoded`]. Returns
+/// [`AskError::CrashedWhileHandling`] after the third crash.
 pub async fn insist<T, A>(ask: impl Fn() -> A) -> Result<T, AskError>
 where
     A: IntoFuture<Output = Result<T, AskError>>,
@@ -80,6 +88,9 @@ where
         crashes += u32::from(matches!(answer, Err(AskError::CrashedWhileHandling)));
         match answer {
             Ok(_) | Err(AskError::Dead | AskError::SelfAsk) => return answer,
+            Err(AskError::TooLarge { .. } | AskError::TooMany { .. } | AskError::NotEncoded) => {
+                return answer;
+            }
             Err(AskError::TooLarge { .. } | AskError::TooMany { .. } | AskError::NotEncoded) => {
                 return answer;
             }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use treewarden::prelude::*;
-use treewarden::protection::{need, show, show_adjustable};
+use treewarden::protection::{need, register, register_adjustable};
 use treewarden::resilience::breaker::{Breaker, BreakerConfig};
 use treewarden::resilience::budget::BudgetConfig;
 use treewarden::resilience::bulkhead::BulkheadConfig;
@@ -25,9 +25,9 @@ async fn an_open_breaker_and_a_limit_that_is_reached_are_in_the_snapshot() {
     let limiter = LimiterConfig::default().algorithm(Algorithm::aimd());
     let limiter = limiter.limits(1, 9).begin(1).build().unwrap();
     let budget = Arc::new(BudgetConfig::default().build().unwrap());
-    show(&system, "card provider", &breaker);
-    show(&system, "requests", &limiter);
-    show(&system, "retries", &budget);
+    register(&system, "card provider", &breaker);
+    register(&system, "requests", &limiter);
+    register(&system, "retries", &budget);
     assert_eq!(system.snapshot().to_string(), "shop (0 dead letters)\n");
 
     fail(&breaker).await;
@@ -59,11 +59,11 @@ async fn every_limit_can_be_changed_while_it_is_in_use_and_keeps_its_bounds() {
     let rate = RateConfig::new(50, Duration::from_secs(1)).build().unwrap();
     let (rate, throttle) = (Arc::new(rate), ThrottleConfig::default().build().unwrap());
     let throttle = Arc::new(throttle);
-    show_adjustable(&system, "x", &breaker);
-    show_adjustable(&system, "x", &bulkhead);
-    show_adjustable(&system, "x", &limiter);
-    show_adjustable(&system, "x", &rate);
-    show_adjustable(&system, "x", &throttle);
+    register_adjustable(&system, "x", &breaker);
+    register_adjustable(&system, "x", &bulkhead);
+    register_adjustable(&system, "x", &limiter);
+    register_adjustable(&system, "x", &rate);
+    register_adjustable(&system, "x", &throttle);
     let change = async |path: &str, value: &str| {
         let mut offered = system.actions_at(path).into_iter();
         let action = offered.find(|action| action.input.is_some());

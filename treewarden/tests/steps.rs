@@ -90,3 +90,13 @@ async fn nobody_insists_when_nobody_will_answer_or_when_that_would_end_the_tree(
     let gone = steps::insist(|| clerk.ask(Msg::Settle)).await;
     assert_eq!(gone, Err(AskError::Dead));
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_rejected_request_is_not_retried() {
+    let too_large = AskError::TooLarge { bytes_max: 16 };
+    let too_many = AskError::TooMany { count_max: 16 };
+    for error in [too_large, too_many, AskError::NotEncoded] {
+        let asked = steps::insist(|| std::future::ready(Err::<(), _>(error)));
+        assert_eq!(treewarden_test_support::soon(asked).await, Err(error));
+    }
+}

@@ -1,4 +1,4 @@
-//! An account: a persistent actor. It decides about its own money, and never about that of others.
+//! An account, written as a persistent actor. It changes only its own balance.
 
 use std::collections::{HashMap, HashSet};
 use std::fmt;
@@ -10,17 +10,17 @@ use treewarden::prelude::*;
 
 use crate::money::Money;
 
-/// Money on its way from one account to another.
+/// A transfer from one account to another.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Transfer {
-    /// Chosen by whoever pays. The same id is the same transfer, however often it is asked for.
+    /// The idempotency key, which the payer chooses. Requests with the same ID are one transfer.
     pub(crate) id: String,
     pub(crate) from: String,
     pub(crate) to: String,
     pub(crate) amount: Money,
 }
 
-/// What happened to an account.
+/// The events of an account.
 pub(crate) enum Event {
     Opened(Money),
     Sent(Transfer),
@@ -31,7 +31,7 @@ pub(crate) enum Event {
 pub(crate) struct State {
     /// `None` before the account was opened.
     balance: Option<Money>,
-    // A real bank forgets these after the time for which somebody may still repeat a request.
+    // A real bank would remove an ID once the request can no longer be retried.
     sent: HashMap<String, Transfer>,
     received: HashSet<(String, String)>,
 }
@@ -43,7 +43,7 @@ pub(crate) enum Msg {
 }
 
 pub(crate) struct Account {
-    /// What was sent, and is not received yet.
+    /// The amount that was sent and is not received yet.
     pub(crate) transfers: Outbox<Transfer>,
 }
 
@@ -86,14 +86,15 @@ impl EventSourced for Account {
                 Err(refusal) => cx.reply(reply, Err(refusal)),
                 Ok(Decision::DoneBefore(balance)) => cx.reply(reply, Ok(balance)),
                 Ok(Decision::Pay) => {
-                    // Both are written together, or neither. From then on the money arrives, whatever crashes.
+                    // The event and the message commit atomically, so the money arrives despite any
+                    // crash.
                     cx.deliver(&self.transfers, transfer.clone())?;
                     cx.persist(Event::Sent(transfer));
                     cx.reply_with(reply, |state| Ok(state.balance.unwrap_or_default()));
                 }
             },
             Msg::Receive(transfer, reply) => {
-                // An outbox delivers at least once. This makes it exactly once.
+                // The outbox delivers at least once, so the receiver deduplicates.
                 if !state.received.contains(&key(&transfer)) {
                     cx.persist(Event::Received(transfer));
                 }
@@ -106,7 +107,7 @@ impl EventSourced for Account {
 
 enum Decision {
     Pay,
-    /// With the balance of now.
+    /// Replies with the current balance.
     DoneBefore(Money),
 }
 
@@ -127,7 +128,7 @@ fn key(transfer: &Transfer) -> (String, String) {
     (transfer.from.clone(), transfer.id.clone())
 }
 
-/// Why an account did not do what was asked.
+/// The reason why an account rejected a request.
 #[derive(Debug)]
 pub(crate) enum Refusal {
     Exists,
@@ -152,7 +153,8 @@ impl fmt::Display for Refusal {
 
 impl std::error::Error for Refusal {}
 
-// Names and versions are chosen here, and stay readable for ever; types and variants can be renamed.
+// These names and versions are stored, so they must stay readable. The Rust types and variants can
+// be renamed.
 impl Stored for Event {
     fn format(&self) -> (&'static str, u32) {
         match self {

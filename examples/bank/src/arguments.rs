@@ -1,4 +1,4 @@
-//! What people type after the name of the program.
+//! The command line.
 
 use std::ffi::OsString;
 use std::path::PathBuf;

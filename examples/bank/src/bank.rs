@@ -1,4 +1,4 @@
-//! The bank: a store, and the tree of those who work with it.
+//! The bank: a store, and the supervision tree that uses it.
 
 use std::path::Path;
 use std::time::Duration;
@@ -15,10 +15,10 @@ use crate::account::{Account, Msg, Refusal, Transfer};
 use crate::ledger::{Bookkeeper, Ledger};
 use crate::money::Money;
 
-/// The journals of all accounts begin so.
+/// The prefix of every account's journal.
 pub(crate) const ACCOUNTS: &str = "account/";
 
-/// 1000.00 for each of the accounts that a new bank opens by itself.
+/// The opening balance of the accounts that a new bank creates: 1000.00.
 const FIRST_DEPOSIT: Money = Money(100_000);
 
 pub(crate) struct Bank {
@@ -29,7 +29,7 @@ pub(crate) struct Bank {
 }
 
 impl Bank {
-    /// Opens the bank in a directory. What was on its way when it ended goes on.
+    /// Opens the bank in a directory, and resumes the transfers that were in flight.
     pub(crate) async fn open(directory: &Path) -> Result<Self, Failure> {
         let store = Store::open(Files::at(directory)).await?;
         let transfers = Outbox::new(&store, "transfers");
@@ -84,7 +84,7 @@ impl Bank {
         Ok(())
     }
 
-    /// The ledger, after some accounts were opened in a bank that has none to speak of.
+    /// Returns the ledger, after creating sample accounts if the bank has too few.
     pub(crate) async fn with_accounts(&self) -> Result<Ledger, Failure> {
         let there = self.settled().await.balances;
         let mut new = vec!["anna", "ben", "carla", "dev", "eva"];
@@ -92,14 +92,15 @@ impl Bank {
         for name in &new {
             self.open_account(name, FIRST_DEPOSIT).await?;
         }
-        // The read model hears of them a moment later.
+        // The read model applies their events a moment later.
         let all = there.len() + new.len();
         let mut ledger = self.ledger.clone();
         let ledger = ledger.wait_for(|ledger| ledger.balances.len() >= all);
         Ok(ledger.await?.clone())
     }
 
-    /// Pays, and returns what is left. When this returns, it is durable; asked again with the same id, it is not done again.
+    /// Makes a transfer and returns the payer's balance. The transfer is durable when this returns,
+    /// and a retry with the same ID does not repeat it.
     pub(crate) async fn pay(&self, transfer: Transfer) -> Result<Money, Failure> {
         self.account(&transfer.to)?;
         let from = self.account(&transfer.from)?;
@@ -111,7 +112,7 @@ impl Bank {
         found.map_err(|_| Refusal::Unknown(name.into()))
     }
 
-    /// The ledger, once nothing is on its way any more; after 10 seconds as it is.
+    /// Returns the ledger once no transfer is in flight, or after 10 seconds.
     pub(crate) async fn settled(&self) -> Ledger {
         let mut ledger = self.ledger.clone();
         let settled = ledger.wait_for(|ledger| ledger.on_the_way == Money::default());

@@ -1,4 +1,4 @@
-//! Kills a process in which money moves, again and again, and checks what it has left.
+//! Repeatedly kills a process that makes transfers, and checks the books afterwards.
 
 use std::collections::HashMap;
 use std::io::{BufRead, BufReader};
@@ -39,7 +39,7 @@ pub(crate) async fn run(directory: &Path, kills: u32) -> Result<(), Failure> {
     println!("kill   answered   there, once   answers cut off            sum");
     let mut answered = Vec::new();
     for kill in 1..=kills {
-        // Now and then it is killed while it starts.
+        // Some rounds kill the process while it starts.
         answered.extend(transfer_until_killed(directory, kill % 4 == 0)?);
 
         let bank = Bank::open(directory).await?;
@@ -65,7 +65,7 @@ pub(crate) async fn run(directory: &Path, kills: u32) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The ids of the transfers that were answered before the process was killed.
+/// Returns the IDs of the transfers that were acknowledged before the process was killed.
 fn transfer_until_killed(directory: &Path, while_it_starts: bool) -> Result<Vec<String>, Failure> {
     let mut moving = Command::new(std::env::current_exe()?)
         .arg("--data")
@@ -85,13 +85,14 @@ fn transfer_until_killed(directory: &Path, while_it_starts: bool) -> Result<Vec<
             line.clear();
         }
     });
-    // If it ends by itself, there is no first answer, and its status says why.
+    // If the process exits on its own, it prints no acknowledgment, and its status gives the
+    // reason.
     let first = match while_it_starts {
         true => None,
         false => answers.recv().ok(),
     };
     thread::sleep(Duration::from_millis(random() % 300));
-    moving.kill()?; // SIGKILL: it hears nothing of it
+    moving.kill()?; // SIGKILL, so the process cannot clean up
     let status = moving.wait()?;
     if status.code().is_some() {
         return Err(Failure::msg(format!("it ended by itself: {status}")));
@@ -100,7 +101,7 @@ fn transfer_until_killed(directory: &Path, while_it_starts: bool) -> Result<Vec<
     Ok(first.into_iter().chain(answers).collect())
 }
 
-/// All transfers that are in the books, from the events themselves.
+/// Returns all recorded transfers, read directly from the events.
 async fn books(bank: &Bank) -> Result<HashMap<String, Entries>, Failure> {
     let mut books: HashMap<String, Entries> = HashMap::new();
     let follow = Follow::journals(ACCOUNTS).events(["sent", "received"]);

@@ -1,4 +1,4 @@
-//! The ledger: a read model. It follows the events of all accounts, and knows the sum.
+//! The ledger: a read model that sums the events of all accounts.
 
 use std::collections::BTreeMap;
 
@@ -9,18 +9,18 @@ use treewarden::prelude::*;
 use crate::account::Event;
 use crate::money::Money;
 
-/// What the events add up to.
+/// The totals of all events.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ledger {
     pub(crate) balances: BTreeMap<String, Money>,
-    /// Paid in when accounts were opened.
+    /// The sum of the opening balances.
     pub(crate) deposits: Money,
-    /// Sent, and not received yet.
+    /// The amount that was sent and is not received yet.
     pub(crate) on_the_way: Money,
 }
 
 impl Ledger {
-    /// All money that there is. It has to be what was paid in.
+    /// Returns all money in the bank. It must equal the sum of the opening balances.
     pub(crate) fn sum(&self) -> Money {
         self.balances.values().copied().sum::<Money>() + self.on_the_way
     }
@@ -44,13 +44,13 @@ impl Ledger {
     }
 }
 
-/// Keeps the ledger up to date, for all who look at it.
+/// The read model that keeps the shared ledger up to date.
 pub(crate) struct Bookkeeper {
     ledger: watch::Sender<Ledger>,
 }
 
 impl Bookkeeper {
-    /// It begins with the first event, so what an earlier incarnation knew goes.
+    /// Clears the ledger, because each incarnation starts from the first event.
     pub(crate) fn new(ledger: watch::Sender<Ledger>) -> Self {
         ledger.send_replace(Ledger::default());
         Self { ledger }

@@ -1,14 +1,15 @@
 //! A small bank in one process, with its data in one directory. Kill it at any moment: no transfer is lost, and none happens twice.
 //!
-//! `cargo run -p treewarden-bank -- kill` does so again and again, and checks the books. Without `kill` it says what else there is.
+//! `cargo run -p treewarden-bank -- kill` kills it repeatedly and checks the books. Run it without
+//! arguments to list the other commands.
 //!
 //! | file | shows |
 //! |---|---|
-//! | `account` | a persistent actor: events, state, and an outbox for what concerns others |
+//! | `account` | a persistent actor with events, state, and an outbox for messages to other accounts |
 //! | `ledger` | a read model that follows the events of all accounts |
 //! | `bank` | the tree that runs them |
 //! | `moving`, `killing` | a process under load, and one that kills it and checks the books |
-//! | `arguments`, `money` | what people type |
+//! | `arguments`, `money` | parsing of the command line |
 #![forbid(unsafe_code)]
 
 mod account;
@@ -51,7 +52,7 @@ async fn main() -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("bank: {error}");
-            // The request made no sense, or something went wrong.
+            // The exit code tells an invalid request from a failure.
             ExitCode::from(match error.downcast_ref::<Refusal>() {
                 Some(_) => 2,
                 None => 1,
@@ -100,7 +101,7 @@ async fn list(data: &Path) -> Result<(), Failure> {
     bank.close().await
 }
 
-/// How this program was started, for commands that people can copy.
+/// Returns the command that started this program, for hints that a user can copy.
 fn command() -> String {
     match std::env::var_os("CARGO") {
         Some(_) => "cargo run -p treewarden-bank --".into(),

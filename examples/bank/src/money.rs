@@ -1,4 +1,4 @@
-//! Amounts in cents, and names of accounts, as people type them.
+//! Parsing of amounts and account names.
 
 use std::fmt;
 use std::iter::Sum;
@@ -7,11 +7,11 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-/// An amount in cents. It can be negative, as differences are.
+/// An amount in cents. A difference can be negative.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Money(pub(crate) i64);
 
-/// The largest amount of one transfer, so that sums stay far away from where they would overflow.
+/// The largest amount of one transfer. It keeps sums far from overflowing.
 const MAX: i64 = 100_000_000_000;
 
 impl FromStr for Money {
@@ -67,7 +67,7 @@ impl Sum for Money {
     }
 }
 
-/// A text that names an account. It becomes a part of a path.
+/// Validates an account name, which becomes part of a path.
 pub(crate) fn name(text: &str) -> Result<String, String> {
     match text.contains('/') {
         true => Err(format!(
@@ -77,7 +77,7 @@ pub(crate) fn name(text: &str) -> Result<String, String> {
     }
 }
 
-/// A text that is printed as it is: so it has nothing that a terminal would obey.
+/// Validates text that is printed verbatim, so it must contain no control characters.
 pub(crate) fn id(text: &str) -> Result<String, String> {
     let reason = match text.chars().count() {
         0 => "it is empty",

@@ -1,4 +1,4 @@
-//! Moves money between the accounts, until the process ends in whatever way.
+//! Moves money between the accounts until the process exits or is killed.
 
 use std::hash::{BuildHasher, RandomState};
 use std::io::{self, Write};
@@ -13,15 +13,15 @@ use crate::account::{Refusal, Transfer};
 use crate::bank::Bank;
 use crate::money::Money;
 
-/// So many transfers are under way at once.
+/// The number of transfers in flight.
 const PAYERS: usize = 8;
 
-/// Whom the answered transfers are told.
+/// The reader of the output.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Audience {
-    /// A person: what to do, and a count each second.
+    /// A person, who gets instructions and a count every second.
     Person,
-    /// A program that kills this one: the id of each.
+    /// The program that kills this one, which gets the ID of each acknowledged transfer.
     Program,
 }
 
@@ -57,13 +57,13 @@ pub(crate) async fn run(directory: &Path, audience: Audience) -> Result<(), Fail
     }
 }
 
-/// Pays one random amount after the other.
+/// Pays random amounts, one at a time.
 async fn pay(
     bank: Arc<Bank>,
     accounts: Arc<[String]>,
     answered: impl Fn(&Transfer) -> io::Result<()>,
 ) -> Result<(), Failure> {
-    // The ids of this payer, which nobody else has used.
+    // The IDs of this payer are unique.
     let series = random();
     for number in 0.. {
         let bits = random() as usize;
@@ -93,7 +93,7 @@ async fn count(answered: Arc<AtomicU64>) -> Result<(), Failure> {
     }
 }
 
-/// Different each time.
+/// Returns a different seed on each call.
 pub(crate) fn random() -> u64 {
     RandomState::new().hash_one(0)
 }

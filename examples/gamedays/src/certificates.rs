@@ -1,6 +1,8 @@
-//! The certificates of the nodes, as `treewarden certs` makes them, and a fault: that of one node has ended, because nobody has renewed it.
+//! The nodes' certificates, as `treewarden certs` creates them, and a fault in which one has
+//! expired.
 //!
-//! Links that exist stay, so nobody notices before the node is started again. Then it does not come up.
+//! Established links stay open, so the expiry is noticed only when the node restarts and fails to
+//! start.
 
 use std::{
     fs,
@@ -16,15 +18,15 @@ use treewarden_cli::certs::{self, Authority, Issued, Plan};
 
 use crate::{neighbours, node};
 
-/// Whose certificate ends.
+/// The node whose certificate expires.
 const FORGOTTEN: &str = "c";
 
-/// Where they are.
+/// Returns the directory of the certificates.
 pub(crate) fn folder(dir: &Path) -> PathBuf {
     dir.join("certs")
 }
 
-/// Makes those that are not there.
+/// Creates the missing certificates.
 pub(crate) fn make(dir: &Path) -> Result<(), Failure> {
     let nodes = ["a", "b", FORGOTTEN].into_iter().chain(neighbours::NAMES);
     certs::write(&Plan {
@@ -40,7 +42,8 @@ pub(crate) fn of(dir: &Path, name: &str) -> Result<Credentials, Failure> {
     Ok(Credentials::from_dir(folder(dir), name)?)
 }
 
-/// A certificate that has ended. When it is dropped, it is renewed as the runbook says, unless somebody has done that.
+/// An expired certificate. Dropping it renews the certificate as the runbook describes, unless an
+/// operator has already done so.
 struct Ended {
     dir: PathBuf,
     certificate: String,
@@ -69,7 +72,7 @@ impl Drop for Ended {
         let file = folder(&self.dir).join(format!("{FORGOTTEN}.pem"));
         let is_ours = fs::read_to_string(&file).is_ok_and(|text| text == self.certificate);
         if is_ours && fs::remove_file(&file).is_ok() {
-            // If it can't be made, the node stays away, and the experiment says so.
+            // If the renewal fails, the node stays down and the experiment reports that.
             let _ = make(&self.dir);
         }
     }
@@ -78,6 +81,7 @@ impl Drop for Ended {
 pub(crate) fn offer(chaos: &Chaos, dir: &Path) {
     let dir = dir.to_owned();
     let effect = "puts a certificate that has ended in the place of that of node c";
-    // Without it the node is back at once, and the experiment says that nobody felt anything.
+    // Without an expired certificate the node restarts at once, and the experiment reports no
+    // effect.
     chaos.add("certificate", effect, move || Ended::begin(&dir).ok());
 }

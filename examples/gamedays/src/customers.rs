@@ -1,7 +1,8 @@
-//! Customers of one node, one after the other: each is charged, and then its order is written down.
+//! The simulated customers of one node. Each is charged, and then the order is stored.
 //!
-//! A request that a worker does not answer in time is tried once more, with another worker: charging twice is harmless here, because the bank knows the
-//! number of the order. What is refused when there is too much to do is told apart from what fails.
+//! A request that times out is retried once on another worker. That is safe because the bank
+//! deduplicates by order number. Requests that are rejected under overload are counted separately
+//! from failures.
 
 use std::{
     sync::{
@@ -22,13 +23,13 @@ use treewarden::{
 
 use crate::payments::{Charge, WORKERS};
 
-/// Between two customers, with as many at a time as usual.
+/// The time between two customers at normal load.
 const PAUSE: Duration = Duration::from_millis(40);
 
-/// So many at a time; others are refused.
+/// The limit on concurrent customers. Further customers are rejected.
 const CUSTOMERS_MAX: usize = 64;
 
-/// How long a worker has before another one is asked.
+/// The timeout after which another worker is tried.
 const PATIENCE: Duration = Duration::from_millis(1500);
 
 #[derive(Clone)]
@@ -37,12 +38,12 @@ struct Shop {
     orders: Journal,
     requests: Requests,
     room: Arc<Semaphore>,
-    /// Orders whose customers were told that they are written down.
+    /// The orders that were confirmed to their customers.
     confirmed: Arc<AtomicU64>,
     number: Arc<AtomicU64>,
 }
 
-/// As it was when it is dropped.
+/// Restores the normal load when it is dropped.
 struct Peak(Arc<AtomicU64>);
 
 impl Drop for Peak {
@@ -51,7 +52,7 @@ impl Drop for Peak {
     }
 }
 
-/// The customers as a child of the shop.
+/// Returns the child that simulates the customers.
 pub(crate) fn child(
     operate: &Operate,
     chaos: &Chaos,
@@ -63,7 +64,7 @@ pub(crate) fn child(
     let orders = store.journal("orders");
     let shop = Shop {
         payments: payments?.into(),
-        // What earlier processes have written is confirmed.
+        // Orders that earlier processes stored count as confirmed.
         confirmed: Arc::new(AtomicU64::new(orders.last_sequence())),
         orders,
         requests: operate.requests("shop"),
@@ -103,7 +104,7 @@ impl Shop {
         confirmed.saturating_sub(self.orders.last_sequence())
     }
 
-    /// One customer.
+    /// Serves one customer.
     async fn serve(self) {
         let begun = Instant::now();
         let Ok(_place) = self.room.try_acquire() else {
@@ -123,7 +124,7 @@ impl Shop {
                     is_charged = true;
                     break;
                 }
-                // The breaker knows that the bank is away: another worker would say the same.
+                // The circuit breaker is open, so another worker would reject the request too.
                 Ok(Err(_away)) => return Outcome::Refused,
                 Err(_) => {}
             }
@@ -137,7 +138,7 @@ impl Shop {
                 self.confirmed.fetch_add(1, Ordering::Relaxed);
                 Outcome::Ok
             }
-            // The customer gets the money back, and comes again.
+            // The customer is refunded and tries again later.
             Err(AppendError::Full(_)) => Outcome::Refused,
             Err(_) => Outcome::Error,
         }

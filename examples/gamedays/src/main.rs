@@ -1,4 +1,5 @@
-//! A shop on three nodes to practise on: customers buy, and the files in `days` break it.
+//! A three-node shop for incident practice. Simulated customers place orders, and the experiments
+//! in `days` inject faults.
 //!
 //! ```console
 //! $ cargo run -p treewarden-gamedays                                   # the shop; Ctrl-C ends it
@@ -7,12 +8,12 @@
 //!
 //! | file | shows |
 //! |---|---|
-//! | `main` | three processes under one supervisor, which starts them again when they are killed |
-//! | `node` | one node: its page, its part in the cluster, and what can be broken |
-//! | `certificates` | how nodes prove who they are, and one that has ended |
+//! | `main` | three processes under one supervisor, which restarts them when they are killed |
+//! | `node` | one node: its dashboard, its cluster membership, and its faults |
+//! | `certificates` | the nodes' certificates, and one that has expired |
 //! | `payments` | workers behind a breaker |
-//! | `neighbours` | a fault that the program itself makes |
-//! | `customers` | the load, a second try, and what is counted |
+//! | `neighbours` | a custom fault |
+//! | `customers` | the load, retries and metrics |
 #![forbid(unsafe_code)]
 
 mod certificates;
@@ -34,11 +35,11 @@ gamedays [--pages PORT,PORT,PORT]
   A shop on the nodes a, b and c of this machine, with a page each (default 9465,9475,9485), to practise on.
 ";
 
-/// What one process is told.
+/// The arguments of one process.
 struct Arguments {
-    /// Which node it is. `None`: it starts the nodes.
+    /// The node that this process runs. With `None`, it starts the nodes.
     node: Option<String>,
-    /// Or which neighbour.
+    /// The neighbor that this process runs, if it is not a node of the shop.
     neighbour: Option<String>,
     pages: Vec<u16>,
     dir: PathBuf,
@@ -109,7 +110,7 @@ fn arguments() -> Result<Option<Arguments>, lexopt::Error> {
     Ok(Some(arguments))
 }
 
-/// Runs three nodes, and starts those again that end.
+/// Runs three nodes, and restarts each one that exits.
 async fn all(pages: &[u16], dir: PathBuf) -> Result<(), Failure> {
     std::fs::create_dir_all(&dir)?;
     std::fs::write(node::seeds(&dir), "")?;

@@ -1,7 +1,7 @@
-//! Another cluster that was set up with the name, the key and the authority of this one, and finds it: a fault that the shop itself knows how to make.
+//! A custom fault: a second cluster with the same name, gossip key and CA merges with the shop.
 //!
-//! One process is a cluster of its own at first. Then another one comes that knows the addresses of both, and they are one. They end with the fault,
-//! and with the process that has started them.
+//! The first neighbor starts as a separate cluster. The second has the addresses of both clusters,
+//! which merges them. The neighbors exit when the fault ends or their parent process exits.
 
 use std::{
     fs::{self, OpenOptions},
@@ -17,16 +17,16 @@ use crate::node;
 
 pub(crate) const NAMES: [&str; 2] = ["next-1", "next-2"];
 
-/// How long the first is for itself.
+/// How long the first neighbor stays alone.
 const ALONE: Duration = Duration::from_secs(1);
 
-/// Processes that end when it is dropped.
+/// Processes that are killed when this value is dropped.
 struct Neighbours(Vec<Child>);
 
 impl Drop for Neighbours {
     fn drop(&mut self) {
         for process in &mut self.0 {
-            // It may have ended by itself.
+            // The process may have exited already.
             let _ = process.kill();
             let _ = process.wait();
         }
@@ -37,7 +37,7 @@ pub(crate) fn offer(chaos: &Chaos, dir: &Path) -> Result<(), Failure> {
     let (program, dir) = (std::env::current_exe()?, dir.to_owned());
     let effect = "has another cluster of the same name and key find this one";
     chaos.add("neighbours", effect, move || {
-        // If none starts, nobody joins, and the experiment says so.
+        // If no neighbor starts, no member joins, and the experiment reports that.
         let _ = fs::write(seeds(&dir), "");
         let start = |name: &str| {
             let mut command = Command::new(&program);
@@ -53,11 +53,11 @@ fn seeds(dir: &Path) -> PathBuf {
     dir.join("neighbours")
 }
 
-/// The process of a neighbour. It ends with its standard input.
+/// Runs a neighbor until its standard input closes.
 pub(crate) async fn run(name: &str, dir: &Path) -> Result<(), Failure> {
     let mut lists = vec![seeds(dir)];
     if name != NAMES[0] {
-        // The first is a cluster for itself, until somebody comes who knows both.
+        // The first neighbor is a separate cluster until the second one joins both.
         tokio::time::sleep(ALONE).await;
         lists.push(node::seeds(dir));
     }
@@ -65,7 +65,7 @@ pub(crate) async fn run(name: &str, dir: &Path) -> Result<(), Failure> {
     let node = Node::start(&system, node::config(name, dir, &lists)?).await?;
     let mut list = OpenOptions::new().append(true).open(seeds(dir))?;
     writeln!(list, "{}", node.local_addr())?;
-    // Whoever has started it holds the other end.
+    // The parent process holds the other end of the pipe.
     tokio::task::spawn_blocking(|| std::io::stdin().read_line(&mut String::new())).await??;
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! One node of the shop: its page, its part in the cluster, and what can be broken.
+//! One node of the shop: its dashboard, its cluster membership, and its faults.
 
 use std::{
     fs::OpenOptions,
@@ -22,15 +22,15 @@ use treewarden::{
 
 use crate::{certificates, customers, neighbours, payments};
 
-/// What the cluster is called.
+/// The name of the cluster.
 pub(crate) const CLUSTER: &str = "gamedays";
 
-/// Where the nodes of the shop are: each adds its address, and looks there for the others.
+/// Returns the seed file. Each node appends its address and reads those of the others.
 pub(crate) fn seeds(dir: &Path) -> PathBuf {
     dir.join("seeds")
 }
 
-/// The settings of a node that finds others in these lists.
+/// Returns the configuration of a node that reads these seed files.
 pub(crate) fn config(name: &str, dir: &Path, seeds: &[PathBuf]) -> Result<NodeConfig, Failure> {
     Ok(NodeConfig::new(CLUSTER, name)
         .preset(Preset::Local)
@@ -39,14 +39,14 @@ pub(crate) fn config(name: &str, dir: &Path, seeds: &[PathBuf]) -> Result<NodeCo
         .seeds(seeds.iter().cloned().map(Seed::File)))
 }
 
-/// Runs a node until it is asked to end.
+/// Runs a node until it is asked to stop.
 pub(crate) async fn run(name: &str, page: u16, dir: &Path) -> Result<(), Failure> {
     let system = System::new(format!("shop-{name}"));
     let operate = Operate::attach(&system);
     let anywhere = SocketAddr::from(([127, 0, 0, 1], 0));
     let page = SocketAddr::from(([127, 0, 0, 1], page));
     operate.serve(Listen::from(anywhere).page(page))?;
-    // A shop to practise on. A real one asks the environment: Settings::from_env.
+    // These settings suit an exercise. A real service calls `Settings::from_env`.
     let chaos = Chaos::attach(&system, Settings::on());
 
     let seeds = seeds(dir);

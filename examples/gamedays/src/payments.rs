@@ -19,10 +19,10 @@ use treewarden::{
 /// How many workers there are.
 pub(crate) const WORKERS: usize = 4;
 
-/// What the bank needs for an answer.
+/// The latency of the bank.
 const BANK_TIME: Duration = Duration::from_millis(5);
 
-/// How long it may take. Generous: this machine may be busy.
+/// The timeout of a call. It is generous because this machine may be busy.
 const BANK_TIME_MAX_MS: u64 = 2000;
 
 pub(crate) struct Charge(pub(crate) Reply<Result<(), BankAway>>);
@@ -57,7 +57,7 @@ impl Actor for Payments {
     }
 }
 
-/// Puts a setting back when it is dropped.
+/// Restores a setting when it is dropped.
 struct WrongSetting(Arc<AtomicU64>);
 
 impl Drop for WrongSetting {
@@ -69,7 +69,7 @@ impl Drop for WrongSetting {
 pub(crate) fn workers(system: &System, chaos: &Chaos) -> Result<Supervisor, Failure> {
     let breaker = BreakerConfig::default().open_for(Duration::from_secs(1));
     let breaker = Arc::new(breaker.build()?);
-    protection::show_adjustable(system, "bank", &breaker);
+    protection::register_adjustable(system, "bank", &breaker);
     let bank_time_max = Arc::new(AtomicU64::new(BANK_TIME_MAX_MS));
     let setting = bank_time_max.clone();
     let effect = "rolls out a configuration with which the bank never answers in time";

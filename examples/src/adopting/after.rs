@@ -9,7 +9,7 @@ use super::shop::{Db, expire_carts, refresh_prices, routes, send_mails};
 ///
 /// # Errors
 ///
-/// If the listener fails.
+/// Fails if the listener fails.
 pub async fn run(
     db: Db,
     listener: TcpListener,

@@ -11,7 +11,7 @@ use super::shop::{Db, expire_carts, refresh_prices, routes, send_mails};
 ///
 /// # Errors
 ///
-/// If the listener fails, or the last mails cannot be sent.
+/// Fails if the listener fails, or if the remaining emails cannot be sent.
 pub async fn run(
     db: Db,
     listener: TcpListener,

@@ -1,10 +1,7 @@
-//! A service as many are, before and after its background loops became children of a tree. `docs/guides/embedding.md` goes through the steps.
+//! A typical service, [`before`] and [`after`] its background loops became children of a
+//! supervision tree. Both versions use the database, loops and routes in [`shop`].
 //!
-//! | file | subject |
-//! |---|---|
-//! | `before` | the service on tokio alone |
-//! | `after` | the same with a tree |
-//! | `shop` | what both have in common: the database, the loops, the routes |
+//! `docs/guides/embedding.md` explains each step.
 
 pub mod after;
 pub mod before;

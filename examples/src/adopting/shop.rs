@@ -1,4 +1,4 @@
-//! What does not change: the database, three background loops, and the routes.
+//! The code that both versions share: the database, three background loops and the routes.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -9,7 +9,8 @@ use axum::{Router, extract::State, http::StatusCode, routing::get};
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
-/// Stands for a pool of connections to a database. As there, a clone is the same pool, and calls fail while the server is away.
+/// A stand-in for a database connection pool. Clones share the pool, and calls fail while the
+/// server is down.
 #[derive(Clone, Debug, Default)]
 pub struct Db(Arc<Mutex<Server>>);
 
@@ -25,7 +26,7 @@ impl Db {
     ///
     /// # Errors
     ///
-    /// While the server is away.
+    /// Fails while the server is down.
     pub async fn execute(&self, statement: &'static str) -> io::Result<()> {
         let mut server = self.server();
         if server.is_away {
@@ -35,12 +36,12 @@ impl Db {
         Ok(())
     }
 
-    /// Takes the server away, or brings it back.
+    /// Starts or ends an outage of the server.
     pub fn set_away(&self, is_away: bool) {
         self.server().is_away = is_away;
     }
 
-    /// How often a statement was executed.
+    /// Returns how often a statement was executed.
     #[must_use]
     pub fn executed(&self, statement: &str) -> u64 {
         self.server().executed.get(statement).copied().unwrap_or(0)
@@ -55,7 +56,7 @@ impl Db {
 ///
 /// # Errors
 ///
-/// Those of the database.
+/// Fails if the database fails.
 pub async fn expire_carts(db: Db) -> io::Result<()> {
     loop {
         db.execute("delete carts").await?;
@@ -63,11 +64,11 @@ pub async fn expire_carts(db: Db) -> io::Result<()> {
     }
 }
 
-/// Reads the prices anew, every ten seconds.
+/// Reloads the prices every ten seconds.
 ///
 /// # Errors
 ///
-/// Those of the database.
+/// Fails if the database fails.
 pub async fn refresh_prices(db: Db) -> io::Result<()> {
     loop {
         db.execute("select prices").await?;
@@ -75,11 +76,11 @@ pub async fn refresh_prices(db: Db) -> io::Result<()> {
     }
 }
 
-/// Sends mails, every second, and those that are left when it is to stop.
+/// Sends queued emails every second, and sends the remaining ones when it is stopped.
 ///
 /// # Errors
 ///
-/// Those of the database.
+/// Fails if the database fails.
 pub async fn send_mails(db: Db, token: CancellationToken) -> io::Result<()> {
     loop {
         let is_last = tokio::select! {
@@ -93,7 +94,7 @@ pub async fn send_mails(db: Db, token: CancellationToken) -> io::Result<()> {
     }
 }
 
-/// `GET /` answers if the database does.
+/// Returns the routes. `GET /` succeeds if the database is up.
 pub fn routes(db: Db) -> Router {
     async fn home(State(db): State<Db>) -> StatusCode {
         match db.execute("select products").await {

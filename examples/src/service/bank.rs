@@ -1,11 +1,11 @@
-//! What is out of our hands: a bank that takes its time and can fail, and what is between it and the shop.
+//! A simulated bank: the external system that the shop depends on. It is slow and can fail.
 
 use std::collections::HashMap;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-/// The bank. It knows the number of each order, and charges it once.
+/// The bank. It deduplicates charges by order number.
 #[derive(Debug)]
 pub struct Bank {
     takes: Duration,
@@ -13,12 +13,12 @@ pub struct Bank {
     charged: Mutex<HashMap<u64, u64>>,
 }
 
-/// It refused to do anything.
+/// The bank rejected the call without charging anything.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct BankDown;
 
 impl Bank {
-    /// One that needs so long for a charge.
+    /// Creates a bank that takes the given time for each charge.
     #[must_use]
     pub fn new(takes: Duration) -> Self {
         Self {
@@ -28,12 +28,12 @@ impl Bank {
         }
     }
 
-    /// Makes every charge fail, or work again.
+    /// Starts or ends an outage, during which every charge fails.
     pub fn set_down(&self, is_down: bool) {
         self.is_down.store(is_down, Ordering::Relaxed);
     }
 
-    /// How many orders it has charged, and how much in all.
+    /// Returns the number of charged orders and their total amount.
     #[must_use]
     pub fn charged(&self) -> (usize, u64) {
         let charged = self.charged.lock().unwrap_or_else(|e| e.into_inner());
@@ -48,7 +48,8 @@ impl Bank {
             let mut charged = self.charged.lock().unwrap_or_else(|e| e.into_inner());
             charged.entry(order).or_insert(cents);
         }
-        // The answer takes longer than the charge: who gives up waiting does not know that it happened.
+        // The response arrives after the charge, so a caller that times out does not know the
+        // outcome.
         tokio::time::sleep(self.takes).await;
         Ok(())
     }

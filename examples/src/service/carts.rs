@@ -1,4 +1,4 @@
-//! Carts. One that nobody touches for a while expires; a partition holds no more than so many.
+//! Shopping carts. An idle cart expires, and each partition holds a limited number of carts.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -64,7 +64,8 @@ impl Carts {
         Some(lines)
     }
 
-    /// The checkout came to nothing. What does not fit any more was put in meanwhile by the same customer.
+    /// Restores a cart after a failed checkout. Items are dropped if the customer has refilled the
+    /// cart in the meantime.
     #[tell]
     pub(super) fn put_back(&mut self, id: u64, lines: Vec<Line>, cx: &mut Context<Self>) {
         for line in lines {

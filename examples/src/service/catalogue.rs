@@ -1,4 +1,4 @@
-//! What there is, and who has ordered it. Both change together, so one actor has both.
+//! The stock and the orders. They change together, so one actor owns both.
 
 use std::collections::BTreeMap;
 
@@ -9,12 +9,13 @@ use treewarden::runtime::Shedding;
 use super::http::Refused;
 use super::payments::Charge;
 
-/// How many orders are remembered; the oldest that are paid are forgotten first.
+/// The number of orders that are kept. The oldest paid orders are removed first.
 const ORDERS_MAX: usize = 100_000;
-/// How many may be open. More, and checkouts are refused: something is wrong with the bank.
+/// The limit on open orders. Beyond it, checkouts are rejected, because the bank is probably
+/// failing.
 const OPEN_MAX: usize = 1_000;
 
-/// How many of which.
+/// The products of an order, with their amounts.
 pub(super) type Line = (u32, u32);
 
 #[derive(Clone, Debug, Serialize)]
@@ -38,10 +39,10 @@ pub(super) struct Order {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum State {
-    /// A checkout is at work on it, and nobody else touches it.
+    /// A checkout is in progress, so the settler leaves the order alone.
     #[serde(rename = "pending")]
     InCheckout,
-    /// It is not known whether it was paid; the settler finds out.
+    /// The outcome of the payment is unknown. The settler will resolve it.
     Pending,
     Paid,
 }
@@ -53,7 +54,8 @@ pub(super) struct Stock {
     open: usize,
 }
 
-/// What it knows outlives a crash. A shop that is real has it in a database, or in a store as the bank of these examples.
+/// The catalogue. Its state survives a crash of the actor. A real shop would keep it in a database,
+/// or in a store as the `bank` example does.
 pub(super) struct Catalogue(Kept<Stock>);
 
 pub(super) fn child() -> Child {
@@ -70,7 +72,8 @@ pub(super) fn child() -> Child {
         open: 0,
     };
     Child::keeping("catalogue", stock, Catalogue)
-        // It answers in microseconds. Who waits longer is in an overload, and the less a request matters the sooner it is given up.
+        // The actor replies in microseconds, so a longer wait means overload. The least critical
+        // requests are shed first.
         .mailbox(Mailbox::bounded(1024).shed(Shedding::adaptive()))
         .drain(true)
 }
@@ -88,7 +91,7 @@ impl Catalogue {
         self.0.products.clone()
     }
 
-    /// Takes goods out of the stock, all or none.
+    /// Reserves all of the goods, or none of them.
     #[ask]
     pub(super) fn order(&mut self, number: u64, lines: Vec<Line>) -> Result<Order, Refused> {
         let stock = &mut *self.0;
@@ -120,7 +123,8 @@ impl Catalogue {
         Ok(order)
     }
 
-    /// What became of the payment. Once an order is paid, that is final; of one that is not paid, the goods are put back.
+    /// Records the outcome of a payment. A paid order is final. The goods of an unpaid order return
+    /// to the stock.
     #[ask]
     pub(super) fn settle(&mut self, number: u64, charge: Charge) {
         let stock = &mut *self.0;

@@ -1,4 +1,4 @@
-//! The one operation that needs several actors, and what is left of it when something fails in the middle.
+//! The checkout, which involves several actors, and its recovery after a partial failure.
 
 use std::time::Duration;
 
@@ -10,25 +10,27 @@ use super::catalogue::{Order, State};
 use super::http::Refused;
 use super::payments::Charge;
 
-/// How often pending orders are looked at.
+/// How often pending orders are checked.
 const SETTLE_INTERVAL: Duration = Duration::from_millis(500);
 
-/// It is not to be dropped in the middle: what it has begun would stay half done. Its asks inherit deadline and criticality of the request.
+/// Checks out a cart. Do not cancel this future, or the order stays half done. Its asks inherit the
+/// deadline and criticality of the request.
 pub(super) async fn checkout(shop: Shop, cart: u64) -> Result<Order, Refused> {
     let carts = shop.carts(cart);
     let lines = carts.take(cart).await?.ok_or(Refused::NotFound)?;
     let number = shop.next_order();
     let ordered = shop.catalogue.order(number, lines.clone()).await;
     let mut ordered = ordered.unwrap_or_else(|error| Err(error.into()));
-    // Whether something was ordered may not be known. Then that is undone.
+    // If the outcome of the reservation is unknown, it is undone.
     let charge = match &mut ordered {
         Ok(order) => charge(&shop, order).await,
         Err(_) => Charge::NotPaid,
     };
-    // What was begun must not stay half done, whatever the deadline of the request was. If this fails, the shop has ended.
+    // The order must be settled even after the request's deadline. This fails only if the shop has
+    // stopped.
     let _ = insist(|| shop.catalogue.settle(number, charge)).await;
     if charge == Charge::NotPaid {
-        // A cart is no order: if this is lost, the customer fills another one.
+        // Losing this message only loses a cart, which the customer can fill again.
         let _ = carts.put_back(cart, lines).await;
         return Err(ordered.err().unwrap_or(Refused::BUSY));
     }
@@ -47,12 +49,13 @@ async fn charge(shop: &Shop, order: &mut Order) -> Charge {
     charge
 }
 
-/// Asks again about the orders of which nobody knows whether they were paid, until that is known.
+/// Retries the payments of pending orders until their outcome is known.
 pub(super) async fn settle_pending(shop: Shop) {
     loop {
         sleep(SETTLE_INTERVAL).await;
         for mut order in shop.catalogue.pending().await.unwrap_or_default() {
-            // One that is not paid now may have been paid before: only the bank's yes settles it.
+            // A failure now does not rule out an earlier success, so only a confirmed charge
+            // settles the order.
             if charge(&shop, &mut order).await == Charge::Paid {
                 let _ = insist(|| shop.catalogue.settle(order.number, Charge::Paid)).await;
             }

@@ -2,15 +2,15 @@
 //!
 //! | request | |
 //! |---|---|
-//! | `GET /products` | what there is |
-//! | `POST /carts/{cart}/{product}/{amount}` | puts something into a cart |
-//! | `GET /carts/{cart}` | what is in it |
-//! | `POST /carts/{cart}/checkout` | 201: paid. 202: not known yet, look at the order |
-//! | `GET /orders/{order}` | what became of it |
-//! | `GET /readyz`, `/livez`, `/metrics` | for whoever runs it |
-//! | `GET /tree` | the supervision tree as it is, and whether the breaker of the bank is open |
-//! | `POST /crash/{actor}` | crashes `catalogue`, `carts` or `payments`, for trying it out |
-//! | `POST /bank/down`, `POST /bank/up` | the bank fails, or works again |
+//! | `GET /products` | lists the products |
+//! | `POST /carts/{cart}/{product}/{amount}` | adds a product to a cart |
+//! | `GET /carts/{cart}` | shows a cart |
+//! | `POST /carts/{cart}/checkout` | 201 if the order is paid; 202 if the outcome is not known yet |
+//! | `GET /orders/{order}` | shows the state of an order |
+//! | `GET /readyz`, `/livez`, `/metrics` | health checks and metrics |
+//! | `GET /tree` | shows the supervision tree and the state of the bank's circuit breaker |
+//! | `POST /crash/{actor}` | crashes `catalogue`, `carts` or `payments` |
+//! | `POST /bank/down`, `POST /bank/up` | starts or ends an outage of the bank |
 
 use std::time::Duration;
 
@@ -30,12 +30,13 @@ use super::Shop;
 use super::catalogue::{Line, Order, Product};
 use super::checkout::checkout;
 
-/// How long a request may take: longer than the bank may. All asks in it have what is left of it.
+/// The deadline of a request, which is longer than the bank's timeout. Each ask inherits the
+/// remaining time.
 const REQUEST_TIME_MAX: Duration = Duration::from_secs(5);
 
 pub(super) fn routes(shop: Shop, operate: &Operate) -> Router {
     let requests = RequestLayer::new().timeout(REQUEST_TIME_MAX);
-    // Whatever is given up under load, a checkout is given up last.
+    // Under overload, checkouts are shed last.
     let checkouts = requests.criticality(Criticality::Critical);
     Router::new()
         .route("/products", get(products))
@@ -54,7 +55,7 @@ pub(super) fn routes(shop: Shop, operate: &Operate) -> Router {
         .merge(operate.probes_router())
 }
 
-/// Why there is no answer, and how a customer is told.
+/// The reason why a request failed, which determines the response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Refused {
     NotFound,
@@ -66,7 +67,7 @@ pub(super) enum Refused {
 }
 
 impl Refused {
-    /// Nothing was done, and it can be tried again.
+    /// Nothing was done, so the customer can retry.
     pub(super) const BUSY: Self = Self::Because(Refusal::Busy);
 }
 
@@ -121,7 +122,8 @@ async fn check_out(
     State(shop): State<Shop>,
     Path(cart): Path<u64>,
 ) -> Result<(StatusCode, Json<Order>), Refused> {
-    // When the customer hangs up, the server drops whatever answers him.
+    // The server drops this handler if the client disconnects, so the checkout runs in a separate
+    // task.
     let order = finish(checkout(shop, cart)).await??;
     let status = match order.is_paid() {
         true => StatusCode::CREATED,

@@ -2,27 +2,25 @@
 //!
 //! ```text
 //! /shop (one_for_one)
-//!   catalogue     what there is, and who has ordered it
-//!   carts         four partitions; a cart that nobody touches expires
-//!   payments      calls of the bank, side by side, behind a retry, a breaker and a time-out
-//!   settler       tries those again of which it is not known whether they were paid
-//!   http          the server: starts last, and leaves first, without breaking a connection
+//!   catalogue     the stock and the orders
+//!   carts         four partitions; an idle cart expires
+//!   payments      concurrent calls to the bank, with a retry, a circuit breaker and a timeout
+//!   settler       retries the payments whose outcome is unknown
+//!   http          the server, which starts last and stops first
 //! ```
 //!
-//! Everything is bounded: mailboxes, calls of the bank, carts, orders. What does not fit is answered with 503 and `Retry-After`; the less it matters
-//! the sooner. No step holds a lock or a connection for another; a crash of any actor costs the request in its hands.
+//! Mailboxes, calls to the bank, carts and orders are all bounded. Excess requests get a 503 with
+//! `Retry-After`, the least critical ones first. No step holds a lock or a connection for another
+//! step, and a crash of an actor fails only the request that it was handling.
 //!
-//! **A checkout** takes the cart, reserves its goods, and charges its price under the number of the order. Three things can happen: it is
-//! paid; it is surely not paid, then the goods are released and the cart is put back; or nobody knows, because an actor crashed or a deadline
-//! passed in the middle. Then the order stays *pending*, its goods reserved, and the settler asks again. The bank knows the number, so
-//! that asking twice charges once.
+//! **A checkout** takes the cart, reserves its goods, and charges the price under the order number.
+//! It has three possible outcomes:
 //!
-//! | file | subject |
-//! |---|---|
-//! | `catalogue`, `carts`, `payments` | one actor each |
-//! | `bank` | what is out of our hands: a bank that is slow and fails |
-//! | `checkout` | the one operation that needs several of them |
-//! | `http` | routes |
+//! - The order is paid.
+//! - The order is known to be unpaid. The goods are released and the cart is restored.
+//! - The outcome is unknown, because an actor crashed or a deadline passed. The order stays
+//!   *pending* with its goods reserved, and the settler retries the charge. The bank deduplicates
+//!   by order number, so a retry never charges twice.
 
 mod bank;
 mod carts;
@@ -45,16 +43,17 @@ use treewarden::supervisor::Partitions;
 
 pub use self::bank::Bank;
 
-/// What can be set, beside the limits of the tree.
+/// The configuration of the shop, in addition to that of its supervision tree.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Settings {
-    /// Where it serves.
+    /// The address to listen on.
     pub listen: String,
-    /// How long it goes on as before after it has said that it ends: longer than a load balancer takes to notice.
+    /// How long the server keeps serving after it reports that it is not ready. A load balancer
+    /// must notice within this time.
     #[serde(with = "config::time")]
     pub notice: Duration,
-    /// How long the bank takes.
+    /// The time that the bank takes for a charge.
     #[serde(with = "config::time")]
     pub bank_takes: Duration,
 }
@@ -69,7 +68,7 @@ impl Default for Settings {
     }
 }
 
-/// The parts of the shop, as requests use them.
+/// The references that request handlers use.
 #[derive(Clone)]
 struct Shop {
     system: System,
@@ -81,7 +80,7 @@ struct Shop {
 }
 
 impl Shop {
-    /// Those that have this cart.
+    /// Returns the partition that owns this cart.
     fn carts(&self, cart: u64) -> carts::CartsClient {
         self.carts.of(&cart).into()
     }
@@ -91,7 +90,7 @@ impl Shop {
     }
 }
 
-/// Starts all but the server.
+/// Starts every child except the server.
 async fn open(config: &Config<Settings>, bank: &Arc<Bank>) -> Result<(Tree, Shop), Failure> {
     let system = System::new("shop");
     let carts = carts::partitions();
@@ -103,7 +102,8 @@ async fn open(config: &Config<Settings>, bank: &Arc<Bank>) -> Result<(Tree, Shop
         .configured(config)
         .start(&system)
         .await?;
-    // The bank knows orders by their numbers for good, so a process must not use those of the one before it again: they begin at the time.
+    // The bank remembers order numbers permanently, so they start at the current time and do not
+    // repeat after a restart.
     let now = SystemTime::UNIX_EPOCH.elapsed()?;
     let shop = Shop {
         catalogue: tree.actor("catalogue")?.into(),
@@ -118,11 +118,11 @@ async fn open(config: &Config<Settings>, bank: &Arc<Bank>) -> Result<(Tree, Shop
     Ok((tree, shop))
 }
 
-/// Opens the shop. Whoever stops the tree stops the server first: it leaves without breaking a connection.
+/// Starts the shop. When the tree stops, the server stops first, without breaking a connection.
 ///
 /// # Errors
 ///
-/// If a setting does not fit, or the address cannot be bound.
+/// Fails if the configuration is invalid or the address cannot be bound.
 pub async fn start(config: &Config<Settings>, bank: &Arc<Bank>) -> Result<Tree, Failure> {
     let (tree, shop) = open(config, bank).await?;
     let operate = Operate::attach(&shop.system);

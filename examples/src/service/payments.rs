@@ -1,7 +1,8 @@
-//! Payments: calls of the bank, side by side, behind a retry, a breaker and a time-out.
+//! Payments: concurrent calls to the bank, with a retry, a circuit breaker and a timeout.
 //!
-//! A remote call takes hundreds of milliseconds, so the actor does not wait for it: it goes on in a task, and the next one begins. 64 at a time
-//! are what the bank gets; whoever comes then waits in the mailbox until its deadline. Nothing is shed for having waited some milliseconds.
+//! A call takes hundreds of milliseconds, so the actor runs it in a task and handles the next
+//! message. At most 64 calls are in flight. Further requests wait in the mailbox until their
+//! deadline, and are not shed for a short wait.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,27 +15,27 @@ use treewarden::resilience::retry::{Class, Idempotency};
 
 use super::bank::Bank;
 
-/// Several times what the bank usually needs.
+/// The timeout of a call, which is several times the bank's usual latency.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(2);
 
-/// What became of a charge.
+/// The outcome of a charge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Charge {
     Paid,
-    /// The bank was not asked, or refused.
+    /// The bank was not called, or it rejected the charge.
     NotPaid,
     /// The bank did not answer in time.
     Unknown,
 }
 
-/// The bank, and what calls of it have taught: this outlives a crash.
+/// The bank with its circuit breaker and retry budget, which survive a crash of the actor.
 pub(super) struct Payments(Kept<(Arc<Bank>, Dependency)>);
 
 pub(super) fn child(system: &System, bank: &Arc<Bank>) -> Result<Child, Failure> {
     let breaker = BreakerConfig::default().open_for(Duration::from_secs(1));
     let calls = DependencyConfig::new(ANSWER_TIME_MAX).breaker(breaker);
     let calls = calls.build()?;
-    protection::show(system, "bank", calls.breaker());
+    protection::register(system, "bank", calls.breaker());
     Ok(Child::keeping("payments", (bank.clone(), calls), Payments).drain(true))
 }
 
@@ -51,7 +52,7 @@ impl Payments {
     ) {
         let (bank, calls) = self.0.clone();
         cx.spawn(async move {
-            // What may be paid is not tried again here: the settler finds out.
+            // A charge with an unknown outcome is not retried here. The settler resolves it.
             let refused = |_: &_| Class::NotHandled;
             let charge = || bank.charge(order, cents);
             reply.send(match calls.call(Idempotency::No, refused, charge).await {

@@ -34,6 +34,7 @@ pages! {
     regions: "concepts/regions.md",
     remote: "concepts/remote.md",
     resilience: "concepts/resilience.md",
+    schema_evolution: "guides/schema-evolution.md",
     sharding: "concepts/sharding.md",
     standby: "concepts/standby.md",
     supervision: "concepts/supervision.md",

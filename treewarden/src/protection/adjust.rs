@@ -1,4 +1,4 @@
-//! Policies that people change while they run. What is changed holds until the process ends.
+//! Policies that an operator can change at run time. A change lasts until the process exits.
 
 use std::future::ready;
 use std::sync::{Arc, Weak};
@@ -13,10 +13,13 @@ use treewarden_resilience::status::Watch;
 use treewarden_resilience::throttle::Throttle;
 use treewarden_runtime::{Action, ActionOrder, Failure, System};
 
-use super::show;
+use super::register;
 
-/// What people can change while it runs: how many calls a bulkhead or a limiter lets in, how many a rate does in a second, how eagerly a throttle holds back,
-/// and which share of failed calls opens a breaker, which can also be forced open or closed, and released.
+/// A policy that an operator can change at run time.
+///
+/// An operator can set the concurrency of a bulkhead or limiter, the permits per second of a rate
+/// limit, the factor of a throttle, and the failure rate that opens a circuit breaker. A breaker
+/// can also be forced open or closed, and released.
 pub trait Adjust: Watch {
     #[doc(hidden)]
     fn offer(&self, path: Arc<str>) -> Offer;
@@ -25,21 +28,28 @@ pub trait Adjust: Watch {
 #[doc(hidden)]
 pub type Offer = Box<dyn Fn() -> Option<Vec<Action>> + Send + Sync>;
 
-/// Does the same as [`show`], and offers people to change the policy: on the page and in the terminal of the feature `operate`.
-pub fn show_adjustable(system: &System, name: impl Into<Arc<str>>, policy: &impl Adjust) {
+/// Registers a policy like [`register`], and lets an operator change it from the dashboard or the
+/// `treewarden` command (feature `operate`).
+pub fn register_adjustable(system: &System, name: impl Into<Arc<str>>, policy: &impl Adjust) {
     let name = name.into();
-    show(system, name.clone(), policy);
+    register(system, name.clone(), policy);
     system.actions().add(policy.offer(name));
 }
 
-/// One figure of a policy that can be changed. `P` is the policy as somebody else keeps it.
+/// The former name of [`register_adjustable`].
+#[deprecated(since = "0.1.0", note = "renamed to `register_adjustable`")]
+pub fn show_adjustable(system: &System, name: impl Into<Arc<str>>, policy: &impl Adjust) {
+    register_adjustable(system, name, policy);
+}
+
+/// One adjustable setting of a policy. `P` is a weak handle to the policy.
 struct Limit<P> {
     path: String,
     verb: &'static str,
     effect: &'static str,
     label: &'static str,
     policy: P,
-    /// What it is now; `None`: the policy is gone.
+    /// Returns the current value, or `None` if the policy was dropped.
     now: fn(&P) -> Option<String>,
     set: fn(&P, f64) -> Option<Result<(), ConfigError>>,
 }
@@ -52,7 +62,7 @@ impl<P: Clone + Send + Sync + 'static> Limit<P> {
             let value = order.value.trim();
             let wrong = || Failure::msg(format!("the value is {value:?}; it has to be {label}"));
             let changed = value.parse::<f64>().map_err(|_| wrong()).and_then(|to| {
-                let gone = || Failure::msg("it is gone");
+                let gone = || Failure::msg("the policy no longer exists");
                 set(&policy, to).ok_or_else(gone)??;
                 Ok(format!("{label}: {to} from now on"))
             });
@@ -67,7 +77,7 @@ impl<P: Clone + Send + Sync + 'static> Limit<P> {
     }
 }
 
-/// A whole number of calls; what is none lies beyond all bounds.
+/// Converts a whole number of calls. A fraction becomes 0, which every policy rejects.
 fn calls(value: f64) -> u32 {
     match value.fract() == 0.0 {
         true => value as u32,
@@ -81,20 +91,20 @@ impl Adjust for Arc<Breaker> {
         let changes: [(_, _, _, Change); 3] = [
             (
                 "open",
-                "Rejects all calls until somebody releases it.",
+                "Rejects all calls until an operator releases the breaker.",
                 "rejects all calls",
                 Breaker::force_open,
             ),
             (
                 "close",
-                "Lets all calls pass, also if they fail, until somebody releases it.",
+                "Allows all calls, even if they fail, until an operator releases the breaker.",
                 "lets all calls pass",
                 Breaker::force_closed,
             ),
             (
                 "release",
-                "Begins anew: closed, nothing counted. It opens by itself if too many calls fail.",
-                "decides by itself again",
+                "Closes the breaker and resets its counts. It opens automatically if too many calls fail.",
+                "opens and closes automatically again",
                 Breaker::release,
             ),
         ];
@@ -102,7 +112,7 @@ impl Adjust for Arc<Breaker> {
         let threshold = Limit::<Weak<Breaker>> {
             path: path.clone(),
             verb: "threshold",
-            effect: "Changes which share of failed calls opens it, until the process ends. It closes nothing that is open.",
+            effect: "Sets the failure rate that opens the breaker, until the process exits. An open breaker stays open.",
             label: "share of failed calls, from 0.001 to 1",
             policy: breaker.clone(),
             now: |breaker| Some(breaker.upgrade()?.failure_ratio().to_string()),
@@ -114,7 +124,7 @@ impl Adjust for Arc<Breaker> {
                 let breaker = breaker.clone();
                 Action::new(path.clone(), verb, effect, move |_| {
                     let changed = breaker.upgrade().map(|it| change(&it, Instant::now()));
-                    let gone = || Failure::msg("the breaker is gone");
+                    let gone = || Failure::msg("the breaker no longer exists");
                     ready(changed.map(|()| done.to_owned()).ok_or_else(gone))
                 })
             });
@@ -128,7 +138,7 @@ impl Adjust for Bulkhead {
         let limit = Limit {
             path: format!("bulkhead/{name}"),
             verb: "limit",
-            effect: "Changes how many calls may be made at once, until the process ends. Calls that are under way go on.",
+            effect: "Sets the limit on concurrent calls, until the process exits. Calls in flight continue.",
             label: "calls at once, from 1 to 1000000",
             policy: self.downgrade(),
             now: |bulkhead| Some(bulkhead.upgrade()?.permits().to_string()),
@@ -143,7 +153,7 @@ impl Adjust for Limiter {
         let limit = Limit {
             path: format!("limiter/{name}"),
             verb: "limit",
-            effect: "Changes how far the limit may rise by itself, until the process ends. Calls that are under way go on.",
+            effect: "Sets the maximum of the adaptive limit, until the process exits. Calls in flight continue.",
             label: "calls at once, up to 1000000",
             policy: self.downgrade(),
             now: |limiter| Some(limiter.upgrade()?.highest().to_string()),
@@ -158,7 +168,7 @@ impl Adjust for Arc<Rate> {
         let limit = Limit {
             path: format!("rate/{name}"),
             verb: "limit",
-            effect: "Changes how much is let in each second, until the process ends. Those who wait keep their order.",
+            effect: "Sets the permits per second, until the process exits. Waiting callers keep their order.",
             label: "permits a second, up to 100 times more or less than in the program",
             policy: Arc::downgrade(self),
             now: |rate| Some(rate.upgrade()?.per_second().to_string()),
@@ -173,7 +183,7 @@ impl Adjust for Arc<Throttle> {
         let limit = Limit {
             path: format!("throttle/{name}"),
             verb: "limit",
-            effect: "Changes how many requests are sent for each one that is accepted, before any is held back. It holds until the process ends.",
+            effect: "Sets how many requests are sent per accepted request before throttling starts, until the process exits.",
             label: "requests for each one accepted, from 1 to 100",
             policy: Arc::downgrade(self),
             now: |throttle| Some(throttle.upgrade()?.k().to_string()),

@@ -1,4 +1,4 @@
-//! Breakers that let nothing pass, through what they offer to people: see `protection::show_adjustable` of `treewarden`.
+//! Breakers that let nothing pass, through what they offer to people: see `protection::register_adjustable` of `treewarden`.
 
 use std::{
     sync::Arc,
@@ -25,7 +25,7 @@ pub(super) fn plan(shared: &Arc<Shared>, system: &System, name: &str) -> Result<
     };
     let (Some(open), Some(release)) = (take("open"), take("release")) else {
         return Err(format!(
-            "no breaker {name:?} can be opened: the program has to register it with protection::show_adjustable"
+            "no breaker {name:?} can be opened: the program has to register it with protection::register_adjustable"
         ));
     };
     let shown = system.protections().snapshot();

@@ -7,7 +7,7 @@
 //! - A [`Watched`] does not keep its policy: once that is dropped, there is nothing more to see.
 //! - What is told is of one moment, and its numbers are read one after the other.
 //!
-//! In an application of actors, `treewarden::protection::show` adds a policy to the snapshot and the metrics of a system.
+//! In an application of actors, `treewarden::protection::register` adds a policy to the snapshot and the metrics of a system.
 //!
 //! ```
 //! use std::sync::Arc;
