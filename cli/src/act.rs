@@ -1,7 +1,6 @@
-//! `treewarden act`: what can be done to a running service, and doing it: the same as on its page. It says first what will happen, and asks once.
+//! `treewarden act`: lists and performs the operator actions of a running service.
 
 use std::{
-    fmt,
     io::{self, BufRead, Write},
     time::Duration,
 };
@@ -9,117 +8,121 @@ use std::{
 use serde_json::{Value, json};
 use treewarden_chaos::client::{self, encoded, plain, redacted};
 
-/// Saying what there is takes no time, unless the process stands still.
+use crate::escape;
+
+/// The timeout for listing actions.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(10);
-/// A pool that shrinks, or a node that leaves, takes as long as its work.
+/// The timeout for an action. Shrinking a pool or retiring a node waits for its work.
 const ACTION_TIME_MAX: Duration = Duration::from_secs(15 * 60);
 
-/// What to do.
+/// An action to perform, or a target whose actions to list.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Act {
-    /// Where the page of the service is: `127.0.0.1:9465`.
+    /// The address of the service's dashboard, as `HOST:PORT` or a URL.
     pub addr: String,
-    /// To whom: `/app/mail`, `node`, `member/b`. Empty: all but children of trees.
+    /// The target, such as `/app/mail`, `node` or `member/b`. An empty path selects all targets
+    /// outside of supervision trees.
     pub path: String,
-    /// What. `None`: say what there is.
+    /// The action. `None` lists the available ones.
     pub verb: Option<String>,
-    /// The value that it needs.
+    /// The action's value, if it takes one.
     pub value: Option<String>,
-    /// Who does it.
+    /// The operator's name, which the service records.
     pub by: String,
-    /// Whether it is confirmed already.
+    /// Whether to skip the confirmation.
     pub is_confirmed: bool,
 }
 
 impl Act {
-    /// Says what can be done.
+    /// Creates a request that lists the actions of `path` at the default address.
     pub fn new(path: impl Into<String>) -> Self {
-        let user = ["USER", "LOGNAME", "USERNAME"].map(std::env::var);
-        let user = user.into_iter().find_map(Result::ok);
         Self {
             addr: client::ADDR.into(),
             path: path.into(),
             verb: None,
             value: None,
-            by: user.unwrap_or_else(|| "treewarden act".into()),
+            by: user_or("treewarden act"),
             is_confirmed: false,
         }
     }
 }
 
-/// Why nothing was done.
-#[derive(Debug)]
+/// Returns the name of the current user, or `fallback`.
+pub(crate) fn user_or(fallback: &str) -> String {
+    let user = ["USER", "LOGNAME", "USERNAME"].map(std::env::var);
+    let user = user.into_iter().find_map(Result::ok);
+    user.unwrap_or_else(|| fallback.into())
+}
+
+/// The reason why an action failed.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ActError {
-    /// Nobody answers there, or somebody who is no page of a service.
+    /// The address did not respond as a dashboard.
+    #[error(
+        "no answer from {addr}: {why}; check that this is the address of the dashboard (by default, the port after the metrics port, on loopback)"
+    )]
     Away {
-        /// Where.
+        /// The address.
         addr: String,
-        /// What was found instead.
+        /// The cause.
         why: String,
     },
-    /// The connection was lost: whether it was done is not known.
+    /// The connection failed, so the action may or may not have been done.
+    #[error(
+        "the service did not respond ({0}); the action may still have been done, so check the events in `treewarden top`"
+    )]
     Lost(io::Error),
-    /// It makes no sense as it was asked for.
+    /// The action or its value is invalid.
+    #[error("{0}")]
     Usage(String),
-    /// The service did not do it, and says why.
+    /// The service rejected the action, for this reason.
+    #[error("{0}")]
     Refused(String),
-    /// Nobody confirmed it.
+    /// The operator did not confirm the action.
+    #[error("not confirmed, so nothing was done")]
     Unconfirmed,
-    /// Nobody reads what is written, or nobody can answer.
+    /// The output cannot be written, or the confirmation cannot be read.
+    #[error("failed to use the terminal: {0}")]
     Terminal(io::Error),
 }
 
 impl ActError {
-    /// Whether another command would have worked.
+    /// Returns whether the arguments were invalid.
     pub fn is_usage(&self) -> bool {
         matches!(self, Self::Usage(_))
     }
 }
 
-impl fmt::Display for ActError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Away { addr, why } => write!(
-                f,
-                "{addr} is no page of a service: {why}. Say with --at where it is: by default the port after that of the metrics, on the machine itself"
-            ),
-            Self::Lost(error) => write!(
-                f,
-                "the service did not answer ({error}): it may have been done all the same; `treewarden top` shows its events"
-            ),
-            Self::Usage(why) | Self::Refused(why) => f.write_str(why),
-            Self::Unconfirmed => f.write_str("nothing was done"),
-            Self::Terminal(error) => write!(f, "cannot write or read here: {error}"),
-        }
-    }
-}
-
-impl std::error::Error for ActError {}
-
-/// Says what can be done, or does it once `answers` has confirmed it.
+/// Lists the available actions, or performs one after reading a confirmation from `answers`.
 ///
 /// # Errors
 ///
-/// See [`ActError`].
+/// Fails if the service cannot be reached, or if the action is invalid, unconfirmed or rejected.
 pub fn run(act: &Act, answers: &mut dyn BufRead, out: &mut dyn Write) -> Result<(), ActError> {
-    let offered = offered(act)?;
+    let mut offered = offered_at(&act.addr, &act.path)?;
+    if let Some(path) = escape::original(&act.path).filter(|_| offered.is_empty()) {
+        offered = offered_at(&act.addr, &path)?;
+    }
     let Some(verb) = &act.verb else {
         return write!(out, "{}", list(act, &offered)).map_err(ActError::Terminal);
     };
+    // An empty path lists many targets. It may come from a variable that was not set.
+    if act.path.is_empty() {
+        let message = format!("the path is empty; name the target of the action {verb:?}");
+        return Err(ActError::Usage(message));
+    }
     let Some(action) = offered.iter().find(|action| action["verb"] == **verb) else {
-        let text = list(act, &offered);
-        return Err(ActError::Usage(format!(
-            "{verb:?} cannot be done to {:?} now. {text}",
-            act.path
-        )));
+        let (path, actions) = (&act.path, list(act, &offered));
+        let message = format!("the action {verb:?} is not available for {path:?}. {actions}");
+        return Err(ActError::Usage(message.trim_end().into()));
     };
     let value = checked_value(act, verb, &action["input"])?;
-    let text = |value: &Value| plain(value.as_str().unwrap_or(""));
-    let path = text(&action["path"]);
+    let path = action["path"].as_str().unwrap_or_default();
     if !act.is_confirmed {
-        let effect = text(&action["effect"]);
+        let effect = plain(action["effect"].as_str().unwrap_or_default());
+        let path = escape::line(path);
         let asked =
             write!(out, "{effect}\n{verb} {path} {value}? [y/N] ").and_then(|()| out.flush());
         let mut answer = String::new();
@@ -136,23 +139,21 @@ pub fn run(act: &Act, answers: &mut dyn BufRead, out: &mut dyn Write) -> Result<
     writeln!(out, "{}", done.map_err(ActError::Refused)?).map_err(ActError::Terminal)
 }
 
-/// Who has this verb, of those whose path begins with `prefix`: the rest of their paths.
+/// Returns the rest of each path that starts with `prefix` and offers `verb`.
 pub(crate) fn subjects(addr: &str, prefix: &str, verb: &str) -> Result<Vec<String>, ActError> {
-    let mut all = Act::new("");
-    all.addr = addr.into();
-    let offered = offered(&all)?;
+    let offered = offered_at(addr, "")?;
     let with_verb = offered.iter().filter(|action| action["verb"] == *verb);
     let rest = |action: &Value| Some(action["path"].as_str()?.strip_prefix(prefix)?.to_owned());
     Ok(with_verb.filter_map(rest).collect())
 }
 
-fn offered(act: &Act) -> Result<Vec<Value>, ActError> {
+fn offered_at(addr: &str, path: &str) -> Result<Vec<Value>, ActError> {
     let away = |why| ActError::Away {
-        addr: redacted(&act.addr),
+        addr: redacted(addr),
         why,
     };
-    let target = format!("/api/actions?path={}", encoded(&act.path));
-    let answer = client::request(&act.addr, &target, None, ANSWER_TIME_MAX)
+    let target = format!("/api/actions?path={}", encoded(path));
+    let answer = client::request(addr, &target, None, ANSWER_TIME_MAX)
         .map_err(|error| away(error.to_string()))?;
     let body: Option<Value> = serde_json::from_str(&answer.body).ok();
     let actions = body.and_then(|mut body| match body["actions"].take() {
@@ -165,7 +166,7 @@ fn offered(act: &Act) -> Result<Vec<Value>, ActError> {
 fn list(act: &Act, offered: &[Value]) -> String {
     if offered.is_empty() {
         return format!(
-            "Nothing can be done to {:?}: it may be gone, or have another path; `treewarden top --search` finds it.\n",
+            "There are no actions for {:?}. It may have stopped; find its path with `treewarden top --search`.\n",
             act.path
         );
     }
@@ -179,24 +180,25 @@ fn list(act: &Act, offered: &[Value]) -> String {
                 text(&input["now"])
             ),
         };
-        let (path, verb) = (text(&action["path"]), text(&action["verb"]));
+        let path = escape::line(action["path"].as_str().unwrap_or_default());
+        let verb = text(&action["verb"]);
         format!("{path} {verb}{value}\n    {}\n", text(&action["effect"]))
     };
     let lines: String = offered.iter().map(line).collect();
-    format!("There is:\n{lines}")
+    format!("Available actions:\n{lines}")
 }
 
 fn checked_value(act: &Act, verb: &str, input: &Value) -> Result<String, ActError> {
     match (&act.value, input) {
         (None, Value::Null) => Ok(String::new()),
         (Some(value), Value::Null) => Err(ActError::Usage(format!(
-            "{verb} takes no value, and {value:?} was given"
+            "{verb} takes no value, but {value:?} was given"
         ))),
         (Some(value), _) => Ok(value.clone()),
         (None, input) => {
             let text = |name: &str| plain(input[name].as_str().unwrap_or(""));
             Err(ActError::Usage(format!(
-                "{verb} needs a value: {}; now it is {}",
+                "{verb} needs a value: {}; the current value is {}",
                 text("label"),
                 text("now")
             )))

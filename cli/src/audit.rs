@@ -1,18 +1,13 @@
-//! `treewarden audit`: weak places of running services, the worst first, without those that somebody has accepted.
+//! `treewarden audit`: lists the single points of failure and risky settings of running services.
 //!
-//! It asks the page's listener of `treewarden-operate`, of one node or of several. What several nodes say alike is told once.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `accepted` | the file of findings that are accepted, with a reason and a date |
-//! | `manifest` | what Kubernetes is told of the process |
-//! | `report` | what is told, as text and as JSON |
+//! It queries the dashboard API of one or more nodes, merges their findings, and marks those that
+//! are accepted.
 
 mod accepted;
 mod manifest;
 mod report;
 
-use std::{fmt, io, path::PathBuf, time::Duration};
+use std::{io, path::PathBuf, time::Duration};
 
 use serde_json::Value;
 use treewarden_chaos::client::{self, redacted};
@@ -22,77 +17,65 @@ pub use self::{
     report::{Answer, Finding, Report},
 };
 
-/// A process that stands still is to be heard of, too.
+/// The timeout for one node's findings.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(30);
 
-/// Why there is no report.
-#[derive(Debug)]
+/// The reason why an audit failed.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum AuditError {
-    /// Nobody answers there.
+    /// The request to a node failed.
+    #[error(
+        "no answer from {addr}: {error}; check that this is the address of the dashboard (by default, the port after the metrics port, on loopback)"
+    )]
     Away {
-        /// Where.
+        /// The node's address.
         addr: String,
-        /// Why.
+        /// The cause.
         error: io::Error,
     },
-    /// Somebody answers who does not know this question: no page of a service, or an older one.
+    /// The response is not an audit. The address may not be a dashboard, or may run an older
+    /// release.
+    #[error("cannot audit {addr}, because of an unexpected response: {said}")]
     Foreign {
-        /// Where.
+        /// The node's address.
         addr: String,
-        /// The beginning of what was said.
+        /// A description of the response.
         said: String,
     },
-    /// The file of accepted findings cannot be used.
+    /// The file of accepted findings is invalid.
+    #[error("{0}")]
     Accepted(AcceptedError),
-    /// The manifest cannot be used: file, and what to do.
+    /// The manifest is invalid. The text names the file and the remedy.
+    #[error("{0}")]
     Manifest(String),
 }
 
 impl AuditError {
-    /// Whether another command would have worked.
+    /// Returns whether an input file was invalid.
     pub fn is_usage(&self) -> bool {
         matches!(self, Self::Accepted(_) | Self::Manifest(_))
     }
 }
 
-impl fmt::Display for AuditError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Away { addr, error } => write!(
-                f,
-                "no answer from {addr}: {error}. It has to be the address of the page, by default the port after that of the metrics, on \
-                 the machine itself"
-            ),
-            Self::Foreign { addr, said } => write!(
-                f,
-                "{addr} cannot be audited: it says {said:?}. It is no page of a service, or has an older version"
-            ),
-            Self::Accepted(error) => error.fmt(f),
-            Self::Manifest(error) => f.write_str(error),
-        }
-    }
-}
-
-impl std::error::Error for AuditError {}
-
-/// What to look at, and what is known of it.
+/// The services to audit, and the files to compare them with.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Audit {
-    /// Where the pages are: `127.0.0.1:9465`.
+    /// The addresses of the dashboards, each as `HOST:PORT` or a URL.
     pub addrs: Vec<String>,
-    /// A file with findings that may stay for a time.
+    /// A file of [`Accepted`] findings.
     pub accepted: Option<PathBuf>,
-    /// A manifest of Kubernetes with the workload of this service.
+    /// A Kubernetes manifest with the service's workload.
     pub manifest: Option<PathBuf>,
 }
 
-/// Looks at all services at once, and compares with what is accepted. One that does not answer is an error: an audit that has not seen all says nothing.
+/// Audits all nodes concurrently, and marks the accepted findings.
 ///
 /// # Errors
 ///
-/// See [`AuditError`]. Files are read first.
+/// Fails if a file is invalid, or if any node does not respond, because a partial audit would hide
+/// findings. The files are read first.
 pub fn run(audit: &Audit) -> Result<Report, AuditError> {
     let accepted = audit.accepted.as_deref().map(Accepted::from_file);
     let accepted = accepted.transpose().map_err(AuditError::Accepted)?;

@@ -1,18 +1,22 @@
-//! Certificates and keys for a cluster: its own authority, a certificate for each node, and the key of the gossip.
+//! `treewarden certs`: creates a cluster's certificate authority (CA), node certificates and gossip
+//! key.
 //!
-//! | file in the folder | what | who needs it |
+//! | File | Contents | Needed by |
 //! |---|---|---|
-//! | `cluster` | the name of the cluster | this command, when nodes are added |
-//! | `ca.pem` | the authority's certificate | every node |
-//! | `ca-key.pem` | the authority's private key | whoever issues certificates; no node |
-//! | `NODE.pem`, `NODE-key.pem` | a node's certificate and private key | that node alone |
-//! | `gossip.key` | the key that seals datagrams, in hexadecimal | every node |
+//! | `cluster` | The cluster's name | This command, when nodes are added |
+//! | `ca.pem` | The CA's certificate | Every node |
+//! | `ca-key.pem` | The CA's private key | This command; never a node |
+//! | `NODE.pem`, `NODE-key.pem` | A node's certificate and private key | That node only |
+//! | `gossip.key` | The key that encrypts gossip, in hexadecimal | Every node |
 //!
-//! No two certificates of a folder end on the same day, so that a cluster whose renewal was forgotten does not stop as a whole.
+//! The certificates of one directory expire on different days, so a forgotten renewal does not stop
+//! the whole cluster at once.
 //!
-//! Nothing that exists is overwritten: run again with further nodes, it adds those. Private files are readable by their owner alone (on
-//! Unix). The authority is meant for development and for small clusters; a larger one issues certificates of the same form (one URI
-//! `treewarden://CLUSTER/NODE`, client and server authentication) from where it keeps its secrets.
+//! Existing files are never overwritten, so running the command again adds nodes. On Unix, only the
+//! owner can read the private keys and a newly created directory.
+//!
+//! This CA is meant for development and small clusters. Any other CA can issue certificates of the
+//! same form: one URI `treewarden://CLUSTER/NODE`, and both client and server authentication.
 
 mod error;
 mod spread;
@@ -51,7 +55,7 @@ impl fmt::Debug for Issued {
     }
 }
 
-/// The authority of one cluster.
+/// The certificate authority (CA) of one cluster.
 #[derive(Debug)]
 pub struct Authority {
     issuer: Issuer<'static, KeyPair>,
@@ -62,11 +66,11 @@ pub struct Authority {
 const CLOCK_SKEW: Duration = Duration::hours(1);
 
 impl Authority {
-    /// A new authority, valid for `days`.
+    /// Creates a CA that is valid for `days`.
     ///
     /// # Errors
     ///
-    /// That the operating system gives no randomness.
+    /// Fails if the operating system provides no randomness.
     pub fn generate(cluster: &str, days: u32) -> Result<Self, CertsError> {
         let key = KeyPair::generate().map_err(CertsError::Issue)?;
         let mut params = params(&format!("treewarden cluster {cluster}"), days);
@@ -83,11 +87,12 @@ impl Authority {
         })
     }
 
-    /// An authority that was made before. Of several certificates, it is the one that the key belongs to.
+    /// Loads an existing CA. If there are several certificates, it uses the one that matches the
+    /// key.
     ///
     /// # Errors
     ///
-    /// That this is not a certificate and its key.
+    /// Fails if the PEM data is invalid, or if the key matches no certificate.
     pub fn from_pem(issued: Issued) -> Result<Self, CertsError> {
         let key = private_key(&issued.key)?;
         let public = key.subject_public_key_info();
@@ -101,17 +106,17 @@ impl Authority {
         Ok(Self { issuer, issued })
     }
 
-    /// Its certificate and key.
+    /// Returns the CA's certificate and private key.
     #[must_use]
     pub fn issued(&self) -> &Issued {
         &self.issued
     }
 
-    /// A certificate that speaks for a node, valid for `days`.
+    /// Issues a node certificate with a new key, valid for `days`.
     ///
     /// # Errors
     ///
-    /// That the operating system gives no randomness.
+    /// Fails if the operating system provides no randomness.
     pub fn issue(&self, identity: &Identity, days: u32) -> Result<Issued, CertsError> {
         let key = KeyPair::generate().map_err(CertsError::Issue)?;
         self.issue_for(identity, days, &key)
@@ -170,28 +175,29 @@ fn params(common_name: &str, days: u32) -> CertificateParams {
     params
 }
 
-/// What to make.
+/// The files to create.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// Where; made if it is not there.
+    /// The directory. It is created if necessary.
     pub dir: PathBuf,
-    /// The name of the cluster; `None`: the one that the folder is for, or `dev`.
+    /// The cluster's name. `None` uses the name recorded in the directory, or `dev`.
     pub cluster: Option<String>,
-    /// For which nodes.
+    /// The names of the nodes.
     pub nodes: Vec<String>,
-    /// For how long certificates are valid, from now on; up to a tenth less, so that each ends on a day of its own. The authority's is so for ten times
-    /// as long.
+    /// The validity of the node certificates. Each may be up to 10% shorter, so that they expire on
+    /// different days. The CA is valid for ten times as long.
     pub days: u32,
 }
 
 /// The name of a cluster if none was said.
 const CLUSTER_DEFAULT: &str = "dev";
 
-/// Makes what of a [`Plan`] is not there yet, and returns the files that it has written.
+/// Creates the files of a [`Plan`] that do not exist yet, and returns their paths.
 ///
 /// # Errors
 ///
-/// See [`CertsError`]. What was written before stays, and is not written again.
+/// Fails if a name or an existing file is invalid, or if a file cannot be written. The files that
+/// were written before the error are kept.
 pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
     let in_dir = |name: &str| plan.dir.join(name);
     let existing = match text::read(&in_dir("cluster")) {
@@ -225,7 +231,7 @@ pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
         })
         .collect::<Result<_, _>>()?;
 
-    fs::create_dir_all(&plan.dir).map_err(|source| CertsError::Write {
+    create_directory(&plan.dir).map_err(|source| CertsError::Write {
         path: plan.dir.clone(),
         source,
     })?;
@@ -296,6 +302,17 @@ pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
         )?;
     }
     Ok(written)
+}
+
+/// Creates a directory for its owner only. Missing parents get the usual permissions.
+fn create_directory(path: &Path) -> io::Result<()> {
+    if let Some(parent) = path.parent() {
+        fs::create_dir_all(parent)?;
+    }
+    let mut builder = fs::DirBuilder::new();
+    #[cfg(unix)]
+    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
+    builder.recursive(true).create(path)
 }
 
 /// Who may read a file.

@@ -1,6 +1,6 @@
-//! `treewarden check`: reads a node's file of settings as a start would, and starts nothing.
+//! `treewarden check`: validates a node's configuration file without starting the node.
 
-use std::{fmt, path::Path};
+use std::path::Path;
 
 use treewarden_cluster::{
     NodeConfig,
@@ -8,55 +8,50 @@ use treewarden_cluster::{
     node::{NodeError, NodeFileError},
 };
 
-/// Why a node would not start.
-#[derive(Debug)]
+/// The reason why a node would not start.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum CheckError {
     /// The file, or one that it names, cannot be used.
+    #[error("{0}")]
     File(NodeFileError),
-    /// Its fields are right, and do not make a node together.
+    /// The fields are valid, but the configuration as a whole is not.
+    #[error("{file}: {}", describe(error))]
     Node {
-        /// Which file.
+        /// The file's path.
         file: String,
-        /// What is wrong.
+        /// The cause.
         error: NodeError,
     },
 }
 
-impl fmt::Display for CheckError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::File(error) => error.fmt(f),
-            Self::Node { file, error } => match error {
-                NodeError::KeyNeeded => write!(
-                    f,
-                    "{file}: key_file: it is missing; `treewarden certs` makes the key of a cluster"
-                ),
-                NodeError::LinkSecurityNeeded => write!(
-                    f,
-                    "{file}: certs: it is missing; `treewarden certs` makes certificates. On loopback, plaintext_links_on_loopback will do"
-                ),
-                error => write!(f, "{file}: {error}"),
-            },
+fn describe(error: &NodeError) -> String {
+    match error {
+        NodeError::KeyNeeded => {
+            "key_file: it is missing; create the key with `treewarden certs`".into()
         }
+        NodeError::LinkSecurityNeeded => {
+            "certs: it is missing; create certificates with `treewarden certs`, or set \
+            plaintext_links_on_loopback for a cluster on one machine"
+                .into()
+        }
+        error => error.to_string(),
     }
 }
 
-impl std::error::Error for CheckError {}
-
-/// Returns what to say of a file that a node would start with.
+/// Validates a node's configuration file, and returns the message to print.
 ///
 /// # Errors
 ///
-/// What a start would refuse it with.
+/// Returns the error that starting the node would return.
 pub fn file(path: &Path) -> Result<String, CheckError> {
     let config = NodeConfig::from_file(path).map_err(CheckError::File)?;
     let file = path.display().to_string();
     match config.check() {
         Ok(()) => Ok(format!("{file}: a node would start with it\n")),
-        // No file can say that.
+        // A lease can only be set in code.
         Err(NodeError::Agent(AgentError::LeaseNeeded)) => Ok(format!(
-            "{file}: a node would start with it, if its program brings the lease that the partition policy needs\n"
+            "{file}: a node would start with it, if its program provides the lease that the partition policy needs\n"
         )),
         Err(error) => Err(CheckError::Node { file, error }),
     }

@@ -1,25 +1,29 @@
-//! `treewarden entities`: which kinds of entities a running service has, and where a key lives.
+//! `treewarden entities`: lists the entity types of a running service, and locates keys.
 //!
-//! The service says so itself, as actions that change nothing: `show` and `find` of `entities/` and the name of the kind.
+//! It uses the read-only actions `show` and `find` of the path `entities/TYPE`.
 
 use std::io::Write;
 
 use crate::act::{self, Act, ActError};
 
-/// What to look at.
+/// The entities to show.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct Look {
-    /// Where the page of the service is: `127.0.0.1:9465`.
+pub struct Query {
+    /// The address of the service's dashboard, as `HOST:PORT` or a URL.
     pub addr: String,
-    /// Which kind. `None`: all.
+    /// The entity type. `None` selects all types.
     pub kind: Option<String>,
-    /// Which of its keys. `None`: all of them together.
+    /// The key to locate. `None` shows a summary of the type.
     pub key: Option<String>,
 }
 
-impl Look {
-    /// All kinds of the service on this machine.
+/// The former name of [`Query`].
+#[deprecated(since = "0.1.0", note = "renamed to `Query`")]
+pub type Look = Query;
+
+impl Query {
+    /// Creates a query for all entity types at the default address.
     pub fn new() -> Self {
         Self {
             addr: treewarden_chaos::client::ADDR.into(),
@@ -29,74 +33,78 @@ impl Look {
     }
 }
 
-impl Default for Look {
+impl Default for Query {
     fn default() -> Self {
         Self::new()
     }
 }
 
-/// Says how they are.
+/// Writes the state of the selected entities to `out`.
 ///
 /// # Errors
 ///
-/// See [`ActError`].
-pub fn run(look: &Look, out: &mut dyn Write) -> Result<(), ActError> {
-    let kinds = act::subjects(&look.addr, "entities/", "show")?;
-    let is_meant = |kind: &&String| look.kind.as_ref().is_none_or(|wanted| wanted == *kind);
+/// Fails if the service cannot be reached, or has no such entity type.
+pub fn run(query: &Query, out: &mut dyn Write) -> Result<(), ActError> {
+    let kinds = act::subjects(&query.addr, "entities/", "show")?;
+    let is_meant = |kind: &&String| query.kind.as_ref().is_none_or(|wanted| wanted == *kind);
     let meant: Vec<&String> = kinds.iter().filter(is_meant).collect();
     if meant.is_empty() {
-        return Err(ActError::Usage(match &look.kind {
+        return Err(ActError::Usage(match &query.kind {
             None => "the service has no entities".into(),
             Some(kind) => format!(
-                "the service has no entities {kind:?}; it has: {}",
+                "the service has no entity type {kind:?}; it has: {}",
                 kinds.join(", ")
             ),
         }));
     }
     for kind in meant {
         let mut act = Act::new(format!("entities/{kind}"));
-        act.addr.clone_from(&look.addr);
+        act.addr.clone_from(&query.addr);
         act.is_confirmed = true;
-        act.verb = Some(if look.key.is_some() { "find" } else { "show" }.into());
-        act.value.clone_from(&look.key);
-        if look.key.is_none() {
+        act.verb = Some(if query.key.is_some() { "find" } else { "show" }.into());
+        act.value.clone_from(&query.key);
+        if query.key.is_none() {
             write!(out, "{kind}: ").map_err(ActError::Terminal)?;
         }
         act::run(&act, &mut std::io::empty(), out)?;
-        if look.key.is_some() {
-            say_of_nodes(
-                look,
+        if query.key.is_some() {
+            write_sharding(
+                query,
                 "locate",
-                |subject| subject.ends_with(&format!("/{kind}")),
+                |subject| {
+                    // The name of one type can be the end of another's, as in `old/carts`.
+                    let ends = |kind: &&String| subject.ends_with(&format!("/{kind}"));
+                    kinds.iter().filter(ends).max_by_key(|kind| kind.len()) == Some(kind)
+                },
                 out,
             )?;
         }
     }
-    if look.kind.is_none() {
-        say_of_nodes(look, "report", |_| true, out)?;
+    if query.kind.is_none() {
+        write_sharding(query, "report", |_| true, out)?;
     }
     Ok(())
 }
 
-/// What a service says of entities that live on several nodes.
-fn say_of_nodes(
-    look: &Look,
+/// Writes what the service's shardings report.
+fn write_sharding(
+    query: &Query,
     verb: &str,
     is_meant: impl Fn(&str) -> bool,
     out: &mut dyn Write,
 ) -> Result<(), ActError> {
-    for subject in act::subjects(&look.addr, "sharding/", verb)? {
+    for subject in act::subjects(&query.addr, "sharding/", verb)? {
         if !is_meant(&subject) {
             continue;
         }
-        if look.key.is_none() {
+        if query.key.is_none() {
             write!(out, "\nsharding {subject}:\n").map_err(ActError::Terminal)?;
         }
         let mut act = Act::new(format!("sharding/{subject}"));
-        act.addr.clone_from(&look.addr);
+        act.addr.clone_from(&query.addr);
         act.is_confirmed = true;
         act.verb = Some(verb.into());
-        act.value.clone_from(&look.key);
+        act.value.clone_from(&query.key);
         act::run(&act, &mut std::io::empty(), out)?;
     }
     Ok(())

@@ -1,9 +1,8 @@
-//! `treewarden member`: one member of a cluster, without actors. It says what it sees, an event a line, so that operators can look at a
-//! cluster from a machine's place in the network, and experiments can measure it.
+//! `treewarden member`: joins a cluster without actors, and prints one membership event per line.
 //!
-//! What is not here: a way to command other members, and links. It is the agent of `treewarden-cluster` and a printer.
+//! It shows how the cluster looks from one machine. It opens no links, and cannot control other
+//! members.
 
-use std::fmt;
 use std::io::{self, Write};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -18,30 +17,30 @@ use treewarden_cluster::node::{NodeConfig, NodeFileError, Wrong};
 /// How long a leave may take before the process ends all the same.
 const LEAVE_WITHIN: Duration = Duration::from_secs(10);
 
-/// What the member is to be, without a file that says it.
+/// The configuration of a member that has no configuration file.
 #[derive(Debug)]
 pub struct Plan {
-    /// Its name.
+    /// The member's name.
     pub node: String,
     /// The cluster's name.
     pub cluster: String,
-    /// Where it receives.
+    /// The address to listen on.
     pub bind: SocketAddr,
-    /// Where others reach it, if that differs.
+    /// The address at which others reach the member, if it differs from `bind`.
     pub advertise: Option<SocketAddr>,
-    /// Where the cluster may be found.
+    /// The seeds through which to join the cluster.
     pub seeds: Vec<Seed>,
-    /// File with the group's key; without one datagrams are in the clear.
+    /// The file with the gossip key. Without one, gossip is not encrypted.
     pub key: Option<PathBuf>,
-    /// The timing.
+    /// The timing of failure detection.
     pub preset: Preset,
 }
 
 impl Plan {
-    /// The settings that follow from it.
+    /// Converts the plan into the configuration of a membership agent.
     ///
     /// # Errors
-    /// That the key cannot be read.
+    /// Fails if the key cannot be read.
     pub fn into_config(self) -> Result<AgentConfig, MemberError> {
         let key = match &self.key {
             Some(path) => Some(read_key(path)?),
@@ -60,10 +59,11 @@ impl Plan {
     }
 }
 
-/// The settings in a file for a node. Those of links are checked and not used.
+/// Reads the membership settings from a node's configuration file. The link settings are validated,
+/// but not used.
 ///
 /// # Errors
-/// [`MemberError::File`] if they cannot be used, or name no key.
+/// Returns [`MemberError::File`] if the file is invalid or has no `key_file`.
 pub fn config_from_file(path: &Path) -> Result<AgentConfig, MemberError> {
     let config = NodeConfig::from_file(path).map_err(MemberError::File)?;
     config.into_membership_alone().map_err(|_| {
@@ -75,66 +75,46 @@ pub fn config_from_file(path: &Path) -> Result<AgentConfig, MemberError> {
     })
 }
 
-/// Why it did not run. It has not spoken to anybody then, unless it is [`Output`](Self::Output).
-#[derive(Debug)]
+/// The reason why a member failed. Except for [`Output`](Self::Output), it has not contacted the
+/// cluster.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum MemberError {
-    /// The file of settings cannot be used.
-    File(NodeFileError),
-    /// The key's file cannot be read.
+    /// The configuration file is invalid.
+    #[error("{0}")]
+    File(#[source] NodeFileError),
+    /// The key file cannot be read.
+    #[error("cannot read the key in {}: {source}", path.display())]
     KeyFile {
-        /// Which.
+        /// The file's path.
         path: PathBuf,
-        /// Why.
+        /// The I/O error.
         source: io::Error,
     },
-    /// What is in it is no key.
+    /// The key file does not contain a key.
+    #[error("{}: {source}", path.display())]
     Key {
-        /// Which file.
+        /// The file's path.
         path: PathBuf,
-        /// Why.
+        /// The reason why its contents are not a key.
         source: KeyError,
     },
-    /// The agent did not start.
-    Agent(AgentError),
-    /// Signals cannot be awaited, or the runtime cannot be made.
-    System(io::Error),
-    /// Nobody reads its output any more. The member has left.
-    Output(io::Error),
+    /// The membership agent did not start.
+    #[error("{0}")]
+    Agent(#[source] AgentError),
+    /// The signal handlers or the runtime cannot be created.
+    #[error("{0}")]
+    System(#[source] io::Error),
+    /// The output cannot be written. The member has left the cluster.
+    #[error("failed to write to stdout: {0}")]
+    Output(#[source] io::Error),
 }
 
-impl fmt::Display for MemberError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::File(error) => error.fmt(f),
-            Self::KeyFile { path, source } => {
-                write!(f, "cannot read the key in {}: {source}", path.display())
-            }
-            Self::Key { path, source } => write!(f, "{}: {source}", path.display()),
-            Self::Agent(error) => error.fmt(f),
-            Self::System(error) => error.fmt(f),
-            Self::Output(error) => write!(f, "cannot write what happens: {error}"),
-        }
-    }
-}
-
-impl std::error::Error for MemberError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match self {
-            Self::KeyFile { source, .. } | Self::System(source) | Self::Output(source) => {
-                Some(source)
-            }
-            Self::File(source) => Some(source),
-            Self::Key { source, .. } => Some(source),
-            Self::Agent(source) => Some(source),
-        }
-    }
-}
-
-/// Runs the member until it is told to end by SIGINT or SIGTERM; then it leaves. Writes one JSON object a line to `out`.
+/// Runs a member until SIGINT or SIGTERM, and then leaves the cluster. Writes one JSON object per
+/// line to `out`.
 ///
 /// # Errors
-/// [`MemberError`].
+/// Fails if the member cannot start, or if `out` cannot be written.
 pub fn run(config: AgentConfig, out: &mut impl Write) -> Result<(), MemberError> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()

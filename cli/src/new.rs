@@ -1,14 +1,14 @@
-//! `treewarden new`: writes a small service that builds, with tests, a container and a unit of systemd.
+//! `treewarden new`: generates a small service with tests, a Dockerfile and a systemd unit.
 //!
-//! What it writes lies in `template/`. Its sources are a service by the name of `my-service`, which is built and tested with this workspace; this name is replaced
-//! by that of the new one. All files are written beside the new folder first, so it is there as a whole or not at all.
+//! The files are written to a temporary directory that is then renamed, so the service appears
+//! completely or not at all.
 
 use std::{
-    fmt, fs, io,
+    fs, io,
     path::{Path, PathBuf},
 };
 
-/// Where Treewarden comes from, unless somebody says otherwise.
+/// The Git repository that a new service depends on by default.
 pub const REPOSITORY: &str = env!("CARGO_PKG_REPOSITORY");
 
 /// The longest name. Addresses, paths and variables are made of it.
@@ -46,95 +46,61 @@ const FILES: [(&str, &str); 12] = [
     ),
 ];
 
-/// Where the service gets Treewarden from.
+/// The source of the new service's dependency on Treewarden.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Source {
-    /// A repository, at a commit, branch or tag if one is named.
+    /// A Git repository.
     Git {
-        /// Its address.
+        /// The repository's URL.
         url: String,
-        /// What `rev` says.
+        /// The commit, branch or tag, if any.
         rev: Option<String>,
     },
-    /// A checkout, or the folder `treewarden` in it.
+    /// A local checkout, or its `treewarden` directory.
     Path(PathBuf),
-    /// This version, from crates.io.
+    /// A version from crates.io.
     Version(String),
 }
 
-/// Why nothing was written, or not everything.
-#[derive(Debug)]
+/// The reason why a service was not generated.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum NewError {
-    /// The last part of the path is no name for a service.
+    /// The last component of the path is not a valid service name.
+    #[error("{name:?} is not a valid service name: {wrong}{}", better.as_ref().map(|name| format!("; try {name:?}")).unwrap_or_default())]
     Name {
-        /// What was said.
+        /// The invalid name.
         name: String,
-        /// What is wrong with it.
+        /// The rule that it breaks.
         wrong: &'static str,
-        /// One that would do.
+        /// A similar valid name.
         better: Option<String>,
     },
-    /// There is something already.
+    /// The path already exists.
+    #[error("{} exists already and was not changed; choose another name", .0.display())]
     Exists(PathBuf),
-    /// There is no Treewarden.
+    /// The path is not a checkout of Treewarden.
+    #[error("there is no Treewarden in {}; pass a checkout of {REPOSITORY}", .0.display())]
     NoTreewarden(PathBuf),
-    /// A text that can't stand in a manifest.
+    /// A URL, revision or version has characters that are not allowed in `Cargo.toml`.
+    #[error("{0:?} has characters that are not allowed in Cargo.toml")]
     Text(String),
-    /// The folder cannot be written.
+    /// A file or directory cannot be written.
+    #[error("cannot write {}: {source}", path.display())]
     Write {
-        /// Which file or folder.
+        /// Its path.
         path: PathBuf,
-        /// Why.
+        /// The I/O error.
         source: io::Error,
     },
 }
 
 impl NewError {
-    /// Whether what was asked for makes no sense, rather than having gone wrong.
+    /// Returns whether the arguments were invalid.
     #[must_use]
     pub fn is_of_input(&self) -> bool {
         !matches!(self, Self::Write { .. })
-    }
-}
-
-impl fmt::Display for NewError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Name {
-                name,
-                wrong,
-                better,
-            } => {
-                write!(f, "{name:?} can't be the name of a service: {wrong}")?;
-                match better {
-                    Some(better) => write!(f, ". {better:?} would do"),
-                    None => Ok(()),
-                }
-            }
-            Self::Exists(path) => write!(
-                f,
-                "{} exists already, and nothing in it was changed; choose another name",
-                path.display()
-            ),
-            Self::NoTreewarden(path) => write!(
-                f,
-                "there is no Treewarden in {}; name a checkout of {REPOSITORY}",
-                path.display()
-            ),
-            Self::Text(text) => write!(f, "{text:?} has characters that can't stand in a manifest"),
-            Self::Write { path, source } => write!(f, "cannot write {}: {source}", path.display()),
-        }
-    }
-}
-
-impl std::error::Error for NewError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match self {
-            Self::Write { source, .. } => Some(source),
-            _ => None,
-        }
     }
 }
 
@@ -219,14 +185,14 @@ fn treewarden_in(path: &Path) -> Option<PathBuf> {
 fn check_name(name: &str) -> Result<(), &'static str> {
     let is_known = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-' || c == '_';
     if !name.starts_with(|c: char| c.is_ascii_lowercase()) {
-        return Err("it has to begin with a small letter");
+        return Err("it has to start with a lowercase letter");
     }
     if name.len() > NAME_MAX || !name.chars().all(is_known) {
-        return Err("it has to be at most 64 small letters, digits, - and _");
+        return Err("it may have at most 64 lowercase letters, digits, - and _");
     }
     // They are between the names in variables of the environment.
     if name.contains("__") || name.contains("--") || name.ends_with(['-', '_']) {
-        return Err("it has no two - or _ side by side, and none at the end");
+        return Err("it must not contain -- or __, or end with - or _");
     }
     match TAKEN.contains(&&*name.replace('-', "_")) {
         true => Err("Rust or the service itself uses this word"),
@@ -267,11 +233,13 @@ fn is_in_workspace(folder: &Path) -> bool {
     texts.any(|text| text.lines().any(|line| line.starts_with("[workspace")))
 }
 
-/// Writes a service into a new folder, whose name becomes its own, and says what to do next.
+/// Generates a service in a new directory, and names it after that directory. Returns the
+/// instructions to print.
 ///
 /// # Errors
 ///
-/// There is no new folder then.
+/// Fails if the name or the source is invalid, or if the directory exists or cannot be written.
+/// Nothing is left behind.
 pub fn write(folder: &Path, source: &Source) -> Result<String, NewError> {
     // `.` has a name as well.
     let whole = std::path::absolute(folder).unwrap_or_default();
@@ -312,7 +280,7 @@ pub fn write(folder: &Path, source: &Source) -> Result<String, NewError> {
     }
     written?;
     Ok(format!(
-        "wrote {folder}, a service with tests. Next:\n\n  cd {folder}\n  cargo test\n  cargo run\n\n{folder}/README.md says the rest\n",
+        "wrote {folder}, a service with tests. Next:\n\n  cd {folder}\n  cargo test\n  cargo run\n\n{folder}/README.md describes the service\n",
         folder = folder.display()
     ))
 }

@@ -1,132 +1,96 @@
-//! `treewarden store`: looks at the durable state of a service, checks it, backs it up and restores it.
+//! `treewarden store`: inspects, verifies, backs up and restores stores.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `order` | what was asked for, from the arguments |
-//! | `place` | where a store is: in a directory, or in PostgreSQL |
-//! | `report` | what was found out, for people and for programs |
-//! | `dump` | the events of a store |
-//! | `text` | text of users, sizes and durations, as a terminal can show them |
-//! | `progress` | how far it has come |
-//!
-//! Whatever a command says of a store, it only reads it: also one that is damaged, and one that a running process writes.
+//! The commands only read an existing store, so it may be damaged or in use by a running service.
 
+mod args;
 mod dump;
-mod order;
 mod place;
 mod progress;
 mod report;
 mod text;
 
 use std::ffi::OsStr;
-use std::fmt;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use treewarden_persistence::backup::{Backup, BackupError};
+use treewarden_persistence::backup::{Backup, BackupError, Moment};
 
-use self::order::{Order, Verb};
+pub(crate) use self::args::Args;
+use self::args::Verb;
 use self::place::{StoreLocation, is_address};
 use self::progress::Shown;
+use crate::command::{self, Command};
 
-/// What `treewarden store --help` says.
+/// The notes at the end of `treewarden store --help`.
 pub const HELP: &str = "\
-treewarden store: the durable state of a service, and its backups. DIR is the directory of a store, or the address of one
-in PostgreSQL. Commands that look at a store only read it, also while a process writes it.
+The commands only read an existing store, so its service may be running.
 
-  treewarden store info DIR          what there is: identity, size, times; also of a backup
-  treewarden store check DIR         reads everything, and names what is damaged; also in a backup
-  treewarden store dump DIR          prints the events, as far as they are whole
-    --journal NAME   only of this journal; with several, of each
-    --from N         from this sequence on
-    --limit N        at most so many events
+A store is a directory, or a URL such as postgres://user@host/database. Put the
+password in PGPASSWORD, because other users can read a command's arguments. A backup
+is always a directory.
 
-  treewarden store backup DIR BACKUP     copies to the directory BACKUP what is new; the service may run
-  treewarden store restore BACKUP DIR    writes a store into DIR, which has to be new or empty
-    --to MOMENT      newest (default), a time with its zone as 2026-12-21T03:15:00Z, or a position: what was written before it
-  treewarden store drill BACKUP          restores into a temporary directory, reads everything, removes it, and says how
-                                         long it took
-    --live DIR       compares with the store, and says what the backup has not
-    --scratch DIR    where to restore, a directory that does not exist (default: one in that for temporary files)
+Examples:
+  treewarden store check data
+  treewarden store backup data /mnt/backup/orders
+  treewarden store restore /mnt/backup/orders restored --to 2026-12-21T03:15:00Z
+  treewarden store drill /mnt/backup/orders --live data
 
-  --json             one JSON object for each answer, or each event
-  --schema NAME      where in PostgreSQL the store is (default: treewarden)
+Exit codes:
+  0  Success
+  1  A problem was found, or the command failed
+  2  The arguments are invalid, or there is no store or backup to read";
 
-A store in PostgreSQL is given as postgres://user@host/database. Put its password into the environment, as PGPASSWORD: other
-users of the machine can read arguments. BACKUP is always a directory.
-
-Exit codes: 0 all is well; 1 a problem was found, or something failed on the way; 2 what was asked for makes no sense, or
-cannot be read.
-";
-
-/// How a command ended that was carried out.
+/// The result of a command that ran to completion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ended {
-    /// All is well.
+    /// The command succeeded and found no problems.
     Fine,
-    /// It has found problems, and said which.
+    /// The command found problems, and printed them.
     WithProblems,
 }
 
-/// Why a command was not carried out.
-#[derive(Debug)]
+/// The reason why a command failed.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum StoreError {
-    /// What was asked for makes no sense.
+    /// The arguments are invalid.
+    #[error("{0}")]
     Usage(String),
-    /// A directory of the command cannot be used.
+    /// A directory cannot be used.
+    #[error("{}: {what}", path.display())]
     Directory {
-        /// Which.
+        /// The directory's path.
         path: PathBuf,
-        /// Why.
+        /// The cause and the remedy.
         what: String,
     },
-    /// It was begun, and not finished.
+    /// Reading, backing up or restoring failed.
+    #[error("{}: {source}", path.display())]
     Backup {
-        /// What it was about.
+        /// The store or backup that the error is about.
         path: PathBuf,
-        /// Why.
+        /// The cause.
         source: BackupError,
     },
-    /// The answer cannot be written.
-    Output(io::Error),
+    /// The output cannot be written.
+    #[error("failed to write to stdout: {0}")]
+    Output(#[from] io::Error),
 }
 
 impl StoreError {
-    /// Whether the help says how to do better.
+    /// Returns whether the arguments were invalid.
     #[must_use]
     pub fn is_usage(&self) -> bool {
         matches!(self, Self::Usage(_))
     }
 
-    /// See [`HELP`].
+    /// Returns the exit code of the command, as described in [`HELP`].
     #[must_use]
     pub fn exit_code(&self) -> u8 {
         match self {
             Self::Usage(_) | Self::Directory { .. } => 2,
             Self::Backup { source, .. } if source.is_of_input() => 2,
             Self::Backup { .. } | Self::Output(_) => 1,
-        }
-    }
-}
-
-impl fmt::Display for StoreError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Usage(what) => f.write_str(what),
-            Self::Directory { path, what } => write!(f, "{}: {what}", path.display()),
-            Self::Backup { path, source } => write!(f, "{}: {source}", path.display()),
-            Self::Output(error) => write!(f, "cannot write what there is to say: {error}"),
-        }
-    }
-}
-
-impl std::error::Error for StoreError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match self {
-            Self::Backup { source, .. } => Some(source),
-            Self::Output(source) => Some(source),
-            Self::Usage(_) | Self::Directory { .. } => None,
         }
     }
 }
@@ -142,86 +106,48 @@ impl From<lexopt::Error> for StoreError {
             _ => OsStr::new(""),
         };
         Self::Usage(match is_address(value) {
-            true => "there is an address where none belongs".into(),
+            true => "a URL is not allowed in this position".into(),
             false => error.to_string(),
         })
     }
 }
 
-impl From<io::Error> for StoreError {
-    fn from(error: io::Error) -> Self {
-        Self::Output(error)
-    }
-}
-
-/// Carries out what the arguments after `store` say, and writes the answer to `out`.
+/// Runs `treewarden store` with the remaining arguments of `args`, and writes its output to `out`.
 ///
 /// # Errors
 ///
-/// See [`StoreError`].
+/// Fails if the arguments are invalid, or if the command cannot be completed.
 pub fn run(args: lexopt::Parser, out: &mut dyn Write) -> Result<Ended, StoreError> {
-    let Order { verb, json } = match order::parse(args)? {
-        Some(order) => order,
-        None => {
-            out.write_all(HELP.as_bytes())?;
-            return Ok(Ended::Fine);
-        }
-    };
+    match command::parse_rest("store", args, out, StoreError::Usage, StoreError::Output)? {
+        Some(Command::Store(args)) => execute(args, out),
+        _ => Ok(Ended::Fine),
+    }
+}
+
+pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, StoreError> {
+    let Args { verb, json, schema } = args;
+    let password = std::env::var("PGPASSWORD").ok();
+    let locate = |store| StoreLocation::new(store, schema.as_deref(), password.as_deref());
     let answer = match verb {
-        Verb::Info { place } => info(&place)?,
-        Verb::Check { place } => check(&place)?,
-        Verb::Dump { place, wanted } => {
+        Verb::Info { store } => info(&locate(store)?)?,
+        Verb::Check { store } => check(&locate(store)?)?,
+        Verb::Dump { store, wanted } => {
+            let place = locate(store)?;
             let look = place.files()?.look();
             let look = look.map_err(about(place.shown()))?;
             return dump::write(&look, &wanted, json, out);
         }
-        Verb::Backup { place, backup } => {
-            let mut files = place.files()?;
-            must_be_apart(place.shown(), &backup)?;
-            let shown = Shown::new("copied");
-            let to = Backup::at(&backup).on_progress(shown.teller());
-            let made = files.backup(to);
-            shown.end();
-            let subject = match &made {
-                Err(BackupError::NoStore | BackupError::Internal | BackupError::Open(_)) => {
-                    place.shown()
-                }
-                _ => &backup,
-            };
-            report::backup(&made.map_err(about(subject))?)
-        }
-        Verb::Restore {
-            backup,
-            place,
-            moment,
-        } => {
-            must_exist(&backup)?;
-            let shown = Shown::new("restored");
-            let from = Backup::at(&backup).on_progress(shown.teller());
-            let restored = place.restore(from, moment);
-            shown.end();
-            report::restore(&restored?.map_err(about(&backup))?, place.shown())
+        Verb::Backup { store, backup } => back_up(&locate(store)?, &backup)?,
+        Verb::Restore { backup, store, to } => restore(&backup, &locate(store)?, to)?,
+        Verb::Drill { live: None, .. } if schema.is_some() => {
+            let what = "--schema applies to the store of --live, but there is no --live";
+            return Err(StoreError::Usage(what.into()));
         }
         Verb::Drill {
             backup,
             live,
             scratch,
-        } => {
-            must_exist(&backup)?;
-            let mut live = live.map(|live| live.files()).transpose()?;
-            let scratch = scratch.unwrap_or_else(|| {
-                std::env::temp_dir().join(format!("treewarden-drill-{}", std::process::id()))
-            });
-            if scratch.exists() {
-                let what = "it exists; a drill removes what it has restored, so it needs a directory of its own";
-                return Err(directory_error(&scratch, what));
-            }
-            let shown = Shown::new("restored");
-            let mut from = Backup::at(&backup).on_progress(shown.teller());
-            let drill = from.drill(&scratch, live.as_mut());
-            shown.end();
-            report::drill(&drill.map_err(about(&backup))?)
-        }
+        } => drill(&backup, live.map(locate).transpose()?, scratch)?,
     };
     let text = match json {
         true => text::json(&answer.json) + "\n",
@@ -230,6 +156,73 @@ pub fn run(args: lexopt::Parser, out: &mut dyn Write) -> Result<Ended, StoreErro
     out.write_all(text.as_bytes())?;
     out.flush()?;
     Ok(answer.ended)
+}
+
+fn back_up(place: &StoreLocation, backup: &Path) -> Result<report::Answer, StoreError> {
+    let mut files = place.files()?;
+    must_be_apart(place.shown(), backup)?;
+    let shown = Shown::new("copied");
+    let made = files.backup(Backup::at(backup).on_progress(shown.teller()));
+    shown.end();
+    let subject = match &made {
+        Err(BackupError::NoStore | BackupError::Internal | BackupError::Open(_)) => place.shown(),
+        _ => backup,
+    };
+    Ok(report::backup(&made.map_err(about(subject))?))
+}
+
+fn restore(backup: &Path, place: &StoreLocation, to: Moment) -> Result<report::Answer, StoreError> {
+    must_exist(backup)?;
+    let shown = Shown::new("restored");
+    let restored = place.restore(Backup::at(backup).on_progress(shown.teller()), to);
+    shown.end();
+    let restored = restored?;
+    let subject = match &restored {
+        Err(BackupError::NotEmpty { .. } | BackupError::Store(_)) => place.shown(),
+        _ => backup,
+    };
+    Ok(report::restore(
+        &restored.map_err(about(subject))?,
+        place.shown(),
+    ))
+}
+
+fn drill(
+    backup: &Path,
+    live: Option<StoreLocation>,
+    scratch: Option<PathBuf>,
+) -> Result<report::Answer, StoreError> {
+    must_exist(backup)?;
+    let mut live = live.map(|live| live.files()).transpose()?;
+    let temporary;
+    let scratch = match scratch {
+        Some(scratch) if scratch.exists() => {
+            let what = "it already exists; a drill deletes its directory, so choose a new one";
+            return Err(directory_error(&scratch, what));
+        }
+        Some(scratch) => scratch,
+        None => {
+            temporary = private_directory()?;
+            temporary.path().join("store")
+        }
+    };
+    let shown = Shown::new("restored");
+    let mut from = Backup::at(backup).on_progress(shown.teller());
+    let drill = from.drill(&scratch, live.as_mut());
+    shown.end();
+    Ok(report::drill(&drill.map_err(about(backup))?))
+}
+
+/// Creates a temporary directory that only its owner can enter, even if the command is killed.
+fn private_directory() -> Result<tempfile::TempDir, StoreError> {
+    let mut builder = tempfile::Builder::new();
+    builder.prefix("treewarden-drill-");
+    #[cfg(unix)]
+    builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
+    builder.tempdir().map_err(|error| {
+        let what = format!("{error}; choose another directory with --scratch");
+        directory_error(&std::env::temp_dir(), what)
+    })
 }
 
 fn info(place: &StoreLocation) -> Result<report::Answer, StoreError> {
@@ -276,19 +269,16 @@ fn must_exist(directory: &Path) -> Result<(), StoreError> {
     }
 }
 
-fn must_be_empty(directory: &Path) -> Result<(), StoreError> {
-    match std::fs::read_dir(directory).map(|mut entries| entries.next()) {
-        Ok(None) => Ok(()),
-        Ok(Some(_)) => {
-            let what = "it has files already, and nothing is ever overwritten: choose a directory that is new or empty";
-            Err(directory_error(directory, what))
-        }
+/// The restore itself refuses to overwrite a store, and ignores unrelated files.
+fn must_be_directory_or_new(directory: &Path) -> Result<(), StoreError> {
+    match std::fs::read_dir(directory) {
+        Ok(_) => Ok(()),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         Err(error) => Err(directory_error(directory, error.to_string())),
     }
 }
 
-/// A backup in the store's own directory would be neither.
+/// Rejects a backup into the store's own directory.
 fn must_be_apart(directory: &Path, backup: &Path) -> Result<(), StoreError> {
     let same = |a: &Path, b: &Path| matches!((a.canonicalize(), b.canonicalize()), (Ok(a), Ok(b)) if a == b);
     match same(directory, backup) {

@@ -1,11 +1,12 @@
-//! `treewarden top`: what the page of a service shows, in a terminal: the verdict first, then the cluster, the tree and the latest events.
+//! `treewarden top`: shows the health, cluster, supervision tree and latest events of a running
+//! service in a terminal.
 //!
-//! It asks the page's listener of `treewarden-operate`, each two seconds, or once. What comes from there may quote users: characters that a
-//! terminal would obey are not written.
+//! It polls the dashboard API of `treewarden-operate`. The responses may quote user input, so
+//! control characters are never printed.
 
 use std::{
     collections::HashMap,
-    fmt::{self, Write as _},
+    fmt::Write as _,
     io::{self, Write},
     time::{Duration, Instant},
 };
@@ -13,12 +14,14 @@ use std::{
 use serde_json::Value;
 use treewarden_chaos::client::{self, encoded, redacted};
 
+use crate::escape;
+
 /// The default address of the dashboard.
 pub const ADDR: &str = client::ADDR;
 
-/// How often it looks.
+/// The refresh interval.
 pub const EVERY: Duration = Duration::from_secs(2);
-/// The process may be busy, or stand still: that is to be seen as well.
+/// The timeout after which a busy or paused process is shown as not responding.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(10);
 /// How many children and events are shown.
 const ROWS_MAX: usize = 12;
@@ -26,20 +29,20 @@ const EVENTS_MAX: usize = 8;
 /// How many characters of an error are shown. Its remedy is often at the end.
 const ERROR_MAX: usize = 600;
 
-/// What to look at.
+/// A service to monitor, and the part of its tree to show.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Top {
-    /// Where the page is: `127.0.0.1:9465`.
+    /// The address of the service's dashboard, as `HOST:PORT` or a URL.
     pub addr: String,
-    /// Below which supervisor; empty for all.
+    /// The path of the supervisor whose children to show. If it is empty, all trees are shown.
     pub below: String,
-    /// Only who has this in its path; empty for all.
+    /// The text that each shown path must contain. It may be empty.
     pub search: String,
 }
 
 impl Top {
-    /// All trees of the service whose page is there.
+    /// Selects all trees of the service at this address.
     pub fn new(addr: impl Into<String>) -> Self {
         Self {
             addr: addr.into(),
@@ -49,52 +52,39 @@ impl Top {
     }
 }
 
-/// Why there is nothing to be seen.
-#[derive(Debug)]
+/// The reason why a service cannot be shown.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum TopError {
-    /// Nobody answers there.
+    /// The request failed.
+    #[error(
+        "no answer from {addr}: {error}; check that this is the address of the dashboard (by default, the port after the metrics port, on loopback)"
+    )]
     Away {
-        /// Where.
+        /// The address.
         addr: String,
-        /// Why.
+        /// The cause.
         error: io::Error,
     },
-    /// Somebody answers who is no page of a service.
+    /// The response is not the state of a service.
+    #[error("unexpected response from {addr}: {said}")]
     Foreign {
-        /// Where.
+        /// The address.
         addr: String,
-        /// The beginning of what was said.
+        /// A description of the response.
         said: String,
     },
-    /// Nobody reads what is written.
+    /// The output cannot be written.
+    #[error("failed to write to stdout: {0}")]
     Output(io::Error),
 }
 
-impl fmt::Display for TopError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Away { addr, error } => write!(
-                f,
-                "no answer from {addr}: {error}. It has to be the address of the page, by default the port after that of the metrics, on \
-                 the machine itself"
-            ),
-            Self::Foreign { addr, said } => {
-                write!(f, "{addr} is no page of a service: it says {said:?}")
-            }
-            Self::Output(error) => write!(f, "cannot write: {error}"),
-        }
-    }
-}
-
-impl std::error::Error for TopError {}
-
-/// Looks once. What it returns is what `/api/state` says, as JSON.
+/// Fetches the state of a service from `/api/state`.
 ///
 /// # Errors
 ///
-/// See [`TopError`].
-pub fn look(top: &Top) -> Result<Value, TopError> {
+/// Fails if the address does not respond as a dashboard.
+pub fn fetch(top: &Top) -> Result<Value, TopError> {
     let away = |error| TopError::Away {
         addr: redacted(&top.addr),
         error,
@@ -103,23 +93,31 @@ pub fn look(top: &Top) -> Result<Value, TopError> {
     let target = format!("/api/state?below={below}&search={search}");
     let answer = client::request(&top.addr, &target, None, ANSWER_TIME_MAX).map_err(away)?;
     let state = serde_json::from_str::<Value>(&answer.body).ok();
-    state
+    let state = state
         .filter(|state| state["verdict"].is_object())
         .ok_or_else(|| TopError::Foreign {
             addr: redacted(&top.addr),
             said: answer.describe(),
-        })
+        })?;
+    let is_empty = state["tree"]["rows"].as_array().is_none_or(Vec::is_empty);
+    match escape::original(&top.below).filter(|_| is_empty) {
+        Some(below) => fetch(&Top {
+            below,
+            ..top.clone()
+        }),
+        None => Ok(state),
+    }
 }
 
-/// Looks at one or several again and again, and writes each picture over the last one. Ends only with an error: stop it with Ctrl-C.
+/// Shows one or more services, and redraws the screen every [`EVERY`]. It returns only on an error.
 ///
 /// # Errors
 ///
-/// [`TopError::Output`]. Whoever does not answer is told in the picture, and asked again.
+/// Returns [`TopError::Output`]. A node that does not respond is shown as such, and polled again.
 pub fn watch(tops: &[Top], out: &mut dyn Write) -> Result<(), TopError> {
     let mut before = Before::default();
     loop {
-        let text = picture_of(tops, &mut before);
+        let text = fetch_and_render(tops, &mut before);
         // To the upper left corner; and clear what is left of each line, and below.
         let text = text.replace('\n', "\x1b[K\n");
         write!(out, "\x1b[H{text}\x1b[J")
@@ -129,21 +127,21 @@ pub fn watch(tops: &[Top], out: &mut dyn Write) -> Result<(), TopError> {
     }
 }
 
-/// Looks, and returns the picture of one node or of several.
-fn picture_of(tops: &[Top], before: &mut Before) -> String {
+/// Fetches and renders one node or several.
+fn fetch_and_render(tops: &[Top], before: &mut Before) -> String {
     match tops {
-        [top] => match look(top) {
-            Ok(state) => picture(&state, before),
+        [top] => match fetch(top) {
+            Ok(state) => render(&state, before),
             Err(error) => format!("{error}\n"),
         },
-        tops => picture_of_all(tops, &look_at_all(tops)),
+        tops => render_all(tops, &fetch_all(tops)),
     }
 }
 
-/// Looks at several nodes at once. One that does not answer holds up no other.
-pub fn look_at_all(tops: &[Top]) -> Vec<Result<Value, TopError>> {
+/// Fetches the states of several nodes concurrently.
+pub fn fetch_all(tops: &[Top]) -> Vec<Result<Value, TopError>> {
     std::thread::scope(|scope| {
-        let looks: Vec<_> = tops.iter().map(|top| scope.spawn(|| look(top))).collect();
+        let looks: Vec<_> = tops.iter().map(|top| scope.spawn(|| fetch(top))).collect();
         let looks = looks.into_iter().map(|look| look.join());
         looks
             .map(|looked| looked.unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
@@ -151,8 +149,8 @@ pub fn look_at_all(tops: &[Top]) -> Vec<Result<Value, TopError>> {
     })
 }
 
-/// Several nodes as text: one line each, and below it what is wrong.
-pub fn picture_of_all(tops: &[Top], states: &[Result<Value, TopError>]) -> String {
+/// Renders several nodes as text, each on one line followed by its problems.
+pub fn render_all(tops: &[Top], states: &[Result<Value, TopError>]) -> String {
     let mut text = format!(
         "{:<22} {:<16} {:>9} {:>9} {:>8}\n",
         "NODE", "service", "running", "waiting", "members"
@@ -180,7 +178,7 @@ pub fn picture_of_all(tops: &[Top], states: &[Result<Value, TopError>]) -> Strin
         let findings = state["verdict"]["findings"].as_array();
         let findings = findings.map(Vec::as_slice).unwrap_or_default();
         for finding in findings.iter().take(3) {
-            let (path, what) = (shown(&finding["path"], 200), shown(&finding["what"], 200));
+            let (path, what) = (path_of(finding), shown(&finding["what"], 200));
             let _ = writeln!(text, "  NOT WELL: {path} {what}");
         }
         count_omitted(&mut text, findings, 3);
@@ -188,18 +186,42 @@ pub fn picture_of_all(tops: &[Top], states: &[Result<Value, TopError>]) -> Strin
     text
 }
 
-/// What each had handled at the last look.
+/// The former name of [`fetch`].
+#[deprecated(since = "0.1.0", note = "renamed to `fetch`")]
+pub fn look(top: &Top) -> Result<Value, TopError> {
+    fetch(top)
+}
+
+/// The former name of [`fetch_all`].
+#[deprecated(since = "0.1.0", note = "renamed to `fetch_all`")]
+pub fn look_at_all(tops: &[Top]) -> Vec<Result<Value, TopError>> {
+    fetch_all(tops)
+}
+
+/// The former name of [`render`].
+#[deprecated(since = "0.1.0", note = "renamed to `render`")]
+pub fn picture(state: &Value, before: &mut Before) -> String {
+    render(state, before)
+}
+
+/// The former name of [`render_all`].
+#[deprecated(since = "0.1.0", note = "renamed to `render_all`")]
+pub fn picture_of_all(tops: &[Top], states: &[Result<Value, TopError>]) -> String {
+    render_all(tops, states)
+}
+
+/// The message counts at the previous refresh, from which [`render`] computes rates.
 #[derive(Debug, Default)]
 pub struct Before(Option<(Instant, HashMap<String, u64>)>);
 
-/// A state as text, for 80 columns.
-pub fn picture(state: &Value, before: &mut Before) -> String {
+/// Renders the state of one service as text.
+pub fn render(state: &Value, before: &mut Before) -> String {
     let mut text = String::new();
     let summary = &state["summary"];
     let number = |value: &Value| value.as_u64().unwrap_or(0);
     let _ = writeln!(
         text,
-        "{}: {} children run, {} do not yet, {} messages wait\n",
+        "{}: {} children running, {} waiting to start, {} messages queued\n",
         shown(&state["system"], 30),
         number(&summary["running"]),
         number(&summary["waiting"]),
@@ -211,7 +233,7 @@ pub fn picture(state: &Value, before: &mut Before) -> String {
         Some(findings) => {
             text += "NOT WELL\n";
             for finding in findings.iter().take(5) {
-                let (path, what) = (shown(&finding["path"], 200), shown(&finding["what"], 200));
+                let (path, what) = (path_of(finding), shown(&finding["what"], 200));
                 let _ = writeln!(text, "  {path} {what}");
                 let error: Vec<char> = shown(&finding["error"], ERROR_MAX).chars().collect();
                 for line in error.chunks(74) {
@@ -283,7 +305,7 @@ fn tree(text: &mut String, tree: &Value, before: &mut Before) {
     );
     for row in tree["rows"].as_array().into_iter().flatten().take(ROWS_MAX) {
         let number = |name: &str| row[name].as_u64().unwrap_or(0);
-        let path = shown(&row["path"], 200);
+        let path = path_of(row);
         let rate = known.as_ref().and_then(|(at, known)| {
             let risen = number("handled").saturating_sub(*known.get(&path)?);
             Some(format!(
@@ -291,9 +313,12 @@ fn tree(text: &mut String, tree: &Value, before: &mut Before) {
                 risen as f64 / now.duration_since(*at).as_secs_f64().max(0.001)
             ))
         });
-        // The end of a path says more than its beginning.
-        let skipped = path.chars().count().saturating_sub(38);
-        let end: String = path.chars().skip(skipped).collect();
+        // A long path gets its own line, so that it can be copied into another command.
+        let is_long = path.chars().count() > 38;
+        if is_long {
+            let _ = writeln!(text, "{path}");
+        }
+        let first = if is_long { "" } else { &path };
         let state = match number("waiting") {
             0 => shown(&row["state"], 14),
             _ if row["state"] != "running" => shown(&row["state"], 14),
@@ -301,7 +326,7 @@ fn tree(text: &mut String, tree: &Value, before: &mut Before) {
         };
         let _ = writeln!(
             text,
-            "{end:<38} {state:<14} {:>9} {:>7} {:>8}",
+            "{first:<38} {state:<14} {:>9} {:>7} {:>8}",
             rate.as_deref().unwrap_or("-"),
             number("queued"),
             number("restarts")
@@ -311,7 +336,12 @@ fn tree(text: &mut String, tree: &Value, before: &mut Before) {
     before.0 = Some((now, handled));
 }
 
-/// The beginning of a text, without what a terminal would obey.
+/// Returns the path of a row or a finding, in the form that `treewarden act` accepts.
+fn path_of(value: &Value) -> String {
+    escape::line(value["path"].as_str().unwrap_or_default())
+}
+
+/// Returns the start of a text, without control characters.
 fn shown(value: &Value, most: usize) -> String {
     let text = value.as_str().unwrap_or("");
     let printed = text.chars().map(|character| match character.is_control() {
@@ -342,7 +372,7 @@ mod tests {
     #[test]
     fn the_verdict_comes_first_and_no_text_commands_the_terminal() {
         let mut before = Before::default();
-        let text = picture(&state(1), &mut before);
+        let text = render(&state(1), &mut before);
         assert!(
             text.contains("NOT WELL\n  /app/a is down\n     [2Jevil line\n    do: mend it\n"),
             "{text}"
@@ -352,9 +382,22 @@ mod tests {
             !text.contains('\u{1b}') && text.lines().all(|line| line.chars().count() <= 80),
             "{text}"
         );
-        let text = picture(&state(1_000_000), &mut before);
+        let text = render(&state(1_000_000), &mut before);
         let row = text.lines().find(|line| line.contains("restarting"));
         assert!(row.is_some_and(|row| !row.contains(" - ")), "{text}");
+    }
+
+    #[test]
+    fn a_path_is_printed_whole_and_with_its_special_characters_escaped() {
+        let path = format!("/app/{}\tb", "a".repeat(40));
+        let text = render(
+            &json!({ "tree": { "rows": [{ "path": path }] } }),
+            &mut Before::default(),
+        );
+        assert!(
+            text.contains(&format!("\n{}\n", path.replace('\t', "\\t"))),
+            "{text}"
+        );
     }
 
     #[test]
@@ -362,10 +405,10 @@ mod tests {
         let error = format!("{}replace the voter", "x".repeat(148));
         let finding = json!({ "path": "consensus", "what": "is not ready", "error": error });
         let state = json!({ "verdict": { "findings": vec![finding; 7] } });
-        let text = picture(&state, &mut Before::default());
+        let text = render(&state, &mut Before::default());
         assert!(text.contains("x\n    replace the voter\n"), "{text}");
         assert!(text.contains("and 2 more"), "{text}");
-        let text = picture_of_all(&[Top::new("a:1")], &[Ok(state)]);
+        let text = render_all(&[Top::new("a:1")], &[Ok(state)]);
         assert!(text.contains("and 4 more"), "{text}");
     }
 
@@ -384,14 +427,14 @@ mod tests {
         });
         let mut top = Top::new(addr.clone());
         top.search = "a b&c#1".into();
-        let error = look(&top).expect_err("it is no page").to_string();
+        let error = fetch(&top).expect_err("it is no page").to_string();
         assert!(
             error.contains(&addr) && error.contains("404 Not Found"),
             "{error}"
         );
         let asked = foreign.join().expect("it does not panic");
         assert!(asked.contains("search=a%20b%26c%231 "), "{asked}");
-        let error = look(&top).expect_err("nobody listens").to_string();
+        let error = fetch(&top).expect_err("nobody listens").to_string();
         assert!(error.contains("no answer from"), "{error}");
     }
 }

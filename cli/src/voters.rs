@@ -1,10 +1,8 @@
-//! `treewarden voters`: looks at a cluster's replicated store, and changes who votes in it.
+//! `treewarden voters`: shows and changes the voters of a cluster's Raft store.
 //!
-//! The commands reach a voter through a socket in its folder, on its own machine, as the user that it runs as. So they need no certificate, add no member
-//! to the cluster, and work while the network doesn't.
+//! The commands use a socket in the voter's directory, so they must run on its machine and as its
+//! user. They need no certificate, and work during a network outage.
 
-use std::ffi::OsString;
-use std::fmt;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
@@ -13,68 +11,117 @@ use treewarden_cluster::node::{NodeConfig, NodeFileError};
 use treewarden_consensus::control::{self, ControlError, Order};
 use treewarden_consensus::{RecoverError, Recovered, Report};
 
-use crate::words;
+use crate::command::{self, Command};
 
-/// What `treewarden voters --help` says.
+/// The notes at the end of `treewarden voters --help`.
 pub const HELP: &str = "\
-treewarden voters: the nodes that agree on leases and the map of a cluster. docs/concepts/consensus.md says what to do when.
+Run the command on a voter's machine, as the voter's user, with --config or --dir. It
+uses a socket in the voter's directory, so it needs no certificate, adds no member to
+the cluster, and works during a network outage. See docs/concepts/consensus.md.
 
-Run it on the machine of a voter, as the user that the voter runs as: it reaches the voter through a socket in its folder, which
-nobody else can use. That needs no certificate, adds no member to the cluster, and works while the network does not.
+Examples:
+  treewarden voters status --config node.toml
+  treewarden voters replace c d --config node.toml
 
-  treewarden voters status               who leads, who is missing, what to do
-  treewarden voters add NODE             NODE votes from now on. Before, start it with its name in the list of voters
-  treewarden voters remove NODE          NODE votes no more
-  treewarden voters replace OLD [NEW]    NEW takes the place of OLD in one step. Without NEW, or with the same: OLD has a new disk
-  treewarden voters recover --i-lost-the-majority
-                                         when more than half of the voters are gone for good: makes this one the only voter. It must
-                                         not run. What only the lost ones had is gone; tokens go on above all that were given
+Exit codes:
+  0  The change was made, or the Raft store is healthy
+  1  The change failed, or the Raft store needs attention
+  2  The arguments are invalid, or no voter runs here";
 
-  --config FILE      the settings of the voter; its section [consensus] names the folder
-  --dir DIR          the folder of the voter, instead of that
-  --json             one JSON object
+/// Show and change the voters of a cluster's Raft store
+#[derive(clap::Args)]
+#[command(after_help = HELP)]
+pub(crate) struct Args {
+    #[command(subcommand)]
+    verb: Verb,
+    /// The voter's configuration file, which names its directory
+    #[arg(long, global = true, value_name = "FILE")]
+    config: Option<PathBuf>,
+    /// The voter's directory, instead of --config
+    #[arg(long, global = true)]
+    dir: Option<PathBuf>,
+    /// Print one JSON object
+    #[arg(long, global = true)]
+    json: bool,
+    /// Confirms `recover`, whose help describes it.
+    #[arg(long, global = true, hide = true)]
+    i_lost_the_majority: bool,
+}
 
-Exit codes: 0 done, or all is well; 1 somebody should look at the store, or it was not done; 2 what was asked for makes no sense, or
-no voter runs here.
-";
+#[derive(clap::Subcommand)]
+enum Verb {
+    /// Show the leader, the missing voters and what to do about them
+    Status,
+    /// Make a node a voter; first start it with its name in the list of voters
+    Add {
+        /// The node's name
+        node: String,
+    },
+    /// Remove a node from the voters
+    Remove {
+        /// The node's name
+        node: String,
+    },
+    /// Replace a voter in one step
+    Replace {
+        /// The voter to replace
+        old: String,
+        /// Its replacement; omit it if OLD has a new disk
+        new: Option<String>,
+    },
+    /// Make this stopped voter the only one, after losing the majority permanently
+    ///
+    /// Data that only the lost voters had is gone. New fencing tokens are higher than
+    /// all earlier ones. Confirm this with --i-lost-the-majority.
+    #[command(verbatim_doc_comment)]
+    #[command(override_usage = "treewarden voters recover --i-lost-the-majority [OPTIONS]")]
+    Recover,
+}
 
-/// How a command ended that was carried out.
+/// The result of a command that ran to completion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ended {
-    /// All is well.
+    /// The change was made, or the Raft store is healthy.
     Fine,
-    /// Something has to be done about the store; it was said.
+    /// The Raft store needs attention. The output says why.
     WithProblems,
 }
 
-/// Why a command was not carried out.
-#[derive(Debug)]
+/// The reason why a command failed.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum VotersError {
-    /// What was asked for makes no sense.
+    /// The arguments are invalid.
+    #[error("{0}")]
     Usage(String),
-    /// The settings cannot be used.
-    File(NodeFileError),
-    /// The settings have no section `[consensus]`.
+    /// The configuration file is invalid.
+    #[error("{0}")]
+    File(#[source] NodeFileError),
+    /// The configuration file has no `[consensus]` table.
+    #[error("{}: there is no section [consensus], so this node is not a voter; use a voter's file, or --dir", .0.display())]
     NoSection(PathBuf),
-    /// The voter cannot be asked.
-    Control(ControlError),
-    /// The voter does not do it, and says why.
+    /// The voter cannot be reached.
+    #[error("{0}")]
+    Control(#[source] ControlError),
+    /// The voter rejected the change, for this reason.
+    #[error("{0}")]
     Refused(String),
-    /// The folder was not recovered.
-    Recover(RecoverError),
-    /// The answer cannot be written.
-    Output(io::Error),
+    /// The recovery failed.
+    #[error("{0}")]
+    Recover(#[source] RecoverError),
+    /// The output cannot be written.
+    #[error("failed to write to stdout: {0}")]
+    Output(#[source] io::Error),
 }
 
 impl VotersError {
-    /// Whether the help says how to do better.
+    /// Returns whether the arguments were invalid.
     #[must_use]
     pub fn is_usage(&self) -> bool {
         matches!(self, Self::Usage(_))
     }
 
-    /// See [`HELP`].
+    /// Returns the exit code of the command, as described in [`HELP`].
     #[must_use]
     pub fn exit_code(&self) -> u8 {
         match self {
@@ -86,101 +133,49 @@ impl VotersError {
     }
 }
 
-impl fmt::Display for VotersError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Usage(what) | Self::Refused(what) => f.write_str(what),
-            Self::File(error) => error.fmt(f),
-            Self::NoSection(path) => write!(
-                f,
-                "{}: there is no section [consensus], so its node has no part in a replicated store; use the file of a voter, or --dir",
-                path.display()
-            ),
-            Self::Control(error) => error.fmt(f),
-            Self::Recover(error) => error.fmt(f),
-            Self::Output(error) => write!(f, "cannot write what there is to say: {error}"),
-        }
-    }
-}
-
-impl std::error::Error for VotersError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match self {
-            Self::File(source) => Some(source),
-            Self::Control(source) => Some(source),
-            Self::Recover(source) => Some(source),
-            Self::Output(source) => Some(source),
-            Self::Usage(_) | Self::NoSection(_) | Self::Refused(_) => None,
-        }
-    }
-}
-
 impl From<lexopt::Error> for VotersError {
     fn from(error: lexopt::Error) -> Self {
         Self::Usage(error.to_string())
     }
 }
 
-/// What the arguments say.
-struct Asked {
-    words: Vec<String>,
-    config: Option<PathBuf>,
-    dir: Option<PathBuf>,
-    has_lost_majority: bool,
-    json: bool,
-}
-
-/// Carries out what the arguments after `voters` say, and writes the answer to `out`.
+/// Runs `treewarden voters` with the remaining arguments of `args`, and writes its output to `out`.
 ///
 /// # Errors
 ///
-/// See [`VotersError`].
+/// Fails if the arguments are invalid, or if the command cannot be completed.
 pub fn run(args: lexopt::Parser, out: &mut dyn Write) -> Result<Ended, VotersError> {
-    let Some(asked) = parse(args)? else {
-        out.write_all(HELP.as_bytes())
-            .map_err(VotersError::Output)?;
-        return Ok(Ended::Fine);
-    };
-    let usage = |what: &str| VotersError::Usage(what.to_owned());
-    let words: Vec<&str> = asked.words.iter().map(String::as_str).collect();
-    let order = match words[..] {
-        ["status"] => Order::Status,
-        ["add", node] => Order::Add { node: node.into() },
-        ["remove", node] => Order::Remove { node: node.into() },
-        ["replace", old] => replace(old, old),
-        ["replace", old, new] => replace(old, new),
-        ["recover"] => {
-            if !asked.has_lost_majority {
-                return Err(usage(
-                    "recover gives up what only the other voters have, and is for when more than half of them are gone for good; if that is so, \
-                     add --i-lost-the-majority",
-                ));
-            }
-            let dir = folder(&asked)?;
+    match command::parse_rest("voters", args, out, VotersError::Usage, VotersError::Output)? {
+        Some(Command::Voters(args)) => execute(args, out),
+        _ => Ok(Ended::Fine),
+    }
+}
+
+pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, VotersError> {
+    let order = match &args.verb {
+        Verb::Status => Order::Status,
+        Verb::Add { node } => Order::Add { node: node.clone() },
+        Verb::Remove { node } => Order::Remove { node: node.clone() },
+        Verb::Replace { old, new } => Order::Replace {
+            old: old.clone(),
+            new: new.as_ref().unwrap_or(old).clone(),
+        },
+        Verb::Recover if !args.i_lost_the_majority => {
+            let what = "recover discards the data that only the other voters have; if more than \
+                half of the voters are permanently lost, confirm it with --i-lost-the-majority";
+            return Err(VotersError::Usage(what.into()));
+        }
+        Verb::Recover => {
+            let dir = directory(&args)?;
             let recovered = treewarden_consensus::recover(&dir).map_err(VotersError::Recover)?;
-            return tell_recovered(&recovered, &dir, asked.json, out);
-        }
-        [] => {
-            return Err(usage(
-                "say what to do: status, add, remove, replace or recover",
-            ));
-        }
-        ["add" | "remove" | "replace"] => return Err(usage("say which node")),
-        ["status" | "add" | "remove" | "replace" | "recover", ..] => {
-            return Err(usage("there are too many words"));
-        }
-        [other, ..] => {
-            let what = format!(
-                "there is no command {other:?}; there are: status, add, remove, replace, recover"
-            );
-            return Err(VotersError::Usage(what));
+            return tell_recovered(&recovered, &dir, args.json, out);
         }
     };
-    let dir = folder(&asked)?;
+    let dir = directory(&args)?;
     let report = control::order(&dir, &order).map_err(VotersError::Control)?;
     let report = report.map_err(VotersError::Refused)?;
-    let ended = tell(&report, asked.json, out)?;
-    // What was ordered is done, also when the settings of some nodes have to follow.
+    let ended = tell(&report, args.json, out)?;
+    // The change succeeded, even if some nodes' configurations still have to be updated.
     Ok(if order == Order::Status {
         ended
     } else {
@@ -188,48 +183,9 @@ pub fn run(args: lexopt::Parser, out: &mut dyn Write) -> Result<Ended, VotersErr
     })
 }
 
-fn replace(old: &str, new: &str) -> Order {
-    Order::Replace {
-        old: old.to_owned(),
-        new: new.to_owned(),
-    }
-}
-
-fn parse(args: lexopt::Parser) -> Result<Option<Asked>, VotersError> {
-    let mut asked = Asked {
-        words: Vec::new(),
-        config: None,
-        dir: None,
-        has_lost_majority: false,
-        json: false,
-    };
-    let words = words::read(args, |_, name, args| -> Result<bool, VotersError> {
-        match name {
-            "config" => asked.config = Some(args.value()?.into()),
-            "dir" => asked.dir = Some(args.value()?.into()),
-            "i-lost-the-majority" => asked.has_lost_majority = true,
-            "json" => asked.json = true,
-            _ => return Ok(false),
-        }
-        Ok(true)
-    })?;
-    let Some(words) = words else {
-        return Ok(None);
-    };
-    let words = words
-        .into_iter()
-        .map(|word| word.into_string().map_err(not_text));
-    asked.words = words.collect::<Result<_, _>>()?;
-    Ok(Some(asked))
-}
-
-fn not_text(word: OsString) -> VotersError {
-    VotersError::Usage(format!("{} is no name", word.display()))
-}
-
-/// Where the voter keeps its part.
-fn folder(asked: &Asked) -> Result<PathBuf, VotersError> {
-    match (&asked.dir, &asked.config) {
+/// Returns the voter's directory.
+fn directory(args: &Args) -> Result<PathBuf, VotersError> {
+    match (&args.dir, &args.config) {
         (Some(dir), None) => Ok(dir.clone()),
         (None, Some(file)) => {
             let config = NodeConfig::from_file(file).map_err(VotersError::File)?;
@@ -238,10 +194,10 @@ fn folder(asked: &Asked) -> Result<PathBuf, VotersError> {
             Ok(settings.dir().to_owned())
         }
         (Some(_), Some(_)) => Err(VotersError::Usage(
-            "--dir and --config both say where the voter is; use one of them".into(),
+            "--dir and --config both select the voter; use one of them".into(),
         )),
         (None, None) => Err(VotersError::Usage(
-            "say which voter: --config with the file of its node, or --dir with its folder".into(),
+            "no voter is selected; pass its configuration file with --config, or its directory with --dir".into(),
         )),
     }
 }

@@ -8,4 +8,5 @@ mod new;
 mod operate;
 mod store;
 mod store_postgres;
+mod usage;
 mod voters;

@@ -54,12 +54,10 @@ fn it_makes_what_a_cluster_needs_and_adds_nodes_without_touching_what_is_there()
 fn what_is_private_is_readable_by_its_owner_alone() {
     use std::os::unix::fs::PermissionsExt;
     let scratch = temp_dir();
-    assert!(certs(scratch.path(), &["--nodes", "a"]).status.success());
-    for file in ["ca-key.pem", "a-key.pem", "gossip.key"] {
-        let mode = fs::metadata(scratch.path().join(file))
-            .unwrap()
-            .permissions()
-            .mode();
+    let dir = scratch.path().join("certs");
+    assert!(certs(&dir, &["--nodes", "a"]).status.success());
+    for file in [".", "ca-key.pem", "a-key.pem", "gossip.key"] {
+        let mode = fs::metadata(dir.join(file)).unwrap().permissions().mode();
         assert_eq!(mode & 0o077, 0, "{file} has mode {mode:o}");
     }
 }

@@ -148,7 +148,7 @@ fn an_experiment_that_is_killed_in_the_middle_leaves_no_fault_behind_on_any_node
     experiment.0.kill().expect("it runs");
     experiment.0.wait().expect("it ends");
     until("neither node has one", || active(a) + active(b) == 0.0);
-    let (text, code) = run(&["stop", "--at", a, "--at", b]);
+    let (text, code) = run(&["--at", a, "stop", "--at", &format!("b=http://{b}/")]);
     assert_eq!(text.matches("there was no fault").count(), 2, "{text}");
     assert_eq!(code, Some(0));
 }
@@ -277,6 +277,8 @@ fn the_monkey_runs_an_experiment_while_people_are_at_work() {
         text.matches("  held").count() == 2 && code == Some(0),
         "{text}"
     );
+    let (text, code) = run(&["monkey", &file, "--every", "5M"]);
+    assert!(text.contains("m for minutes") && code == Some(2), "{text}");
     let (text, code) = run(&["monkey", &file, "--window", "always"]);
     assert!(
         text.contains("Mon-Fri 09:00-16:00") && code == Some(2),

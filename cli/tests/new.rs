@@ -53,24 +53,24 @@ fn what_is_there_stays_and_what_makes_no_sense_is_refused() {
         (&["empty"], "exists already"),
         (&["."], "exists already"),
         (&["full/notes"], "exists already"),
-        (&["tokio"], "\"my-tokio\" would do"),
-        (&["My Shop"], "\"my-shop\" would do"),
-        (&["läden"], "small letters"),
-        (&["2shops"], "small letter"),
+        (&["tokio"], "try \"my-tokio\""),
+        (&["My Shop"], "try \"my-shop\""),
+        (&["läden"], "lowercase letters"),
+        (&["2shops"], "lowercase letter"),
         (&["test"], "uses this word"),
         (&["core"], "uses this word"),
         (&["fn"], "uses this word"),
-        (&[" "], "small letter"),
-        (&[""], "small letter"),
+        (&[" "], "lowercase letter"),
+        (&[""], "<DIR>"),
         (
             &["shop", "--path", "full"],
             "there is no Treewarden in full",
         ),
         (
             &["shop", "--path", ".", "--rev", "v1"],
-            "comes from one place",
+            "cannot be used with",
         ),
-        (&[], "new needs a folder"),
+        (&[], "<DIR>"),
     ] {
         let refused = new(scratch.path(), args);
         let errors = String::from_utf8_lossy(&refused.stderr);

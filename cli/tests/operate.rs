@@ -100,6 +100,70 @@ async fn a_child_is_stopped_only_after_it_was_confirmed() {
     );
 }
 
+#[tokio::test]
+async fn every_command_takes_the_logged_url_and_ignores_proxy_variables() {
+    let (tree, page) = sound().await;
+    let (_carts, child) = Kind::new("carts", |_: &String| Cart).child();
+    tree.start_child(child).await.expect("it starts");
+    Chaos::attach(tree.system(), Settings::on());
+    let url = format!("http://{page}/");
+    for words in [
+        &["top", "--once"][..],
+        &["audit"],
+        &["act"],
+        &["entities"],
+        &["chaos", "stop"],
+    ] {
+        let mut command = common::command();
+        command.args(words).args(["--at", &url]);
+        command.envs(
+            ["ALL_PROXY", "HTTP_PROXY", "http_proxy"].map(|name| (name, "http://127.0.0.1:1")),
+        );
+        command.env_remove("NO_PROXY").env_remove("no_proxy");
+        let output = tokio::task::spawn_blocking(move || command.output()).await;
+        let output = output.expect("no panic").expect("it starts");
+        assert!(
+            output.stderr.is_empty() && !output.stdout.is_empty(),
+            "{words:?}: {output:?}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn an_action_reaches_exactly_the_named_target() {
+    let (tree, page) = service().await;
+    let names = ["a b", "a\tb", "a%20b", "a+b", "a/b?c#d&e"];
+    tree.system().actions().add(move || {
+        let action = |name| {
+            let identify = move |_| async move { Ok(format!("{name:?}")) };
+            Action::new(
+                format!("test/{name}"),
+                "identify",
+                "Nothing changes.",
+                identify,
+            )
+        };
+        Some(names.map(action).into())
+    });
+    let (listed, _) = run(&["act", "--at", &page], "").await;
+    let printed = listed
+        .lines()
+        .filter_map(|line| line.strip_suffix(" identify"));
+    let printed: Vec<_> = printed.collect();
+    assert_eq!(printed.len(), names.len(), "{listed}");
+    for (name, printed) in names.iter().zip(printed) {
+        for path in [&format!("test/{name}"), printed] {
+            let done = run(&["act", path, "identify", "--yes", "--at", &page], "").await;
+            assert_eq!(done, (format!("{name:?}\n"), Some(0)));
+        }
+    }
+    let (text, code) = run(&["act", "", "identify", "--yes", "--at", &page], "").await;
+    assert!(
+        text.contains("the path is empty") && code == Some(2),
+        "{text}"
+    );
+}
+
 /// A service that is as it should be, and where its page is.
 async fn sound() -> (Tree, String) {
     let (tree, page) = service().await;
@@ -389,7 +453,7 @@ async fn a_game_day_is_held_when_the_audit_asks_for_it() {
     Chaos::attach(tree.system(), Settings::on());
     let folder = temp_dir();
     let at = |name: &str| folder.path().join(name).display().to_string();
-    experiment::show_reports(tree.system(), folder.path());
+    experiment::register_reports(tree.system(), folder.path());
     expect(&page, Some("NoGameDay")).await;
     let day = r#"
 before = "100ms"

@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde_json::Value;
 use treewarden_persistence::storage::{DurableEnd, Epoch, FileName, Files, Storage};
 use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions};
-use treewarden_test_support::temp_dir;
+use treewarden_test_support::{TempDir, temp_dir};
 
 use crate::common::{self, path_in};
 
@@ -111,6 +111,83 @@ fn a_store_is_backed_up_restored_and_drilled_while_a_process_writes_it() {
     append(&live, "cart-7", b"it goes on");
 }
 
+/// Creates a store with one event and its backup, and returns the backup's path.
+fn small_backup(directory: &TempDir) -> String {
+    let (data, backup) = (path_in(directory, "data"), path_in(directory, "backup"));
+    let live = open(&data);
+    append(&live, "cart", b"tea");
+    live.close_blocking().unwrap();
+    assert_eq!(store(&["backup", &data, &backup]).code, 0);
+    backup
+}
+
+#[test]
+fn restore_accepts_times_and_positions_as_they_are_printed() {
+    let directory = temp_dir();
+    let backup = small_backup(&directory);
+    let info = store(&["info", &backup]).out;
+    let made = info
+        .lines()
+        .find_map(|line| line.strip_prefix("made"))
+        .unwrap();
+    let (time, position) = made.split_once(", up to ").unwrap();
+    let restore = |name, to| store(&["restore", &backup, &path_in(&directory, name), "--to", to]);
+    let said = restore("a", position);
+    assert_eq!(said.code, 0, "{}", said.error);
+    // The printed time is rounded down, so it may lie before the first event.
+    let said = restore("b", time);
+    assert!(
+        said.code == 0 || said.error.contains("does not reach"),
+        "{}",
+        said.error
+    );
+    let said = restore("c", "2001-02-03 04:05:06 UTC");
+    assert!(
+        said.error
+            .contains("does not reach 2001-02-03 04:05:06 UTC"),
+        "{}",
+        said.error
+    );
+}
+
+#[test]
+fn restore_tolerates_unrelated_files_in_its_target() {
+    let directory = temp_dir();
+    let (backup, target) = (small_backup(&directory), path_in(&directory, "mount"));
+    fs::create_dir_all(Path::new(&target).join("lost+found")).unwrap();
+    fs::write(Path::new(&target).join("notes.txt"), "mine").unwrap();
+    let said = store(&["restore", &backup, &target]);
+    assert_eq!(said.code, 0, "{}", said.error);
+    assert_eq!(open(&target).journal("cart").last_sequence(), 1);
+    assert_eq!(
+        fs::read(Path::new(&target).join("notes.txt")).unwrap(),
+        b"mine"
+    );
+}
+
+#[cfg(unix)]
+#[test]
+fn backups_and_restored_stores_are_private_and_a_drill_leaves_nothing() {
+    use std::os::unix::fs::PermissionsExt;
+    let directory = temp_dir();
+    let (backup, restored) = (small_backup(&directory), path_in(&directory, "restored"));
+    assert_eq!(store(&["restore", &backup, &restored]).code, 0);
+    let temporary = temp_dir();
+    let mut drill = common::command();
+    drill
+        .args(["store", "drill", &backup])
+        .env("TMPDIR", temporary.path());
+    assert!(drill.output().unwrap().status.success());
+    assert_eq!(fs::read_dir(&temporary).unwrap().count(), 0);
+    for place in [backup, restored] {
+        let paths = files(&place).into_iter().map(|(path, _)| path);
+        for path in paths.chain([place.into()]) {
+            let mode = fs::metadata(&path).unwrap().permissions().mode();
+            assert_eq!(mode & 0o077, 0, "{} has mode {mode:o}", path.display());
+        }
+    }
+}
+
 #[test]
 fn a_dump_has_the_wanted_events_and_text_of_users_stays_text() {
     let directory = temp_dir();
@@ -142,6 +219,8 @@ fn a_dump_has_the_wanted_events_and_text_of_users_stays_text() {
     );
     assert_eq!(event["journal"], "cart\u{1b}7");
     assert!(!said.out.contains('\u{1b}'));
+    let printed = store(&["dump", &data, "--journal", "cart\\u{1b}7"]);
+    assert_eq!(printed.out.lines().count(), 4, "{}", printed.error);
     let said = store(&["dump", &data, "--journal", "cart"]);
     assert_eq!(said.code, 2);
     assert!(
@@ -215,15 +294,15 @@ fn what_makes_no_sense_is_refused_with_what_to_do() {
     open(&data).close_blocking().unwrap();
     fs::create_dir(&empty).unwrap();
     let cases: [(&[&str], &str); 13] = [
-        (&[], "info, check, dump"),
-        (&["look", &data], "store cannot do \"look\""),
-        (&["info"], "needs the directory of a store"),
+        (&[], "missing subcommand"),
+        (&["look", &data], "unrecognized subcommand 'look'"),
+        (&["info"], "<STORE>"),
         (&["info", &missing], "missing: No such file"),
         (&["info", &empty], "there is no store here"),
         (&["check", &empty], "there is no store here"),
         (&["info", &data, "--from", "3"], "--from"),
         (&["dump", &data, "--from", "x"], "x"),
-        (&["backup", &data], "needs the directory of the backup"),
+        (&["backup", &data], "<BACKUP>"),
         (
             &["backup", &data, &data],
             "choose a directory on another disk",
@@ -241,7 +320,7 @@ fn what_makes_no_sense_is_refused_with_what_to_do() {
         assert!(said.error.contains(complaint), "{args:?}: {}", said.error);
     }
     assert!(!Path::new(&missing).exists(), "nothing is left behind");
-    assert!(store(&["--help"]).out.starts_with("treewarden store: "));
+    assert!(store(&["--help"]).out.contains("Usage: treewarden store"));
 }
 
 #[test]

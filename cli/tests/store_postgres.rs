@@ -98,10 +98,7 @@ fn a_place_in_postgresql_without_a_store_is_named() {
             "create the database",
         ),
         (["info", "data", "--schema", "orders"], "--schema"),
-        (
-            ["backup", "postgres:///shop", "--schema", "orders"],
-            "?host=",
-        ),
+        (["info", "postgres:///shop", "--schema", "orders"], "?host="),
     ] {
         let (code, said) = store(&args);
         assert_eq!(code, 2, "{said}");
@@ -115,16 +112,13 @@ fn no_mistake_in_the_arguments_shows_a_password() {
     let url = url.as_str();
     let wrong = url.replace("postgres:", "psql:");
     for (args, hint) in [
-        (&[url][..], "store cannot do an address"),
+        (&[url][..], "unrecognized subcommand"),
         (&["info", &wrong], "postgres://"),
-        (&["info", "data", url], "has no use for an address"),
+        (&["info", "data", url], "unexpected argument"),
         (&["info", url, "--schema", url], "--schema is an address"),
-        (&["dump", "data", "--from", url], "where none belongs"),
-        (
-            &["restore", "data", "new", "--to", url],
-            "where none belongs",
-        ),
-        (&["backup", "data", url], "a backup is always a directory"),
+        (&["dump", "data", "--from", url], "invalid value"),
+        (&["restore", "data", "new", "--to", url], "invalid value"),
+        (&["backup", "data", url], "always a directory"),
         (&["drill", "data", "--scratch", url], "always a directory"),
         (&["drill", "data", "--schema", "orders"], "--live"),
     ] {

@@ -204,11 +204,14 @@ fn what_makes_no_sense_is_refused_with_exit_code_two() {
         file.display().to_string(),
     );
     for (args, complaint) in [
-        (&[][..], "say what to do"),
-        (&["status"], "say which voter"),
-        (&["state", "--dir", &dir], "there are: status"),
-        (&["add", "--dir", &dir], "say which node"),
-        (&["status", "now", "--dir", &dir], "too many words"),
+        (&[][..], "missing subcommand"),
+        (&["status"], "no voter is selected"),
+        (&["state", "--dir", &dir], "'status'"),
+        (&["add", "--dir", &dir], "<NODE>"),
+        (
+            &["status", "now", "--dir", &dir],
+            "unexpected argument 'now'",
+        ),
         (&["status", "--dir", &dir, "--config", &file], "one of them"),
         (&["status", "--config", &file], "no section [consensus]"),
         (

@@ -33,7 +33,7 @@ fn of_text(text: &str) -> Result<String, String> {
         .into_iter()
         .find(|(_, container)| is_ours(container))
         .ok_or(
-            "no container in it has a probe that asks for /livez, /startupz or /readyz; give the file with the workload of this service",
+            "no container in it has a probe for /livez, /startupz or /readyz; pass the file with this service's workload",
         )?;
     let (liveness, readiness) = (&container["livenessProbe"], &container["readinessProbe"]);
     let number = |value: &Yaml, usual: i64| value.as_i64().unwrap_or(usual);

@@ -1,4 +1,4 @@
-//! What is told of the findings of several nodes. Pure: answers, accepted findings and today in, text or JSON out.
+//! Merges the findings of several nodes, and formats them. It does no I/O.
 
 use std::fmt::Write;
 
@@ -8,18 +8,18 @@ use treewarden_chaos::client::plain;
 
 use super::Accepted;
 
-/// What one node has answered.
+/// The response of one node.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Answer {
-    /// Which.
+    /// The node's address.
     pub addr: String,
-    /// What `/api/audit` says there.
+    /// The body of its `/api/audit` response.
     pub body: Value,
 }
 
 impl Answer {
-    /// What the node at this address has answered.
+    /// Creates the response of the node at this address.
     pub fn new(addr: impl Into<String>, body: Value) -> Self {
         Self {
             addr: addr.into(),
@@ -28,17 +28,18 @@ impl Answer {
     }
 }
 
-/// A weak place, on one node or on several.
+/// An audit finding, on one node or on several.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Finding {
-    /// What the service says of it: `name`, `risk`, `path`, `reason`, `then`, `remedy`, `runbook`.
+    /// The finding as the service reports it, with `name`, `risk`, `path`, `reason`, `then`,
+    /// `remedy` and `runbook`.
     pub body: Value,
-    /// Which nodes say so.
+    /// The addresses of the nodes that report it.
     pub nodes: Vec<String>,
-    /// Who accepts it, also if that was for a time that is over.
+    /// The entry that accepts it, even if that entry has expired.
     pub accepted: Option<Accepted>,
-    /// Whether nobody accepts it today.
+    /// Whether no entry accepts it today.
     pub is_new: bool,
 }
 
@@ -48,20 +49,20 @@ impl Finding {
     }
 }
 
-/// What an audit has found, without what is accepted.
+/// The result of an audit.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Report {
-    /// The worst first; those that are accepted, too.
+    /// All findings, including the accepted ones, worst first.
     pub findings: Vec<Finding>,
-    /// How many more there are, which the nodes have not told.
+    /// The number of further findings that the nodes omitted.
     pub left_out: u64,
-    /// What is accepted and was not found.
+    /// The accepted entries that match no finding.
     pub unused: Vec<Accepted>,
 }
 
 impl Report {
-    /// Joins what nodes say alike, and compares it with what is accepted.
+    /// Merges equal findings of different nodes, and marks those that are accepted on `today`.
     pub fn new(answers: &[Answer], accepted: &[Accepted], today: Date) -> Self {
         let mut findings: Vec<Finding> = Vec::new();
         let mut left_out = 0;
@@ -102,13 +103,13 @@ impl Report {
         }
     }
 
-    /// Whether there is anything that nobody accepts.
+    /// Returns whether any finding is not accepted.
     pub fn has_new(&self) -> bool {
         self.left_out > 0 || self.findings.iter().any(|finding| finding.is_new)
     }
 
-    /// For people: each kind of finding once, with all whom it is about.
-    pub fn in_words(&self) -> String {
+    /// Returns the report as text, grouped by the name of the finding.
+    pub fn to_text(&self) -> String {
         let mut text = String::new();
         let (new, known): (Vec<_>, Vec<_>) =
             self.findings.iter().partition(|finding| finding.is_new);
@@ -169,7 +170,13 @@ impl Report {
         text
     }
 
-    /// For programs.
+    /// The former name of [`to_text`](Self::to_text).
+    #[deprecated(since = "0.1.0", note = "renamed to `to_text`")]
+    pub fn in_words(&self) -> String {
+        self.to_text()
+    }
+
+    /// Returns the report as JSON.
     pub fn to_json(&self) -> Value {
         let accepted = |it: &Accepted| json!({ "finding": it.finding, "path": it.path, "reason": it.reason, "until": it.until.to_string() });
         let finding = |finding: &Finding| {
@@ -214,7 +221,7 @@ mod tests {
     fn what_nodes_say_alike_is_told_once_and_the_worst_first() {
         let today = Date::from_calendar_date(2027, Month::June, 15).expect("a day");
         let report = Report::new(&answers(), &[], today);
-        let text = report.in_words();
+        let text = report.to_text();
         assert!(
             text.starts_with("HIGH NoBound\n  /app/all: it is so (on 2 nodes)\n    then trouble\n"),
             "{text}"
@@ -233,12 +240,12 @@ mod tests {
         let report = |accepted| Report::new(only_b, &[accepted], today);
         assert!(!report(accepted(15)).has_new());
         assert_eq!(
-            report(accepted(15)).in_words(),
+            report(accepted(15)).to_text(),
             "No weak place was found; 1 accepted.\n"
         );
         let over = report(accepted(14));
         assert!(over.has_new());
-        assert!(over.in_words().contains("it was accepted until 2027-06-14"));
+        assert!(over.to_text().contains("it was accepted until 2027-06-14"));
         assert_eq!(over.to_json()["findings"][0]["accepted"]["reason"], "x");
         let gone = Accepted {
             path: "/gone".into(),
@@ -246,7 +253,7 @@ mod tests {
         };
         assert!(
             report(gone)
-                .in_words()
+                .to_text()
                 .contains("NoBound of /gone is accepted and was not found")
         );
     }

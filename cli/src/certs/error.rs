@@ -1,51 +1,70 @@
-//! Why not everything was made: [`CertsError`].
+//! Errors of `treewarden certs`.
 
-use std::{fmt, io, path::PathBuf};
+use std::{io, path::PathBuf};
 
 use treewarden_cluster::{
     datagram::KeyError,
     transport::{CredentialsError, IdentityError, Part},
 };
 
-/// Why not everything was made.
-#[derive(Debug)]
+/// The reason why certificates or keys could not be created.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum CertsError {
-    /// A name cannot stand in a certificate. Nothing was written.
-    Name(IdentityError),
-    /// A node cannot be named `ca`, nor end in `-key`: its files would be those of the authority, or of another node. Nothing was written.
+    /// A cluster or node name is not allowed in a certificate. Nothing was written.
+    #[error("{0}")]
+    Name(#[source] IdentityError),
+    /// A node is named `ca` or ends in `-key`, so its files would collide with others. Nothing was
+    /// written.
+    #[error(
+        "a node cannot be named \"ca\" or end in \"-key\", because its files would collide with those of the certificate authority or of another node"
+    )]
     ReservedName,
-    /// The folder is for another cluster. Nothing was written.
+    /// The directory belongs to another cluster. Nothing was written.
+    #[error(
+        "this directory belongs to the cluster {existing:?}, not {wanted:?}; use another directory"
+    )]
     OtherCluster {
-        /// For which.
+        /// The directory's cluster.
         existing: String,
-        /// For which it was to be.
+        /// The requested cluster.
         wanted: String,
     },
     /// A file cannot be read.
+    #[error("cannot read {}: {source}", path.display())]
     Read {
-        /// Which.
+        /// The file's path.
         path: PathBuf,
-        /// Why.
+        /// The I/O error.
         source: io::Error,
     },
-    /// A file or folder cannot be written.
+    /// A file or directory cannot be written.
+    #[error("cannot write {}: {source}", path.display())]
     Write {
-        /// Which.
+        /// Its path.
         path: PathBuf,
-        /// Why.
+        /// The I/O error.
         source: io::Error,
     },
-    /// A file does not have the certificate or the key that it should.
-    Unusable(CredentialsError),
-    /// A private key is in a form that certificates cannot be made with.
+    /// A file does not contain the expected certificate or key.
+    #[error("{0}")]
+    Unusable(#[source] CredentialsError),
+    /// A private key has an unsupported algorithm or encoding.
+    #[error(
+        "a private key must be ECDSA (P-256 or P-384), Ed25519 or RSA, in PKCS#8; convert it with `openssl pkcs8 -topk8 -nodes -in FILE -out NEW`"
+    )]
     KeyForm,
-    /// The authority's private key does not belong to its certificate.
+    /// The CA's private key does not match its certificate.
+    #[error(
+        "ca-key.pem does not belong to ca.pem, so no node would trust its certificates; use the pair that was created together"
+    )]
     OtherKey,
-    /// A certificate cannot be made, or the authority's cannot be used.
-    Issue(rcgen::Error),
-    /// There is no randomness for the gossip key.
-    Key(KeyError),
+    /// A certificate cannot be issued, or the CA's certificate cannot be used.
+    #[error("failed to issue a certificate: {0}")]
+    Issue(#[source] rcgen::Error),
+    /// The operating system provides no randomness for the gossip key.
+    #[error("{0}")]
+    Key(#[source] KeyError),
 }
 
 impl CertsError {
@@ -63,48 +82,9 @@ impl CertsError {
         }
     }
 
-    /// Whether it lies in what was asked for, or in the files that are there, and not in what happened on the way.
+    /// Returns whether the arguments or the existing files were invalid.
     #[must_use]
     pub fn is_of_input(&self) -> bool {
         !matches!(self, Self::Write { .. } | Self::Issue(_) | Self::Key(_))
-    }
-}
-
-impl fmt::Display for CertsError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Name(error) => error.fmt(f),
-            Self::ReservedName => f.write_str(
-                "a node cannot be named \"ca\" nor end in \"-key\": its files would be those of the authority, or of another node",
-            ),
-            Self::OtherCluster { existing, wanted } => write!(
-                f,
-                "this folder is for the cluster {existing:?}, not {wanted:?}: use another folder"
-            ),
-            Self::Read { path, source } => write!(f, "cannot read {}: {source}", path.display()),
-            Self::Write { path, source } => write!(f, "cannot write {}: {source}", path.display()),
-            Self::Unusable(error) => error.fmt(f),
-            Self::KeyForm => f.write_str(
-                "a private key is neither ECDSA with P-256 or P-384, nor Ed25519, nor RSA, or not in PKCS#8; `openssl pkcs8 -topk8 -nodes -in FILE -out NEW` converts it",
-            ),
-            Self::OtherKey => f.write_str(
-                "ca-key.pem does not belong to ca.pem, so that no node would trust what it signs; use the two that were made together",
-            ),
-            Self::Issue(error) => write!(f, "cannot make a certificate: {error}"),
-            Self::Key(error) => error.fmt(f),
-        }
-    }
-}
-
-impl std::error::Error for CertsError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match self {
-            Self::Name(error) => Some(error),
-            Self::Read { source, .. } | Self::Write { source, .. } => Some(source),
-            Self::Unusable(error) => Some(error),
-            Self::Issue(error) => Some(error),
-            Self::Key(error) => Some(error),
-            Self::ReservedName | Self::OtherCluster { .. } | Self::KeyForm | Self::OtherKey => None,
-        }
     }
 }

@@ -6,8 +6,9 @@ use std::ops::ControlFlow;
 use serde_json::{Value, json};
 use treewarden_persistence::backup::{JournalInfo, Look};
 
-use super::order::Wanted;
+use super::args::Wanted;
 use super::{Ended, StoreError, text};
+use crate::escape;
 
 /// Writes what is wanted. Where a journal cannot be read on, that is said, and the next one follows.
 pub(super) fn write(
@@ -17,35 +18,33 @@ pub(super) fn write(
     out: &mut dyn Write,
 ) -> Result<Ended, StoreError> {
     let journals = look.journals();
-    let unknown = |name: &&String| {
-        journals
-            .iter()
-            .all(|journal| &*journal.name != name.as_str())
-    };
-    if let Some(name) = wanted.journals.iter().find(unknown) {
-        let what = format!(
-            "there is no journal {}; without --journal, all are dumped",
-            text::line(name)
-        );
-        return Err(StoreError::Usage(what));
+    let exists = |name: &String| journals.iter().any(|journal| *journal.name == **name);
+    let mut names = Vec::new();
+    for name in &wanted.journals {
+        let mut meanings = [Some(name.clone()), escape::original(name)]
+            .into_iter()
+            .flatten();
+        names.push(meanings.find(exists).ok_or_else(|| {
+            let name = text::line(name);
+            StoreError::Usage(format!(
+                "there is no journal {name}; omit --journal to see them all"
+            ))
+        })?);
     }
     let mut dump = Dump {
         out: BufWriter::new(out),
         json,
-        left: wanted.limit,
+        left: wanted.limit.unwrap_or(u64::MAX),
         ended: Ended::Fine,
     };
-    let is_wanted = |name: &str| {
-        let mut names = wanted.journals.iter();
-        wanted.journals.is_empty() || names.any(|wanted| wanted == name)
-    };
+    let is_wanted = |name: &str| names.is_empty() || names.iter().any(|wanted| wanted == name);
     let mut wanted_journals = journals.iter().filter(|journal| is_wanted(&journal.name));
     let written = wanted_journals
         .try_for_each(|journal| dump.journal(look, journal, wanted.from))
         .and_then(|()| dump.damages(look))
         .and_then(|()| dump.out.flush());
     match written {
-        // Whoever reads has seen enough.
+        // The reader, such as `head`, wants no more.
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(dump.ended),
         written => Ok(written.map(|()| dump.ended)?),
     }
@@ -143,7 +142,7 @@ impl Dump<'_> {
                 }
                 false => writeln!(
                     self.out,
-                    "! the log is read up to position {position}, and not further: {damage}"
+                    "! the log can only be read up to position {position}: {damage}"
                 )?,
             }
         }

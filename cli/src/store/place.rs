@@ -8,7 +8,7 @@ use treewarden_persistence::backup::{Backup, BackupError, Moment, Restored, Stor
 use treewarden_persistence::storage::Postgres;
 use treewarden_postgres::Address;
 
-use super::{StoreError, must_be_empty, must_exist};
+use super::{StoreError, must_be_directory_or_new, must_exist};
 
 /// The schema of a store that was given no other.
 const SCHEMA: &str = "treewarden";
@@ -44,10 +44,15 @@ impl StoreLocation {
                 ))),
             };
         }
+        // Messages show a store as `URL, schema NAME`.
+        let printed = place.to_str().and_then(|url| url.rsplit_once(", schema "));
+        if let (Some((url, printed)), None) = (printed, schema) {
+            return Self::new(url.into(), Some(printed), password);
+        }
         let schema = schema.unwrap_or(SCHEMA).to_owned();
         if !is_schema(&schema) {
             return Err(StoreError::Usage(format!(
-                "--schema is {}; such a name has 1 to {SCHEMA_LENGTH_MAX} of the characters a to z, 0 to 9 and _, and does not begin with a digit or pg_",
+                "--schema is {}; it has to have 1 to {SCHEMA_LENGTH_MAX} of the characters a to z, 0 to 9 and _, and must not start with a digit or pg_",
                 named(schema.as_ref())
             )));
         }
@@ -107,7 +112,7 @@ impl StoreLocation {
     ) -> Result<Result<Restored, BackupError>, StoreError> {
         Ok(match self {
             Self::Directory(directory) => {
-                must_be_empty(directory)?;
+                must_be_directory_or_new(directory)?;
                 from.restore(directory, moment)
             }
             Self::Postgres { url, schema, .. } => from.restore_to(postgres(url, schema), moment),
@@ -136,16 +141,6 @@ pub(super) fn named(argument: &OsStr) -> String {
     match is_address(argument) {
         true => "an address".into(),
         false => format!("{:?}", argument.to_string_lossy()),
-    }
-}
-
-/// Reads an argument for which PostgreSQL is no choice.
-pub(super) fn directory(argument: OsString, what: &str) -> Result<PathBuf, StoreError> {
-    match is_address(&argument) {
-        true => Err(StoreError::Usage(format!(
-            "{what} is always a directory, and this is an address"
-        ))),
-        false => Ok(argument.into()),
     }
 }
 
@@ -199,6 +194,15 @@ mod tests {
             let password = parsed.password().expect("it has one");
             assert!([&b"p@ss?"[..], b"other"].contains(&password));
         }
+    }
+
+    #[test]
+    fn a_location_is_accepted_as_it_is_printed() {
+        let printed = "postgres://db:5432/shop, schema carts";
+        assert_eq!(
+            place(printed, None).expect(printed).shown(),
+            Path::new(printed)
+        );
     }
 
     #[test]

@@ -130,36 +130,33 @@ pub(super) fn check(checked: &Checked, is_backup: bool) -> Answer {
     for damage in &checked.damages {
         let _ = writeln!(text, "{damage}");
         if let Some(position) = damage.position.filter(|position| *position > 0) {
-            let _ = writeln!(
-                text,
-                "  what was written before position {position} is whole"
-            );
+            let _ = writeln!(text, "  the data before position {position} is intact");
         }
     }
     if checked.damages.is_empty() {
         let _ = writeln!(
             text,
-            "all is well: {size} in {} are what was written",
+            "no damage found: verified {size} in {}",
             text::files(checked.files)
         );
     } else if is_backup {
         text.push_str(
-            "What to do: make a new backup in another directory now, while the store is whole.\n",
+            "What to do: make a new backup in another directory now, while the store is intact.\n",
         );
     } else {
         text.push_str(match checked.opens {
-            true => "The store opens. Journals with events at that place cannot be read, and their actors do not start.\n",
+            true => "The store opens. Journals with events in the damaged part cannot be read, and their actors do not start.\n",
             false => "The store does not open.\n",
         });
         text.push_str(
             "What to do: keep these files as they are, and restore a backup into a new directory: treewarden store restore.\n\
-             What is whole can be read out: treewarden store dump.\n",
+             To read the intact events, use treewarden store dump.\n",
         );
     }
     if checked.torn > 0 {
         let _ = writeln!(
             text,
-            "{} bytes at the end are of an append that was not finished, which is no damage",
+            "{} bytes at the end belong to an unfinished append, which is not damage",
             checked.torn
         );
     }
@@ -217,7 +214,7 @@ pub(super) fn restore(report: &Restored, directory: &Path) -> Answer {
     if let Some(file) = &report.broken {
         let _ = writeln!(
             text,
-            "{file} was never finished, or is damaged: this is the backup before it"
+            "{file} is unfinished or damaged, so the previous backup was restored"
         );
     }
     Answer::fine(text, restored(report))

@@ -5,27 +5,8 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-/// Whether a terminal shows it, and does nothing else with it.
-fn is_plain(c: char) -> bool {
-    match c {
-        '\\' => false,
-        ' '..='~' => true,
-        // Behind a letter, an accent stands for itself.
-        c => ['a', c].iter().collect::<String>().escape_debug().count() == 2,
-    }
-}
-
-/// A text of a user in a line: what would do something to a terminal is written as in a Rust string.
-pub(super) fn line(text: &str) -> String {
-    let mut shown = String::with_capacity(text.len());
-    for c in text.chars() {
-        match is_plain(c) {
-            true => shown.push(c),
-            false => shown.extend(c.escape_debug()),
-        }
-    }
-    shown
-}
+use crate::escape::is_plain;
+pub(super) use crate::escape::line;
 
 /// One line of JSON, in which every character that is not plain is escaped.
 pub(super) fn json(value: &Value) -> String {

@@ -24,9 +24,9 @@ const REPORT_BYTES_MAX: u64 = 16 << 20;
 /// use treewarden_runtime::System;
 ///
 /// let system = System::new("shop");
-/// experiment::show_reports(&system, "/mnt/reports");
+/// experiment::register_reports(&system, "/mnt/reports");
 /// ```
-pub fn show_reports(system: &System, place: impl Into<PathBuf>) {
+pub fn register_reports(system: &System, place: impl Into<PathBuf>) {
     let place = place.into();
     system.setups().add(move || {
         let setup = Setup::new("reports", "reports")
@@ -34,6 +34,12 @@ pub fn show_reports(system: &System, place: impl Into<PathBuf>) {
             .with_some("game_day", last_game_day(&place));
         Some(vec![setup])
     });
+}
+
+/// The former name of [`register_reports`].
+#[deprecated(since = "0.1.0", note = "renamed to `register_reports`")]
+pub fn show_reports(system: &System, place: impl Into<PathBuf>) {
+    register_reports(system, place);
 }
 
 fn last_game_day(place: &Path) -> Option<SystemTime> {

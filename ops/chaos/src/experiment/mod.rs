@@ -17,6 +17,8 @@ mod service;
 use std::time::Duration;
 
 pub use file::FileError;
+pub use kept::register_reports;
+#[allow(deprecated)]
 pub use kept::show_reports;
 pub use report::{Conclusion, FaultReport, MeasureReport, Moment, Report, Spread};
 pub use run::RunError;
