@@ -1,9 +1,10 @@
-//! Durable state for one process, without a server: journals of events in one log, with group commit.
+//! An embedded event store: journals of events in one write-ahead log, with group commit.
 //!
 //! **Maturity: beta.** It is complete, but still being hardened.
 //!
-//! A [`Store`] writes all its [`Journal`]s to one log on one [`Storage`](storage::Storage): a directory, usually. Whoever appends while the
-//! disk is busy shares the next sync, so thousands of small journals are as fast as one.
+//! A [`Store`] writes all its [`Journal`]s to one log on one [`Storage`](storage::Storage), usually
+//! a directory. Appends that arrive while the disk is busy share the next sync, so thousands of
+//! small journals are as fast as one.
 //!
 //! ```no_run
 //! use treewarden_persistence::{Expected, NewEvent, Store, storage::Files};
@@ -17,31 +18,31 @@
 //! # }
 //! ```
 //!
-//! # What it promises
+//! # Guarantees
 //!
-//! | what happens | what follows |
+//! | Event | Result |
 //! |---|---|
-//! | power cut, `kill -9` | every append that was answered is there; one that was not is there as a whole, or not at all |
-//! | bytes go bad | a named error with file and place, never other events |
-//! | a sync fails | the store writes no more; what it was writing is [unknown](AppendError::Unknown), and nothing later is answered |
-//! | the disk is full | appends get [`Full`](AppendError::Full), reading goes on, and appends succeed again once there is room |
-//! | two processes open one store | the second is refused; where locks don't hold, the first is [fenced](AppendError::Fenced) |
-//! | a later version wrote the files | they are refused, unchanged, with the version that is needed |
+//! | Power failure or `kill -9` | Every acknowledged append survives. Any other append is complete or absent. |
+//! | Corrupt bytes | The read fails with the file and the offset. It never returns wrong events. |
+//! | A failed sync | The store stops writing. The outcome of the appends in flight is [unknown](AppendError::Unknown), and no later append is acknowledged. |
+//! | A full disk | Appends fail with [`Full`](AppendError::Full) until there is space. Reads still work. |
+//! | Two processes open one store | The second is refused. If file locks do not work, the first is [fenced](AppendError::Fenced). |
+//! | Files of a later release | They are left unchanged, and the error names the required format version. |
 //!
-//! # Where things are
+//! # Modules
 //!
-//! | module | subject |
+//! The first three modules need the feature `actors`, which is enabled by default.
+//!
+//! | Module | Purpose |
 //! |---|---|
-//! | `actor` | persistent actors, with the feature `actors` (default) |
-//! | `outbox` | what is to be done elsewhere, at least once |
-//! | `timers` | timers that outlive the process |
-//! | [`follow`] | read models, and other services that follow the events |
-//! | [`backup`] | copies of a store while it runs, restoring them, and looking at a store from outside |
-//! | [`standby`] | a copy on another machine that can take the place of the store |
-//! | [`storage`] | the seam to disks: files, a PostgreSQL server (feature `postgres`), and a simulated disk for tests |
-//! | `conformance` (a feature) | what every storage must do |
-//! | `log` | the format, group commit, recovery |
-//! | `store` | journals for callers, the queue, and the thread that writes |
+//! | `actor` | Event-sourced and state-stored actors |
+//! | `outbox` | A transactional outbox with at-least-once delivery |
+//! | `timers` | Durable timers |
+//! | [`follow`] | Read models and event feeds |
+//! | [`backup`] | Online backups, restores and read-only inspection |
+//! | [`standby`] | A hot standby replica that can take over from the store |
+//! | [`storage`] | Storage backends: a directory, PostgreSQL (feature `postgres`) and a simulated disk |
+//! | `conformance` | A test suite for storage backends (feature `conformance`) |
 
 #![forbid(unsafe_code)]
 
@@ -67,6 +68,10 @@ pub use log::{AppendError, Damage, DamageKind, History, Hold, OpenError, ReadErr
 #[doc(hidden)]
 pub use store::gathering::Gathering;
 pub use store::{
-    Appended, Appending, Event, Events, Expected, Journal, KeptFor, NewEvent, Replay, Snapshot,
-    SnapshotError, Stats, Store, StoreOptions, Transaction,
+    Appended, Appending, Event, Events, Expected, FollowerRetention, Journal, NewEvent, Replay,
+    Snapshot, SnapshotError, Stats, Store, StoreOptions, Transaction,
 };
+
+/// The earlier name of [`FollowerRetention`].
+#[deprecated(since = "0.1.0", note = "renamed to `FollowerRetention`")]
+pub type KeptFor = FollowerRetention;

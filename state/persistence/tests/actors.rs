@@ -6,7 +6,7 @@ use treewarden_persistence::actor::{
     CodecError, Effects, EventSourced, PersistentChild, PersistentOptions, Snapshots, StateEffects,
     StateStored, Stored,
 };
-use treewarden_persistence::standby::{Copy, Source};
+use treewarden_persistence::standby::{Source, StoreReplica};
 use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
 use treewarden_persistence::{Expected, Journal, NewEvent, Store, StoreOptions};
 use treewarden_runtime::{ActorRef, AskError, Failure, Reply, System};
@@ -380,7 +380,7 @@ async fn an_actor_tells_of_no_recovered_event_that_no_copy_has_if_answers_wait_f
         .await
         .unwrap();
     let source = Source::new(&store);
-    let mut copy = Copy::open(SimulatedDisk::seeded(2).storage()).unwrap();
+    let mut copy = StoreReplica::open(SimulatedDisk::seeded(2).storage()).unwrap();
     let journal = store.journal("numbers");
     let append = || drop(journal.append(Expected::Any, &[NewEvent::new("added", 1, &[1])]));
     append();

@@ -455,7 +455,7 @@ fn a_backup_refuses_a_copy_that_has_begun_another_file_of_the_same_number() {
     for (file, bytes) in disk.contents() {
         other.put(file, bytes);
     }
-    drop(treewarden_persistence::standby::Copy::open(other.storage()).expect("a copy"));
+    drop(treewarden_persistence::standby::StoreReplica::open(other.storage()).expect("a copy"));
 
     // The original begins a file, and writes nothing new. The copy takes over without having heard of that.
     let original = open(disk.storage());

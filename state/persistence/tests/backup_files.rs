@@ -117,7 +117,7 @@ fn a_copy_of_a_running_store_is_refused_and_one_that_takes_its_place_opens() {
     assert!(refused.contains("treewarden store restore"), "{refused}");
 
     let histories = |directory: &TempDir| {
-        let look = StoreFiles::at(directory.path()).look();
+        let look = StoreFiles::at(directory.path()).view();
         look.expect("a store").histories().len()
     };
     close(store);

@@ -365,7 +365,7 @@ fn on_a_full_disk_a_store_does_not_open_and_its_files_can_be_read() {
             matches!(&refused, OpenError::Storage(error) if error.kind == StorageErrorKind::Full),
             "{refused}"
         );
-        let look = StoreFiles::on(disk.storage()).look().expect("it reads");
+        let look = StoreFiles::on(disk.storage()).view().expect("it reads");
         for (name, known) in &callers.journals {
             let mut found = Vec::new();
             let read = look.read(name, 1, |event| {

@@ -148,7 +148,7 @@ async fn write(directory: &Path) {
         .send(Number(2))
         .await
         .expect("it is queued");
-    let refuse = |_| Err(NotDelivered::for_good("no such account"));
+    let refuse = |_| Err(NotDelivered::permanent("no such account"));
     deliver(&store, refuse, async |outbox| {
         !outbox.dead_letters(1).await.expect("it reads").is_empty()
     })

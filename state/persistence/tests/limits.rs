@@ -243,7 +243,7 @@ async fn dead_letters_with_long_ordering_keys_can_be_sent_again() {
         let message = Outgoing::new(Blob(1)).in_order("o".repeat(4 * MIB - 100));
         outbox.send(message).await.unwrap();
     }
-    let sender = outbox.sender("mail", |_| async { Err(NotDelivered::for_good("no")) });
+    let sender = outbox.sender("mail", |_| async { Err(NotDelivered::permanent("no")) });
     let tree = start_strict(&System::new("test"), vec![sender]).await;
     sleep(Duration::from_secs(10)).await;
     tree.shutdown().await;

@@ -23,8 +23,8 @@ async fn outboxes_of_one_name_are_summed() {
         senders.push(
             outbox.sender(format!("mail-{range}"), |delivery| async move {
                 match delivery.message.0 {
-                    0 => Err(NotDelivered::for_good("no such address")),
-                    _ => Err(NotDelivered::for_now("the server is down")),
+                    0 => Err(NotDelivered::permanent("no such address")),
+                    _ => Err(NotDelivered::transient("the server is down")),
                 }
             }),
         );

@@ -12,7 +12,7 @@ use treewarden_persistence::actor::{CodecError, Effects, EventSourced, Persisten
 use treewarden_persistence::outbox::{
     Delivery, NotDelivered, Outbox, OutboxError, Outgoing, SenderOptions,
 };
-use treewarden_persistence::standby::{Copy, Source};
+use treewarden_persistence::standby::{Source, StoreReplica};
 use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
 use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions};
 use treewarden_resilience::IdempotencyKey;
@@ -258,7 +258,7 @@ async fn messages_in_order_wait_for_each_other_and_the_others_do_not() {
             // The first of customer 0 works at the third attempt, and becomes slower each time.
             sleep(Duration::from_millis(delivery.message.0 % 7)).await;
             if delivery.message.0 == 10 && delivery.attempt < 3 {
-                return Err(NotDelivered::for_now("busy"));
+                return Err(NotDelivered::transient("busy"));
             }
             got.get(&delivery);
             Ok(())
@@ -318,7 +318,7 @@ async fn what_fails_for_good_is_listed_and_can_be_sent_again_or_discarded() {
     let options = SenderOptions::new().attempts_max(4);
     let sender = options.child("sender", &outbox, |delivery: Delivery<Number>| async move {
         match delivery.message.0 {
-            1 => Err(NotDelivered::for_good("no such customer")),
+            1 => Err(NotDelivered::permanent("no such customer")),
             2 => panic!("a bug"),
             _ => Err(std::io::Error::from(std::io::ErrorKind::ConnectionRefused))?,
         }
@@ -400,7 +400,7 @@ async fn an_open_breaker_holds_everything_back_and_costs_no_attempt() {
         if is_up {
             got.get(&delivery);
         }
-        async move { is_up.then_some(()).ok_or(NotDelivered::for_now("down")) }
+        async move { is_up.then_some(()).ok_or(NotDelivered::transient("down")) }
     });
     let system = System::new("test");
     let tree = start_in(&system, vec![sender]).await;
@@ -435,7 +435,7 @@ async fn a_budget_slows_retries_down_and_loses_none() {
         if works {
             got.get(&delivery);
         }
-        async move { works.then_some(()).ok_or(NotDelivered::for_now("busy")) }
+        async move { works.then_some(()).ok_or(NotDelivered::transient("busy")) }
     });
     let tree = start(vec![sender]).await;
     send(&outbox, 0..100).await;
@@ -474,7 +474,7 @@ async fn what_is_delivered_leaves_the_journal_though_an_old_message_still_waits(
     let outbox = Outbox::new(&store, "numbers");
     let sender = outbox.sender("sender", |delivery: Delivery<Number>| async move {
         match delivery.message.0 {
-            0 => Err(NotDelivered::for_now("not yet").retry_after(Duration::from_secs(3600))),
+            0 => Err(NotDelivered::transient("not yet").retry_after(Duration::from_secs(3600))),
             _ => Ok(()),
         }
     });
@@ -559,7 +559,7 @@ async fn survive(seed: u64) {
             let (got, roll) = (got.clone(), dice.lock().unwrap().below(20));
             async move {
                 match roll {
-                    0..5 if roll < trouble => Err(NotDelivered::for_now("busy")),
+                    0..5 if roll < trouble => Err(NotDelivered::transient("busy")),
                     5 if trouble > 0 => panic!("a bug"),
                     _ => {
                         sleep(Duration::from_millis(roll)).await;
@@ -585,8 +585,8 @@ async fn survive(seed: u64) {
             }
             sleep(Duration::from_millis(random.below(30))).await;
         }
-        let patience = if life == 4 { 100_000 } else { random.below(20) };
-        sleep(Duration::from_secs(patience)).await;
+        let timeout = if life == 4 { 100_000 } else { random.below(20) };
+        sleep(Duration::from_secs(timeout)).await;
         end(&tree).await;
         if life < 4 {
             disk.cut_power();
@@ -614,20 +614,20 @@ async fn nothing_is_sent_that_no_copy_has_if_answers_wait_for_one() {
         .await
         .unwrap();
     let source = Source::new(&store);
-    let mut copy = Copy::open(SimulatedDisk::seeded(2).storage()).unwrap();
+    let mut copy = StoreReplica::open(SimulatedDisk::seeded(2).storage()).unwrap();
     let (outbox, receiver) = (Outbox::new(&store, "out"), Receiver::new());
     let tree = start(vec![receiver.sender(&outbox)]).await;
     let queue = |number| {
         let added = outbox.add_to(store.transaction(), Number(number));
         drop(added.unwrap().0.commit());
     };
-    let fetch = async |copy: &mut Copy| {
+    let fetch = async |copy: &mut StoreReplica| {
         while copy.position() < store.position() {
             let answer = source.answer(&copy.ask(), Duration::ZERO).await;
             copy.take(&answer.unwrap()).unwrap();
         }
     };
-    let confirm = async |copy: &Copy| {
+    let confirm = async |copy: &StoreReplica| {
         source.answer(&copy.ask(), Duration::ZERO).await.unwrap();
         sleep(Duration::from_secs(60)).await;
     };

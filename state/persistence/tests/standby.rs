@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::common::seeds::for_seeds;
 use treewarden_base::random::Random;
-use treewarden_persistence::standby::{Copy, Source, StandbyError};
+use treewarden_persistence::standby::{Source, StandbyError, StoreReplica};
 use treewarden_persistence::storage::{
     Epoch, FileInfo, FileName, Reader, SimulatedDisk, SimulatedStorage, Storage, StorageError,
 };
@@ -43,7 +43,7 @@ async fn numbers(journal: &Journal) -> Vec<u64> {
 }
 
 /// Asks until there is nothing new.
-async fn follow(copy: &mut Copy, source: &Source) -> Result<(), StandbyError> {
+async fn follow(copy: &mut StoreReplica, source: &Source) -> Result<(), StandbyError> {
     loop {
         let ask = copy.ask();
         copy.take(&source.answer(&ask, Duration::ZERO).await?)?;
@@ -67,7 +67,7 @@ async fn lose_machines(seed: u64) {
         SimulatedDisk::seeded(!seed).file_length(16 << 10),
     );
     let mut store = open(&here, options()).await;
-    let mut copy = Copy::open(there.storage()).unwrap();
+    let mut copy = StoreReplica::open(there.storage()).unwrap();
     let mut answered = vec![Vec::new(); JOURNALS.len()];
     let mut next = 0;
     for _ in 0..random.below(60) {
@@ -79,7 +79,7 @@ async fn lose_machines(seed: u64) {
             }
             1 => {
                 there.cut_power();
-                copy = Copy::open(there.storage()).unwrap();
+                copy = StoreReplica::open(there.storage()).unwrap();
             }
             2 => {
                 store.close().await.unwrap();
@@ -146,7 +146,7 @@ async fn the_old_machine_becomes_a_copy_unless_it_has_what_the_new_one_lacks() {
         let (here, there) = (SimulatedDisk::seeded(1), SimulatedDisk::seeded(2));
         let store = open(&here, StoreOptions::new()).await;
         append(&store.journal("a"), 1).await.unwrap();
-        let mut copy = Copy::open(there.storage()).unwrap();
+        let mut copy = StoreReplica::open(there.storage()).unwrap();
         follow(&mut copy, &Source::new(&store)).await.unwrap();
         if went_on_alone {
             append(&store.journal("a"), 2).await.unwrap();
@@ -156,7 +156,7 @@ async fn the_old_machine_becomes_a_copy_unless_it_has_what_the_new_one_lacks() {
 
         let new = open(&there, StoreOptions::new()).await;
         append(&new.journal("a"), 3).await.unwrap();
-        let mut old = Copy::open(here.storage()).unwrap();
+        let mut old = StoreReplica::open(here.storage()).unwrap();
         let followed = follow(&mut old, &Source::new(&new)).await;
         match went_on_alone {
             true => assert!(matches!(followed, Err(StandbyError::Diverged { .. }))),
@@ -177,7 +177,7 @@ async fn a_copy_of_another_store_is_refused() {
         open(&disks[0], StoreOptions::new()).await,
         open(&disks[1], StoreOptions::new()).await,
     );
-    let mut copy = Copy::open(disks[2].storage()).unwrap();
+    let mut copy = StoreReplica::open(disks[2].storage()).unwrap();
     follow(&mut copy, &Source::new(&one)).await.unwrap();
     let followed = follow(&mut copy, &Source::new(&other)).await;
     assert!(matches!(
@@ -191,19 +191,19 @@ async fn a_source_answers_as_soon_as_there_is_something_and_says_how_far_a_copy_
     let (here, there) = (SimulatedDisk::seeded(1), SimulatedDisk::seeded(2));
     let store = open(&here, StoreOptions::new()).await;
     let source = Source::new(&store);
-    let mut copy = Copy::open(there.storage()).unwrap();
+    let mut copy = StoreReplica::open(there.storage()).unwrap();
     assert_eq!(copy.lag(), None);
     follow(&mut copy, &source).await.unwrap();
     assert_eq!(copy.lag().unwrap().entries, 0);
 
     let ask = copy.ask();
     let begun = tokio::time::Instant::now();
-    let patience = Duration::from_secs(60);
+    let timeout = Duration::from_secs(60);
     let write = async {
         tokio::time::sleep(Duration::from_secs(5)).await;
         append(&store.journal("a"), 1).await.unwrap();
     };
-    let (answer, ()) = tokio::join!(source.answer(&ask, patience), write);
+    let (answer, ()) = tokio::join!(source.answer(&ask, timeout), write);
     assert_eq!(begun.elapsed(), Duration::from_secs(5));
     let lag = copy.lag().unwrap();
     assert_eq!(lag.age, Duration::from_secs(5), "since it was level");
@@ -242,14 +242,14 @@ async fn without_a_copy_a_store_goes_on_alone_after_its_time_and_waits_again_for
     append(&journal, 1).await.unwrap();
     assert!(store.stats().is_alone);
 
-    let mut copy = Copy::open(there.storage()).unwrap();
+    let mut copy = StoreReplica::open(there.storage()).unwrap();
     let source = Source::new(&store);
     follow(&mut copy, &source).await.unwrap();
     assert!(!store.stats().is_alone);
     let appending = append(&journal, 2);
     let copying = async {
-        let patience = Duration::from_secs(10);
-        let answer = source.answer(&copy.ask(), patience).await.unwrap();
+        let timeout = Duration::from_secs(10);
+        let answer = source.answer(&copy.ask(), timeout).await.unwrap();
         copy.take(&answer).unwrap();
         follow(&mut copy, &source).await.unwrap();
     };
@@ -259,7 +259,7 @@ async fn without_a_copy_a_store_goes_on_alone_after_its_time_and_waits_again_for
 }
 
 /// One question and its answer. False: there was nothing new.
-async fn step(copy: &mut Copy, source: &Source) -> bool {
+async fn step(copy: &mut StoreReplica, source: &Source) -> bool {
     let ask = copy.ask();
     let answer = source.answer(&ask, Duration::ZERO).await.unwrap();
     copy.take(&answer).unwrap();
@@ -290,7 +290,7 @@ async fn take_over_after_each_step(seed: u64) {
     let mut random = Random::new(seed);
     let [here, there] = [seed, !seed].map(|seed| SimulatedDisk::seeded(seed).file_length(16 << 10));
     let mut store = open(&here, StoreOptions::new()).await;
-    let mut copy = Copy::open(there.storage()).unwrap();
+    let mut copy = StoreReplica::open(there.storage()).unwrap();
     // The position of each event, by its number.
     let mut positions = vec![append(&store.journal("a"), 0).await.unwrap().position];
     follow(&mut copy, &Source::new(&store)).await.unwrap();
@@ -317,7 +317,7 @@ async fn take_over_after_each_step(seed: u64) {
             had = found.len();
             if random.chance(0.1) {
                 there.cut_power();
-                copy = Copy::open(there.storage()).unwrap();
+                copy = StoreReplica::open(there.storage()).unwrap();
             }
             if round < 4 && random.chance(0.15) {
                 break;
@@ -348,11 +348,11 @@ async fn a_first_copy_does_not_take_over_before_it_is_whole() {
     append(&store.journal("a"), 1).await.unwrap();
     waste(&store, 20).await;
     let source = Source::new(&store);
-    let mut copy = Copy::open(there.storage()).unwrap();
+    let mut copy = StoreReplica::open(there.storage()).unwrap();
     step(&mut copy, &source).await;
     assert!(promoted(&there).await.is_err(), "it has a header alone");
     there.cut_power();
-    copy = Copy::open(there.storage()).unwrap();
+    copy = StoreReplica::open(there.storage()).unwrap();
     loop {
         match promoted(&there).await {
             Ok(new) => assert_eq!(numbers(&new.journal("a")).await, [1]),
@@ -372,7 +372,7 @@ async fn a_first_copy_does_not_take_over_before_it_is_whole() {
 async fn a_copy_keeps_the_last_append_while_a_restarted_source_writes_it_again() {
     let [here, there] = [1, 2].map(SimulatedDisk::seeded);
     let store = open(&here, StoreOptions::new()).await;
-    let mut copy = Copy::open(there.storage()).unwrap();
+    let mut copy = StoreReplica::open(there.storage()).unwrap();
     append(&store.journal("a"), 1).await.unwrap();
     follow(&mut copy, &Source::new(&store)).await.unwrap();
     here.cut_power();
@@ -388,7 +388,7 @@ async fn a_copy_keeps_the_last_append_while_a_restarted_source_writes_it_again()
 async fn no_append_is_answered_on_the_word_of_a_copy_that_has_other_events() {
     let [here, there] = [1, 2].map(SimulatedDisk::seeded);
     let store = open(&here, StoreOptions::new()).await;
-    let mut copy = Copy::open(there.storage()).unwrap();
+    let mut copy = StoreReplica::open(there.storage()).unwrap();
     follow(&mut copy, &Source::new(&store)).await.unwrap();
     for number in 0..10 {
         append(&store.journal("a"), number).await.unwrap();
@@ -396,7 +396,7 @@ async fn no_append_is_answered_on_the_word_of_a_copy_that_has_other_events() {
     drop((store, copy));
 
     let new = open(&there, StoreOptions::new().standby(None)).await;
-    let mut old = Copy::open(here.storage()).unwrap();
+    let mut old = StoreReplica::open(here.storage()).unwrap();
     let followed = follow(&mut old, &Source::new(&new)).await;
     assert!(matches!(followed, Err(StandbyError::Diverged { .. })));
     let appending = append(&new.journal("a"), 10);
@@ -410,7 +410,7 @@ async fn a_reader_gets_nothing_that_no_copy_has_if_answers_wait_for_one() {
 
     let [here, there] = [1, 2].map(SimulatedDisk::seeded);
     let mut store = open(&here, StoreOptions::new().standby(None)).await;
-    let mut copy = Copy::open(there.storage()).unwrap();
+    let mut copy = StoreReplica::open(there.storage()).unwrap();
     let minute = Duration::from_secs(60);
     let mut cursor = Cursor::start();
     for restarts in [false, false, true] {
@@ -501,7 +501,7 @@ async fn cut_the_power_of_a_copy(seed: u64) {
     let [here, there] = [seed, !seed].map(|seed| SimulatedDisk::seeded(seed).file_length(16 << 10));
     let store = open(&here, StoreOptions::new()).await;
     let source = Source::new(&store);
-    let mut copy = Copy::open(there.storage()).unwrap();
+    let mut copy = StoreReplica::open(there.storage()).unwrap();
     follow(&mut copy, &source).await.unwrap();
     let mut next = 0;
     for _ in 0..3 {
@@ -518,7 +518,7 @@ async fn cut_the_power_of_a_copy(seed: u64) {
         assert!(new.position() >= store.stats().copied.unwrap());
         let found = numbers(&new.journal("a")).await;
         assert!(found.iter().copied().eq(0..found.len() as u64), "{found:?}");
-        copy = Copy::open(there.storage()).unwrap();
+        copy = StoreReplica::open(there.storage()).unwrap();
     }
     follow(&mut copy, &source).await.unwrap();
     let found = numbers(&promoted(&there).await.unwrap().journal("a")).await;
@@ -545,7 +545,7 @@ async fn a_copy_that_lost_a_file_takes_over_only_after_fetching_it_again() {
     for number in 0..120 {
         append(&store.journal("a"), number).await.unwrap();
     }
-    let mut copy = Copy::open(there.storage()).unwrap();
+    let mut copy = StoreReplica::open(there.storage()).unwrap();
     follow(&mut copy, &source).await.unwrap();
     there.kill();
     let files = there.contents().into_iter().map(|(file, _)| file);
@@ -555,7 +555,7 @@ async fn a_copy_that_lost_a_file_takes_over_only_after_fetching_it_again() {
     there.delete(&files[files.len() - 2]);
 
     // It has fetched only the first of the two lost files.
-    let mut copy = Copy::open(there.storage()).unwrap();
+    let mut copy = StoreReplica::open(there.storage()).unwrap();
     let before = copy.position();
     while copy.position() == before {
         step(&mut copy, &source).await;
@@ -567,7 +567,7 @@ async fn a_copy_that_lost_a_file_takes_over_only_after_fetching_it_again() {
         "{message}"
     );
 
-    let mut copy = Copy::open(there.storage()).unwrap();
+    let mut copy = StoreReplica::open(there.storage()).unwrap();
     follow(&mut copy, &source).await.unwrap();
     let successor = open(&there, StoreOptions::new()).await;
     assert_eq!(

@@ -16,17 +16,18 @@ use crate::{Journal, Store};
 
 /// Adds [`Child::persistent`](Self::persistent).
 pub trait PersistentChild: Sized {
-    /// A persistent actor as a child. Its journal has the name of the child. `factory` builds the instance for each incarnation; the state comes
-    /// from the journal. The child has started when that has been read; messages wait meanwhile.
+    /// Creates a child that runs an event-sourced actor. Its journal is named `id`.
     ///
-    /// Use [`PersistentOptions`] for snapshots and for another name.
+    /// `factory` creates the instance for each incarnation, and the state is recovered from the
+    /// journal. The child counts as started after the recovery; messages wait until then. Use
+    /// [`PersistentOptions`] for snapshots or for another journal name.
     fn persistent<A, F, Fut>(id: impl Into<Arc<str>>, store: &Store, factory: F) -> Self
     where
         A: EventSourced,
         F: FnMut(Init<A::Msg>) -> Fut + Send + 'static,
         Fut: Future<Output = Result<A, A::Error>> + Send + 'static;
 
-    /// The same for an actor that writes its [whole state](StateStored).
+    /// Creates a child like [`persistent`](Self::persistent), for a [`StateStored`] actor.
     fn state_stored<A, F, Fut>(id: impl Into<Arc<str>>, store: &Store, factory: F) -> Self
     where
         A: StateStored,
@@ -61,7 +62,7 @@ impl PersistentChild for Child {
     }
 }
 
-/// How the state of an actor is kept.
+/// The configuration of a persistent actor.
 #[must_use = "options do nothing until a child is made with them"]
 pub struct PersistentOptions<A: EventSourced> {
     pub(super) snapshots: Snapshots<A::State>,
@@ -74,7 +75,7 @@ type Migration = Arc<dyn Fn(Journal) -> Migrating + Send + Sync>;
 type Migrating = Pin<Box<dyn Future<Output = Result<(), Failure>> + Send>>;
 
 impl<A: EventSourced> PersistentOptions<A> {
-    /// No snapshots.
+    /// Creates the options of an event-sourced actor without snapshots.
     pub fn new() -> Self {
         Self {
             snapshots: Snapshots::never(),
@@ -83,7 +84,7 @@ impl<A: EventSourced> PersistentOptions<A> {
         }
     }
 
-    /// When snapshots are saved.
+    /// Sets when snapshots are saved.
     pub fn snapshots(mut self, snapshots: Snapshots<A::State>) -> Self {
         self.snapshots = snapshots;
         self
@@ -108,7 +109,7 @@ impl<A: EventSourced> PersistentOptions<A> {
         self
     }
 
-    /// The actor as a child, with this journal.
+    /// Creates a child that runs the actor with this journal.
     #[track_caller]
     pub fn child<F, Fut>(self, id: impl Into<Arc<str>>, journal: &Journal, mut factory: F) -> Child
     where
@@ -125,14 +126,16 @@ impl<A: EventSourced> PersistentOptions<A> {
         })
     }
 
-    /// The actor, for [`System::spawn`](treewarden_runtime::System::spawn) and other hosts.
+    /// Creates the actor itself, for [`System::spawn`](treewarden_runtime::System::spawn) and other
+    /// hosts.
     pub fn actor(self, actor: A, journal: &Journal) -> Persistent<A> {
         Persistent::new(actor, journal.clone(), self)
     }
 }
 
 impl<A: StateStored> PersistentOptions<Whole<A>> {
-    /// For a [`StateStored`] actor: the journal keeps the last state, and no events.
+    /// Creates the options of a [`StateStored`] actor. Its journal keeps the last state and no
+    /// events.
     pub fn whole() -> Self {
         Self {
             snapshots: Snapshots::never(),

@@ -9,9 +9,10 @@ use super::held::Effect;
 use super::persistent::Persistent;
 use crate::{Expected, Journal, Store};
 
-/// What a handler can use: events to write, answers and messages that wait for them, and the [`Context`] of every actor.
+/// The context of a persistent handler. It collects the events to write, and the replies and
+/// messages that must wait for them.
 ///
-/// Effects happen in the order in which they were called for, also across messages.
+/// Effects take place in the order in which they were requested, also across messages.
 pub struct Effects<'c, A: EventSourced> {
     context: &'c mut Context<Persistent<A>>,
     /// The store to which the events of this message are written.
@@ -57,12 +58,16 @@ impl<'c, A: EventSourced> Effects<'c, A> {
         }
     }
 
-    /// Writes an event. All events of one message become durable together or not at all.
+    /// Writes an event. All events of one message are written atomically.
+    ///
+    /// If they exceed 16 MiB together or fail to encode, the message is
+    /// [rejected](super#rejected-messages).
     pub fn persist(&mut self, event: A::Event) {
         self.wanted.events.push(event);
     }
 
-    /// Writes an event to another journal, together with those of this actor: for queues and indexes that must not miss one.
+    /// Writes an event to another journal, atomically with the actor's own events. Use it for
+    /// queues and indexes that must not miss an event.
     ///
     /// The journal must belong to the store of this actor. Otherwise nothing of this message is
     /// written, and the actor fails with [`OtherStore`](crate::AppendError::OtherStore).
@@ -92,15 +97,16 @@ impl<'c, A: EventSourced> Effects<'c, A> {
         self.wanted.undo.push(Box::new(undo));
     }
 
-    /// Answers when everything that this actor has written so far is durable. If it can't be written, the asker gets
-    /// [`CrashedWhileHandling`](AskError::CrashedWhileHandling).
+    /// Sends a reply once everything that this actor has written so far is durable. If a write
+    /// fails, the caller gets [`CrashedWhileHandling`](AskError::CrashedWhileHandling).
     pub fn reply<T: Send + 'static>(&mut self, reply: Reply<T>, answer: T) {
         self.wanted
             .effects
             .push(Later::Ready(answer_with(reply, answer)));
     }
 
-    /// The same with an answer made from the state after the events of this message.
+    /// Replies like [`reply`](Self::reply), with a value that is computed from the state after the
+    /// events of this message.
     pub fn reply_with<T: Send + 'static>(
         &mut self,
         reply: Reply<T>,
@@ -112,13 +118,15 @@ impl<'c, A: EventSourced> Effects<'c, A> {
             .push(Later::WithState(Box::new(with_state)));
     }
 
-    /// Sends a message when everything that this actor has written so far is durable. It waits for room in the mailbox, and so do the effects
-    /// behind it. A crash in between loses it: what must arrive belongs into an outbox.
+    /// Sends a message once everything that this actor has written so far is durable.
+    ///
+    /// If the mailbox is full, this effect and all later ones wait. A crash before the send loses
+    /// the message, so use an outbox for messages that must arrive.
     pub fn tell<M: Send + 'static>(&mut self, to: &ActorRef<M>, message: M) {
         let to = to.clone();
         let telling = async move {
             if let Err(error) = to.tell(message).await {
-                tracing::debug!(path = %to.path(), reason = ?error.map(drop), "an effect of a persistent actor was not delivered");
+                tracing::debug!(path = %to.path(), reason = ?error.map(drop), "failed to deliver a message of a persistent actor");
             }
         };
         self.wanted
@@ -126,14 +134,15 @@ impl<'c, A: EventSourced> Effects<'c, A> {
             .push(Later::Ready(Effect::Wait(Box::pin(telling))));
     }
 
-    /// Calls a function when everything that this actor has written so far is durable. It must not block.
+    /// Calls a function once everything that this actor has written so far is durable. The function
+    /// must not block.
     pub fn then(&mut self, function: impl FnOnce() + Send + 'static) {
         self.wanted
             .effects
             .push(Later::Ready(Effect::then(function)));
     }
 
-    /// The context that every actor has: its reference, the system, timers, monitors, ways to stop. What is done with it happens at once.
+    /// Returns the ordinary actor context. Operations on it take effect immediately.
     pub fn context(&mut self) -> &mut Context<Persistent<A>> {
         self.context
     }

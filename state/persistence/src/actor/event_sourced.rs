@@ -7,30 +7,37 @@ use treewarden_runtime::Failure;
 use super::effects::Effects;
 use super::stored::Stored;
 
-/// Handles commands, and says in events what they change.
+/// An actor that records each change of its state as an event.
 ///
-/// `self` holds what the factory gave it: references to other actors, clients, settings. What must survive is in the
-/// [`State`](Self::State).
+/// `self` holds what the factory provides, such as references to other actors, clients and
+/// configuration. Data that must survive a restart belongs in the [`State`](Self::State).
 pub trait EventSourced: Sized + Send + 'static {
     /// The message type.
     type Msg: Send + 'static;
-    /// What is written.
+    /// The type of the stored events.
     type Event: Stored + Send + 'static;
-    /// What the events lead to. It begins as its default.
+    /// The state that the events produce. It starts as its default value.
     type State: Default + Send + Sync + 'static;
     /// The error type of the handler.
     type Error: Into<Failure> + Send;
 
-    /// Changes the state by one event: when it happens, and again after each restart.
+    /// Applies one event to the state. This runs when the event is created, and again in each
+    /// recovery.
     ///
-    /// It must lead to the same state each time. So it may not read the clock, random numbers or the environment, nor depend on the order of
-    /// a `HashMap`; what it needs of them belongs into the event. It cannot refuse an event: that is for the handler.
+    /// It must be deterministic. It must not depend on the clock, random numbers, the environment
+    /// or the iteration order of a `HashMap`; put such values in the event. It cannot reject an
+    /// event, so validate commands in the handler.
     fn apply(state: &mut Self::State, event: &Self::Event);
 
-    /// Handles one message: decides, and says what follows through [`Effects`].
+    /// Handles one message, and requests writes and replies through [`Effects`].
     ///
-    /// The state changes when this has returned `Ok`. After an error or panic nothing of this message is written, the incarnation ends, and the
-    /// next one begins with what is durable.
+    /// The state changes after this has returned `Ok`. After an error or a panic, nothing of this
+    /// message is written, the incarnation fails, and the next one recovers the durable state.
+    ///
+    /// The exception is an error of this crate that reports oversized or unencodable input, for
+    /// example from `Effects::deliver` or `Effects::timer`. Returning it only
+    /// [rejects](super#rejected-messages) the message. The instance keeps running, with any changes
+    /// that the handler has made to `self`.
     fn handle(
         &mut self,
         msg: Self::Msg,
@@ -38,11 +45,11 @@ pub trait EventSourced: Sized + Send + 'static {
         cx: &mut Effects<'_, Self>,
     ) -> impl Future<Output = Result<(), Self::Error>> + Send;
 
-    /// Runs once, when the state has been recovered, before the first message.
+    /// Runs once after the recovery, before the first message.
     ///
     /// # Errors
     ///
-    /// A failed start, as in [`Actor::started`](treewarden_runtime::Actor::started).
+    /// An error fails the start, as in [`Actor::started`](treewarden_runtime::Actor::started).
     fn recovered(
         &mut self,
         state: &Self::State,
@@ -52,7 +59,8 @@ pub trait EventSourced: Sized + Send + 'static {
         async { Ok(()) }
     }
 
-    /// A name for the message in reports. See [`Actor::label`](treewarden_runtime::Actor::label).
+    /// Returns the name of a message for reports. See
+    /// [`Actor::label`](treewarden_runtime::Actor::label).
     fn label(msg: &Self::Msg) -> &'static str {
         let _ = msg;
         std::any::type_name::<Self::Msg>()

@@ -1,7 +1,9 @@
-//! Persistent actors: ordinary children whose state outlives a crash of the process.
+//! Persistent actors: event-sourced or state-stored children whose state survives a crash of the
+//! process.
 //!
-//! An [`EventSourced`] actor handles commands as any actor does. What it changes it says in events, and its state is what they lead to. After a
-//! restart the events are read again. Its address, mailbox, supervision and asks are those of every other child.
+//! An [`EventSourced`] actor handles commands like any other actor, and records each change as an
+//! event. After a restart, it recovers its state by replaying these events. Its address, mailbox
+//! and supervision are those of an ordinary child.
 //!
 //! ```
 //! use treewarden_persistence::actor::{CodecError, Effects, EventSourced, PersistentChild, Stored};
@@ -54,27 +56,29 @@
 //! # }
 //! ```
 //!
-//! # When others hear of it
+//! # When effects take place
 //!
-//! The state changes at once, and the next command is handled while the disk is still busy. But answers and messages that go through
-//! [`Effects`] are held back until every event that they may depend on is durable. So one busy actor is not limited to one command for each sync, and
-//! nobody hears of anything that a crash could take back. If the events can't be written, the incarnation ends, the answers are refused, and
-//! the next incarnation begins with what is durable. A [receipt](treewarden_runtime::Receipt) waits like an answer: so reminders and acknowledged deliveries come
-//! again unless their events are durable.
+//! The state changes at once, and the actor handles the next command while the disk is still busy.
+//! Replies and messages that go through [`Effects`] are held back until every event that they may
+//! depend on is durable. A busy actor is therefore not limited to one command per sync, and no
+//! caller sees a result that a crash could undo.
 //!
-//! What a handler does by itself (`reply.send`, `tell`, a request to another server) happens at once, whether its events become durable or not.
+//! If the events cannot be written, the incarnation fails, its pending replies become errors, and
+//! the next incarnation recovers the durable state. A [receipt](treewarden_runtime::Receipt) is
+//! held back like a reply, so reminders and acknowledged deliveries are repeated unless their
+//! events are durable.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `event_sourced`, `state_stored` | what the user implements: one of both |
-//! | `stored` | events and states as bytes |
-//! | `effects` | what a handler can do |
-//! | `held` | effects that wait for their events |
-//! | `persistent` | the actor that runs it all |
-//! | `recovery` | from events back to the state |
-//! | `model`, `claim` | journals that belong to another model or another actor type |
-//! | `snapshots` | when a snapshot is saved |
-//! | `child` | how it becomes a child |
+//! Anything that a handler does directly, such as `reply.send`, `tell` or a request to another
+//! server, happens at once, even if its events never become durable.
+//!
+//! # Rejected messages
+//!
+//! If the writes of a message exceed a limit or fail to encode, the actor rejects the message and
+//! keeps running. It writes nothing, and its state and timers are unchanged. The caller gets
+//! [`TooLarge`](treewarden_runtime::AskError::TooLarge),
+//! [`TooMany`](treewarden_runtime::AskError::TooMany) or
+//! [`NotEncoded`](treewarden_runtime::AskError::NotEncoded), and the actor logs a warning. The
+//! writes of one message are limited to 16 MiB, and names to 1024 bytes.
 
 mod child;
 mod claim;

@@ -20,9 +20,10 @@ use crate::abbreviated::Abbreviated;
 use crate::log::Series;
 use crate::{Expected, Journal, NewEvent, Transaction};
 
-/// An [`EventSourced`] actor with its state and journal, as an [`Actor`].
+/// An [`Actor`] that runs an [`EventSourced`] actor with its state and journal.
 ///
-/// Usually [`Child::persistent`](super::PersistentChild::persistent) makes it. With [`PersistentOptions::actor`] you can host it in another way.
+/// [`Child::persistent`](super::PersistentChild::persistent) usually creates it. Use
+/// [`PersistentOptions::actor`] to host it in another way.
 pub struct Persistent<A: EventSourced> {
     actor: A,
     state: A::State,
@@ -60,7 +61,7 @@ impl<A: EventSourced> Persistent<A> {
         }
     }
 
-    /// The state, with the events that are not durable yet.
+    /// Returns the state, including the effect of events that are not durable yet.
     pub fn state(&self) -> &A::State {
         &self.state
     }

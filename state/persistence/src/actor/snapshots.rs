@@ -15,9 +15,12 @@ use crate::abbreviated::Abbreviated;
 use crate::storage::closing;
 use crate::{Journal, NewEvent, Snapshot};
 
-/// When a snapshot of an actor's state is saved. Without one, all events are read at each start.
+/// The policy for saving snapshots of an actor's state. Without a snapshot, each recovery replays
+/// all events.
 ///
-/// The last two snapshots are kept. All events are kept as well, unless you call [`delete_events`](Self::delete_events).
+/// The last two snapshots are kept. All events are kept too, unless you call
+/// [`delete_events`](Self::delete_events). A snapshot that exceeds 16 MiB or fails to encode is not
+/// saved; the actor logs a warning and continues.
 #[must_use = "it has to be given to PersistentOptions::snapshots"]
 pub struct Snapshots<S> {
     codec: Option<Arc<Codec<S>>>,
@@ -42,7 +45,7 @@ struct Encoded {
 }
 
 impl<S> Snapshots<S> {
-    /// None at all.
+    /// Creates a policy that saves no snapshots.
     pub fn never() -> Self {
         Self {
             codec: None,
@@ -53,19 +56,20 @@ impl<S> Snapshots<S> {
         }
     }
 
-    /// Also when the events since the last one have so many bytes.
+    /// Also saves a snapshot when the events since the last one reach this size.
     pub fn or_after_bytes(mut self, bytes: u64) -> Self {
         self.bytes = bytes.max(1);
         self
     }
 
-    /// Also at the first event after so much time.
+    /// Also saves a snapshot at the first event after this much time.
     pub fn or_after(mut self, time: Duration) -> Self {
         self.time = time;
         self
     }
 
-    /// Deletes the events that both kept snapshots contain, for good. Their space is free once no other journal needs it.
+    /// Permanently deletes the events that both kept snapshots cover. Their disk space is freed
+    /// once no other journal needs their log files.
     pub fn delete_events(mut self) -> Self {
         self.deletes_events = true;
         self
@@ -73,7 +77,8 @@ impl<S> Snapshots<S> {
 }
 
 impl<S: Stored + Clone + Send + 'static> Snapshots<S> {
-    /// After every so many events. The state is copied for that, so a large one should be cheap to clone.
+    /// Creates a policy that saves a snapshot after this many events. Each snapshot clones the
+    /// state, so a large state should be cheap to clone.
     pub fn every(events: u64) -> Self {
         let encode = |state: &S| -> Encode {
             let state = state.clone();
@@ -121,7 +126,7 @@ impl<S: Default> Snapshots<S> {
             };
             tracing::warn!(
                 journal = %Abbreviated(journal.name()), sequence = up_to + 1, %error,
-                "a snapshot cannot be read; an older one or the events will do"
+                "failed to read a snapshot; recovering from an older one or from the events"
             );
         }
         (S::default(), 0)
@@ -208,7 +213,7 @@ impl Saving {
     async fn run(self, encode: Encode) {
         let (journal, sequence) = (&self.journal, self.sequence);
         if let Err(error) = self.save(encode).await {
-            tracing::warn!(journal = %Abbreviated(journal.name()), sequence, %error, "a snapshot was not saved; the events are there");
+            tracing::warn!(journal = %Abbreviated(journal.name()), sequence, %error, "failed to save a snapshot; no events are lost, but recovery takes longer");
         }
         drop(self.journal);
         drop(self.is_saving);

@@ -8,10 +8,11 @@ use super::effects::Effects;
 use super::event_sourced::EventSourced;
 use super::stored::Stored;
 
-/// Handles commands, and writes the new state as a whole. Only the last one is kept.
+/// An actor that stores its whole state after each change. Only the last state is kept.
 ///
-/// Simpler than events, and enough if nobody asks how the state came about and it is small. Everything else is as with
-/// [`EventSourced`] actors: answers wait until the state is durable, and two actors with one journal are found out.
+/// This is simpler than event sourcing, and suits small states that need no history. As with
+/// [`EventSourced`] actors, replies wait until the state is durable, and a second writer of the
+/// journal is detected.
 ///
 /// ```
 /// use treewarden_persistence::actor::{CodecError, StateEffects, StateStored, Stored};
@@ -47,12 +48,13 @@ use super::stored::Stored;
 pub trait StateStored: Sized + Send + 'static {
     /// The message type.
     type Msg: Send + 'static;
-    /// What is written. It begins as its default.
+    /// The stored state. It starts as its default value.
     type State: Stored + Clone + Default + Send + Sync + 'static;
     /// The error type of the handler.
     type Error: Into<Failure> + Send;
 
-    /// Handles one message. To change the state, [persist](Effects::persist) the new one; of several, the last counts.
+    /// Handles one message. To change the state, [persist](Effects::persist) the new one. If a
+    /// handler persists several states, the last one is stored.
     fn handle(
         &mut self,
         msg: Self::Msg,
@@ -60,7 +62,8 @@ pub trait StateStored: Sized + Send + 'static {
         cx: &mut StateEffects<'_, Self>,
     ) -> impl Future<Output = Result<(), Self::Error>> + Send;
 
-    /// A name for the message in reports. See [`Actor::label`](treewarden_runtime::Actor::label).
+    /// Returns the name of a message for reports. See
+    /// [`Actor::label`](treewarden_runtime::Actor::label).
     fn label(msg: &Self::Msg) -> &'static str {
         let _ = msg;
         std::any::type_name::<Self::Msg>()
@@ -70,7 +73,7 @@ pub trait StateStored: Sized + Send + 'static {
 /// [`Effects`] for [`StateStored`] actors.
 pub type StateEffects<'c, A> = Effects<'c, Whole<A>>;
 
-/// A [`StateStored`] actor as an [`EventSourced`] one, whose events are whole states.
+/// Adapts a [`StateStored`] actor to [`EventSourced`]. Each of its events is a whole state.
 #[derive(Clone, Debug)]
 pub struct Whole<A>(pub A);
 

@@ -2,10 +2,12 @@
 
 use std::error::Error;
 
-/// A value with a format that has a name and a version.
+/// A value that is stored in a named, versioned format.
 ///
-/// Names and versions are chosen by you, and written beside the bytes. So the order of variants and the names of types can change, and old
-/// versions are converted while they are read. How the bytes are made is up to you: by hand, or with any format of serde.
+/// You choose the names and versions, and the store writes them beside the bytes. Type names and
+/// the order of variants can therefore change, and old versions can be converted when they are
+/// read. Encode the bytes by hand or with any serde format. For a recursive type, limit the nesting
+/// depth, because decoding a very deep value can overflow the stack.
 ///
 /// ```
 /// use treewarden_persistence::actor::{CodecError, Stored};
@@ -34,7 +36,7 @@ use std::error::Error;
 ///     fn decode(name: &str, version: u32, bytes: &[u8]) -> Result<Self, CodecError> {
 ///         Ok(match (name, version) {
 ///             ("opened", 1) => Self::Opened,
-///             // Once these were whole euros.
+///             // Version 1 stored whole euros.
 ///             ("paid", 1) => Self::Paid { cents: 100 * u64::from(u32::from_le_bytes(bytes.try_into()?)) },
 ///             ("paid", 2) => Self::Paid { cents: u64::from_le_bytes(bytes.try_into()?) },
 ///             _ => return Err("unknown".into()),
@@ -45,28 +47,29 @@ use std::error::Error;
 /// assert_eq!(Account::decode("paid", 1, &[3, 0, 0, 0]).unwrap(), Account::Paid { cents: 300 });
 /// ```
 pub trait Stored: Sized {
-    /// The name and version of the format in which [`encode`](Self::encode) writes this value.
+    /// Returns the name and version of the format that [`encode`](Self::encode) writes for this
+    /// value.
     fn format(&self) -> (&'static str, u32);
 
-    /// Adds the bytes of this value to `into`.
+    /// Appends the encoded value to `into`.
     ///
     /// # Errors
     ///
-    /// If it cannot be written. Nothing of what was to be written together is written then.
+    /// Fails if the value has no encoding. Nothing else of the same transaction is written then.
     fn encode(&self, into: &mut Vec<u8>) -> Result<(), CodecError>;
 
-    /// Reads a value of any name and version that was ever written.
+    /// Decodes a value. It must accept every name and version that was ever written.
     ///
     /// # Errors
     ///
-    /// If it cannot be read. An actor does not start without one of its events.
+    /// Fails if the bytes cannot be decoded. An actor with such an event does not start.
     fn decode(name: &str, version: u32, bytes: &[u8]) -> Result<Self, CodecError>;
 }
 
-/// Why a value was not written or read: any standard error, or a text.
+/// An error from encoding or decoding. Any standard error or string converts into it.
 pub type CodecError = Box<dyn Error + Send + Sync>;
 
-/// A state that is never written: an actor with it has no snapshots.
+/// The empty value, for actors that have no state or no events.
 impl Stored for () {
     fn format(&self) -> (&'static str, u32) {
         ("unit", 1)

@@ -5,12 +5,12 @@ use super::{Backup, BackupError, Checked, Progress, guard, place};
 use crate::log::{Damage, DamageKind, file_of};
 
 impl Backup {
-    /// Reads every file, and compares it with its checksums. What is damaged is part of the result.
+    /// Verifies the checksums of every file. Damage is reported in the result, not as an error.
     ///
     /// # Errors
     ///
-    /// [`NoBackup`](BackupError::NoBackup), [`Internal`](BackupError::Internal), or that it cannot
-    /// be read at all.
+    /// Fails with [`NoBackup`](BackupError::NoBackup) or [`Internal`](BackupError::Internal), or if
+    /// the storage cannot be read.
     pub fn check(&mut self) -> Result<Checked, BackupError> {
         self.check_before(u64::MAX)
     }
@@ -27,7 +27,7 @@ impl Backup {
             return Ok(checked);
         };
         checked.damages.extend(found.broken.map(|file| {
-            let what = "it was never finished, or is damaged; the backup before it counts, and the next one mends it";
+            let what = "it was never finished, or is damaged; the previous backup is used, and the next run repairs this";
             Damage::in_file(file, 0, what)
         }));
         let reading = Reading {

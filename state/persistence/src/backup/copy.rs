@@ -332,7 +332,7 @@ fn stopped(file: &FileName, is_replicated: bool, error: ScanError) -> Stopped {
         ScanError::Storage(error) => Stopped::For(BackupError::Store(error)),
         ScanError::Damaged { expected, .. } => {
             tracing::debug!(%file, offset = expected.offset, "looks damaged; reading it again");
-            let what = "what was written there had been durable";
+            let what = "a frame that was already durable is invalid";
             let damage = Damage::in_file(file.clone(), expected.offset, what)
                 .at_position(Some(expected.position))
                 .served_by_replica(is_replicated);

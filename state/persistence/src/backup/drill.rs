@@ -18,38 +18,39 @@ use treewarden_base::clock;
 /// The file in a backup that says when it was last restored, in milliseconds since 1970. No file of a store has such a name.
 const NOTE: &str = "LAST_DRILL";
 
-/// What a drill has shown. It is there only if all went well.
+/// The result of a successful restore drill.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Drill {
-    /// What was restored, and how long that took.
+    /// The result of the restore, including its duration.
     pub restored: Restored,
-    /// How long opening took.
+    /// The time that it took to open the restored store.
     pub open: Duration,
-    /// How long it took to read everything.
+    /// The time that it took to read all journals.
     pub replay: Duration,
-    /// Journals that were read.
+    /// The number of journals that were read.
     pub journals: usize,
-    /// Events that were read.
+    /// The number of events that were read.
     pub events: u64,
-    /// What the store has that the backup has not, if it was compared.
+    /// How far the backup is behind the live store, if they were compared.
     pub live: Option<Live>,
 }
 
-/// The store beside its backup.
+/// The difference between a live store and its backup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Live {
-    /// Behind the last entry of the store.
+    /// The position after the last entry of the store.
     pub position: u64,
-    /// Entries that the backup has not.
+    /// The number of entries that the backup lacks.
     pub missing: u64,
-    /// How much older the last event of the backup is than that of the store: what would be lost.
+    /// The time between the last event of the backup and that of the store. Writes of this period
+    /// would be lost.
     pub behind: Duration,
 }
 
 impl Drill {
-    /// From the beginning until the service could go on: the recovery time.
+    /// Returns the recovery time: the total duration of the restore, the open and the replay.
     #[must_use]
     pub fn recovery(&self) -> Duration {
         self.restored.took + self.open + self.replay
@@ -57,12 +58,16 @@ impl Drill {
 }
 
 impl Backup {
-    /// Restores the newest backup into `scratch`, a directory that must not exist, reads everything, and removes it again. With `live`, compares it with the
-    /// store as well.
+    /// Tests the backup: restores it into `scratch`, reads all journals, and deletes `scratch`
+    /// again.
+    ///
+    /// `scratch` must not exist, and is created owner-only. With `live`, the drill also compares
+    /// the backup with the live store. It sends no outbox messages and fires no timers.
     ///
     /// # Errors
     ///
-    /// See [`BackupError`]. A backup that was interrupted or is damaged is an error, although the one before it could be restored.
+    /// See [`BackupError`]. An unfinished or damaged last run is an error, even if the run before
+    /// it can be restored.
     pub fn drill(
         &mut self,
         scratch: &Path,
@@ -80,7 +85,7 @@ impl Backup {
         if let Err(error) = std::fs::remove_dir_all(scratch)
             && error.kind() != std::io::ErrorKind::NotFound
         {
-            tracing::warn!(%error, directory = %scratch.display(), "the copy of a drill was not removed");
+            tracing::warn!(%error, directory = %scratch.display(), "failed to remove the temporary copy of a drill");
         }
         if drill.is_ok() {
             self.note_drill();
@@ -88,7 +93,7 @@ impl Backup {
         drill
     }
 
-    /// When this backup was last restored by a [`drill`](Self::drill) that went well.
+    /// Returns the time of the last successful [`drill`](Self::drill) of this backup.
     #[must_use]
     pub fn drilled_at(&self) -> Option<SystemTime> {
         let text = fs::read_to_string(self.directory.as_ref()?.join(NOTE)).ok()?;
@@ -108,11 +113,12 @@ impl Backup {
             .truncate(true)
             .open(directory.join(NOTE));
         if let Err(error) = file.and_then(|mut file| file.write_all(text.as_bytes())) {
-            tracing::debug!(%error, directory = %directory.display(), "it is not noted that this backup was restored");
+            tracing::debug!(%error, directory = %directory.display(), "failed to record the time of the drill in the backup");
         }
     }
 
-    /// The same on another storage: `scratch` gives the same empty one each time, and it is left as it is.
+    /// Runs a [`drill`](Self::drill) on any storage. Each call of `scratch` must return the same
+    /// storage, which must be empty at first and is not cleared afterwards.
     ///
     /// # Errors
     ///
@@ -123,7 +129,7 @@ impl Backup {
         mut live: Option<&mut StoreFiles>,
     ) -> Result<Drill, BackupError> {
         if let Some(live) = live.as_deref_mut() {
-            let (backup, store) = (self.info()?.store, live.look()?.store());
+            let (backup, store) = (self.info()?.store, live.view()?.store());
             if backup != store {
                 return Err(BackupError::OtherStore { backup, store });
             }
@@ -227,7 +233,7 @@ fn compare(
     journals: &[JournalInfo],
     live: &mut StoreFiles,
 ) -> Result<Live, BackupError> {
-    let mut look = live.look()?;
+    let mut look = live.view()?;
     for journal in journals {
         let mut before = None;
         while let Err(error) = compare_journal(copy, look.shared(), journal) {
@@ -237,7 +243,7 @@ fn compare(
                 return Err(error);
             }
             before = Some(text);
-            look = live.look()?;
+            look = live.view()?;
         }
     }
     let behind_ms = look.written_ms().unwrap_or_default();

@@ -24,82 +24,95 @@ use crate::{Event, Snapshot};
 const BATCH_BYTES: usize = 512 << 10;
 const BATCH_EVENTS: usize = 8192;
 
-/// The files of a store. Nothing that is done with them changes them, and the process that writes them is not disturbed.
+/// Read-only access to the files of a store. It does not disturb a process that is writing them.
 pub struct StoreFiles {
     storage: Box<dyn Storage>,
 }
 
-/// A store as it was at one moment.
-pub struct Look {
+/// A read-only view of a store at one point in time.
+pub struct StoreView {
     view: View,
 }
 
-/// A file of the log.
+/// A description of one log file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SegmentInfo {
-    /// Its name.
+    /// The name of the file.
     pub file: FileName,
     /// The position of its first entry.
     pub position: u64,
-    /// The epoch of the process that began it.
+    /// The epoch of the writer that created it.
     pub epoch: u64,
 }
 
-/// A journal, as its store knows it.
+/// A description of one journal.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct JournalInfo {
-    /// Its name.
+    /// The name of the journal.
     pub name: Arc<str>,
-    /// The last sequence, or the revision of its state.
+    /// The last sequence number, or the revision of the state.
     pub last: u64,
-    /// Events up to here are deleted.
+    /// The sequence number up to which events were deleted.
     pub deleted: u64,
-    /// The sequence of its newest snapshot.
+    /// The sequence number of the newest snapshot.
     pub snapshot: Option<u64>,
     /// Whether it has a state instead of events.
     pub is_state: bool,
 }
 
-/// What reading everything has shown.
+/// The result of verifying a store or a backup.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Checked {
-    /// Files that were read.
+    /// The number of files that were read.
     pub files: usize,
-    /// Bytes in them.
+    /// The number of bytes that were verified.
     pub bytes: u64,
-    /// Whether it opens. Damage in finished files is found only by those who read their events.
+    /// Whether the store can be opened. Damage in a finished file does not prevent that; it only
+    /// fails the reads of the affected events.
     pub opens: bool,
-    /// What is not what was written.
+    /// The damage that was found.
     pub damages: Vec<Damage>,
-    /// Bytes of an append that was never finished, or was being written. They are no damage.
+    /// The size of an append that was interrupted or is still in progress. This is not damage.
     pub torn: u64,
 }
 
 impl StoreFiles {
-    /// The store in this directory.
+    /// Refers to the store in `directory`.
     pub fn at(directory: impl Into<PathBuf>) -> Self {
         Self::on(Files::at(directory))
     }
 
-    /// The same on another storage.
+    /// Refers to the store in any storage.
     pub fn on(storage: impl Storage) -> Self {
         Self {
             storage: Box::new(storage),
         }
     }
 
-    /// Finds out what there is. Reads the tables of the log, and the events of its last file.
+    /// Returns a view of the store's current contents. It reads the index tables of the log, and
+    /// the events of its last file.
     ///
     /// # Errors
     ///
-    /// [`NoStore`](BackupError::NoStore), or that the files cannot be read at all. Damage is part of the [`Look`].
-    pub fn look(&mut self) -> Result<Look, BackupError> {
+    /// Fails with [`NoStore`](BackupError::NoStore), or if the storage cannot be read. Damage is
+    /// reported by the [`StoreView`], not as an error.
+    pub fn view(&mut self) -> Result<StoreView, BackupError> {
         let view = View::new(&mut *self.storage)?;
         let view = view.ok_or(BackupError::NoStore)?;
-        Ok(Look { view })
+        Ok(StoreView { view })
+    }
+
+    /// The earlier name of [`view`](Self::view).
+    ///
+    /// # Errors
+    ///
+    /// See [`view`](Self::view).
+    #[deprecated(since = "0.1.0", note = "renamed to `view`")]
+    pub fn look(&mut self) -> Result<StoreView, BackupError> {
+        self.view()
     }
 
     /// Returns the highest [fencing token](crate::StoreOptions::token) that the store was opened
@@ -121,15 +134,15 @@ impl StoreFiles {
         }
     }
 
-    /// Reads everything, and compares it with its checksums. `tell` is called after each file.
+    /// Verifies the checksums of every file. `tell` is called after each file.
     ///
     /// # Errors
     ///
-    /// Fails like [`look`](Self::look), and also for intact files that are not a usable store: an
+    /// Fails like [`view`](Self::view), and also for intact files that are not a usable store: an
     /// unfinished restore, or an [internal](BackupError::Internal) store.
     pub fn check(&mut self, tell: &mut dyn FnMut(Progress)) -> Result<Checked, BackupError> {
         self.refuse_unfinished()?;
-        let mut look = self.look()?;
+        let mut look = self.view()?;
         let mut checked = Checked {
             opens: look.view.damages.is_empty(),
             damages: std::mem::take(&mut look.view.damages),
@@ -189,14 +202,15 @@ impl StoreFiles {
         Ok(files.iter().all(|other| other.name != *file))
     }
 
-    /// Copies what is new to a backup, as [`Store::backup`](crate::Store::backup) does from inside.
+    /// Copies all new data to a backup, as [`Store::backup`](crate::Store::backup) does inside the
+    /// writing process.
     ///
     /// # Errors
     ///
     /// See [`BackupError`].
     pub fn backup(&mut self, to: impl Into<Backup>) -> Result<BackupReport, BackupError> {
         self.refuse_unfinished()?;
-        let look = self.look()?;
+        let look = self.view()?;
         guard::refuse_internal(look.shared())?;
         let is_replicated = self.storage.is_replicated();
         let end = match look.damages().first() {
@@ -222,38 +236,39 @@ impl StoreFiles {
     }
 }
 
-impl Look {
-    /// Which store it is.
+impl StoreView {
+    /// Returns the identity of the store.
     #[must_use]
     pub fn store(&self) -> StoreId {
         self.shared().store
     }
 
-    /// Its histories, the oldest first.
+    /// Returns the store's histories, the oldest first.
     #[must_use]
     pub fn histories(&self) -> &[History] {
         &self.shared().histories
     }
 
-    /// Behind its last entry.
+    /// Returns the position after the last entry.
     #[must_use]
     pub fn position(&self) -> u64 {
         self.view.position
     }
 
-    /// When its last entry was written, in milliseconds since 1970. Reads the last file.
+    /// Returns when the last entry was written, in Unix milliseconds. This reads the last file.
     #[must_use]
     pub fn written_ms(&self) -> Option<u64> {
         self.view.written_ms()
     }
 
-    /// What is damaged. Everything before it was taken in, and what follows was not.
+    /// Returns the damage that was found. The view has the entries before the damage, and none
+    /// after it.
     #[must_use]
     pub fn damages(&self) -> &[Damage] {
         &self.view.damages
     }
 
-    /// The files of its log, in order.
+    /// Returns the log files in order.
     pub fn segments(&self) -> impl ExactSizeIterator<Item = SegmentInfo> {
         self.view.headers.iter().map(|header: &Header| SegmentInfo {
             file: file_of(header.segment),
@@ -262,17 +277,17 @@ impl Look {
         })
     }
 
-    /// All journals, by name.
+    /// Returns all journals, sorted by name.
     #[must_use]
     pub fn journals(&self) -> Vec<JournalInfo> {
         journals_of(self.shared())
     }
 
-    /// Hands the events of a journal to `visit`, from a sequence on, until it says to stop.
+    /// Calls `visit` with the events of a journal, from a sequence number on, until it breaks.
     ///
     /// # Errors
     ///
-    /// See [`ReadError`]. All events before it were handed over.
+    /// See [`ReadError`]. `visit` has received all events before the error.
     pub fn read(
         &self,
         journal: &str,
@@ -282,7 +297,7 @@ impl Look {
         read(self.shared(), journal, from, &mut visit)
     }
 
-    /// The newest snapshot or state of a journal.
+    /// Reads the newest snapshot or the state of a journal.
     ///
     /// # Errors
     ///
@@ -387,8 +402,8 @@ impl fmt::Debug for StoreFiles {
     }
 }
 
-impl fmt::Debug for Look {
+impl fmt::Debug for StoreView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Look({} up to {})", self.store(), self.position())
+        write!(f, "StoreView({} up to {})", self.store(), self.position())
     }
 }

@@ -47,15 +47,15 @@ pub(super) struct Kept {
     pub(super) latest_ms: u64,
 }
 
-/// One finished backup: everything before a position.
+/// One finished backup run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Cut {
-    /// Everything before this position is in it.
+    /// The backup has every entry before this position.
     pub position: u64,
-    /// When the backup was finished, in milliseconds since 1970.
+    /// When the run finished, in Unix milliseconds.
     pub at_ms: u64,
-    /// When the last event in it was written, in milliseconds since 1970.
+    /// When the last event of the run was written, in Unix milliseconds.
     pub written_ms: u64,
 }
 

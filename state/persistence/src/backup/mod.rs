@@ -1,35 +1,22 @@
-//! Copies of a store while it runs, restoring them, and looking at a store from outside.
+//! Incremental online backups, point-in-time restores, restore drills, and read-only inspection of
+//! a store.
 //!
 //! ```no_run
 //! use treewarden_persistence::backup::{Backup, Moment};
 //! # async fn example(store: treewarden_persistence::Store) -> Result<(), treewarden_persistence::backup::BackupError> {
-//! store.backup("/mnt/backup/orders").await?; // again and again: only what is new is copied
+//! store.backup("/mnt/backup/orders").await?; // each run copies only new data
 //!
-//! // Another day, with the service stopped:
+//! // Later, with the service stopped:
 //! Backup::at("/mnt/backup/orders").restore("data-restored", Moment::Newest)?;
 //! # Ok(())
 //! # }
 //! ```
 //!
-//! The command `treewarden store` does all of this from a shell; `docs/operations/backup.md` says how often, and what to do when.
+//! The command `treewarden store` offers the same operations. See `docs/operations/backup.md` for
+//! schedules and procedures.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `manifest` | what a backup has (pure) |
-//! | `plan` | what is copied, and whether a backup and a store belong together (pure) |
-//! | `moment` | up to where a backup is restored |
-//! | `place` | the files of a backup |
-//! | `guard` | refuses backups that would lose history or could not be restored |
-//! | `copy` | copies what is new |
-//! | `reading` | finds a moment in a backup, and what it needs |
-//! | `restore` | writes a store from a backup |
-//! | `check` | compares a backup with its checksums |
-//! | `drill` | shows that a backup can be restored |
-//! | `files` | a store from outside |
-//! | `shown` | what a service says of its backups |
-//! | `out` | writes frames in large pieces |
-//!
-//! Everything here blocks, except [`Store::backup`]: in a program with a runtime, call it in `spawn_blocking`.
+//! All functions in this module block, except [`Store::backup`]. In an async program, call them in
+//! `spawn_blocking`. New files and directories are [owner-only](Files::mode) by default.
 
 mod check;
 pub(crate) mod copy;
@@ -53,29 +40,36 @@ use std::time::{Duration, Instant};
 
 pub use self::drill::{Drill, Live};
 pub use self::error::BackupError;
-pub use self::files::{Checked, JournalInfo, Look, SegmentInfo, StoreFiles};
+pub use self::files::{Checked, JournalInfo, SegmentInfo, StoreFiles, StoreView};
 pub use self::manifest::Cut;
 pub use self::moment::{Moment, MomentError, Utc};
 #[cfg(feature = "actors")]
+pub use self::shown::register;
+#[cfg(feature = "actors")]
+#[expect(deprecated, reason = "the earlier name stays available")]
 pub use self::shown::show;
 use crate::log::{History, StoreId};
 use crate::storage::{FileName, Files, Mode, Storage, StorageError};
 use crate::{Hold, Store};
 
+/// The earlier name of [`StoreView`].
+#[deprecated(since = "0.1.0", note = "renamed to `StoreView`")]
+pub type Look = StoreView;
+
 /// The files of a backup grow as they are written; nothing is reserved for them.
 const FILE_LENGTH: u64 = 64 << 10;
 
-/// How far a backup or a restore has come.
+/// The progress of a backup, a restore or a check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Progress {
     /// The file that was finished last.
     pub file: FileName,
-    /// Bytes that were copied so far.
+    /// The number of bytes that were processed so far.
     pub bytes: u64,
 }
 
-/// A place with the backup of one store.
+/// The location of one store's backup.
 pub struct Backup {
     storage: Box<dyn Storage>,
     /// Where it is, if it is in a directory.
@@ -84,65 +78,66 @@ pub struct Backup {
     progress: Box<dyn FnMut(Progress) + Send>,
 }
 
-/// What a backup did.
+/// The result of a backup run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct BackupReport {
-    /// What is in it.
+    /// The point up to which the backup now has the log.
     pub cut: Cut,
-    /// Bytes that were copied, because they were new.
+    /// The number of new bytes that were copied.
     pub bytes: u64,
-    /// Bytes that the backup has altogether.
+    /// The total size of the backup, in bytes.
     pub bytes_all: u64,
-    /// Its files.
+    /// The number of log files in the backup.
     pub files: usize,
-    /// How long it took.
+    /// The duration of the run.
     pub took: Duration,
 }
 
-/// What a backup has.
+/// A description of a backup's contents.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct BackupInfo {
-    /// The store that it is of.
+    /// The store that was backed up.
     pub store: StoreId,
     /// The store's histories, the oldest first.
     pub histories: Vec<History>,
-    /// When it was made, the oldest first, up to a thousand times. Moments in between can be restored as well.
+    /// The last 1000 backup runs, the oldest first. Points between them can be restored too.
     pub cuts: Vec<Cut>,
-    /// Its files.
+    /// The number of log files.
     pub files: usize,
-    /// How many bytes they have.
+    /// The total size of the log files, in bytes.
     pub bytes: u64,
-    /// The manifest of a backup that was interrupted, or is damaged: the one before it counts.
+    /// A newer manifest that is unfinished or damaged. The previous manifest is used instead.
     pub broken: Option<FileName>,
 }
 
-/// What was restored.
+/// The result of a restore.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Restored {
     /// The identity of the new store.
     pub store: StoreId,
-    /// Everything before this position is in it.
+    /// The new store has every entry before this position.
     pub position: u64,
-    /// When the last event in it was written, in milliseconds since 1970.
+    /// When its last event was written, in Unix milliseconds.
     pub written_ms: u64,
-    /// How many bytes were written.
+    /// The number of bytes that were written.
     pub bytes: u64,
-    /// How long it took.
+    /// The duration of the restore.
     pub took: Duration,
-    /// The manifest of a backup that was interrupted, or is damaged: the one before it was restored.
+    /// A newer manifest that is unfinished or damaged. The previous manifest was restored instead.
     pub broken: Option<FileName>,
 }
 
 impl Backup {
-    /// The backup in this directory, or the place for one. It should be on another disk than the store.
+    /// Refers to an existing or future backup in `directory`, which should be on another disk than
+    /// the store.
     pub fn at(directory: impl Into<PathBuf>) -> Self {
         Files::at(directory).into()
     }
 
-    /// The same on another storage.
+    /// Refers to an existing or future backup in any storage.
     pub fn on(storage: impl Storage) -> Self {
         Self {
             storage: Box::new(storage),
@@ -152,18 +147,18 @@ impl Backup {
         }
     }
 
-    /// Calls `tell` after each file that was copied or restored.
+    /// Sets a function that is called after each file that was copied, restored or checked.
     #[must_use]
     pub fn on_progress(mut self, tell: impl FnMut(Progress) + Send + 'static) -> Self {
         self.progress = Box::new(tell);
         self
     }
 
-    /// What it has.
+    /// Returns a description of the backup.
     ///
     /// # Errors
     ///
-    /// [`NoBackup`](BackupError::NoBackup) if there is none, or none was ever finished.
+    /// Fails with [`NoBackup`](BackupError::NoBackup) if no backup was ever finished here.
     pub fn info(&mut self) -> Result<BackupInfo, BackupError> {
         let found = place::find(&mut *self.storage)?;
         let manifest = found.manifest.ok_or(BackupError::NoBackup)?;
@@ -180,10 +175,14 @@ impl Backup {
         })
     }
 
-    /// Writes a store into this directory, which has to be new or empty. The store has an identity of its own: it cannot be mistaken for the one
-    /// that was backed up, and what it sends is not dropped as a repetition.
+    /// Restores the backup into `directory`, which must not hold a store or a backup. Unrelated
+    /// files are left alone.
     ///
-    /// If it is interrupted, the directory does not open as a store: remove it, and begin again.
+    /// The new store has its own identity. It cannot be mistaken for the original, and receivers do
+    /// not discard its messages as duplicates.
+    ///
+    /// If the restore is interrupted, the directory does not open as a store. Delete the restored
+    /// files and start again.
     ///
     /// # Errors
     ///
@@ -196,7 +195,7 @@ impl Backup {
         self.restore_to(Files::at(directory).file_length(FILE_LENGTH), moment)
     }
 
-    /// The same on another storage.
+    /// Restores the backup like [`restore`](Self::restore), into any storage.
     ///
     /// # Errors
     ///
@@ -230,7 +229,7 @@ impl Backup {
         Ok((restored, written.first))
     }
 
-    /// Its files, as those of a store.
+    /// Gives read-only access to the backup's journals, as if it were a store.
     #[must_use]
     pub fn into_files(self) -> StoreFiles {
         StoreFiles::on(self.storage)
@@ -288,20 +287,24 @@ impl fmt::Debug for Backup {
 }
 
 impl Store {
-    /// Copies to a [`Backup`], or a directory, what it does not have yet. The store goes on meanwhile; what was answered before the call is in it.
-    ///
-    /// Dropping the future does not stop it. If it is interrupted otherwise, the backup before it stays whole, and the next one goes on.
+    /// Copies all new data to a [`Backup`] or a directory, while the store keeps running. The
+    /// backup has every append that was acknowledged before the call.
     ///
     /// # Errors
     ///
     /// See [`BackupError`].
+    ///
+    /// # Cancel safety
+    ///
+    /// Dropping the future does not stop the backup. If the backup is interrupted in another way,
+    /// the previous one stays intact, and the next run continues from it.
     pub async fn backup(&self, to: impl Into<Backup>) -> Result<BackupReport, BackupError> {
         let (store, mut backup) = (self.clone(), to.into());
         let run = move || store.back_up(&mut backup);
         crate::store::blocking(self, run).await
     }
 
-    /// The same for threads that may block.
+    /// Makes a backup like [`backup`](Self::backup), blocking the current thread.
     ///
     /// # Errors
     ///

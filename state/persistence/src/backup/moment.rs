@@ -5,17 +5,19 @@ use std::str::FromStr;
 
 const DAY_S: i64 = 24 * 60 * 60;
 
-/// Up to where a backup is restored.
+/// The point up to which a backup is restored.
 ///
-/// As text: `newest`, a position such as `4711`, or a time such as `2026-12-21T03:15:00Z` or `2026-12-21T04:15+01:00`.
+/// It parses from `newest`, a position such as `4711`, or a time such as `2026-12-21T03:15:00Z` or
+/// `2026-12-21T04:15+01:00`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Moment {
-    /// All that the backup has.
+    /// Everything in the backup.
     #[default]
     Newest,
-    /// What was written before this position: what an append that must not be there was answered with, for example. Transactions stay whole.
+    /// The entries before this position, such as the [position](crate::Appended::position) of an
+    /// append that you want to undo. Transactions are never split.
     Position(u64),
-    /// What was written up to this time, in milliseconds since 1970.
+    /// The entries that were written up to this time, in Unix milliseconds.
     Time(u64),
 }
 
@@ -50,7 +52,7 @@ impl FromStr for Moment {
     }
 }
 
-/// Milliseconds since 1970 as `2026-12-21 03:15:00 UTC`.
+/// A time in Unix milliseconds, displayed as `2026-12-21 03:15:00 UTC`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Utc(pub u64);
 

@@ -100,7 +100,7 @@ impl Reading<'_> {
         })?;
         let begin = self.manifest.segments[0].first;
         if end.position == begin && moment != Moment::Newest {
-            let what = format!("it begins at position {begin}, and has nothing that is so old");
+            let what = format!("it begins at position {begin}, and has no older data");
             return Err(BackupError::OutOfReach { moment, what });
         }
         Ok(end)

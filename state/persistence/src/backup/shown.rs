@@ -9,17 +9,20 @@ use treewarden_runtime::{Setup, System};
 
 use super::Backup;
 
-/// Tells of the backups of a store as long as the system exists. `place` is the directory of a backup, or one with several of them. It is looked at only when
-/// somebody asks.
+/// Registers the location of a store's backups, so that `treewarden audit` can report when the last
+/// backup and the last drill took place.
+///
+/// `place` is the directory of a backup, or a directory that contains several. It is read only
+/// during an audit. The registration lasts as long as the system.
 ///
 /// ```no_run
 /// use treewarden_persistence::backup;
 /// use treewarden_runtime::System;
 ///
 /// let system = System::new("shop");
-/// backup::show(&system, "orders", "/mnt/backup");
+/// backup::register(&system, "orders", "/mnt/backup");
 /// ```
-pub fn show(system: &System, store: impl Into<Arc<str>>, place: impl Into<PathBuf>) {
+pub fn register(system: &System, store: impl Into<Arc<str>>, place: impl Into<PathBuf>) {
     let (path, place) = (format!("backup/{}", store.into()), place.into());
     system.setups().add(move || {
         let found = Found::look(&place);
@@ -29,6 +32,12 @@ pub fn show(system: &System, store: impl Into<Arc<str>>, place: impl Into<PathBu
             .with_some("drilled", found.drilled);
         Some(vec![setup])
     });
+}
+
+/// The earlier name of [`register`].
+#[deprecated(since = "0.1.0", note = "renamed to `register`")]
+pub fn show(system: &System, store: impl Into<Arc<str>>, place: impl Into<PathBuf>) {
+    register(system, store, place);
 }
 
 #[derive(Debug, Default, PartialEq, Eq)]

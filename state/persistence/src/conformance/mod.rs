@@ -1,22 +1,17 @@
-//! What every storage must do. Run it on a storage of your own:
+//! A test suite that every [`Storage`] must pass. Run it on your own backend:
 //!
 //! ```
 //! use treewarden_persistence::{conformance, storage::SimulatedDisk};
 //!
-//! // A closure that opens the same storage again and again, as a process does that is started anew; and another storage for each case.
+//! // Each case gets its own disk. The inner closure reopens it, as a restarted process does.
 //! conformance::run(|case| {
 //!     let disk = SimulatedDisk::seeded(case);
 //!     move || disk.storage()
 //! });
 //! ```
 //!
-//! | file | subject |
-//! |---|---|
-//! | `verbs` | the storage itself |
-//! | `journals` | events: order, ranges, groups, deletion, sizes |
-//! | `snapshots` | snapshots, and states with revisions |
-//!
-//! Each case panics with its name when the storage fails it.
+//! The suite covers the storage operations, journals (order, ranges, group commit, deletion and
+//! sizes), snapshots and states.
 
 mod journals;
 mod snapshots;
@@ -25,11 +20,14 @@ mod verbs;
 use crate::storage::Storage;
 use crate::{Event, Journal, NewEvent, Store, StoreOptions};
 
-/// Runs all cases. `storages` is called with a different number for each case, and returns what opens an empty storage again and again.
+/// Runs all test cases.
+///
+/// `storages` is called with a different number for each case. It returns a function that opens the
+/// same, initially empty storage each time.
 ///
 /// # Panics
 ///
-/// If the storage fails a case; the message names it.
+/// Panics with the name of the case that the storage fails.
 pub fn run<S, F>(mut storages: impl FnMut(u64) -> F)
 where
     S: Storage,

@@ -5,7 +5,7 @@ use crate::{AppendError, Expected, Journal, NewEvent};
 
 pub(super) const CASES: &[Case] = &[
     ("the last two snapshots are kept", snapshots),
-    ("a state is replaced by whoever knows its revision", states),
+    ("a state is replaced only at its expected revision", states),
 ];
 
 fn newest(journal: &Journal, sequence: u64) -> Option<(u64, Vec<u8>)> {

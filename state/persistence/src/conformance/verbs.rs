@@ -9,7 +9,7 @@ type Case = (&'static str, fn(Open<'_>));
 pub(super) const CASES: &[Case] = &[
     ("what was synced is there when it is opened again", kept),
     ("an epoch only rises", rising),
-    ("whoever claims last writes alone", fenced),
+    ("only the last claimant can write", fenced),
     ("a file is cut, written on, and removed", cut),
     ("a file is created once", created_once),
     ("a high-water mark is one that was recorded", marked),

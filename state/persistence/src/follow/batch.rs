@@ -3,20 +3,24 @@
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use super::cursor::{Cursor, Stage};
+use super::cursor::Cursor;
+#[cfg(feature = "actors")]
+use super::cursor::Stage;
 use super::selection::Filter;
 use crate::Event;
 use crate::log::Shared;
 use crate::log::format::entry::Record;
 
-/// Some events in order, and the cursor behind them.
+/// A sequence of events, and the cursor after them.
 ///
-/// What one append or transaction has written is in one batch, except for what was there before the reader began.
+/// The events of one append or transaction are in one batch, unless they existed when the reader
+/// began.
 #[derive(Debug, Default)]
 pub struct Batch {
     bytes: Vec<u8>,
     events: Vec<Span>,
     /// The position of the reader before this batch.
+    #[cfg(feature = "actors")]
     pub(super) origin: Stage,
     pub(super) cursor: Cursor,
     /// When the first of it was written, in milliseconds since 1970; 0 if that is not known.
@@ -45,7 +49,7 @@ struct Span {
 }
 
 impl Batch {
-    /// The name of the journal of each event, and the event.
+    /// Returns each event with the name of its journal.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = (&Arc<str>, Event<'_>)> {
         (0..self.events.len()).map(|index| self.get(index))
     }
@@ -85,31 +89,32 @@ impl Batch {
         Some(Cursor { stage })
     }
 
-    /// How many events it has. It can be none: then there is only a newer cursor.
+    /// Returns the number of events. A batch without events only advances the cursor.
     #[must_use]
     pub fn len(&self) -> usize {
         self.events.len()
     }
 
-    /// Whether it has no events.
+    /// Returns whether the batch has no events.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.events.is_empty()
     }
 
-    /// Behind these events: what the reader remembers together with what it makes of them.
+    /// Returns the position after these events. Save it together with their results.
     #[must_use]
     pub fn cursor(&self) -> &Cursor {
         &self.cursor
     }
 
-    /// Whether nothing was left to be read behind it at that moment.
+    /// Returns whether the batch reached the end of the log when it was read.
     #[must_use]
     pub fn is_last(&self) -> bool {
         self.is_last
     }
 
-    /// When the first of these events was written. Unknown for what was there before the reader began.
+    /// Returns when the first event was written. This is unknown for events that existed when the
+    /// reader began.
     #[must_use]
     pub fn written(&self) -> Option<SystemTime> {
         let since = std::time::Duration::from_millis(self.written_ms);

@@ -6,7 +6,8 @@ use std::str::FromStr;
 use crate::abbreviated::Abbreviated;
 use crate::log::History;
 
-/// How far a reader is: all that it has to remember. It is a short text, to be kept with what the reader makes of the events.
+/// The position of a reader. It converts to and from a short text, which is all that a reader needs
+/// to save.
 ///
 /// ```
 /// use treewarden_persistence::follow::Cursor;
@@ -14,7 +15,7 @@ use crate::log::History;
 /// let row = Cursor::start().to_string(); // in a database, or in a request of another service
 /// let cursor: Cursor = row.parse()?;
 /// assert_eq!(cursor, Cursor::start());
-/// # Ok::<(), treewarden_persistence::follow::NoCursor>(())
+/// # Ok::<(), treewarden_persistence::follow::ParseCursorError>(())
 /// ```
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cursor {
@@ -41,7 +42,7 @@ pub(super) enum Stage {
 }
 
 impl Cursor {
-    /// Before the first event.
+    /// Returns the cursor before the first event.
     #[must_use]
     pub fn start() -> Self {
         Self::default()
@@ -95,9 +96,9 @@ impl fmt::Display for Cursor {
 }
 
 impl FromStr for Cursor {
-    type Err = NoCursor;
+    type Err = ParseCursorError;
 
-    fn from_str(text: &str) -> Result<Self, NoCursor> {
+    fn from_str(text: &str) -> Result<Self, ParseCursorError> {
         if text == "start" {
             return Ok(Self::start());
         }
@@ -118,7 +119,7 @@ impl FromStr for Cursor {
         };
         match parse() {
             Some(stage) => Ok(Self { stage }),
-            None => Err(NoCursor(text.into())),
+            None => Err(ParseCursorError(text.into())),
         }
     }
 }
@@ -129,7 +130,7 @@ impl FromStr for Cursor {
     "{:?} is not a cursor; expected \"start\", or the text of a cursor that a reader returned",
     Abbreviated(.0)
 )]
-pub struct NoCursor(String);
+pub struct ParseCursorError(String);
 
 #[cfg(test)]
 mod tests {

@@ -21,12 +21,12 @@ use crate::{AppendError, ReadError, Store};
 /// nothing.
 const GATHER: Duration = Duration::from_millis(1);
 
-/// Reads events in order, each once, and waits for new ones.
+/// Reads each selected event once, in order, and waits for new events.
 ///
-/// First come those that were there when the reader began, journal by journal; then all others, in the order in which they were written. Each
-/// journal's events are in their order all along.
+/// It first returns the events that existed when the reader began, journal by journal. It then
+/// returns all later events in commit order. The events of one journal are always in order.
 ///
-/// If answers [wait for a copy](crate::StoreOptions::standby), so do batches.
+/// If appends [wait for a standby](crate::StoreOptions::standby), batches wait for it too.
 pub struct Follower {
     store: Store,
     follow: Follow,
@@ -82,12 +82,11 @@ impl Follower {
         })
     }
 
-    /// The next events, as soon as there are some; `None` when the store was closed. Asking for them says that the reader is done with those before,
-    /// and has saved their cursor: files that only an older cursor needs may go.
+    /// Waits for the next batch of events. Returns `None` if the store was closed.
     ///
-    /// Once for each file of the log there may be a batch without events. Remember its cursor as well: files before it are not kept.
-    ///
-    /// Dropping the future loses nothing.
+    /// Calling this acknowledges the previous batch: the store assumes that its cursor was saved,
+    /// and may delete files that only an older cursor needs. There may be one empty batch per log
+    /// file. Save its cursor too, because the files before it are not retained.
     ///
     /// # Errors
     ///
@@ -95,7 +94,11 @@ impl Follower {
     ///
     /// # Panics
     ///
-    /// Outside a tokio runtime with timers.
+    /// Panics outside a tokio runtime that has timers enabled.
+    ///
+    /// # Cancel safety
+    ///
+    /// No event is lost if the future is dropped.
     pub async fn next(&mut self) -> Result<Option<Batch>, FollowError> {
         loop {
             let batch = match self.page().await {
@@ -122,7 +125,8 @@ impl Follower {
         true
     }
 
-    /// The next events that are there already: none if [that was all](Batch::is_last). The cursor may have moved all the same.
+    /// Returns the next events without waiting for new ones. At the [end of the
+    /// log](Batch::is_last) the batch may be empty, although its cursor may have advanced.
     ///
     /// # Errors
     ///
@@ -180,7 +184,7 @@ impl Follower {
         Ok(batch)
     }
 
-    /// Behind what was handed out.
+    /// Returns the cursor after the last batch.
     #[must_use]
     pub fn cursor(&self) -> &Cursor {
         &self.cursor
@@ -192,7 +196,7 @@ impl Follower {
         matches!(self.cursor.stage, Stage::Log { position: next, .. } if next >= position)
     }
 
-    /// How far it is behind.
+    /// Returns how far the reader is behind the writers.
     #[must_use]
     pub fn lag(&self) -> Lag {
         self.progress.lag(&self.store.inner.shared)
@@ -207,7 +211,7 @@ fn not_copied(error: AppendError) -> ReadError {
         }
         other => StorageError::new(
             StorageErrorKind::Failed,
-            format!("wait for a copy: {other}"),
+            format!("wait for a standby: {other}"),
         ),
     })
 }

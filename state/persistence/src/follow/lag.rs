@@ -6,15 +6,18 @@ use std::time::{Duration, UNIX_EPOCH};
 use super::reading::Reading;
 use crate::log::Shared;
 
-/// How far a reader is behind.
+/// The distance between a reader and the end of the log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Lag {
-    /// So many events that were there when the reader began are still to be done. What was written since comes after them.
+    /// The number of unprocessed events that existed when the reader began. They come before all
+    /// later events.
     pub existing: u64,
-    /// So many appends were written since, and the reader is not done with them. One can have several events, or none that concern this reader.
+    /// The number of later appends that the reader has not processed. An append can have several
+    /// selected events, or none.
     pub appends: u64,
-    /// The age of the oldest event that the reader has been given and has not done with; 0 if it is waiting for new ones.
+    /// The age of the oldest event that the reader is processing, or zero if it is waiting for new
+    /// events.
     pub age: Duration,
 }
 

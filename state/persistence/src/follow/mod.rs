@@ -1,7 +1,9 @@
-//! Reading along: read models and other services follow the events of many journals, in order, and go on where they were after a crash.
+//! Read models and event feeds. A reader follows the events of many journals in order, and resumes
+//! from its position after a crash.
 //!
-//! A [`Follower`] hands out events in batches, with a [`Cursor`] behind each. Keep the cursor with what you make of the events, in the same
-//! transaction of your database: then each event counts once, whatever crashes.
+//! A [`Follower`] returns events in batches, each with the [`Cursor`] after it. Save the cursor in
+//! the same database transaction as the results of the batch. Each event then takes effect exactly
+//! once, despite crashes.
 //!
 //! ```
 //! # use treewarden_persistence::{Expected, NewEvent, Store, storage::SimulatedDisk};
@@ -25,29 +27,20 @@
 //! # }
 //! ```
 //!
-//! # As a child
+//! # Projections
 //!
-//! With the feature `actors`, a [`Projection`] is a child of a supervisor, and gets typed events. `docs/concepts/read-models.md` shows it.
+//! With the feature `actors`, a [`Projection`] runs as a child of a supervisor, receives typed
+//! events, and retries after failures. See `docs/concepts/read-models.md` for an example.
 //!
-//! # Order, and what is promised
+//! # Guarantees
 //!
-//! - Each event comes once, and those of a journal in their order. Never is one left out in silence: see [`FollowError`].
-//! - What was there before the reader began comes journal by journal, since old files may have gone, and what was left of them was written anew. What
-//!   was written since comes in the order in which it was written, and what one transaction wrote comes in one batch.
-//! - A reader costs writers nothing but the reading. If it is slow, it falls behind, and the log is [kept](Follow::keep) for it up to a limit.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `selection` | which events |
-//! | `cursor` | how far a reader is |
-//! | `follower` | hands out batches, and waits |
-//! | `batch` | some events |
-//! | `reading` | what comes next |
-//! | `existing` | what was there, from the journals |
-//! | `tail` | what was written since, from the log |
-//! | `lag` | how far it is behind |
-//! | `projection` | a reader as a child of a supervisor |
-//! | `typed` | events as values of the program |
+//! - Each event is returned once, and the events of a journal are in order. No event is skipped
+//!   silently; see [`FollowError`].
+//! - Events that existed when the reader began are returned journal by journal, because compaction
+//!   may have changed their order in the log. Later events are returned in commit order, and the
+//!   events of one transaction are in one batch.
+//! - A reader never blocks writers. A slow reader falls behind, and the log is
+//!   [retained](Follow::keep) for it up to a limit.
 
 mod batch;
 mod cursor;
@@ -64,7 +57,7 @@ mod tail;
 mod typed;
 
 pub use self::batch::Batch;
-pub use self::cursor::{Cursor, NoCursor};
+pub use self::cursor::{Cursor, ParseCursorError};
 pub use self::error::FollowError;
 pub use self::follower::Follower;
 pub use self::lag::Lag;
@@ -76,6 +69,10 @@ pub use self::projection::{
 pub use self::selection::Follow;
 #[cfg(feature = "actors")]
 pub use self::typed::Followed;
+
+/// The earlier name of [`ParseCursorError`].
+#[deprecated(since = "0.1.0", note = "renamed to `ParseCursorError`")]
+pub type NoCursor = ParseCursorError;
 
 /// A batch is handed out when it has so many bytes or events.
 const BATCH_BYTES: usize = 512 << 10;

@@ -64,7 +64,10 @@ impl Reading {
     /// The next events. There may be none that are followed, and only the cursor has moved.
     pub(super) fn read(&mut self, shared: &Shared) -> Result<Batch, FollowError> {
         let mut batch = Batch::default();
-        batch.origin = self.cursor().stage;
+        #[cfg(feature = "actors")]
+        {
+            batch.origin = self.cursor().stage;
+        }
         if let Some(existing) = &mut self.existing {
             existing.read(shared, &mut self.filter, &mut batch)?;
             if existing.next().is_none() {
@@ -119,7 +122,7 @@ impl Reading {
         })?;
         match nonsense {
             None => Ok(()),
-            Some(position) => Err(tail.damaged(position, "an event makes no sense").into()),
+            Some(position) => Err(tail.damaged(position, "an event is malformed").into()),
         }
     }
 

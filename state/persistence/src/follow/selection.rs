@@ -10,7 +10,8 @@ use crate::log::Shared;
 /// Names of journals that begin so belong to the store's own parts: outboxes, timers, bookmarks.
 const INTERNAL: char = '$';
 
-/// Which events are followed, of which journals, and how much of the log is kept for a reader that is behind.
+/// Selects the journals and events to read, and sets how much of the log is retained for the
+/// reader.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use = "nothing is followed before it is opened"]
 pub struct Follow {
@@ -29,17 +30,19 @@ enum Journals {
 }
 
 impl Follow {
-    /// Every journal, except for those of the store's own parts, whose names begin with `$`.
+    /// Selects all journals except internal ones, whose names start with `$`.
     pub fn all() -> Self {
         Self::new(Journals::All)
     }
 
-    /// Every journal whose name begins so, such as `account/`; also those that come later.
+    /// Selects all present and future journals whose names start with `prefix`, such as `account/`.
     pub fn journals(prefix: impl Into<Arc<str>>) -> Self {
         Self::new(Journals::Prefix(prefix.into()))
     }
 
-    /// One journal. To begin at a certain event of it, use [`Journal::replay`](crate::Journal::replay) and [`Replay::wait`](crate::Replay::wait).
+    /// Selects one journal. To start at a particular event, use
+    /// [`Journal::replay`](crate::Journal::replay) and [`Replay::wait`](crate::Replay::wait)
+    /// instead.
     pub fn journal(name: impl Into<Arc<str>>) -> Self {
         Self::new(Journals::One(name.into()))
     }
@@ -54,38 +57,44 @@ impl Follow {
         }
     }
 
-    /// Only events with these names. The others are not even decoded.
+    /// Selects only the events with these names. Other events are not decoded.
     pub fn events(mut self, names: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.events = Some(names.into_iter().map(Into::into).collect());
         self
     }
 
-    /// Gives the reader a name, under which the store remembers what it still needs: also while it is away, and after a restart.
-    /// [`Store::forget_follower`] ends that. A [`Projection`](super::Projection) has the name of its child.
+    /// Names the reader, so that the store retains the log for it while it is stopped and across
+    /// restarts.
+    ///
+    /// [`Store::forget_follower`] ends the retention. A [`Projection`](super::Projection) is named
+    /// after its child by default.
     pub fn named(mut self, name: impl Into<Arc<str>>) -> Self {
         self.name = Some(name.into());
         self
     }
 
-    /// How many bytes of the log are kept for a reader that is behind. Beyond that files go, and it gets [`FollowError::Gone`]: a reader that stands
-    /// still doesn't fill the disk. Default: 1 GiB.
+    /// Sets how many bytes of the log are retained for a reader that is behind. The default is 1
+    /// GiB.
+    ///
+    /// Beyond this limit, files are deleted and the reader gets [`FollowError::Gone`]. A stopped
+    /// reader therefore cannot fill the disk.
     pub fn keep(mut self, bytes: u64) -> Self {
         self.keep = bytes;
         self
     }
 
-    /// Begins each journal with the first event that is left. Otherwise deleted events that the reader never saw are an
-    /// [error](FollowError::Deleted).
+    /// Starts each journal at its first remaining event. By default, deleted events that the reader
+    /// has not seen are an [error](FollowError::Deleted).
     pub fn without_deleted(mut self) -> Self {
         self.without_deleted = true;
         self
     }
 
-    /// Begins to read behind `cursor`.
+    /// Creates a reader that starts after `cursor`.
     ///
     /// # Errors
     ///
-    /// [`FollowError::OtherHistory`] if the cursor is not of this store.
+    /// Fails with [`FollowError::OtherHistory`] if the cursor does not belong to this store.
     pub fn open(&self, store: &Store, cursor: Cursor) -> Result<Follower, FollowError> {
         Follower::new(store.clone(), self.clone(), cursor)
     }

@@ -93,7 +93,7 @@ impl Tail {
                 let bytes = length.and_then(|length| rest.get(..length));
                 let frame = bytes.and_then(|bytes| self.parse(shared, bytes));
                 let frame = frame.ok_or_else(|| {
-                    let what = "what was written there had been durable";
+                    let what = "a frame that was already durable is invalid";
                     self.damaged(self.position, what)
                 })?;
                 let padded = frame.head.end(self.offset) - self.offset;

@@ -8,24 +8,24 @@ use treewarden_runtime::Panic;
 use super::{Batch, FollowError};
 use crate::actor::Stored;
 
-/// An event of some journal.
+/// A decoded event, with its journal and sequence number.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Followed<E> {
     /// The name of the journal.
     pub journal: Arc<str>,
-    /// Its place in the journal.
+    /// The sequence number of the event in the journal.
     pub sequence: u64,
-    /// What happened.
+    /// The event.
     pub event: E,
 }
 
 impl Batch {
-    /// The events as values, converted as those of a persistent actor are.
+    /// Decodes the events with [`Stored::decode`].
     ///
     /// # Errors
     ///
-    /// [`FollowError::Unreadable`] names the first that can't be read.
+    /// Fails with [`FollowError::Unreadable`] at the first event that cannot be decoded.
     pub fn read<E: Stored>(&self) -> Result<Vec<Followed<E>>, FollowError> {
         (0..self.len()).map(|index| self.decode(index)).collect()
     }

@@ -191,7 +191,7 @@ impl Log {
         if self.is_unproven() {
             self.frame.begin(self.segment.place, self.segment.end);
             if let Err(error) = self.write_frame((self.now_ms)()) {
-                tracing::warn!(%error, "the last events were not sealed");
+                tracing::warn!(%error, "failed to seal the last events of the log");
                 // Not again and again: the next events will do.
                 self.is_unproven = false;
             }
@@ -300,7 +300,7 @@ impl Log {
         let retired = index.take_retired();
         drop(index);
         if let Err(error) = self.remove(retired) {
-            tracing::warn!(%error, "a segment that nobody needs was not removed; it will be when the store is opened");
+            tracing::warn!(%error, "failed to delete an obsolete log file; the next open deletes it");
         }
         // They come before all others.
         for mark in marks.iter().take_while(|mark| mark.kind == Kind::Type) {

@@ -167,17 +167,18 @@ pub enum OpenError {
     },
 }
 
-/// What is damaged, where, and how much is certain.
+/// The location and the kind of damage in a store's files.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Damage {
-    /// The file.
+    /// The damaged file.
     pub file: FileName,
-    /// The first byte that is not certain.
+    /// The offset of the first byte that cannot be trusted.
     pub offset: u64,
-    /// The position of the first entry that is not certain, if that is known: everything before it is whole.
+    /// The position of the first entry that cannot be trusted, if it is known. All earlier entries
+    /// are intact.
     pub position: Option<u64>,
-    /// What is wrong.
+    /// A description of the damage.
     pub what: String,
     /// Whether the file is corrupt, truncated or missing.
     pub kind: DamageKind,

@@ -10,7 +10,7 @@ use std::sync::{Arc, Weak};
 use super::Shared;
 use treewarden_base::sync::MutexExt;
 
-/// Keeps the files of the log from one on, as long as it lives.
+/// Retains a store's log files until it is dropped. See [`Store::hold`](crate::Store::hold).
 pub struct Hold {
     held: Arc<Held>,
 }
@@ -23,13 +23,14 @@ pub(super) struct Held {
 }
 
 impl Hold {
-    /// Whether the log has grown beyond the limit of this hold. Files that the reader has not read may be gone: it has to begin anew.
+    /// Returns whether the log has outgrown the limit of this hold. If so, unread files may have
+    /// been deleted, and the reader must start again.
     #[must_use]
     pub fn is_cut(&self) -> bool {
         self.held.is_cut.load(Ordering::Acquire)
     }
 
-    /// The files of segments before this one are no longer needed.
+    /// Releases the log files whose numbers are below `segment`.
     pub fn advance_to(&self, segment: u32) {
         self.held.first.fetch_max(segment, Ordering::AcqRel);
     }
@@ -67,7 +68,7 @@ impl Held {
             tracing::warn!(
                 bytes,
                 limit = self.bytes_max,
-                "a reader of the log is too far behind; its files are let go"
+                "a reader is too far behind; its log files are no longer retained"
             );
         }
         (!self.is_cut.load(Ordering::Acquire)).then_some(first)

@@ -192,7 +192,7 @@ pub(crate) enum Ended {
 
 impl Ended {
     fn new(error: StorageError) -> Self {
-        tracing::error!(%error, "the store writes no more; open it again");
+        tracing::error!(%error, "the store has stopped writing; open it again");
         match error.kind {
             StorageErrorKind::Fenced => Self::Fenced(error),
             _ => Self::Failed(error),

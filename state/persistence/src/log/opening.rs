@@ -168,7 +168,7 @@ impl Log {
         };
         let is_copy = storage.is_copy();
         if is_copy {
-            tracing::warn!(store = %header.store, "this store was moved or copied; it begins a history of its own");
+            tracing::warn!(store = %header.store, "this store was moved or copied, so it starts a new history");
         }
         let mut names = files.iter().map(|file| &file.name);
         let standby = names.find(|name| name.as_str() == STANDBY);
@@ -234,7 +234,7 @@ impl Log {
             log.remove_file(marker)?;
         }
         if let Err(error) = log.storage.settle() {
-            tracing::warn!(%error, "should this store be copied, the copy may not be recognised");
+            tracing::warn!(%error, "failed to record the location of the store; a copy of it may not be recognized");
         }
         Ok((log, opened))
     }

@@ -270,13 +270,7 @@ impl Cursor {
                 true => Entry::length(rest),
                 false => usize::MAX,
             };
-            let damaged = || {
-                damaged(
-                    segment,
-                    offset,
-                    "an event of a journal is not what was written",
-                )
-            };
+            let damaged = || damaged(segment, offset, "an event of a journal is corrupt");
             let long;
             let bytes = match rest.get(..length) {
                 Some(bytes) => bytes,
@@ -344,7 +338,7 @@ fn read_entry<'b>(
     *buffer = read_long(shared, segment, offset)?;
     let length = buffer.len();
     let entry = Entry::check(place, offset.into(), buffer);
-    let what = "an entry is not what was written";
+    let what = "an entry is corrupt";
     entry
         .map(|entry| (entry, length))
         .ok_or_else(|| damaged(segment, offset, what))
@@ -365,7 +359,7 @@ fn read_long(shared: &Shared, segment: u32, offset: u32) -> Result<Vec<u8>, Read
         return Err(damaged(
             segment,
             offset,
-            "the length of an entry makes no sense",
+            "the length of an entry is invalid",
         ));
     }
     if length > bytes.len() {
@@ -391,11 +385,7 @@ fn read_offsets(shared: &Shared, segment: u32, at: u32) -> Result<Vec<u32>, Read
             Some(Ok(offsets)) => return Ok(offsets),
             Some(Err(needed)) if needed > wanted && read == wanted => bytes.resize(needed, 0),
             _ => {
-                return Err(damaged(
-                    segment,
-                    at,
-                    "the table of the segment makes no sense",
-                ));
+                return Err(damaged(segment, at, "its index table is malformed"));
             }
         }
     }

@@ -108,7 +108,7 @@ pub(crate) fn write_table(
     match written {
         Ok(()) => Ok(runs),
         Err(error) if error.kind == StorageErrorKind::Full => {
-            tracing::warn!(%file, %error, "a segment has no table; it will be scanned when the store is opened");
+            tracing::warn!(%file, %error, "failed to write the index table of a log file; the next open scans that file");
             Ok(Vec::new())
         }
         Err(error) => Err(error),

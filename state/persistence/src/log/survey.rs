@@ -385,7 +385,7 @@ impl Survey {
         let segment = header.segment as u32;
         let (index, types) = (&mut self.index, &mut self.types);
         if table::decode(index, types, segment, start, found.body()).is_none() {
-            let what = "its table is whole, and makes no sense";
+            let what = "its index table has a valid checksum, but is malformed";
             return Err(self.refusal(Damage::new(header.segment, offset, what)));
         }
         Ok(Some(End {
@@ -428,15 +428,15 @@ impl Survey {
             {
                 self.has_given_up = true;
                 let (offset, position) = (expected.offset, expected.position);
-                tracing::warn!(file = %file_of(number), offset, position, "gave up everything from here on, as ordered");
+                tracing::warn!(file = %file_of(number), offset, position, "deleted the log from the damage on, as requested");
                 End::given_up(expected)
             }
             Err(ScanError::Damaged { expected, next }) => {
                 let what = match next {
                     Some(next) => format!(
-                        "what was written there had been durable, and the next good bytes begin at {next}"
+                        "a frame that was already durable is invalid, and the next good bytes begin at {next}"
                     ),
-                    None => "what was written there had been durable".into(),
+                    None => "a frame that was already durable is invalid".into(),
                 };
                 let position = Some(expected.position);
                 self.note(Damage::new(number, expected.offset, &what).at_position(position))?;
@@ -445,7 +445,7 @@ impl Survey {
             }
         };
         if let Some((offset, position)) = nonsense {
-            let what = "an entry is whole, and makes no sense";
+            let what = "an entry has a valid checksum, but is malformed";
             let damage = Damage::new(number, offset, what).at_position(Some(position));
             return Err(self.refusal(damage));
         }

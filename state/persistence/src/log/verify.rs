@@ -59,7 +59,7 @@ pub(crate) fn verify(
         Err(ScanError::Storage(error)) => return Err(VerifyError::Storage(error)),
         Err(ScanError::Damaged { expected, .. }) => {
             let position = Some(expected.position);
-            let what = "what was written there is not there any more";
+            let what = "data that was written there is missing";
             return Err(damage(&file, expected.offset, position, what));
         }
     };
@@ -69,7 +69,7 @@ pub(crate) fn verify(
     let behind = behind_seals(header, &mut source, end.expected.offset);
     let is_whole = behind.map_err(VerifyError::Storage)?.is_some();
     if !is_whole && has_trailer(&mut source, header).map_err(VerifyError::Storage)? {
-        let what = "its events are whole, and their table is not: open the store again, and it is written anew";
+        let what = "its events are intact, but its index table is not; open the store again to rewrite the table";
         return Err(damage(&file, end.expected.offset, None, what));
     }
     Ok(Verified {

@@ -41,7 +41,7 @@ where
     };
     let call = async {
         let answer = timeout(options.timeout, deliver(delivery)).await;
-        let late = |_| NotDelivered::for_now(format!("no answer within {:?}", options.timeout));
+        let late = |_| NotDelivered::transient(format!("no response within {:?}", options.timeout));
         answer.unwrap_or_else(|elapsed| Err(late(elapsed)))
     };
     let outcome = match &options.breaker {
@@ -71,11 +71,11 @@ where
 }
 
 fn read<T: Stored>(bytes: &[u8], attempt: u32) -> Result<Delivery<T>, NotDelivered> {
-    let letter = Letter::take(bytes).ok_or_else(|| NotDelivered::for_good("it cannot be read"))?;
+    let letter = Letter::take(bytes).ok_or_else(|| NotDelivered::permanent("it cannot be read"))?;
     let message = T::decode(letter.name, letter.version, letter.payload).map_err(|error| {
         let (name, version) = (letter.name, letter.version);
         let what = format!("{name:?} version {version} cannot be read by this program: {error}");
-        NotDelivered::for_good(what)
+        NotDelivered::permanent(what)
     })?;
     Ok(Delivery {
         message,

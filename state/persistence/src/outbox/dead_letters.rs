@@ -14,25 +14,25 @@ use crate::actor::{CodecError, Stored};
 use crate::log::format::varint;
 use crate::{AppendError, Event, Expected, NewEvent, StoreId, Transaction};
 
-/// A message that was given up, with what there is to know about it.
+/// A message whose delivery has failed permanently. It is kept until it is resent or discarded.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct DeadLetter {
-    /// The key that the receiver got.
+    /// The idempotency key of the message.
     pub key: IdempotencyKey,
-    /// What the last attempt said.
+    /// The error of the last attempt, cut to 1 KiB.
     pub reason: String,
-    /// Attempts that were made.
+    /// The number of attempts that were made.
     pub attempts: u32,
-    /// When it was queued.
+    /// When the message was queued.
     pub queued_at: SystemTime,
-    /// When it was given up.
+    /// When the message became a dead letter.
     pub died_at: SystemTime,
-    /// The text given to [`in_order`](super::Outgoing::in_order), if any.
+    /// The [ordering key](super::Outgoing::in_order), if any.
     pub order: Option<Arc<str>>,
-    /// The format of the message: name and version.
+    /// The name and version of the message's format.
     pub format: (Arc<str>, u32),
-    /// The message as it was encoded.
+    /// The encoded message.
     pub payload: Vec<u8>,
     /// The store and the name of the outbox in which `sequence` identifies this letter.
     origin: (StoreId, Arc<str>),
@@ -40,11 +40,11 @@ pub struct DeadLetter {
 }
 
 impl DeadLetter {
-    /// The message.
+    /// Decodes the message.
     ///
     /// # Errors
     ///
-    /// If this program cannot read it.
+    /// Returns the error of [`Stored::decode`].
     pub fn message<T: Stored>(&self) -> Result<T, CodecError> {
         T::decode(&self.format.0, self.format.1, &self.payload)
     }
@@ -96,11 +96,11 @@ pub(super) fn dead(letter: &Letter<'_>, reason: &str) -> Vec<u8> {
 }
 
 impl<T: Stored> Outbox<T> {
-    /// The messages that failed for good, the oldest first, at most so many. It needs no sender.
+    /// Returns up to `at_most` dead letters, the oldest first. This needs no running sender.
     ///
     /// # Errors
     ///
-    /// If they cannot be read. Nothing was changed.
+    /// Fails if the dead letters cannot be read.
     pub async fn dead_letters(&self, at_most: usize) -> Result<Vec<DeadLetter>, OutboxError> {
         let (letters, _) = self.inner.dead_now().await?;
         let wanted: BTreeSet<u64> = letters.into_iter().take(at_most).collect();
@@ -121,21 +121,25 @@ impl<T: Stored> Outbox<T> {
         Ok(found)
     }
 
-    /// Sends dead letters again, with their old keys and all their attempts. Returns how many; the others are dead letters no more.
+    /// Queues dead letters again, with their original keys and a fresh count of attempts.
+    ///
+    /// Returns how many were queued. Letters that were already resent or discarded are ignored.
     ///
     /// # Errors
     ///
-    /// Those that were not sent again are dead letters as before. Call it with the same ones again: none is sent twice.
-    /// Letters of [another outbox](OutboxError::OtherOutbox) are refused.
+    /// After an error, the letters that were not queued remain dead letters. It is safe to repeat
+    /// the call with the same letters, because none is queued twice. Letters of [another
+    /// outbox](OutboxError::OtherOutbox) are refused.
     pub async fn send_again(&self, letters: &[DeadLetter]) -> Result<usize, OutboxError> {
         self.inner.take(letters, true).await
     }
 
-    /// Forgets dead letters. Returns how many; the others are dead letters no more.
+    /// Deletes dead letters, and returns how many. Letters that were already resent or discarded
+    /// are ignored.
     ///
     /// # Errors
     ///
-    /// As [`send_again`](Self::send_again).
+    /// See [`send_again`](Self::send_again).
     pub async fn discard(&self, letters: &[DeadLetter]) -> Result<usize, OutboxError> {
         self.inner.take(letters, false).await
     }
@@ -209,7 +213,7 @@ impl Inner {
         if taken > 0
             && let Err(error) = self.dead.delete_to(first_needed - 1).await
         {
-            tracing::debug!(%error, "dead letters that were dealt with stay on the disk for now");
+            tracing::debug!(%error, "failed to delete resent or discarded dead letters; it will be retried");
         }
         Ok(taken)
     }

@@ -8,25 +8,28 @@ use std::time::{Duration, SystemTime};
 use treewarden_resilience::IdempotencyKey;
 use treewarden_resilience::retry::{Class, Failed};
 
-/// A message to be delivered now.
+/// One attempt to deliver a message.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Delivery<T> {
-    /// What was queued.
+    /// The message that was queued.
     pub message: T,
-    /// The same at every attempt, after restarts and on other machines too. Send it along: the receiver knows repetitions by it.
+    /// The idempotency key. It is the same in every attempt, also after a restart or on another
+    /// machine. Send it to the receiver, which can then discard duplicates.
     pub key: IdempotencyKey,
-    /// Which attempt this is, from 1. A crash can have one counted twice.
+    /// The number of this attempt, starting at 1. After a crash, a number can repeat.
     pub attempt: u32,
     /// When the message was queued.
     pub queued_at: SystemTime,
-    /// The text given to [`in_order`](super::Outgoing::in_order), if any.
+    /// The [ordering key](super::Outgoing::in_order), if any.
     pub order: Option<Arc<str>>,
 }
 
-/// An attempt failed. Any standard error becomes one with `?`, and is tried again.
+/// The error of a delivery attempt. With `?`, any standard error converts into a transient one,
+/// which is retried.
 ///
-/// As [`Failure`](treewarden_runtime::Failure), it is no standard error itself: that is what makes the conversion possible.
+/// Like [`Failure`](treewarden_runtime::Failure), it does not implement `Error`, because that would
+/// conflict with the conversion.
 #[derive(Debug)]
 pub struct NotDelivered {
     pub(super) failed: Failed,
@@ -34,17 +37,30 @@ pub struct NotDelivered {
 }
 
 impl NotDelivered {
-    /// It would fail each time: bad input, no such receiver. The message becomes a dead letter at once.
-    pub fn for_good(reason: impl fmt::Display) -> Self {
+    /// Creates an error that a retry cannot fix, such as invalid input or an unknown receiver. The
+    /// message becomes a dead letter at once.
+    pub fn permanent(reason: impl fmt::Display) -> Self {
         Self::new(Class::Permanent, &reason)
     }
 
-    /// It may work later.
-    pub fn for_now(reason: impl fmt::Display) -> Self {
+    /// Creates an error after which the message is retried.
+    pub fn transient(reason: impl fmt::Display) -> Self {
         Self::new(Class::MaybeHandled, &reason)
     }
 
-    /// The receiver asks to be left alone for so long, at most a day. It is added to the usual wait.
+    /// The earlier name of [`permanent`](Self::permanent).
+    #[deprecated(since = "0.1.0", note = "renamed to `permanent`")]
+    pub fn for_good(reason: impl fmt::Display) -> Self {
+        Self::permanent(reason)
+    }
+
+    /// The earlier name of [`transient`](Self::transient).
+    #[deprecated(since = "0.1.0", note = "renamed to `transient`")]
+    pub fn for_now(reason: impl fmt::Display) -> Self {
+        Self::transient(reason)
+    }
+
+    /// Adds a delay that the receiver has requested, of at most one day, to the usual backoff.
     #[must_use]
     pub fn retry_after(mut self, wait: Duration) -> Self {
         self.failed.retry_after = Some(wait);
@@ -61,6 +77,6 @@ impl NotDelivered {
 
 impl<E: Error> From<E> for NotDelivered {
     fn from(error: E) -> Self {
-        Self::for_now(error)
+        Self::transient(error)
     }
 }

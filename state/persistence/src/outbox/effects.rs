@@ -10,14 +10,16 @@ use crate::actor::{Effects, EventSourced, Stored};
 use crate::{Expected, NewEvent};
 
 impl<A: EventSourced> Effects<'_, A> {
-    /// Queues a message in an outbox, together with the events of this message: it is delivered, at least once, if they are written, and never
-    /// otherwise. The key is the one that the receiver gets.
+    /// Queues a message in an outbox, atomically with the events of this message, and returns its
+    /// idempotency key. It is delivered at least once if the events are written, and never
+    /// otherwise.
     ///
     /// # Errors
     ///
-    /// Fails if the message cannot be encoded, or if the outbox belongs to
-    /// [another store](crate::AppendError::OtherStore) than the actor. Return the error from the
-    /// handler, and nothing of this message is written.
+    /// Fails if the message is too large or cannot be encoded, or if the outbox belongs to [another
+    /// store](crate::AppendError::OtherStore) than the actor. Return the error from the handler, so
+    /// that nothing of this message is written. In the first two cases, the caller gets a typed
+    /// error and the actor keeps running.
     pub fn deliver<T: Stored>(
         &mut self,
         outbox: &Outbox<T>,

@@ -1,8 +1,9 @@
-//! What is to be done elsewhere, written first, and done at least once after that.
+//! A transactional outbox, which stores messages durably and then delivers them at least once.
 //!
-//! A call to another service, or a message to another machine, can't be part of a transaction. So the message is written to an [`Outbox`], together with
-//! what it belongs to, and a *sender* delivers it afterwards: again and again, if need be, and always with the same key, by which the receiver
-//! knows repetitions.
+//! A call to another service or machine cannot be part of a transaction. Instead, the message is
+//! written to an [`Outbox`], atomically with the related events. A *sender* then delivers it, and
+//! retries if necessary. Every attempt carries the same idempotency key, so the receiver can
+//! discard duplicates.
 //!
 //! ```
 //! # use treewarden_persistence::{Store, storage::SimulatedDisk};
@@ -25,9 +26,9 @@
 //! let sender = payments.sender("payments", |charge| async move {
 //!     let Charge { cents } = charge.message;
 //!     if cents == 0 {
-//!         return Err(NotDelivered::for_good("nothing to pay")); // a dead letter at once
+//!         return Err(NotDelivered::permanent("nothing to pay")); // a dead letter at once
 //!     }
-//!     call(charge.key.to_string(), cents).await?; // tried again after any error
+//!     call(charge.key.to_string(), cents).await?; // any error is retried
 //!     Ok(())
 //! });
 //! let tree = Supervisor::one_for_one("app").child(sender).start(&System::new("demo")).await?;
@@ -39,25 +40,14 @@
 //! # }
 //! ```
 //!
-//! In a persistent actor, [`Effects::deliver`](crate::actor::Effects::deliver) writes the message with the events of the handler.
+//! In a persistent actor, [`Effects::deliver`](crate::actor::Effects::deliver) writes the message
+//! with the events of the handler.
 //!
-//! **Limits.** A message has up to 4 MiB. What waits is limited by the disk; in memory it takes about 200 bytes for each message, and up to 16 MiB for
-//! payloads. Dead letters are on the disk alone.
+//! # Limits
 //!
-//! | file | subject |
-//! |---|---|
-//! | `outbox` | the end that is written to |
-//! | `outgoing` | a message with its order and key |
-//! | `effects` | how persistent actors use it |
-//! | `backlog` | what waits, for those who look |
-//! | `dead_letters` | what failed for good |
-//! | `options` | how the sender works |
-//! | `delivery` | what the user's function gets and returns |
-//! | `queue` | which message is sent when; no clock, no I/O |
-//! | `sender` | the task that acts on that |
-//! | `attempt` | one attempt |
-//! | `journals` | what the sender writes |
-//! | `record` | the format |
+//! A message can have up to 4 MiB. The number of pending messages is limited by the disk. Each
+//! takes about 200 bytes of memory, and their payloads take up to 16 MiB in total. Dead letters
+//! take no memory.
 
 mod attempt;
 mod backlog;

@@ -15,7 +15,7 @@ use super::queue::Rules;
 use super::sender::Sender;
 use crate::actor::Stored;
 
-/// How the messages of an outbox are delivered.
+/// The configuration of the sender that delivers the messages of an outbox.
 #[derive(Clone, Debug)]
 #[must_use = "options do nothing until a child is made with them"]
 pub struct SenderOptions {
@@ -25,7 +25,11 @@ pub struct SenderOptions {
 }
 
 impl SenderOptions {
-    /// 32 messages at once, 30 s for each attempt, 100 attempts with waits from 1 s to 10 minutes (half a day altogether), no breaker, no budget.
+    /// Creates the default options.
+    ///
+    /// The sender delivers 32 messages at once, with a timeout of 30 seconds per attempt. It makes
+    /// 100 attempts with a backoff from 1 second to 10 minutes, which takes about half a day. It
+    /// has no circuit breaker and no retry budget.
     pub fn new() -> Self {
         let backoff = BackoffConfig::default()
             .first(Duration::from_secs(1))
@@ -45,56 +49,65 @@ impl SenderOptions {
         }
     }
 
-    /// So many messages are under way at once, at most; at least 1. A crash can repeat as many.
+    /// Sets the maximum number of messages in flight, at least 1. A crash can cause as many
+    /// duplicates.
     ///
-    /// After a start, and after the breaker was open, it is one, and one more after each success.
+    /// After a start, and after the breaker was open, the sender begins with one message and allows
+    /// one more after each success.
     pub fn concurrency(mut self, at_once: usize) -> Self {
         self.rules.concurrency = at_once.max(1);
         self
     }
 
-    /// After so many failed attempts a message becomes a dead letter; at least 1. They are counted across restarts.
+    /// Sets the number of failed attempts, at least 1, after which a message becomes a dead letter.
+    /// Attempts are counted across restarts.
     pub fn attempts_max(mut self, attempts: u32) -> Self {
         self.rules.attempts_max = attempts.max(1);
         self
     }
 
-    /// Messages are kept in memory up to so many bytes altogether; the others are read from the disk when it is their turn. Default: 16 MiB.
+    /// Sets how many bytes of messages are kept in memory. The other messages are read from the
+    /// store when they are needed. The default is 16 MiB.
     pub fn memory(mut self, bytes: usize) -> Self {
         self.rules.memory = bytes;
         self
     }
 
-    /// The waits between the attempts of a message.
+    /// Sets the delays between the attempts for one message.
     pub fn backoff(mut self, backoff: Backoff) -> Self {
         self.rules.backoff = backoff;
         self
     }
 
-    /// An attempt that takes longer is dropped, and has failed.
+    /// Sets the time after which an attempt is cancelled and counts as failed.
     pub fn timeout(mut self, timeout: Duration) -> Self {
         self.timeout = timeout;
         self
     }
 
-    /// Retries need leave from this budget, which may be shared with others who call the same service. Without leave a message waits longer;
-    /// that counts as no attempt.
+    /// Limits retries with a budget, which other callers of the same service may share. If the
+    /// budget is exhausted, a message waits longer. That does not count as an attempt.
     pub fn budget(mut self, budget: Arc<Budget>) -> Self {
         self.rules.budget = Some(budget);
         self
     }
 
-    /// While this breaker is open, everything in the outbox waits; that counts as no attempt. For an outbox with several receivers, guard the
-    /// calls in your function instead, with a breaker for each.
+    /// Pauses the whole outbox while this circuit breaker is open. That does not count as an
+    /// attempt.
+    ///
+    /// If the outbox has several receivers, use one breaker per receiver inside your function
+    /// instead.
     pub fn breaker(mut self, breaker: Arc<Breaker>) -> Self {
         self.breaker = Some(breaker);
         self
     }
 
-    /// The sender, as a child. `deliver` makes one attempt.
+    /// Creates the sender as a child. Each call of `deliver` is one attempt.
     ///
-    /// An outbox has one sender: a second one fails to start. When it is told to stop, it begins nothing new, and waits for what is under way;
-    /// what the [`Shutdown`](treewarden_supervisor::Shutdown) of the child cuts off is delivered again, with the same key.
+    /// An outbox can have only one sender, and a second one fails to start. When the sender is told
+    /// to stop, it starts no new attempts and waits for those in flight. An attempt that the
+    /// child's [`Shutdown`](treewarden_supervisor::Shutdown) cancels is repeated later with the
+    /// same key.
     pub fn child<T, F, Fut>(self, id: impl Into<Arc<str>>, outbox: &Outbox<T>, deliver: F) -> Child
     where
         T: Stored + Send + 'static,
@@ -115,7 +128,8 @@ impl Default for SenderOptions {
 }
 
 impl<T: Stored + Send + 'static> Outbox<T> {
-    /// The sender with the [defaults](SenderOptions::new), as a child. `deliver` makes one attempt.
+    /// Creates the sender as a child, with the [default options](SenderOptions::new). Each call of
+    /// `deliver` is one attempt.
     pub fn sender<F, Fut>(&self, id: impl Into<Arc<str>>, deliver: F) -> Child
     where
         F: Fn(Delivery<T>) -> Fut + Send + Sync + 'static,

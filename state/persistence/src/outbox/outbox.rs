@@ -17,9 +17,10 @@ use treewarden_base::sync::MutexExt;
 /// The size of a message, with its order and some bytes more. Several copies have to fit into one transaction.
 const LETTER_MAX: usize = 4 << 20;
 
-/// Messages that are written first, and delivered at least once after that. Clones are the same outbox.
+/// A durable queue of messages that are delivered at least once. Clones refer to the same outbox.
 ///
-/// It only writes. A [sender](super::SenderOptions), which is a child of a supervisor, delivers.
+/// This type only stores messages. A [sender](super::SenderOptions), which is a child of a
+/// supervisor, delivers them.
 pub struct Outbox<T> {
     pub(super) inner: Arc<Inner>,
     messages: PhantomData<fn(T) -> T>,
@@ -37,7 +38,7 @@ pub(super) struct Inner {
 }
 
 impl<T: Stored> Outbox<T> {
-    /// The outbox with this name, in this store.
+    /// Returns the outbox with this name in `store`.
     #[must_use]
     pub fn new(store: &Store, name: &str) -> Self {
         let inner = Inner {
@@ -53,13 +54,16 @@ impl<T: Stored> Outbox<T> {
         }
     }
 
-    /// Queues a message. When this returns, it is durable, and will be delivered; the key is the one that the receiver gets.
-    ///
-    /// Dropping the future does not take the message back, unless the queue of the store is full.
+    /// Queues a message, and returns its idempotency key once it is durable.
     ///
     /// # Errors
     ///
-    /// The message was not queued; after an [unknown](crate::AppendError::Unknown) append, it may have been.
+    /// Fails if the message is too large, cannot be encoded or cannot be written. It was not
+    /// queued, unless the outcome of the append is [unknown](crate::AppendError::Unknown).
+    ///
+    /// # Cancel safety
+    ///
+    /// Dropping the future does not withdraw the message, unless the store's queue is full.
     pub async fn send(
         &self,
         message: impl Into<Outgoing<T>>,
@@ -70,12 +74,12 @@ impl<T: Stored> Outbox<T> {
         Ok(key)
     }
 
-    /// Adds a message to a transaction: it is queued if the other writes of the transaction succeed. Persistent actors use
-    /// [`Effects::deliver`](crate::actor::Effects::deliver) instead.
+    /// Adds a message to a transaction, so that it is queued atomically with the other writes.
+    /// Persistent actors use [`Effects::deliver`](crate::actor::Effects::deliver) instead.
     ///
     /// # Errors
     ///
-    /// Fails if the message cannot be encoded, or if the transaction belongs to
+    /// Fails if the message is too large or cannot be encoded, or if the transaction belongs to
     /// [another store](crate::AppendError::OtherStore). The transaction is dropped, and nothing is
     /// written.
     pub fn add_to(
@@ -127,7 +131,8 @@ impl<T: Stored> Outbox<T> {
 }
 
 impl<T> Outbox<T> {
-    /// What waited when the sender last looked. `None`: no sender has run with this outbox or a clone of it.
+    /// Returns the backlog that the sender last reported, or `None` if no sender has run with this
+    /// outbox or a clone of it.
     #[must_use]
     pub fn backlog(&self) -> Option<Backlog> {
         *self.inner.backlog()
@@ -143,7 +148,7 @@ impl Inner {
 fn random_key() -> Result<IdempotencyKey, OutboxError> {
     let mut bits = [0; 16];
     getrandom::fill(&mut bits).map_err(|error| {
-        let error = format!("no random numbers for its key: {error}");
+        let error = format!("failed to generate its idempotency key: {error}");
         OutboxError::NotEncoded(error.into())
     })?;
     Ok(IdempotencyKey::new(u128::from_le_bytes(bits)))

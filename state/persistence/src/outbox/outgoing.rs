@@ -2,7 +2,8 @@
 
 use treewarden_resilience::IdempotencyKey;
 
-/// A message for an [`Outbox`](super::Outbox). A plain message becomes one by itself.
+/// A message for an [`Outbox`](super::Outbox), with its delivery options. A plain message converts
+/// into it.
 #[derive(Clone, Debug)]
 #[must_use = "it is not sent before it is given to an outbox"]
 pub struct Outgoing<T> {
@@ -12,7 +13,7 @@ pub struct Outgoing<T> {
 }
 
 impl<T> Outgoing<T> {
-    /// A message to be delivered in any order, with a key of its own.
+    /// Creates a message that is delivered in any order, with a random idempotency key.
     pub fn new(message: T) -> Self {
         Self {
             message,
@@ -21,14 +22,17 @@ impl<T> Outgoing<T> {
         }
     }
 
-    /// Messages with the same text here, such as the name of a customer, are delivered one after the other, in the order in which they were
-    /// written. While one waits for its next attempt, those behind it wait too; when it has become a dead letter, they go on without it.
+    /// Sets the ordering key, such as a customer ID. Messages with the same ordering key are
+    /// delivered one at a time, in the order in which they were written.
+    ///
+    /// While a message waits for a retry, the later ones wait too. They continue if it becomes a
+    /// dead letter.
     pub fn in_order(mut self, of: impl Into<String>) -> Self {
         self.order = of.into();
         self
     }
 
-    /// Uses this key, instead of a random one: to repeat a send of which you don't know whether it was written.
+    /// Sets the idempotency key. Use it to repeat a send whose outcome is unknown.
     pub fn key(mut self, key: IdempotencyKey) -> Self {
         self.key = Some(key);
         self

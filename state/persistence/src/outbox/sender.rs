@@ -130,7 +130,7 @@ where
                 Some(ended) = self.running.join_next_with_id() => self.ended(ended).await?,
                 outcome = self.unwritten.written() => match outcome {
                     Err(AppendError::Full(error)) => {
-                        tracing::warn!(outbox = %self.inner().letters.name(), %error, "what was delivered cannot be written down yet");
+                        tracing::warn!(outbox = %self.inner().letters.name(), %error, "failed to record deliveries because the disk is full; retrying");
                         self.unwritten.wait_until(Instant::now() + FULL);
                     }
                     outcome => outcome?,
@@ -181,7 +181,7 @@ where
                     Ok(panic) => format!("panic: {}", Panic::from_payload(panic)),
                     Err(error) => error.to_string(),
                 };
-                (task, Outcome::Failed(NotDelivered::for_now(reason)))
+                (task, Outcome::Failed(NotDelivered::transient(reason)))
             }
         };
         let Some(id) = self.letters.remove(&task) else {
@@ -204,7 +204,7 @@ where
                 let after = self.queue.failed(id, error.failed, now, self.dice.roll());
                 match after {
                     AfterFailure::Retry { attempts } => {
-                        tracing::debug!(outbox = %self.inner().letters.name(), attempts, reason = error.reason, "not delivered yet");
+                        tracing::debug!(outbox = %self.inner().letters.name(), attempts, reason = error.reason, "a delivery attempt failed; retrying");
                         self.unwritten.push(TRIED, numbers(&[id, attempts.into()]));
                     }
                     AfterFailure::GiveUp { attempts } => {
@@ -222,7 +222,7 @@ where
         let letter = letter.expect("it was read before");
         tracing::warn!(
             outbox = %self.inner().letters.name(), key = format_args!("{:032x}", letter.key), attempts, reason,
-            "a message was not delivered, and is a dead letter now"
+            "a message was not delivered, and is now a dead letter"
         );
         self.died += 1;
         self.unwritten.push_dead(id, &letter, reason);
@@ -312,7 +312,7 @@ where
             match self.inner().letters.delete_to(needless).await {
                 Ok(_) => self.deleted = needless,
                 Err(error) if error.is_certain() => {
-                    tracing::debug!(%error, "delivered messages stay on the disk for now");
+                    tracing::debug!(%error, "failed to delete delivered messages; it will be retried");
                 }
                 Err(error) => return Err(error.into()),
             }

@@ -23,10 +23,10 @@ use crate::log::{self, OnDamage, OpenError, STANDBY, batch, file_of, gap, segmen
 use crate::storage::closing::claim;
 use crate::storage::{DurableEnd, Epoch, FileName, Storage};
 
-/// A copy of a store, which follows it.
+/// A standby replica, which follows the log of a store.
 ///
-/// Its calls write to the storage and wait for that: in a program with a runtime, make them in `spawn_blocking`.
-pub struct Copy {
+/// Its methods block on the storage. In an async program, call them in `spawn_blocking`.
+pub struct StoreReplica {
     storage: Box<dyn Storage>,
     /// Random bits, so that a source can tell copies apart.
     id: u64,
@@ -72,25 +72,29 @@ struct SourceSeen {
     position: u64,
 }
 
-/// How far a copy is behind its source.
+/// The distance between a replica and its source.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Lag {
-    /// Entries of the log that it does not have yet, as far as it has heard. An append to one journal is one entry.
+    /// The number of log entries that the replica lacks, as of the last response. An append to one
+    /// journal is one entry.
     pub entries: u64,
-    /// Everything that the source had written so long ago is here. It grows while the source does not answer.
+    /// The replica has everything that the source had written this long ago. The age grows while
+    /// the source does not respond.
     pub age: Duration,
 }
 
-impl Copy {
-    /// The copy in this storage, or the beginning of one. It goes on where it was.
+impl StoreReplica {
+    /// Opens the replica in `storage`, or creates one. An existing replica continues from its
+    /// position.
     ///
-    /// It may be the storage of a store that was closed, or whose machine has come back: the store becomes a copy of the one that has taken its
-    /// place, as long as it has nothing that the other does not have.
+    /// The storage may hold a former source, which was closed or whose machine has returned. It
+    /// then becomes a replica of its successor, provided that it has no entries that the successor
+    /// lacks.
     ///
     /// # Errors
     ///
-    /// The storage fails, is in use, or holds something else.
+    /// Fails if the storage fails, is in use, or holds something else, such as a backup.
     pub fn open(storage: impl Storage) -> Result<Self, StandbyError> {
         let mut storage: Box<dyn Storage> = Box::new(storage);
         if let Ok(files) = storage.list() {
@@ -167,29 +171,36 @@ impl Copy {
         })
     }
 
-    /// Behind the last entry that it has, durably, and would have if it took over now.
+    /// Returns the position after the last durable entry that the replica would have if it took
+    /// over now.
     ///
-    /// A copy that needs files which its source has no more stays where it was, until it has all that takes their place.
+    /// If the source has deleted files that the replica needs, the position does not advance until
+    /// the replica has all the data that replaces them.
     #[must_use]
     pub fn position(&self) -> u64 {
         self.had.unwrap_or_else(|| self.fetched())
     }
 
-    /// The epoch of the store that wrote the last frame before [`position`](Self::position); 0 if there is none. Of two copies, the one with the
-    /// higher epoch takes over, and only among equal ones that with the higher position: the other may have what was never answered.
+    /// Returns the epoch of the writer of the last frame before [`position`](Self::position), or 0
+    /// if there is none.
+    ///
+    /// Of two replicas, the one with the higher epoch must take over, because the other may have
+    /// unacknowledged entries. The position decides only between equal epochs.
     #[must_use]
     pub fn epoch(&self) -> Epoch {
         Epoch(self.epoch)
     }
 
-    /// Closes the copy for a writer that takes over in `term`. Whoever opens the files as a store next gets an [epoch](Self::epoch) above those of
-    /// all earlier terms, also of writers that it has never heard of.
-    /// From 2^42 on, this holds only if the files were opened fewer times in the earlier term than
-    /// the two terms differ.
+    /// Closes the replica for a writer that takes over in `term`.
+    ///
+    /// The next store that opens these files gets a higher [epoch](Self::epoch) than the writers of
+    /// all earlier terms, including writers that this replica has never seen. From term 2^42 on,
+    /// this holds only if the files were opened fewer times in the earlier term than the two terms
+    /// differ.
     ///
     /// # Errors
     ///
-    /// The storage fails.
+    /// Fails if the storage fails.
     pub fn hand_over(mut self, term: u64) -> Result<(), StandbyError> {
         // An epoch also rises whenever files are opened, on each machine by itself. So each term has room for many.
         let spaced = term.min(1 << 42);
@@ -203,7 +214,7 @@ impl Copy {
         self.at.as_ref().map_or(0, |at| at.expected.position)
     }
 
-    /// How far it is behind. `None` before its source has answered.
+    /// Returns how far the replica is behind, or `None` before the first response of its source.
     #[must_use]
     pub fn lag(&self) -> Option<Lag> {
         let source = self.source?;
@@ -213,7 +224,7 @@ impl Copy {
         })
     }
 
-    /// What to ask the source: [`Source::answer`](super::Source::answer) has the answer.
+    /// Returns the next request for [`Source::answer`](super::Source::answer).
     #[must_use]
     pub fn ask(&self) -> Vec<u8> {
         let at = self.at.as_ref().map(|at| At {
@@ -232,7 +243,7 @@ impl Copy {
         ask.encode()
     }
 
-    /// The answer to another copy, at once: what this one has.
+    /// Responds to the request of another replica, at once and from this replica's own data.
     ///
     /// # Errors
     ///
@@ -246,11 +257,12 @@ impl Copy {
         super::source::answer(&reader, &members.headers, self.position(), ask)
     }
 
-    /// Writes what the source has answered, durably.
+    /// Verifies a response and writes it durably.
     ///
     /// # Errors
     ///
-    /// See [`StandbyError`]. After an error of the storage, open the copy again; after others, it can go on.
+    /// See [`StandbyError`]. After a storage error, open the replica again. After other errors, it
+    /// remains usable.
     pub fn take(&mut self, answer: &[u8]) -> Result<(), StandbyError> {
         let asked_at = Instant::now();
         let answer = Answer::decode(answer)?;
@@ -479,9 +491,9 @@ fn marker() -> FileName {
     FileName::new(STANDBY).expect("a good name")
 }
 
-impl fmt::Debug for Copy {
+impl fmt::Debug for StoreReplica {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Copy")
+        f.debug_struct("StoreReplica")
             .field("position", &self.position())
             .finish_non_exhaustive()
     }

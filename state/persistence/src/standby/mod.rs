@@ -1,17 +1,19 @@
-//! Hot standby: a copy of a store on another machine that is never more than a moment behind, and can take its place.
+//! Hot standby by log shipping: a replica on another machine follows a store closely, and can take
+//! over from it.
 //!
-//! A [`Copy`](struct@Copy) asks for what comes next, and a [`Source`] answers it, at once or as soon as there is something. Both speak in bytes, and whatever
-//! carries them will do: the crate `treewarden-standby` uses the links of a cluster.
+//! A [`StoreReplica`] requests the next part of the log. A [`Source`] responds at once, or as soon
+//! as there are new entries. Requests and responses are bytes, so any transport works. The crate
+//! `treewarden-standby` uses the links of a cluster.
 //!
 //! ```
 //! # use std::time::Duration;
-//! # use treewarden_persistence::{Expected, NewEvent, StoreOptions, standby::{Copy, Source}, storage::SimulatedDisk};
+//! # use treewarden_persistence::{Expected, NewEvent, StoreOptions, standby::{StoreReplica, Source}, storage::SimulatedDisk};
 //! # #[tokio::main(flavor = "current_thread")]
 //! # async fn main() -> Result<(), Box<dyn std::error::Error>> {
 //! # let here = StoreOptions::new().inline().open(SimulatedDisk::seeded(1).storage()).await?;
 //! # let there = SimulatedDisk::seeded(2);
 //! let source = Source::new(&here);
-//! let mut copy = Copy::open(there.storage())?;
+//! let mut copy = StoreReplica::open(there.storage())?;
 //!
 //! here.journal("cart-7").append(Expected::At(0), &[NewEvent::new("added", 1, b"apples")]).await?;
 //! while copy.position() < here.position() {
@@ -20,7 +22,7 @@
 //! }
 //! drop(copy);
 //!
-//! // The first machine is lost. Opened as a store, the copy takes its place.
+//! // The first machine is lost. The replica takes over when it is opened as a store.
 //! # drop(source); here.close().await?;
 //! let there = StoreOptions::new().inline().open(there.storage()).await?;
 //! assert_eq!(there.journal("cart-7").last_sequence(), 1);
@@ -28,25 +30,25 @@
 //! # }
 //! ```
 //!
-//! # What it is worth
+//! # Guarantees
 //!
-//! A copy has all that the store had up to a moment, in order, or nothing. What the store has answered and the copy does not have is lost with the
-//! store, unless answers wait for a copy: [`StoreOptions::standby`](crate::StoreOptions::standby).
+//! A replica has either a complete prefix of the store's log, or nothing. Acknowledged writes that
+//! the replica lacks are lost with the store, unless you enable synchronous replication with
+//! [`StoreOptions::standby`](crate::StoreOptions::standby).
 //!
-//! Opened as a store, a copy begins a new history. So message ids are not used twice, and a source that went on alone is found out: what only it
-//! has stays where it is, and its copy begins anew.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `message` | what a copy and a source say to each other, as bytes (pure) |
-//! | `source` | what comes next in the log, for a copy |
-//! | `copy` | the files of a copy |
+//! A replica that is opened as a store starts a new history. Message IDs are therefore never
+//! reused, and a former source that continued alone is detected. The entries that only the former
+//! source has stay in its files, and it has to start over as a new replica.
 
 mod copy;
 mod error;
 mod message;
 mod source;
 
-pub use self::copy::{Copy, Lag};
+pub use self::copy::{Lag, StoreReplica};
 pub use self::error::StandbyError;
 pub use self::source::Source;
+
+/// The earlier name of [`StoreReplica`].
+#[deprecated(since = "0.1.0", note = "renamed to `StoreReplica`")]
+pub type Copy = StoreReplica;

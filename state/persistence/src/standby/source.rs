@@ -23,7 +23,7 @@ const BYTES: usize = 1 << 20;
 /// And so many are read at a time.
 const PIECE: usize = 64 << 10;
 
-/// A store, for its copies. It doesn't keep the store open.
+/// Serves the log of a store to its replicas. It does not keep the store open.
 #[derive(Clone)]
 pub struct Source {
     store: Weak<Inner>,
@@ -32,7 +32,7 @@ pub struct Source {
 }
 
 impl Source {
-    /// Of this store. It costs nothing while nobody asks.
+    /// Creates a source for `store`. It has no cost until a replica sends a request.
     #[must_use]
     pub fn new(store: &Store) -> Self {
         Self {
@@ -42,19 +42,21 @@ impl Source {
         }
     }
 
-    /// Behind the last entry that the store has, durably. `None`: it was closed.
+    /// Returns the position after the store's last durable entry, or `None` if the store was
+    /// closed.
     #[must_use]
     pub fn position(&self) -> Option<u64> {
         Some(self.store().ok()?.position())
     }
 
-    /// The epoch in which the store writes: see [`Copy::epoch`](super::Copy::epoch).
+    /// Returns the epoch in which the store writes. See
+    /// [`StoreReplica::epoch`](super::StoreReplica::epoch).
     #[must_use]
     pub fn epoch(&self) -> Epoch {
         self.epoch
     }
 
-    /// See [`Store::fence`].
+    /// Fences the store. See [`Store::fence`].
     pub fn fence(&self, by: &str) {
         if let Ok(store) = self.store() {
             store.fence(by);
@@ -66,15 +68,16 @@ impl Source {
         Ok(Store { inner })
     }
 
-    /// The answer to what a [`Copy`](super::Copy) asks. If it has everything, waits up to `patience` for more. Cancel safe.
+    /// Responds to the request of a [`StoreReplica`](super::StoreReplica). If the replica is up to
+    /// date, waits up to `timeout` for new entries. This is cancel safe.
     ///
     /// # Errors
     ///
-    /// See [`StandbyError`]. The copy may ask again.
-    pub async fn answer(&self, ask: &[u8], patience: Duration) -> Result<Vec<u8>, StandbyError> {
+    /// See [`StandbyError`]. The replica may repeat its request.
+    pub async fn answer(&self, ask: &[u8], timeout: Duration) -> Result<Vec<u8>, StandbyError> {
         let ask = Arc::new(Ask::decode(ask)?);
         let synced = ask.synced;
-        let deadline = Instant::now() + patience;
+        let deadline = Instant::now() + timeout;
         let mut written = self.store()?.written();
         loop {
             let position = *written.borrow_and_update();

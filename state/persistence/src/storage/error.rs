@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::Arc;
 
-/// Why a storage did not do something, with the place.
+/// A failed operation of a storage.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error(
     "{}: {attempt}{}",
@@ -11,32 +11,32 @@ use std::sync::Arc;
     .cause.as_ref().map_or(String::new(), |cause| format!(": {cause}"))
 )]
 pub struct StorageError {
-    /// What it means for the caller.
+    /// The category of the error, which determines how the caller can react.
     pub kind: StorageErrorKind,
-    /// What was attempted, and on what: `append to data/log-0001`.
+    /// The operation and its object, such as `append to data/log-0001`.
     pub attempt: String,
-    /// What the operating system or the database said.
+    /// The error from the operating system or the database.
     pub cause: Option<Arc<io::Error>>,
 }
 
-/// What the failure of a storage means for its caller.
+/// The category of a [`StorageError`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum StorageErrorKind {
-    /// There is no room. An ordinary state: reading goes on, and writing can be tried again.
+    /// There is no space left. Reads still work, and the write can be retried.
     Full,
-    /// Somebody else has claimed the storage since: this handle writes no more.
+    /// Another handle has claimed the storage, so this one can no longer write.
     Fenced,
-    /// Another process writes to it, and was not disturbed.
+    /// Another process is writing to the storage. It was not disturbed.
     InUse,
-    /// There is no such file.
+    /// The file does not exist.
     NotFound,
-    /// Anything else: a broken disk, missing rights, a lost connection.
+    /// Any other failure, such as a broken disk, a missing permission or a lost connection.
     Failed,
 }
 
 impl StorageError {
-    /// An error without a cause of its own.
+    /// Creates an error without an underlying cause.
     pub fn new(kind: StorageErrorKind, attempt: impl Into<String>) -> Self {
         Self {
             kind,
@@ -45,7 +45,8 @@ impl StorageError {
         }
     }
 
-    /// What an I/O error means: no room and exceeded quotas are [`Full`](StorageErrorKind::Full).
+    /// Creates an error from an I/O error. A full disk or an exceeded quota becomes
+    /// [`Full`](StorageErrorKind::Full).
     pub fn io(attempt: impl Into<String>, error: io::Error) -> Self {
         let kind = match error.kind() {
             io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => StorageErrorKind::Full,

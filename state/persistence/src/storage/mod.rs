@@ -1,13 +1,15 @@
-//! The seam to disks: [`Storage`], a handful of verbs on named files that only grow.
+//! Storage backends. The [`Storage`] trait is a small set of operations on named, append-only
+//! files.
 //!
-//! | storage | for |
+//! | Backend | Use |
 //! |---|---|
-//! | [`Files`] | a directory of this machine; the default |
-//! | `Postgres` | a PostgreSQL server that is there already, with the feature `postgres` |
-//! | [`SimulatedDisk`] | tests: power cuts, torn writes, full disks, failing syncs, all from a seed |
+//! | [`Files`] | A local directory; the usual choice |
+//! | `Postgres` | An existing PostgreSQL server (feature `postgres`) |
+//! | [`SimulatedDisk`] | Tests with power failures, torn writes, full disks and failing syncs, driven by a seed |
 //!
-//! Whatever is durable goes through this seam and is tested on the simulated disk. To add a storage, implement the two traits and
-//! run the suite in `conformance` (a feature) on it.
+//! A store does all its I/O through this trait, and is tested on the simulated disk. To add a
+//! backend, implement [`Storage`] and [`Reader`], and run the suite in the module `conformance`
+//! (feature `conformance`).
 
 pub(crate) mod closing;
 mod end;
@@ -30,7 +32,8 @@ pub use self::name::FileName;
 pub use self::postgres::Postgres;
 pub use self::simulated::{Fault, Operation, SimulatedDisk, SimulatedStorage};
 
-/// Who may write: a number that only rises. Each [`claim`](Storage::claim) gets a higher one, and ends the right of all lower ones.
+/// A fencing number for the writer of a storage. Each [`claim`](Storage::claim) gets a higher
+/// epoch, and fences all lower ones.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Epoch(pub u64);
 
@@ -40,49 +43,55 @@ impl fmt::Display for Epoch {
     }
 }
 
-/// A file, as [`Storage::list`] finds it.
+/// An entry in the result of [`Storage::list`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FileInfo {
-    /// Its name.
+    /// The name of the file.
     pub name: FileName,
-    /// Its length in bytes. What was reserved in advance counts, and reads as zeros.
+    /// The length in bytes. It includes preallocated space, which reads as zeros.
     pub length: u64,
 }
 
-/// Named files that only grow, for one writer.
+/// A set of named, append-only files with a single writer.
 ///
-/// One thread calls these methods, one after the other; they may block. The rules that a log builds on:
+/// One thread calls these methods in sequence, and they may block. The log relies on these rules:
 ///
-/// - What was created, appended, truncated and removed is durable once [`sync`](Self::sync) has returned `Ok`. A crash before that
-///   leaves any part of it, in any order; what was synced earlier is not touched.
-/// - After an error from `sync` nothing is known of what was written since the last one that succeeded. It must not be called again
-///   for the same bytes: an operating system may have forgotten them, and report success.
-/// - After an error of the kind [`Full`](StorageErrorKind::Full), the file may have grown by a part of the bytes. Cut it with
-///   [`truncate`](Self::truncate), and go on when there is room.
-/// - Only the last claimant writes: whoever holds an older epoch gets [`Fenced`](StorageErrorKind::Fenced), at the latest from the
-///   `sync` that would have made its bytes durable.
+/// - Creations, appends, truncations and removals are durable once [`sync`](Self::sync) has
+///   returned `Ok`. A crash before that may keep any subset of them, but does not affect data that
+///   was synced earlier.
+/// - After an error from `sync`, the state of all changes since the last successful sync is
+///   unknown. The sync must not be retried for the same bytes, because an operating system may have
+///   discarded them and report success.
+/// - After an error of the kind [`Full`](StorageErrorKind::Full), the file may have grown by some
+///   of the bytes. The caller removes them with [`truncate`](Self::truncate), and continues when
+///   there is space.
+/// - Only the last claimant can write. A handle with an older epoch gets
+///   [`Fenced`](StorageErrorKind::Fenced), at the latest from the `sync` that would have made its
+///   changes durable.
 pub trait Storage: Send + 'static {
-    /// Raises the epoch above the current one and above `floor`, durably, and makes this handle its owner. Comes before all other
-    /// changes.
+    /// Durably raises the epoch above its current value and above `floor`, and makes this handle
+    /// the writer. It must be called before any other change.
     ///
     /// # Errors
     ///
-    /// [`InUse`](StorageErrorKind::InUse) if another process is known to write; it was not disturbed.
+    /// Fails with [`InUse`](StorageErrorKind::InUse) if another process is known to be writing.
+    /// That process is not disturbed.
     fn claim(&mut self, floor: Epoch) -> Result<Epoch, StorageError>;
 
-    /// All files, in the order of their names.
+    /// Returns all files, sorted by name.
     ///
     /// # Errors
     ///
-    /// Whatever the storage reports; nothing was changed.
+    /// Fails if the storage cannot be read.
     fn list(&mut self) -> Result<Vec<FileInfo>, StorageError>;
 
-    /// Creates an empty file, with room reserved where the storage can do that, and returns the length up to which appends are at
-    /// their fastest: begin another file then.
+    /// Creates an empty file, and preallocates space if the storage can. Returns the length up to
+    /// which appends are fastest; the caller should start a new file at that length.
     ///
     /// # Errors
     ///
-    /// [`Full`](StorageErrorKind::Full) if there is no room for it; the file does not exist then.
+    /// Fails with [`Full`](StorageErrorKind::Full) if there is no space. The file does not exist
+    /// then.
     fn create(&mut self, file: &FileName) -> Result<u64, StorageError>;
 
     /// Writes `bytes` at `offset`, which is where the last append or truncation of this file ended.
@@ -96,50 +105,56 @@ pub trait Storage: Send + 'static {
     ///
     /// # Errors
     ///
-    /// [`Fenced`](StorageErrorKind::Fenced) if somebody else has claimed the storage. After any error, none of the changes may be
-    /// reported as durable.
+    /// Fails with [`Fenced`](StorageErrorKind::Fenced) if another handle has claimed the storage.
+    /// After any error, none of the changes may be reported as durable.
     fn sync(&mut self) -> Result<(), StorageError>;
 
-    /// Sees to it that no later change becomes durable without the changes so far. That is a [`sync`](Self::sync), unless the storage keeps the order anyway.
+    /// Ensures that no later change becomes durable before the changes so far. The default calls
+    /// [`sync`](Self::sync); a storage that preserves the order anyway can do less.
     ///
     /// # Errors
     ///
-    /// As for a sync.
+    /// See [`sync`](Self::sync).
     fn barrier(&mut self) -> Result<(), StorageError> {
         self.sync()
     }
 
-    /// Cuts a file. What was reserved behind `length` is given back.
+    /// Truncates a file to `length`, and releases its preallocated space.
     ///
     /// # Errors
     ///
-    /// The file may or may not have been cut.
+    /// After an error, the file may or may not have been truncated.
     fn truncate(&mut self, file: &FileName, length: u64) -> Result<(), StorageError>;
 
-    /// Removes a file. Readers that are at it may still finish, or get [`NotFound`](StorageErrorKind::NotFound).
+    /// Removes a file. Reads in progress may finish, or fail with
+    /// [`NotFound`](StorageErrorKind::NotFound).
     ///
     /// # Errors
     ///
-    /// The file may or may not be gone.
+    /// After an error, the file may or may not exist.
     fn remove(&mut self, file: &FileName) -> Result<(), StorageError>;
 
-    /// Whether these files were copied from somewhere else since they were last [settled](Self::settle). Whoever writes to a copy must not be
-    /// taken for the one who goes on with the original.
+    /// Returns whether the files were copied from elsewhere since they were last
+    /// [settled](Self::settle). The store then starts a new history, so that the copy is not
+    /// mistaken for the original. The default is `false`.
     fn is_copy(&self) -> bool {
         false
     }
 
-    /// Of files that several machines can open: whether this one has their bytes on its own disk. Whoever chooses the next writer may prefer it then. Needs no
-    /// claim, and answers at once.
+    /// Returns whether this machine has the data on its own disk, for a storage that several
+    /// machines can open. Such a machine may be preferred as the next writer.
+    ///
+    /// It needs no claim and must not block. The default is `false`.
     fn is_near(&self) -> bool {
         false
     }
 
-    /// This is where the files belong from now on.
+    /// Records the current location as the original location of the files. The default does
+    /// nothing.
     ///
     /// # Errors
     ///
-    /// The next claimant may take them for a copy.
+    /// After an error, the next claimant may consider the files a copy.
     fn settle(&mut self) -> Result<(), StorageError> {
         Ok(())
     }
@@ -187,18 +202,18 @@ pub trait Storage: Send + 'static {
         false
     }
 
-    /// Reads the same files, from any thread and beside the writer.
+    /// Returns a reader of the same files, which any thread can use concurrently with the writer.
     fn reader(&self) -> Arc<dyn Reader>;
 }
 
 /// Reads the files of a [`Storage`].
 pub trait Reader: Send + Sync + 'static {
-    /// Fills `into` from `offset` on, and returns how many bytes there were: fewer only at the end of the file. Sees every append that
-    /// has returned.
+    /// Fills `into` from `offset` on, and returns the number of bytes read. It reads fewer only at
+    /// the end of the file, and sees every append that has returned.
     ///
     /// # Errors
     ///
-    /// [`NotFound`](StorageErrorKind::NotFound) if there is no such file.
+    /// Fails with [`NotFound`](StorageErrorKind::NotFound) if the file does not exist.
     fn read(&self, file: &FileName, offset: u64, into: &mut [u8]) -> Result<usize, StorageError>;
 }
 

@@ -3,15 +3,16 @@
 use std::fmt;
 use std::sync::Arc;
 
-/// The name of a file: 1 to 64 of the characters `a` to `z`, `0` to `9`, `-` and `.`, not beginning with a dot.
+/// The name of a file in a storage. It has 1 to 64 of the characters `a` to `z`, `0` to `9`, `-`
+/// and `.`, and does not start with a dot.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct FileName(Arc<str>);
 
 impl FileName {
-    /// How long a name may be, in bytes.
+    /// The maximum length of a name, in bytes.
     pub const LENGTH_MAX: usize = 64;
 
-    /// This name, or `None` if it breaks the rules above.
+    /// Returns the name, or `None` if it is not valid.
     #[must_use]
     pub fn new(name: &str) -> Option<Self> {
         let is_allowed = |c: u8| matches!(c, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.');
@@ -21,7 +22,7 @@ impl FileName {
         is_good.then(|| Self(name.into()))
     }
 
-    /// The text.
+    /// Returns the name as text.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0

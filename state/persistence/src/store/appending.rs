@@ -13,20 +13,24 @@ use super::Store;
 use super::queue::Request;
 use crate::log::{AppendError, Outcome, Transaction};
 
-/// An append that is durable.
+/// The result of a successful append, which is durable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Appended {
-    /// Its place in the log of the store.
+    /// The position of the append in the store's log.
     pub position: u64,
-    /// The last sequence of the journal now; of several journals, of the last one.
+    /// The journal's last sequence number after the append. For a transaction, this refers to the
+    /// journal that was written last.
     pub sequence: u64,
 }
 
-/// The future of an append. It resolves when the append is durable, or with the reason why it is not.
+/// The future of an append. It resolves when the append is durable or has failed.
 ///
-/// If the queue of the store had room, the append was queued before this was returned: **dropping the future does not take it back**. If not,
-/// it waits for room, and dropping the future then forgets it.
+/// # Cancel safety
+///
+/// If the store's queue had capacity, the append was queued before this future was returned, and
+/// **dropping the future does not cancel it**. Otherwise the future waits for capacity, and
+/// dropping it during that wait discards the append.
 #[must_use = "whether an append is durable is known only when it has been awaited"]
 pub struct Appending {
     stage: Stage,
@@ -82,8 +86,9 @@ impl Appending {
         }
     }
 
-    /// Resolves when the append has its place in the queue: later ones will be written after it. Whoever sends several without waiting for
-    /// each calls this in between.
+    /// Waits until the append is in the queue, so that later appends are written after it.
+    ///
+    /// Call this between appends to pipeline them in order without waiting for each sync.
     pub async fn queued(&mut self) {
         std::future::poll_fn(|cx| self.poll_queued(cx)).await;
     }
@@ -97,7 +102,7 @@ impl Appending {
         Poll::Ready(())
     }
 
-    /// Waits in a thread that may block, without a runtime.
+    /// Blocks the current thread until the append is durable. This needs no runtime.
     ///
     /// # Errors
     ///

@@ -38,28 +38,29 @@ struct Kept {
     parked: Option<Box<dyn Any + Send>>,
 }
 
-/// A follower with a name, and what is kept for it.
+/// The part of the log that a store retains for one named follower.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct KeptFor {
-    /// Its name.
+pub struct FollowerRetention {
+    /// The name of the follower.
     pub follower: Arc<str>,
-    /// The bytes of the finished files of the log that it has not read yet.
+    /// The size of the finished log files that the follower has not read yet.
     pub bytes: u64,
-    /// From so many bytes on they are no longer kept.
+    /// The size above which the store stops retaining these files.
     pub bytes_max: u64,
 }
 
 impl Store {
-    /// The followers with names, and how much of the log is kept for each: who makes the log grow.
+    /// Returns the named followers and the amount of log that is retained for each. Use it to find
+    /// out why a log is growing.
     #[must_use]
-    pub fn followers(&self) -> Vec<KeptFor> {
+    pub fn followers(&self) -> Vec<FollowerRetention> {
         let finished: Vec<_> = self.inner.shared.index().finished().collect();
         let named = self.inner.bookmarks.named();
         let kept = named.iter().map(|(name, bookmark)| {
             let kept = bookmark.kept();
             let files = finished.iter().filter(|(file, _)| *file >= kept.segment);
-            KeptFor {
+            FollowerRetention {
                 follower: name.clone(),
                 bytes: files.map(|(_, bytes)| bytes).sum(),
                 bytes_max: kept.bytes_max,
@@ -70,11 +71,11 @@ impl Store {
         kept
     }
 
-    /// Keeps nothing any more for the follower with this name, because it won't come back.
+    /// Stops retaining the log for a follower that will not return.
     ///
     /// # Errors
     ///
-    /// If that could not be written. Then the files are kept again after the next start.
+    /// Fails if the change cannot be written. The log is then retained again after the next open.
     pub async fn forget_follower(&self, name: &str) -> Result<(), AppendError> {
         let bookmark = self.inner.bookmarks.named().remove(name);
         if bookmark.is_some() {
@@ -113,7 +114,7 @@ impl Store {
         varint::put(&mut payload, bytes_max);
         if let Err(error) = self.write_bookmark(name, &payload).await {
             // The old one keeps more than is needed, and the next one is written in time.
-            tracing::warn!(follower = name, %error, "a bookmark was not written; after a restart more of the log is kept than is needed");
+            tracing::warn!(follower = name, %error, "failed to record a follower's position; after a restart, more of the log is retained than necessary");
         }
     }
 
@@ -137,7 +138,7 @@ impl Store {
             let found = match self.journal(name.clone()).snapshot_blocking(u64::MAX) {
                 Ok(found) => found,
                 Err(error) => {
-                    tracing::warn!(journal = %name, %error, "a bookmark cannot be read; nothing is kept for its follower until it comes back");
+                    tracing::warn!(journal = %name, %error, "failed to read a follower's position; no log is retained for it until it reads again");
                     continue;
                 }
             };

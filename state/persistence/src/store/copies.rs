@@ -97,7 +97,10 @@ impl Copies {
         state.copied = state.copied.max(Some(position));
         if state.is_alone && position >= written {
             state.is_alone = false;
-            tracing::info!(position, "a copy has everything again; answers wait for it");
+            tracing::info!(
+                position,
+                "a standby has caught up; appends wait for it again"
+            );
         }
         let released = state.release();
         drop(state);
@@ -126,7 +129,7 @@ impl Copies {
         drop(state);
         tracing::error!(
             ?copied,
-            "no copy has what was written; the store goes on alone, and what it answers now would be lost with this machine"
+            "no standby is keeping up; the store continues alone, and new writes would be lost with this machine"
         );
         self.answer(released);
     }

@@ -50,12 +50,13 @@ impl Store {
         }));
     }
 
-    /// Exports the store's metrics; see [`register_metrics`](Self::register_metrics).
+    /// The earlier name of [`register_metrics`](Self::register_metrics).
+    #[deprecated(since = "0.1.0", note = "renamed to `register_metrics`")]
     pub fn show(&self, system: &System, name: impl Into<Arc<str>>) {
         self.register_metrics(system, name);
     }
 
-    /// What the alerts go by, for whoever shows many stores as one.
+    /// Returns the metrics that the alerts use, for a caller that reports many stores as one.
     #[doc(hidden)]
     #[must_use]
     pub fn health_figures(store: &str, is_writable: bool, damaged_files: u64) -> [MetricFamily; 2] {
@@ -65,7 +66,7 @@ impl Store {
         [
             gauge(
                 "store_writable",
-                "0 if its storage has failed or is full, or somebody else has opened it.",
+                "0 if the storage has failed or is full, or another writer has fenced the store.",
                 f64::from(is_writable),
             ),
             gauge(
@@ -108,17 +109,17 @@ impl Store {
             ),
             counter(
                 "store_commits_total",
-                "Groups of appends, each with one sync.",
+                "Group commits, each with one sync.",
                 stats.commits as f64,
             ),
             counter(
                 "store_commit_seconds_total",
-                "Time that commits took.",
+                "Total duration of the commits.",
                 stats.commit_time.as_secs_f64(),
             ),
             gauge(
                 "store_queued_bytes",
-                "Bytes that wait to be written.",
+                "Size of the pending writes.",
                 stats.queued_bytes as f64,
             ),
             gauge(
@@ -130,7 +131,7 @@ impl Store {
             damaged,
             gauge(
                 "store_alone",
-                "1 if answers should wait for a standby and do not, because none keeps up.",
+                "1 if the store has stopped waiting for its synchronous standby, because none keeps up.",
                 f64::from(stats.is_alone),
             ),
         ])

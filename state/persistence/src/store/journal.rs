@@ -14,9 +14,10 @@ use crate::log::index::Located;
 use crate::log::read::{may_have_moved, read_snapshot};
 use crate::log::{self, AppendError, ReadError, Write};
 
-/// The events, snapshots and state of one name. Clones are the same journal.
+/// The events and snapshots, or the state, that are stored under one name. Clones refer to the same
+/// journal.
 ///
-/// Each event has a *sequence*: 1, 2, 3, without gaps, for ever.
+/// Each event has a *sequence number*. The numbers start at 1, have no gaps and are never reused.
 #[derive(Clone)]
 pub struct Journal {
     store: Store,
@@ -24,17 +25,17 @@ pub struct Journal {
     number: OnceLock<u32>,
 }
 
-/// A snapshot, or the state of a journal without events.
+/// A snapshot, or the state of a journal that has no events.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Snapshot {
-    /// The last event that it contains, or the revision of the state.
+    /// The sequence number of the last event that it covers, or the revision of the state.
     pub sequence: u64,
-    /// What it is: the name given when it was saved.
+    /// The name of its format, as given when it was saved.
     pub name: Arc<str>,
     /// The version of its format.
     pub version: u32,
-    /// Its bytes.
+    /// The encoded value.
     pub payload: Vec<u8>,
 }
 
@@ -47,19 +48,20 @@ impl Journal {
         }
     }
 
-    /// Its name.
+    /// Returns the journal's name.
     #[must_use]
     pub fn name(&self) -> &Arc<str> {
         &self.name
     }
 
-    /// The store that it belongs to.
+    /// Returns the store that the journal belongs to.
     #[must_use]
     pub fn store(&self) -> &Store {
         &self.store
     }
 
-    /// The sequence of its last durable event, 0 if it never had one. It stays when events are deleted.
+    /// Returns the sequence number of the last durable event, or 0 if there has never been one.
+    /// Deleting events does not change it.
     #[must_use]
     pub fn last_sequence(&self) -> u64 {
         let index = self.store.inner.shared.index();
@@ -69,7 +71,8 @@ impl Journal {
         journal.map_or(0, |journal| journal.last)
     }
 
-    /// The sequence of the first event that was not deleted, or that comes next if there is none.
+    /// Returns the sequence number of the first event that was not deleted. If there is none,
+    /// returns the number that the next event will get.
     #[must_use]
     pub fn first_sequence(&self) -> u64 {
         let index = self.store.inner.shared.index();
@@ -79,30 +82,36 @@ impl Journal {
         journal.map_or(1, |journal| journal.deleted + 1)
     }
 
-    /// Appends events: all of them or none. See [`Appending`] for what happens when its future is dropped.
+    /// Appends events atomically. See [`Appending`] for cancel safety.
     pub fn append(&self, expected: Expected, events: &[NewEvent<'_>]) -> Appending {
         self.submit(transaction::events_of(self, expected, events))
     }
 
-    /// The events with these sequences, for example `..` for all, or `10..=20`.
+    /// Returns a reader of the events in a range of sequence numbers, such as `..` or `10..=20`.
     #[must_use]
     pub fn replay(&self, sequences: impl RangeBounds<u64>) -> Replay {
         let (first, end) = bounds(&sequences);
         Replay::new(self.clone(), first, end)
     }
 
-    /// Saves a snapshot of the state to which the events up to `sequence` have led. The last two are kept; one with the same sequence is
+    /// Saves a snapshot of the state after the event `sequence`.
+    ///
+    /// The store keeps the last two snapshots. A snapshot with the same sequence number is
     /// replaced.
     pub fn save_snapshot(&self, sequence: u64, snapshot: NewEvent<'_>) -> Appending {
         self.submit(self.whole(Kind::Snapshot, None, sequence, snapshot))
     }
 
-    /// Replaces the state of a journal that has no events. Its sequence counts the revisions.
+    /// Replaces the state of a journal that has no events. The sequence number counts its
+    /// revisions.
     pub fn put(&self, expected: Expected, state: NewEvent<'_>) -> Appending {
         self.submit(self.state_of(expected, state))
     }
 
-    /// Deletes the events up to `sequence`. They are not replayed any more; their space is free once nothing else needs their segments.
+    /// Deletes the events up to and including `sequence`.
+    ///
+    /// They can no longer be replayed. Their disk space is freed once their log files hold no other
+    /// live data.
     pub fn delete_to(&self, sequence: u64) -> Appending {
         self.submit(self.number().map(|journal| Write {
             journal,
@@ -115,17 +124,19 @@ impl Journal {
         }))
     }
 
-    /// The newest snapshot or state up to `sequence`; `u64::MAX` for the newest of all.
+    /// Reads the newest snapshot or state whose sequence number is at most `sequence`. Pass
+    /// `u64::MAX` for the newest of all.
     ///
     /// # Errors
     ///
-    /// If it cannot be read. An older one may be whole: ask for it with its `sequence` less one.
+    /// Fails if the snapshot cannot be read. An older one may be intact: call this again with the
+    /// error's `sequence` minus one.
     pub async fn snapshot(&self, sequence: u64) -> Result<Option<Snapshot>, SnapshotError> {
         let journal = self.clone();
         blocking(&self.store, move || journal.snapshot_blocking(sequence)).await
     }
 
-    /// The last event that both kept snapshots contain, if there are two.
+    /// Returns the sequence number of the older snapshot, if the journal has two.
     #[must_use]
     pub fn older_snapshot(&self) -> Option<u64> {
         let index = self.store.inner.shared.index();
@@ -133,7 +144,7 @@ impl Journal {
         journal.snapshots[1].map(|older| older.sequence)
     }
 
-    /// The same for threads that may block.
+    /// Reads a snapshot like [`snapshot`](Self::snapshot), blocking the current thread.
     ///
     /// # Errors
     ///
@@ -245,14 +256,14 @@ impl fmt::Debug for Journal {
     }
 }
 
-/// A snapshot that cannot be read.
+/// The error for a snapshot that cannot be read.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("the snapshot at sequence {sequence} cannot be read: {error}")]
 #[non_exhaustive]
 pub struct SnapshotError {
-    /// The last event that it contains.
+    /// The sequence number of the snapshot.
     pub sequence: u64,
-    /// Why.
+    /// The cause.
     pub error: ReadError,
 }
 

@@ -39,7 +39,7 @@ use tokio::sync::{Semaphore, watch};
 
 pub use self::appending::{Appended, Appending};
 use self::bookmarks::Bookmarks;
-pub use self::bookmarks::KeptFor;
+pub use self::bookmarks::FollowerRetention;
 use self::copies::Copies;
 pub use self::journal::{Journal, Snapshot, SnapshotError};
 pub use self::options::StoreOptions;
@@ -55,7 +55,7 @@ use crate::storage::closing::{self, Ended};
 use crate::storage::{Epoch, Storage, StorageError, StorageErrorKind};
 use treewarden_base::sync::MutexExt;
 
-/// Journals of events, on one storage, for one process. Clones are the same store.
+/// A set of journals in one storage, written by one process. Clones refer to the same store.
 ///
 /// ```
 /// use treewarden_persistence::{Expected, NewEvent, Store, storage::SimulatedDisk};
@@ -118,57 +118,64 @@ enum Mode {
     Inline(Box<Mutex<Writer>>),
 }
 
-/// Figures of a store, since it was opened.
+/// Statistics of a store. The counters start at 0 when the store is opened.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Stats {
-    /// Appends that are durable.
+    /// The number of appends that became durable.
     pub appends: u64,
-    /// Appends that were refused or failed.
+    /// The number of appends that were rejected or failed.
     pub refused: u64,
-    /// Groups, each with one sync.
+    /// The number of group commits. Each takes one sync.
     pub commits: u64,
-    /// Bytes handed over for writing.
+    /// The number of bytes that were passed to the writer.
     pub bytes: u64,
-    /// Time that commits took, altogether.
+    /// The total duration of the commits.
     pub commit_time: Duration,
-    /// Bytes that wait to be written.
+    /// The size of the pending writes, in bytes.
     pub queued_bytes: usize,
-    /// Journals that have a number: all that have ever been written to.
+    /// The number of journals that have ever been written to.
     pub journals: usize,
-    /// Bytes in finished files of the log.
+    /// The size of the finished log files, in bytes.
     pub log_bytes: u64,
-    /// Some [copy](crate::standby) has everything before this position. `None`: none has ever asked.
+    /// The position up to which a [standby replica](crate::standby) has the log, or `None` if no
+    /// replica has connected.
     pub copied: Option<u64>,
-    /// Answers should wait for a copy, and do not, because no copy has had what was written for too long.
+    /// Whether the store has stopped waiting for a synchronous standby, because none kept up.
     pub is_alone: bool,
-    /// The last append found the disk full.
+    /// Whether the last append failed because the disk was full.
     pub is_full: bool,
-    /// Bytes of finished files that were read to see whether they are whole.
+    /// The number of bytes of finished files that the scrubber has verified.
     pub scrubbed_bytes: u64,
-    /// Files that are damaged, as far as that is known. [`Store::damages`] and the log say which.
+    /// The number of files that are known to be damaged. [`Store::damages`] lists them.
     pub damaged_files: u64,
 }
 
 impl Store {
-    /// Opens a store, or begins one if there is none. See [`StoreOptions`] for settings.
+    /// Opens a store with the default [`StoreOptions`], or creates one if the storage has none.
     ///
     /// # Errors
     ///
     /// See [`OpenError`].
+    ///
+    /// # Cancel safety
+    ///
+    /// See [`StoreOptions::open`].
     pub async fn open(storage: impl Storage) -> Result<Self, OpenError> {
         StoreOptions::default().open(storage).await
     }
 
-    /// The journal with this name. Nothing is written before its first event, so asking for one costs nothing.
+    /// Returns the journal with this name. This is cheap, and nothing is written until its first
+    /// append.
     ///
-    /// Names are any text of up to 1024 bytes; an append to a journal with a longer name is refused.
+    /// A name is any text of up to 1024 bytes. Appends to a journal with a longer name are
+    /// rejected.
     #[must_use]
     pub fn journal(&self, name: impl Into<Arc<str>>) -> Journal {
         Journal::new(self.clone(), name.into())
     }
 
-    /// The names of all journals that begin so, in the order in which they were begun.
+    /// Returns the names of the journals that start with `prefix`, in the order of their creation.
     ///
     /// The records of entity types (`$entity-type/…`) are listed only if `prefix` starts with `$`.
     #[must_use]
@@ -183,32 +190,37 @@ impl Store {
             .collect()
     }
 
-    /// Begins a transaction: writes to several journals that become durable together or not at all.
+    /// Starts a transaction, which writes to several journals atomically.
     pub fn transaction(&self) -> Transaction {
         Transaction::new(self.clone())
     }
 
-    /// Which store this is: random bits that were drawn when it was begun.
+    /// Returns the store's identity, which was chosen at random when the store was created.
     #[must_use]
     pub fn id(&self) -> StoreId {
         self.inner.shared.store
     }
 
-    /// Which line of events this is: random bits that stay the same as long as nothing that was answered can have been lost. A store that was restored, copied, cut
-    /// at its damage or taken over by a standby has other ones.
+    /// Returns the ID of the current [`History`](crate::History).
+    ///
+    /// The ID stays the same as long as no acknowledged write can have been lost. It changes when
+    /// the store is restored, copied, truncated at damage, or taken over by a standby.
     #[must_use]
     pub fn history(&self) -> u64 {
         self.inner.shared.histories.last().map_or(0, |last| last.id)
     }
 
-    /// Whether it refuses appends for good, because its storage has failed or somebody else has opened it. That shows with the first append that
-    /// is refused. Close it then, and open it again.
+    /// Returns whether the store permanently rejects appends, because its storage has failed or
+    /// another writer has opened it.
+    ///
+    /// The first failed append reveals this condition. To recover, close the store and open it
+    /// again.
     #[must_use]
     pub fn has_failed(&self) -> bool {
         self.inner.counters.has_failed.load(Ordering::Relaxed)
     }
 
-    /// The position behind the last durable entry, and a way to wait for the next ones.
+    /// Returns a receiver of the position after the last acknowledged entry.
     #[must_use]
     pub fn durable(&self) -> watch::Receiver<u64> {
         self.inner.durable.clone()
@@ -219,7 +231,7 @@ impl Store {
         self.inner.written.subscribe()
     }
 
-    /// The position behind the last entry that is durable.
+    /// Returns the position after the last entry that is durable in this store's storage.
     #[must_use]
     pub fn position(&self) -> u64 {
         *self.inner.written.borrow()
@@ -264,10 +276,11 @@ impl Store {
         self.inner.copies.have(position, self.position());
     }
 
-    /// Ends this store, because somebody else writes it now, on another machine: what waits and what comes is answered with
-    /// [`Fenced`](AppendError::Fenced), and so is what only this machine has. `by` says in the log who that is.
+    /// Stops this store from writing, because a writer on another machine has taken over.
     ///
-    /// On one machine this happens by itself.
+    /// Pending and later appends fail with [`Fenced`](AppendError::Fenced), as do appends that
+    /// still wait for a standby. `by` names the new writer in the log. Writers that share a storage
+    /// fence each other automatically.
     pub fn fence(&self, by: &str) {
         let attempt = format!("write to a store that {by} has taken over");
         let error = StorageError::new(StorageErrorKind::Fenced, attempt);
@@ -275,20 +288,24 @@ impl Store {
         self.inner.copies.refuse(error);
     }
 
-    /// Keeps the files of the log for somebody who reads them as files, until the hold is dropped or they have more than `bytes_max` bytes.
+    /// Retains the log files for a program that copies them, until the [`Hold`] is dropped or the
+    /// files exceed `bytes_max` bytes.
     #[must_use = "the files are kept as long as the hold lives"]
     pub fn hold(&self, bytes_max: u64) -> Hold {
         self.inner.shared.hold(0, bytes_max)
     }
 
-    /// The damage that was found since the store was opened, by whoever read it: one place in each file. Each was logged as an error, with what to do:
-    /// make a backup now, and restore it.
+    /// Returns the damage that reads have found since the store was opened, at most one place per
+    /// file.
+    ///
+    /// Each place was also logged as an error, with the remedy: make a backup now, and restore it.
     #[must_use]
     pub fn damages(&self) -> Vec<Damage> {
         self.inner.shared.damages()
     }
 
-    /// Its figures. With the feature `actors`, `Store::show` makes metrics of them.
+    /// Returns the store's statistics. With the feature `actors`, `Store::register_metrics` exports
+    /// them.
     #[must_use]
     pub fn stats(&self) -> Stats {
         let counters = &self.inner.counters;
@@ -312,14 +329,15 @@ impl Store {
         }
     }
 
-    /// Writes what waits, and closes the files. Opening them again then reads no events. Appends that come later get
-    /// [`Closed`](AppendError::Closed).
+    /// Writes the pending appends and closes the files. Later appends fail with
+    /// [`Closed`](AppendError::Closed). The next open does not need to scan any events.
     ///
-    /// Dropping the last handle does the same, but nobody hears how it went. Opening the store again, in this process, waits for it.
+    /// Dropping the last handle also closes the store, but only logs an error. An open in the same
+    /// process waits until that close has finished.
     ///
     /// # Errors
     ///
-    /// The storage failed, now or before. What was answered is safe.
+    /// Fails if the storage fails, or has failed before. Acknowledged appends are safe.
     pub async fn close(&self) -> Result<(), StorageError> {
         self.inner.queue.close();
         match &self.inner.mode {
@@ -335,7 +353,7 @@ impl Store {
         }
     }
 
-    /// The same for threads that may block.
+    /// Closes the store like [`close`](Self::close), blocking the current thread.
     ///
     /// # Errors
     ///
@@ -366,7 +384,7 @@ impl Drop for Inner {
             Mode::Thread(ended) => closing::add(ended.clone()),
             Mode::Inline(writer) => {
                 if let Err(error) = lock(writer).log.close() {
-                    tracing::warn!(%error, "a store was not closed in order");
+                    tracing::warn!(%error, "failed to close a store cleanly");
                 }
             }
         }
@@ -379,7 +397,10 @@ fn lock(writer: &Mutex<Writer>) -> std::sync::MutexGuard<'_, Writer> {
 
 fn thread_panicked() -> StorageError {
     let kind = crate::storage::StorageErrorKind::Failed;
-    StorageError::new(kind, "write: the thread of the store has panicked")
+    StorageError::new(
+        kind,
+        "write, because the writer thread of the store has panicked",
+    )
 }
 
 impl fmt::Debug for Store {

@@ -18,7 +18,7 @@ use crate::log::{Log, OnDamage, OpenError, Opening};
 use crate::storage::closing::{self, CancelOnDrop, Cancellation};
 use crate::storage::{Storage, StorageError, StorageErrorKind};
 
-/// Settings of a store.
+/// The configuration of a [`Store`].
 #[derive(Clone, Debug)]
 #[must_use = "options do nothing until a store is opened with them"]
 pub struct StoreOptions {
@@ -52,25 +52,29 @@ impl Default for StoreOptions {
 }
 
 impl StoreOptions {
-    /// The defaults.
+    /// Creates the default options.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// How many bytes may wait to be written; further appends wait for room. Default: 32 MiB.
+    /// Sets the capacity of the write queue in bytes. Further appends wait. The default is 32 MiB.
     pub fn queue_bytes(mut self, bytes: u32) -> Self {
         self.queue_bytes = bytes.max(1);
         self
     }
 
-    /// When nothing is written for so long, an empty frame is written that proves the last events: should their bytes go bad later, that is
-    /// noticed as damage, and not taken for an append that was never finished. Default: 10 ms.
+    /// Sets how long the store is idle before it seals the log with an empty frame. The default is
+    /// 10 ms.
+    ///
+    /// The seal proves that the last events were complete. If their bytes are corrupted later, the
+    /// store reports damage instead of discarding them as an unfinished append.
     pub fn seal_after(mut self, idle: Duration) -> Self {
         self.seal_after = idle;
         self
     }
 
-    /// How many actors may read their events from this store at once; the others wait in order. Default: 32.
+    /// Sets how many actors may recover from this store at once. The others wait in order. The
+    /// default is 32.
     pub fn recoveries(mut self, at_once: usize) -> Self {
         self.recoveries = at_once.max(1);
         self
@@ -90,35 +94,48 @@ impl StoreOptions {
         self
     }
 
-    /// Reads all files when the store is opened, and refuses with [`OpenError::Damaged`] wherever an event is damaged. Opening then takes as long as
-    /// reading the log. By default the events of finished files are left to the [scrubber](Self::scrub_rate) and to whoever reads them.
+    /// Verifies all files when the store is opened, and fails with [`OpenError::Damaged`] if any
+    /// event is damaged.
+    ///
+    /// Opening then takes as long as reading the whole log. By default, the events in finished
+    /// files are verified by the [scrubber](Self::scrub_rate) and when they are read.
     pub fn check_all(mut self) -> Self {
         self.checks_all = true;
         self
     }
 
-    /// How many bytes of old files are read in a second, to find out early whether the disk has lost something; 0 for none. All are read once a day, or
-    /// without a pause if that takes longer. Default: 4 MiB. What is damaged is an error in the log, and counted in
-    /// [`Stats::damaged_files`](crate::Stats::damaged_files).
+    /// Sets how fast the scrubber verifies finished files, to detect damage early. The default is 4
+    /// MiB per second, and 0 disables the scrubber.
+    ///
+    /// The scrubber reads all files once a day, or continuously if one pass takes longer. Damage is
+    /// logged as an error, and counted in [`Stats::damaged_files`](crate::Stats::damaged_files).
     pub fn scrub_rate(mut self, bytes_per_second: u64) -> Self {
         self.scrub_rate = bytes_per_second;
         self
     }
 
-    /// Answers an append when a [copy](crate::standby) has it as well, so that nothing is lost with this machine. If no copy has had it after
-    /// `alone_after`, the store goes on alone and says so in the log, until a copy has everything again; with `None` it waits for ever.
+    /// Enables synchronous replication: an append is acknowledged only once a [standby
+    /// replica](crate::standby) has it too, so that it survives the loss of this machine.
     ///
-    /// Of several copies one is enough: the one that takes over first asks the others for what it lacks.
+    /// If no replica has the append after `alone_after`, the store logs that, and stops waiting
+    /// until a replica has caught up. With `None`, it waits indefinitely.
+    ///
+    /// One of several replicas is enough, because the replica that takes over first fetches missing
+    /// entries from the others.
     pub fn standby(mut self, alone_after: impl Into<Option<Duration>>) -> Self {
         self.copies = Waiting::Yes(alone_after.into());
         self
     }
 
-    /// By which right the store is opened: the token of a [lease](treewarden_base::lease), or of a singleton's term. Whoever opened it with a lower one is
-    /// fenced, and whoever comes later with a lower one is refused with [`OpenError::Fenced`], however late it wakes up. The same token may open it again.
-    /// The store's epoch is at least the token's number, for tokens up to 2^63 - 2^32.
+    /// Sets the fencing token to open the store with, from a [lease](treewarden_base::lease) or a
+    /// singleton's term.
     ///
-    /// Without a token, whoever opens the store last writes it. All who open a store should do so in the same way, with tokens of the same provider.
+    /// A writer that opened the store with a lower token is fenced. A later open with a lower token
+    /// fails with [`OpenError::Fenced`], however late it comes. The same token may open the store
+    /// again. The store's epoch is at least the token's number, for tokens up to 2^63 - 2^32.
+    ///
+    /// Without a token, the last process to open the store is its writer. Either all processes that
+    /// open a store should use tokens of the same provider, or none should.
     pub fn token(mut self, token: Token) -> Self {
         self.token = Some(token);
         self
@@ -132,18 +149,24 @@ impl StoreOptions {
         self
     }
 
-    /// Writes and reads where it is asked to, in the thread of the caller, instead of in threads of its own. It blocks the caller, so it is
-    /// for simulations and tests with a paused clock.
+    /// Performs all reads and writes on the caller's thread instead of on dedicated threads.
+    ///
+    /// This blocks the caller. It is meant for simulations and for tests with a paused clock.
     pub fn inline(mut self) -> Self {
         self.is_inline = true;
         self
     }
 
-    /// Opens a store, or begins one if there is none.
+    /// Opens a store, or creates one if the storage has none.
     ///
     /// # Errors
     ///
     /// See [`OpenError`].
+    ///
+    /// # Cancel safety
+    ///
+    /// If the future is dropped, the open stops in the background and releases the storage. The
+    /// next open in this process waits up to 30 seconds for that.
     pub async fn open(self, storage: impl Storage) -> Result<Store, OpenError> {
         if self.is_inline {
             return self.open_blocking(storage);
@@ -162,7 +185,7 @@ impl StoreOptions {
         opened.await.map_err(|error| failed(&error))?
     }
 
-    /// The same for threads that may block.
+    /// Opens a store like [`open`](Self::open), blocking the current thread.
     ///
     /// # Errors
     ///
@@ -230,7 +253,7 @@ impl StoreOptions {
                     .spawn(move || {
                         let result = writer.run(&waiting, seal_after);
                         if let Err(error) = &result {
-                            tracing::error!(%error, "a store was not closed in order");
+                            tracing::error!(%error, "failed to close a store cleanly");
                         }
                         end.send_replace(Some(result));
                     })

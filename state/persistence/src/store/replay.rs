@@ -12,13 +12,13 @@ use crate::storage::closing;
 const BATCH_BYTES: usize = 512 << 10;
 const BATCH_EVENTS: usize = 8192;
 
-/// An event as it was written.
+/// A stored event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Event<'a> {
-    /// Its place in the journal.
+    /// The sequence number of the event in its journal.
     pub sequence: u64,
-    /// What happened.
+    /// The name of the event's format.
     pub name: &'a str,
     /// The version of the payload's format.
     pub version: u32,
@@ -26,7 +26,7 @@ pub struct Event<'a> {
     pub payload: &'a [u8],
 }
 
-/// Some events of a journal, one after the other.
+/// A batch of consecutive events of one journal.
 #[derive(Debug, Default)]
 pub struct Events {
     batch: Batch,
@@ -34,7 +34,7 @@ pub struct Events {
 }
 
 impl Events {
-    /// The events, in order.
+    /// Returns the events in order.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = Event<'_>> {
         self.batch.events().map(|(sequence, record)| Event {
             sequence,
@@ -45,7 +45,10 @@ impl Events {
     }
 }
 
-/// The events of a journal that are durable, in order. More may come after the end: ask again, or [`wait`](Self::wait) for them.
+/// Reads the durable events of a journal in order.
+///
+/// More events may be appended after the reader has reached the end. Call [`next`](Self::next)
+/// again, or [`wait`](Self::wait) for them.
 ///
 /// ```
 /// # use treewarden_persistence::{Expected, NewEvent, Store, storage::SimulatedDisk};
@@ -55,7 +58,7 @@ impl Events {
 /// # let cart = store.journal("cart-7");
 /// # cart.append(Expected::Any, &[NewEvent::new("added", 1, b"apples")]).await?;
 /// # store.close().await?;
-/// let mut replay = cart.replay(1..); // from the sequence that was not seen yet
+/// let mut replay = cart.replay(1..); // the first event that was not seen yet
 /// while replay.wait().await {
 ///     while let Some(events) = replay.next().await? {
 ///         for event in events.iter() {
@@ -93,7 +96,8 @@ impl Replay {
         self.end = last + 1;
     }
 
-    /// Waits until there are events to read. `false`: there will be none, because all that were asked for are read, or the store was closed.
+    /// Waits until there are events to read. Returns `false` if there will be none, because the
+    /// whole range was read or the store was closed.
     pub async fn wait(&self) -> bool {
         let mut durable = self.journal.store().durable();
         loop {
@@ -110,13 +114,15 @@ impl Replay {
         }
     }
 
-    /// The next events, at most some hundred KiB of them, or `None` at the end.
-    ///
-    /// Dropping the future loses nothing: the next one begins at the same event.
+    /// Returns the next batch of events, typically up to 512 KiB, or `None` at the end.
     ///
     /// # Errors
     ///
-    /// See [`ReadError`]. No event is ever passed over.
+    /// See [`ReadError`]. No event is ever skipped.
+    ///
+    /// # Cancel safety
+    ///
+    /// If the future is dropped, the next call starts at the same event.
     pub async fn next(&mut self) -> Result<Option<&Events>, ReadError> {
         let Some(mut cursor) = self.take_cursor() else {
             return Ok(None);
@@ -132,7 +138,7 @@ impl Replay {
         self.end_read(outcome, cursor)
     }
 
-    /// The same for threads that may block.
+    /// Reads a batch like [`next`](Self::next), blocking the current thread.
     ///
     /// # Errors
     ///

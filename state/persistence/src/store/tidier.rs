@@ -30,13 +30,13 @@ pub(super) fn tidy_up(shared: &Shared, submit: &mut dyn FnMut(Transaction) -> Ou
         // A disk that is full may be full of old segments, but freeing them needs some room as well.
         Ok(()) | Err(Stopped::Append(AppendError::Closed)) => {}
         Err(Stopped::Append(error)) => {
-            tracing::warn!(%error, "old segments stay for now");
+            tracing::warn!(%error, "failed to compact the log; it will be retried");
         }
         Err(Stopped::Needed(journal)) => {
-            tracing::warn!(%journal, "old segments stay for now, because a journal still needs them");
+            tracing::warn!(%journal, "compaction is postponed, because a journal still needs the old log files");
         }
         Err(Stopped::Read(error)) => {
-            tracing::error!(%error, "old segments stay, because what is needed of them cannot be read");
+            tracing::error!(%error, "failed to compact the log, because live data in an old file cannot be read");
         }
     }
 }

@@ -7,20 +7,21 @@ use super::{Journal, Store};
 use crate::log::format::entry::{Kind, Record};
 use crate::log::{self, AppendError, Write};
 
-/// An event to be written. The payload is whatever its writer can read again.
+/// An event to be written. The store treats its payload as opaque bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct NewEvent<'a> {
-    /// What happened: a short name that never changes its meaning, such as `added`. The store writes it once, and a number afterwards.
+    /// A short name whose meaning never changes, such as `added`. The store writes each name once,
+    /// and then refers to it by a number.
     pub name: &'a str,
-    /// The version of the payload's format, for those who read it later.
+    /// The version of the payload's format.
     pub version: u32,
     /// The encoded event.
     pub payload: &'a [u8],
 }
 
 impl<'a> NewEvent<'a> {
-    /// An event.
+    /// Creates an event.
     #[must_use]
     pub fn new(name: &'a str, version: u32, payload: &'a [u8]) -> Self {
         Self {
@@ -31,19 +32,19 @@ impl<'a> NewEvent<'a> {
     }
 }
 
-/// What a writer knows of a journal.
+/// The condition of an append, for optimistic concurrency control.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Expected {
-    /// Its last sequence, 0 for an empty journal. If it is another one, the append gets [`AppendError::Conflict`]: somebody else writes to
-    /// the same journal.
+    /// The journal's last sequence number must be this one, or 0 for an empty journal. Otherwise
+    /// the append fails with [`AppendError::Conflict`].
     At(u64),
-    /// Nothing. For journals with many writers.
+    /// There is no condition. Use this for journals with several writers.
     Any,
 }
 
-/// Writes to several journals that become durable together or not at all.
+/// An atomic write to several journals.
 ///
-/// All expectations are about the journals as they were before the transaction. All journals must
+/// Each [`Expected`] refers to its journal as it was before the transaction. All journals must
 /// belong to the store of the transaction; otherwise the commit fails with
 /// [`AppendError::OtherStore`].
 #[must_use = "nothing is written before it is committed"]
@@ -105,7 +106,7 @@ impl Transaction {
         }
     }
 
-    /// Queues it. See [`Appending`].
+    /// Submits the transaction. See [`Appending`] for cancel safety.
     pub fn commit(self) -> Appending {
         match self.refused {
             Some(error) => Appending::refused(error),

@@ -14,12 +14,16 @@ use crate::{Expected, NewEvent};
 const DELETED: u64 = 64;
 
 impl<A: EventSourced> Effects<'_, A> {
-    /// Sets a durable timer, together with the events of this message. It fires once, also if the process is not running when it is due: then at
-    /// the next start. One with the same name is replaced.
+    /// Sets a durable timer, atomically with the events of this message. It replaces a timer of the
+    /// same name.
+    ///
+    /// The timer fires once. If the process is down when it is due, it fires at the next start.
     ///
     /// # Errors
     ///
-    /// [`TimersError::TooMany`] or [`TimersError::OtherStore`]. The timers are unchanged.
+    /// Fails with [`TimersError::TooMany`], [`TimersError::NameTooLong`] or
+    /// [`TimersError::OtherStore`]. The timers are unchanged. If the handler returns one of the
+    /// first two, the message is rejected and the actor keeps running.
     pub fn timer(
         &mut self,
         timers: &mut Timers<A::Msg>,
@@ -29,7 +33,8 @@ impl<A: EventSourced> Effects<'_, A> {
         self.set_timer(timers, name.into(), delay, None)
     }
 
-    /// Sets a durable timer that fires after each `period`, until it is cancelled. Ticks that nobody could hear come as one, with their number.
+    /// Sets a durable timer that fires after each `period` until it is cancelled. Missed ticks fire
+    /// as one, with their count in [`Fired::missed`].
     ///
     /// # Errors
     ///
@@ -43,8 +48,10 @@ impl<A: EventSourced> Effects<'_, A> {
         self.set_timer(timers, name.into(), period, Some(period))
     }
 
-    /// Cancels a durable timer, together with the events of this message. It does not fire any more, even if its message waits in the mailbox. `false`:
-    /// there is none with this name.
+    /// Cancels a durable timer, atomically with the events of this message. Returns `false` if
+    /// there is no timer with this name.
+    ///
+    /// The timer does not fire, even if its message is already in the mailbox.
     pub fn cancel_timer(&mut self, timers: &mut Timers<A::Msg>, name: &str) -> bool {
         self.undo_on_rejection(timers, name.into());
         let is_cancelled = timers.shared.schedule().cancel(name);
@@ -54,8 +61,12 @@ impl<A: EventSourced> Effects<'_, A> {
         is_cancelled
     }
 
-    /// Says which timer has fired, and writes that together with the events of this message: if the handler fails, or the process ends before they are
-    /// durable, the timer fires again. `None`: it was cancelled or replaced meanwhile, or has fired.
+    /// Returns the timer that `due` refers to, and records that it has fired, atomically with the
+    /// events of this message. Returns `None` if the timer was cancelled or replaced, or has
+    /// already fired.
+    ///
+    /// If the handler fails, or the process stops before the events are durable, the timer fires
+    /// again.
     pub fn due(&mut self, timers: &mut Timers<A::Msg>, due: Due) -> Option<Fired> {
         let now = timers.now().at;
         let name = timers.shared.schedule().name_of(due.id)?;

@@ -1,7 +1,8 @@
-//! Timers that outlive the process.
+//! Durable timers, which survive a restart of the process.
 //!
-//! A persistent actor sets them through its [`Effects`](crate::actor::Effects), together with its events. One that is due while the process is away
-//! fires at the next start, once, and says how late it is.
+//! A persistent actor sets them through its [`Effects`](crate::actor::Effects), atomically with its
+//! events. A timer that becomes due while the process is down fires once at the next start, and
+//! reports how late it is.
 //!
 //! ```
 //! # use std::time::Duration;
@@ -62,16 +63,16 @@
 //! # }
 //! ```
 //!
-//! **Time.** While the process runs, real time counts, whatever the wall clock does; the time that the machine itself sleeps may not count. How long the
-//! process was away only the wall clock knows.
+//! # Clocks
 //!
-//! **Limits.** An actor has up to 1000 timers, and each change writes them all: some dozen bytes for each. Delays count in milliseconds, rounded up.
+//! A running process uses the monotonic clock, so jumps of the wall clock have no effect. Time
+//! during which the machine is suspended may not count. The wall clock only measures how long the
+//! process was down.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `schedule` | which timer is due when; no clock, no I/O |
-//! | `timers` | what the actor keeps, and the task that tells it what is due |
-//! | `effects` | setting, cancelling and hearing them |
+//! # Limits
+//!
+//! An actor has at most 1000 timers, with names of up to 1024 bytes. A message that changes a timer
+//! rewrites all of them, which takes a few dozen bytes each. Delays are rounded up to milliseconds.
 
 mod effects;
 mod error;

@@ -21,7 +21,8 @@ use treewarden_base::{clock, sync::MutexExt};
 pub(super) const TIMERS: &str = "timers";
 pub(super) const VERSION: u32 = 1;
 
-/// The durable timers of one persistent actor. The actor keeps them in itself, and uses them through its [`Effects`](crate::actor::Effects).
+/// The durable timers of one persistent actor. The actor keeps this value in a field, and uses it
+/// through its [`Effects`](crate::actor::Effects).
 pub struct Timers<M> {
     pub(super) journal: Journal,
     pub(super) shared: Arc<Shared>,
@@ -48,7 +49,8 @@ impl Drop for Task {
     }
 }
 
-/// Says that a timer may be due. [`Effects::due`](crate::actor::Effects::due) says which, and that it has fired.
+/// The notification that a timer may be due. Pass it to
+/// [`Effects::due`](crate::actor::Effects::due).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use = "the timer has not fired before it is given to `Effects::due`"]
 pub struct Due {
@@ -59,25 +61,29 @@ pub struct Due {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Fired {
-    /// Its name.
+    /// The name of the timer.
     pub name: Arc<str>,
-    /// When it was due. Of several ticks, the first.
+    /// When the timer was due. If several ticks were due, this is the first one.
     pub due: SystemTime,
-    /// How late it is: some microseconds always, and as long as the process was away after a restart.
+    /// How late the timer fired. After a restart, this includes the time for which the process was
+    /// down.
     pub late_by: Duration,
-    /// So many further ticks of a periodic timer were due as well, and do not come any more.
+    /// The number of further ticks of a periodic timer that were also due. They do not fire
+    /// separately.
     pub missed: u64,
 }
 
 impl<M: Send + 'static> Timers<M> {
-    /// Reads the timers of the actor with this name. Call it in the factory of the actor. When one is due, the actor gets `message`.
+    /// Loads the timers of the actor `name`. Call it in the actor's factory. When a timer is due,
+    /// `actor` receives the result of `message`.
     ///
-    /// Two actors with the same name would overwrite each other's timers. `store` must be the
-    /// store of the actor, because its timers are written in one transaction with its events.
+    /// Two actors with the same name would overwrite each other's timers. `store` must be the store
+    /// of the actor, because its timers are written in one transaction with its events.
     ///
     /// # Errors
     ///
-    /// If they cannot be read. Return the error: the actor does not start without its timers.
+    /// Fails if the timers cannot be read. Return the error, so that the actor does not start
+    /// without its timers.
     pub async fn load(
         store: &Store,
         name: &str,
@@ -87,7 +93,8 @@ impl<M: Send + 'static> Timers<M> {
         Self::load_by(clock::now, store, name, actor, message).await
     }
 
-    /// The same with another wall clock, for simulations. It says how much time has passed while the process was away.
+    /// Loads the timers like [`load`](Self::load), with another wall clock for simulations. The
+    /// clock determines how long the process was down.
     ///
     /// # Errors
     ///
@@ -130,7 +137,7 @@ impl<M: Send + 'static> Timers<M> {
         Ok(timers)
     }
 
-    /// The timers that are set: their names, and when they are due.
+    /// Returns the names and due times of the timers that are set.
     #[must_use]
     pub fn pending(&self) -> Vec<(Arc<str>, SystemTime)> {
         let schedule = self.shared.schedule();

@@ -92,7 +92,7 @@ fn an_operator_can_accept_the_loss_of_the_end() {
     for_seeds(200, |seed| {
         let mut random = Random::new(seed);
         let (disk, callers) = written(seed / 4, false);
-        let history = StoreFiles::on(disk.storage()).look().expect("a store");
+        let history = StoreFiles::on(disk.storage()).view().expect("a store");
         let history = history.histories().last().expect("a history").id;
         let (file, used) = newest(&disk);
         lose(

@@ -117,7 +117,7 @@ async fn dead_letters_of_another_outbox_are_refused() {
     let outboxes = [(&store, "a"), (&store, "b"), (&other, "a")];
     let outboxes = outboxes.map(|(store, name)| Outbox::<Number>::new(store, name));
     for outbox in &outboxes {
-        let sender = outbox.sender("sender", |_| async { Err(NotDelivered::for_good("no")) });
+        let sender = outbox.sender("sender", |_| async { Err(NotDelivered::permanent("no")) });
         let tree = start(vec![sender]).await;
         send(outbox, [1]).await;
         sleep(Duration::from_secs(1)).await;

@@ -106,7 +106,7 @@ fn who_looks_for_a_store_that_is_not_there_is_told_and_makes_no_tables() {
     let Some(server) = Server::shared() else {
         return;
     };
-    let looked = StoreFiles::on(super::in_schema(server, "nowhere")).look();
+    let looked = StoreFiles::on(super::in_schema(server, "nowhere")).view();
     assert!(matches!(looked, Err(BackupError::NoStore)), "{looked:?}");
     let schemas = "SELECT count(*) FROM pg_namespace WHERE nspname = 'nowhere'";
     assert_eq!(server.sql(schemas), "0");

@@ -13,14 +13,16 @@ const HISTORIES: usize = 96;
 /// As many histories as fit. Of more, the newest are kept.
 pub(crate) const HISTORIES_MAX: usize = (COPY - HISTORIES - 4) / 16;
 
-/// From `first` on, positions belong to the history `id`. A store begins a new one when positions may be used again: after a restore, a
-/// promotion, and when damaged events were given up.
+/// A stretch of the log within which each position is used only once.
+///
+/// A store starts a new history when positions may be reused: after a restore, after a standby has
+/// taken over, and after damaged events were given up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct History {
-    /// 64 random bits.
+    /// The identity of the history: 64 random bits.
     pub id: u64,
-    /// Its first position.
+    /// The first position of the history.
     pub first: u64,
 }
 

@@ -23,7 +23,7 @@ use std::fmt;
 /// The format that this version writes, and the newest that it reads.
 pub(crate) const VERSION: u32 = 1;
 
-/// Which store a file belongs to: 128 random bits. A restored backup is another store.
+/// The identity of a store: 128 random bits. A restored backup has a new identity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct StoreId(pub u128);
 

@@ -6,6 +6,7 @@
 //! | `claim` | who may write: the lock of this machine, and the epoch, which is a file name |
 //! | `home` | whether the directory is a copy of another one |
 //! | `end` | the high-water mark of the log |
+//! | `mode` | the permissions of new files |
 //! | `ahead` | files that are made ahead of need, by a thread of their own |
 //! | `writing` | the few files that are open |
 //! | `reading` | the same files for readers |
@@ -42,13 +43,15 @@ const LENGTH: u64 = 64 << 20;
 /// How long the first one is.
 const FIRST_LENGTH: u64 = 4 << 20;
 
-/// Files in a directory of this machine.
+/// A storage in a local directory.
 ///
-/// The directory is created if it is missing. It belongs to the store: files that it did not make are left alone, unless their names
-/// look like its own.
+/// The directory is created if it is missing. Unrelated files and directories in it are ignored,
+/// unless they have exactly the name of a store's file. New files are accessible to their owner
+/// only; see [`mode`](Self::mode).
 ///
-/// Put it on a local file system. A network file system may lie about locks; a second writer is then not refused at once, but ends
-/// the right of the first, which finds out before it reports anything as durable, as soon as the file system shows it the change.
+/// Use a local file system. On a network file system, locks may not work. A second writer is then
+/// not refused, but fences the first. The first writer notices that before it acknowledges another
+/// write, provided that the file system shows it the change.
 #[derive(Debug)]
 pub struct Files {
     directory: PathBuf,
@@ -67,7 +70,7 @@ pub struct Files {
 }
 
 impl Files {
-    /// Files in this directory. Nothing happens before the storage is used.
+    /// Creates a storage in `directory`. It does no I/O until it is used.
     pub fn at(directory: impl Into<PathBuf>) -> Self {
         let directory = directory.into();
         Self {
@@ -86,14 +89,16 @@ impl Files {
         }
     }
 
-    /// How long files get, with room reserved ahead of need. Default: 64 MiB; the first ones are shorter.
+    /// Sets the length to which files are preallocated. The default is 64 MiB, and the first files
+    /// are shorter.
     #[must_use]
     pub fn file_length(mut self, bytes: u64) -> Self {
         self.length = bytes.max(64 << 10);
         self
     }
 
-    /// Reserves no room: files are created empty, and nothing but a sync waits for the disk. For many files that are seldom synced; each sync takes longer.
+    /// Disables preallocation. Files are created empty, and only a sync waits for the disk, but
+    /// each sync takes longer. Use this for many files that are rarely synced.
     #[must_use]
     pub fn unreserved(mut self) -> Self {
         self.reserves = false;
@@ -111,7 +116,7 @@ impl Files {
         self
     }
 
-    /// The directory.
+    /// Returns the directory.
     #[must_use]
     pub fn directory(&self) -> &Path {
         &self.directory

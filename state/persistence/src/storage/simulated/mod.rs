@@ -20,7 +20,11 @@ pub use self::storage::SimulatedStorage;
 use super::FileName;
 use treewarden_base::sync::MutexExt;
 
-/// A disk in memory for tests. Clones are the same disk.
+/// An in-memory disk for tests, with faults that are driven by a seed. Clones refer to the same
+/// disk.
+///
+/// After a power failure, synced data is intact. Of the unsynced sectors, names and lengths, any
+/// subset may survive.
 ///
 /// ```
 /// use treewarden_persistence::storage::{Epoch, FileName, SimulatedDisk, Storage};
@@ -46,7 +50,7 @@ pub struct SimulatedDisk {
     state: Arc<Mutex<State>>,
 }
 
-/// What a process asks of the disk.
+/// A kind of storage operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Operation {
     /// [`Storage::claim`](super::Storage::claim).
@@ -67,20 +71,20 @@ pub enum Operation {
     Read,
 }
 
-/// What goes wrong.
+/// A fault to inject into an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// It fails, having done a part of its work. A failed sync leaves the cache as it is and forgets what was not written, as
-    /// operating systems do: the next one would succeed.
+    /// The operation fails after doing part of its work. As in real operating systems, a failed
+    /// sync keeps the cache and forgets which data is unwritten, so the next sync would succeed.
     Fails,
-    /// It says that there is no room, having done a part of its work.
+    /// The operation reports a full disk after doing part of its work.
     IsFull,
-    /// It says that all is well and has done nothing. For syncs: a disk that lies.
+    /// The operation reports success and does nothing. This models a disk that ignores syncs.
     Lies,
 }
 
 impl SimulatedDisk {
-    /// An empty disk. The same seed and the same calls give the same disk.
+    /// Creates an empty disk. The same seed and the same calls produce the same contents.
     #[must_use]
     pub fn seeded(seed: u64) -> Self {
         Self {
@@ -88,39 +92,42 @@ impl SimulatedDisk {
         }
     }
 
-    /// The same with files of another length; otherwise the seed chooses one between 16 and 64 KiB.
+    /// Sets the length of files. By default, the seed chooses one between 16 and 64 KiB.
     #[must_use]
     pub fn file_length(self, bytes: u64) -> Self {
         self.state().file_length = bytes;
         self
     }
 
-    /// The same with room for so many bytes. Default: no limit. It can be called at any time.
+    /// Sets the capacity in bytes, at any time. By default there is no limit.
     pub fn set_capacity(&self, bytes: u64) {
         self.state().capacity = bytes;
     }
 
-    /// How many bytes its files take.
+    /// Returns the total size of the files, in bytes.
     #[must_use]
     pub fn used(&self) -> u64 {
         self.state().used()
     }
 
-    /// The disk for one process. Several at once are several processes whose locks don't hold: the epoch decides.
+    /// Returns a handle for one process. Several handles act like processes whose file locks do not
+    /// work, so only the epoch fences them.
     #[must_use]
     pub fn storage(&self) -> SimulatedStorage {
         SimulatedStorage::new(self.state.clone())
     }
 
-    /// How many operations there have been, reads and listings aside.
+    /// Returns the number of operations so far, not counting reads and listings.
     #[must_use]
     pub fn changes(&self) -> u64 {
         self.state().changes
     }
 
-    /// Cuts the power in the middle of the operation that comes after `changes` more of them, reads and listings aside. All processes
-    /// end there: whatever they ask from then on fails. The next [`storage`](Self::storage) is that of a machine that has started
-    /// again.
+    /// Cuts the power during the operation that follows the next `changes` operations, not counting
+    /// reads and listings.
+    ///
+    /// All existing handles then fail. The next [`storage`](Self::storage) belongs to the restarted
+    /// machine.
     pub fn cut_power_after(&self, changes: u64) {
         let mut state = self.state();
         state.cut_at = Some(state.changes + changes);
@@ -131,23 +138,24 @@ impl SimulatedDisk {
         self.state().cut_power();
     }
 
-    /// Ends all processes, and leaves the cache of the operating system as it is.
+    /// Kills all processes. Unlike a power failure, this preserves the operating system's cache.
     pub fn kill(&self) {
         self.state().kill();
     }
 
-    /// Whether the power was cut since the last call, or a process killed.
+    /// Returns whether the power was cut or a process was killed since the last call.
     #[must_use]
     pub fn is_down(&self) -> bool {
         self.state().is_down
     }
 
-    /// Has `fault` happen once, at the operation of this kind that comes after `skip` others of its kind.
+    /// Injects `fault` once, into the operation of this kind that follows the next `skip` ones.
     pub fn inject(&self, operation: Operation, skip: u64, fault: Fault) {
         self.state().faults.push((operation, skip, fault));
     }
 
-    /// Changes one byte of a file, in the cache and on the disk, and returns whether there is one: bits rot.
+    /// Flips the bits of `mask` in one byte of a file, in the cache and on the disk. Returns
+    /// whether the byte exists.
     pub fn flip(&self, file: &FileName, offset: u64, mask: u8) -> bool {
         self.state().flip(file, offset, mask)
     }
@@ -178,14 +186,14 @@ impl SimulatedDisk {
         self.state().end.forget();
     }
 
-    /// All files with their bytes, as a process reads them.
+    /// Returns all files with their contents, as a process would read them.
     #[must_use]
     pub fn contents(&self) -> Vec<(FileName, Vec<u8>)> {
         self.state().contents()
     }
 
-    /// Puts a file there, durably, in place of the one that has the name. For disks that return a file's bytes under the name of
-    /// another, and for copies of files of earlier versions.
+    /// Creates or replaces a file durably. Use it to simulate misdirected writes, or to load the
+    /// files of an earlier release.
     pub fn put(&self, file: FileName, bytes: Vec<u8>) {
         self.state().put(file, bytes);
     }

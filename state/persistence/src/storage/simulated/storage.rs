@@ -8,7 +8,7 @@ use crate::storage::{
     DurableEnd, Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind as Kind,
 };
 
-/// One process on a [`SimulatedDisk`](super::SimulatedDisk).
+/// The handle of one process on a [`SimulatedDisk`](super::SimulatedDisk).
 #[derive(Clone, Debug)]
 pub struct SimulatedStorage {
     state: Arc<Mutex<State>>,
