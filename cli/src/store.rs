@@ -133,7 +133,7 @@ pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, StoreErr
         Verb::Check { store } => check(&locate(store)?)?,
         Verb::Dump { store, wanted } => {
             let place = locate(store)?;
-            let look = place.files()?.look();
+            let look = place.files()?.view();
             let look = look.map_err(about(place.shown()))?;
             return dump::write(&look, &wanted, json, out);
         }
@@ -232,7 +232,7 @@ fn info(place: &StoreLocation) -> Result<report::Answer, StoreError> {
         None | Some(Err(BackupError::NoBackup)) => {}
         Some(Err(error)) => return Err(about(place.shown())(error)),
     }
-    let look = files.look();
+    let look = files.view();
     Ok(report::info(&look.map_err(about(place.shown()))?))
 }
 

@@ -336,7 +336,7 @@ async fn a_backup_is_made_and_restored_when_the_audit_asks_for_it() {
     let event = NewEvent::new("ordered", 1, b"tea");
     let appended = store.journal("order-7").append(Expected::At(0), &[event]);
     appended.await.expect("there is room");
-    backup::show(tree.system(), "orders", &backups);
+    backup::register(tree.system(), "orders", &backups);
     expect(&page, Some("BackupOld")).await;
     let (text, code) = run(&["store", "backup", &data, &newest], "").await;
     assert_eq!(code, Some(0), "{text}");

@@ -4,7 +4,7 @@ use std::io::{self, BufWriter, Write};
 use std::ops::ControlFlow;
 
 use serde_json::{Value, json};
-use treewarden_persistence::backup::{JournalInfo, Look};
+use treewarden_persistence::backup::{JournalInfo, StoreView};
 
 use super::args::Wanted;
 use super::{Ended, StoreError, text};
@@ -12,7 +12,7 @@ use crate::escape;
 
 /// Writes what is wanted. Where a journal cannot be read on, that is said, and the next one follows.
 pub(super) fn write(
-    look: &Look,
+    look: &StoreView,
     wanted: &Wanted,
     json: bool,
     out: &mut dyn Write,
@@ -58,7 +58,7 @@ struct Dump<'d> {
 }
 
 impl Dump<'_> {
-    fn journal(&mut self, look: &Look, journal: &JournalInfo, from: u64) -> io::Result<()> {
+    fn journal(&mut self, look: &StoreView, journal: &JournalInfo, from: u64) -> io::Result<()> {
         let name = &*journal.name;
         if self.left == 0 {
             return Ok(());
@@ -130,7 +130,7 @@ impl Dump<'_> {
         }
     }
 
-    fn damages(&mut self, look: &Look) -> io::Result<()> {
+    fn damages(&mut self, look: &StoreView) -> io::Result<()> {
         for damage in look.damages() {
             self.ended = Ended::WithProblems;
             let position = look.position();

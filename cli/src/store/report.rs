@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use serde_json::{Value, json};
 use treewarden_persistence::backup::{
-    BackupInfo, BackupReport, Checked, Drill, Look, Restored, Utc,
+    BackupInfo, BackupReport, Checked, Drill, Restored, StoreView, Utc,
 };
 use treewarden_persistence::{Damage, DamageKind, History};
 
@@ -60,7 +60,7 @@ fn damages(all: &[Damage]) -> Value {
     all.iter().map(one).collect()
 }
 
-pub(super) fn info(look: &Look) -> Answer {
+pub(super) fn info(look: &StoreView) -> Answer {
     let journals = look.journals();
     let (written, position) = (look.written_ms(), look.position());
     let store = look.store().to_string();

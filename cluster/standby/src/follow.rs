@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::time::sleep;
 use treewarden_cluster::groups::ClusterRef;
 use treewarden_cluster::remote::SharedBytes;
-use treewarden_persistence::standby::{Copy, StandbyError};
+use treewarden_persistence::standby::{StandbyError, StoreReplica};
 use treewarden_persistence::storage::{StorageError, StorageErrorKind};
 use treewarden_runtime::Failure;
 use treewarden_supervisor::TaskContext;
@@ -51,7 +51,7 @@ pub(crate) async fn is_open(replica: &Replica, state: &mut State) -> Result<bool
         State::Writes { .. } | State::Idle => {}
     }
     let files = replica.files();
-    let opened = tokio::task::spawn_blocking(move || Copy::open(files)).await?;
+    let opened = tokio::task::spawn_blocking(move || StoreReplica::open(files)).await?;
     *state = match opened {
         Ok(copy) => State::Copies(Box::new(copy)),
         // The store that was open here is being closed.

@@ -43,7 +43,7 @@ pub(crate) struct LogEnd {
 }
 
 impl LogEnd {
-    pub(crate) fn of(copy: &standby::Copy) -> Self {
+    pub(crate) fn of(copy: &standby::StoreReplica) -> Self {
         Self {
             epoch: copy.epoch().0,
             position: copy.position(),

@@ -11,7 +11,7 @@ use treewarden_cluster::Node;
 use treewarden_cluster::groups::ClusterRef;
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_cluster::singleton::{SingletonOptions, Term};
-use treewarden_persistence::standby::{Copy, Lag, Source};
+use treewarden_persistence::standby::{Lag, Source, StoreReplica};
 use treewarden_persistence::storage::Files;
 use treewarden_persistence::{Store, StoreOptions};
 use treewarden_placement::singleton;
@@ -44,7 +44,7 @@ pub(crate) struct Inner {
 pub(crate) enum State {
     /// Nothing yet, or the store was closed.
     Idle,
-    Copies(Box<Copy>),
+    Copies(Box<StoreReplica>),
     Writes {
         source: Source,
         epoch: u64,

@@ -8,7 +8,7 @@ use std::time::Duration;
 use treewarden_cluster::groups::ClusterRef;
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_cluster::singleton::Term;
-use treewarden_persistence::standby::{Copy, Source, StandbyError};
+use treewarden_persistence::standby::{Source, StandbyError, StoreReplica};
 use treewarden_persistence::storage::{Files, StorageError};
 use treewarden_persistence::{OpenError, Store, StoreOptions};
 use treewarden_placement::singleton::TreeGuard;
@@ -113,9 +113,9 @@ impl Replica {
         Ok(store)
     }
 
-    async fn open_copy(&self) -> Result<Copy, TakeOverError> {
+    async fn open_copy(&self) -> Result<StoreReplica, TakeOverError> {
         let files = self.files();
-        on_files(move || Copy::open(files)).await
+        on_files(move || StoreReplica::open(files)).await
     }
 
     /// Where a log is fetched that contradicts the files of this replica.
@@ -145,7 +145,7 @@ impl Replica {
                     |error| StorageError::io(format!("remove {}", beside.display()), error);
                 std::fs::remove_dir_all(&beside).map_err(failed)?;
             }
-            Copy::open(Files::at(&beside))
+            StoreReplica::open(Files::at(&beside))
         })
         .await?;
         while LogEnd::of(&copy) < end {
@@ -164,7 +164,7 @@ impl Replica {
     }
 
     /// Puts the files aside, which differ from this position on, and goes on with those that were fetched beside them.
-    async fn replace_files(&self, position: u64) -> Result<Copy, TakeOverError> {
+    async fn replace_files(&self, position: u64) -> Result<StoreReplica, TakeOverError> {
         put_aside(self, position)
             .await
             .map_err(TakeOverError::Copy)?;
@@ -180,13 +180,17 @@ impl Replica {
                     .and_then(|parent| parent.sync_all())
                     .map_err(failed)?;
             }
-            Copy::open(Files::at(&directory))
+            StoreReplica::open(Files::at(&directory))
         })
         .await
     }
 
     /// Ends the writer before, has its copies leave it, and takes what others have.
-    async fn fetch(&self, mut copy: Copy, epoch: u64) -> Result<Copy, TakeOverError> {
+    async fn fetch(
+        &self,
+        mut copy: StoreReplica,
+        epoch: u64,
+    ) -> Result<StoreReplica, TakeOverError> {
         let mut greeted = Vec::new();
         for other in self.others() {
             let greet = |reply| Message::Greet { epoch, reply };
@@ -277,7 +281,11 @@ enum Piece {
     Failed(Failure),
 }
 
-async fn fetch_piece(mut copy: Copy, other: &ClusterRef<Message>, epoch: u64) -> (Copy, Piece) {
+async fn fetch_piece(
+    mut copy: StoreReplica,
+    other: &ClusterRef<Message>,
+    epoch: u64,
+) -> (StoreReplica, Piece) {
     let before = copy.ask();
     let ask = SharedBytes(before.clone().into());
     let next = |reply| Message::Next { epoch, ask, reply };

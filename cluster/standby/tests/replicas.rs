@@ -11,7 +11,7 @@ use treewarden_cluster::node::{Key, Preset};
 use treewarden_cluster::singleton::{SingletonConfig, SingletonOptions};
 use treewarden_cluster::transport::Gate;
 use treewarden_cluster::{Node, NodeConfig};
-use treewarden_persistence::standby::{Copy, Source};
+use treewarden_persistence::standby::{Source, StoreReplica};
 use treewarden_persistence::storage::Files;
 use treewarden_persistence::{AppendError, Expected, NewEvent, OpenError, Store, StoreOptions};
 use treewarden_runtime::{Actor, Context, Failure, Reply, System};
@@ -272,7 +272,7 @@ async fn three(directory: &TempDir) -> ([Arc<Node>; 3], [Replica; 3]) {
 
 /// Copies all that the store has into a directory.
 async fn copy_to(store: &Store, directory: &Path) {
-    let mut copy = Copy::open(Files::at(directory)).unwrap();
+    let mut copy = StoreReplica::open(Files::at(directory)).unwrap();
     while copy.position() < store.position() {
         let answer = Source::new(store).answer(&copy.ask(), Duration::ZERO).await;
         copy.take(&answer.unwrap()).unwrap();
@@ -289,7 +289,7 @@ async fn two_writers(directory: &TempDir) -> ([Arc<Node>; 3], [Replica; 3], Stor
     drop(store);
     // How often files were opened says nothing about who wrote last.
     for _ in 0..10 {
-        drop(Copy::open(Files::at(directory.path().join("a"))).unwrap());
+        drop(StoreReplica::open(Files::at(directory.path().join("a"))).unwrap());
     }
     let store = replicas[0].open(2).await.unwrap();
     for number in 10..20 {
@@ -380,7 +380,7 @@ async fn a_replica_that_cannot_open_its_files_is_not_taken_for_empty() {
     append(&store, 0).await;
     store.close().await.unwrap();
     drop(store);
-    let lock = Copy::open(Files::at(directory.path().join("a"))).unwrap();
+    let lock = StoreReplica::open(Files::at(directory.path().join("a"))).unwrap();
     let _following = follow(&first).await;
     knows(&nodes[1], 1).await;
     let refused = second.open(2).await.map(drop);

@@ -68,7 +68,7 @@ async fn figures() -> BTreeSet<String> {
         .expect("it starts");
     let store = Store::open(SimulatedDisk::seeded(1).storage()).await;
     let store = store.expect("it is empty");
-    store.show(&system, "orders");
+    store.register_metrics(&system, "orders");
     let pool = Pool::new("pool", 1, |number| worker(&number.to_string()));
     let reports = singleton::child("reports", node.clone(), SingletonConfig::default(), |_| {
         Supervisor::one_for_one("reports")

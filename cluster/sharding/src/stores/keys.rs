@@ -11,7 +11,7 @@ use tokio::time::timeout;
 use treewarden_base::sync::MutexExt;
 use treewarden_entities::plumbing::{KeyCheck, KeyEvidence};
 use treewarden_entities::{Key, KeyTypeError, ShardId};
-use treewarden_persistence::backup::{BackupError, Look, StoreFiles};
+use treewarden_persistence::backup::{BackupError, StoreFiles, StoreView};
 
 use super::Stores;
 use crate::table::Range;
@@ -28,7 +28,7 @@ pub(super) struct KeyType {
     pub(super) id: TypeId,
     /// For entities that get their journal from [`Stores::journal`].
     pub(super) check: Arc<KeyCheck>,
-    add: fn(&mut KeyEvidence, &Look, Range),
+    add: fn(&mut KeyEvidence, &StoreView, Range),
     verdict: fn(&KeyEvidence) -> Result<(), KeyTypeError>,
 }
 
@@ -58,9 +58,9 @@ impl Stores {
         let evidence: Arc<Mutex<Vec<_>>> = Arc::new(Mutex::new(types.iter().map(new).collect()));
         let inspect = |range: Range| {
             let (mut files, evidence) = (StoreFiles::on((self.0.probe)(range.0)), evidence.clone());
-            // Every use of the storage may block, including the reads of a `Look`.
+            // Every use of the storage may block, including the reads of a `StoreView`.
             spawn_blocking(move || {
-                let store = match files.last_token().and_then(|_| files.look()) {
+                let store = match files.last_token().and_then(|_| files.view()) {
                     Err(BackupError::NoStore) => return Ok(false),
                     store => store?,
                 };

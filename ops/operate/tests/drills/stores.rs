@@ -9,7 +9,7 @@ use super::watch::{Watch, figures, system};
 fn open(disk: &SimulatedDisk, system: &System) -> Store {
     let store = StoreOptions::new().inline().open_blocking(disk.storage());
     let store = store.expect("it opens");
-    store.show(system, "orders");
+    store.register_metrics(system, "orders");
     store
 }
 

@@ -6,7 +6,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use treewarden_persistence::backup::Look;
+use treewarden_persistence::backup::StoreView;
 
 use super::KeyTypeError;
 use super::record::{Record, journal_of, key_of};
@@ -44,7 +44,7 @@ impl KeyEvidence {
     }
 
     /// Inspects one store. `has_shard` returns whether the store is responsible for a shard.
-    pub fn add<K: Key>(&mut self, store: &Look, has_shard: &dyn Fn(ShardId) -> bool) {
+    pub fn add<K: Key>(&mut self, store: &StoreView, has_shard: &dyn Fn(ShardId) -> bool) {
         if let Ok(Some(stored)) = store.snapshot(&journal_of(&self.kind)) {
             let record = Record::decode(&self.kind, &stored);
             let verdict = record.and_then(|record| record.check::<K>(&self.kind, true));
