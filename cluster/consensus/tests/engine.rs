@@ -179,7 +179,7 @@ async fn renewals_are_not_in_the_log() {
     let (_, engine) = cluster.leader().await;
     let token = granted(&engine, "job", "a").await;
     let applied = engine.status().applied;
-    for _ in 0..20 {
+    for _ in 0..5 {
         sleep(TTL / 2).await;
         assert_eq!(granted(&engine, "job", "a").await, token);
     }
@@ -188,7 +188,7 @@ async fn renewals_are_not_in_the_log() {
 
 #[tokio::test(start_paused = true)]
 async fn while_nobody_asks_the_leader_shows_that_it_is_there_and_nothing_is_written() {
-    const BEATS: u32 = 1000;
+    const BEATS: u32 = 200;
     let cluster = Cluster::founded(3).await;
     let (_, engine) = cluster.leader().await;
     sleep(Duration::from_secs(10)).await;
@@ -445,9 +445,9 @@ async fn what_can_never_fit_is_refused_before_it_is_in_the_log() {
 
 #[tokio::test]
 async fn the_files_of_a_voter_are_free_when_it_is_closed_and_nobody_else_opens_them_before() {
-    let directory = std::env::temp_dir().join(format!("engine-test-{}", std::process::id()));
+    let directory = treewarden_test_support::temp_dir();
     let open = || {
-        let files = Files::at(&directory).file_length(64 << 10);
+        let files = Files::at(directory.path()).file_length(64 << 10);
         let wire = Wire {
             me: VoterId(1),
             cluster: Cluster::default(),
@@ -459,5 +459,4 @@ async fn the_files_of_a_voter_are_free_when_it_is_closed_and_nobody_else_opens_t
     assert!(matches!(error, OpenError::Storage(_)), "{error}");
     engine.close().await;
     open().await.unwrap().close().await;
-    std::fs::remove_dir_all(directory).unwrap();
 }

@@ -209,32 +209,17 @@ fn at(path: &Path, what: &dyn fmt::Display) -> io::Error {
 
 #[cfg(test)]
 mod tests {
+    use treewarden_test_support::temp_dir;
+
     use super::*;
-
-    struct Scratch(PathBuf);
-
-    impl Scratch {
-        fn new(name: &str) -> Self {
-            let name = format!("treewarden-voter-{}-{name}", std::process::id());
-            let dir = std::env::temp_dir().join(name);
-            let _ = fs::remove_dir_all(&dir);
-            Self(dir)
-        }
-    }
-
-    impl Drop for Scratch {
-        fn drop(&mut self) {
-            let _ = fs::remove_dir_all(&self.0);
-        }
-    }
 
     #[test]
     fn no_flipped_bit_or_lost_end_yields_another_identity() {
-        let dir = Scratch::new("damage");
+        let dir = temp_dir();
         let identity = Identity::successor("a", 8, Some(&Identity::existing("a", 7)));
-        identity.write(&dir.0).unwrap();
-        assert_eq!(read(&dir.0).unwrap(), Found::Identity(identity.clone()));
-        let bytes = fs::read(dir.0.join(FILE)).unwrap();
+        identity.write(dir.path()).unwrap();
+        assert_eq!(read(dir.path()).unwrap(), Found::Identity(identity.clone()));
+        let bytes = fs::read(dir.path().join(FILE)).unwrap();
         let shortened = (0..bytes.len()).map(|length| bytes[..length].to_vec());
         let flipped = (0..bytes.len() * 8).map(|bit| {
             let mut bytes = bytes.clone();
@@ -250,23 +235,22 @@ mod tests {
 
     #[test]
     fn a_file_without_a_checksum_is_read_and_checked_for_its_node() {
-        let dir = Scratch::new("other");
-        fs::create_dir_all(&dir.0).unwrap();
+        let dir = temp_dir();
         let saved = "\u{feff}node = a\r\nid = 0000000000000007\r\n";
-        fs::write(dir.0.join(FILE), saved).unwrap();
-        let found = read_own(&dir.0, "a").unwrap();
+        fs::write(dir.path().join(FILE), saved).unwrap();
+        let found = read_own(dir.path(), "a").unwrap();
         assert_eq!(found, Found::Identity(Identity::existing("a", 7)));
-        let error = read_own(&dir.0, "b").unwrap_err().to_string();
+        let error = read_own(dir.path(), "b").unwrap_err().to_string();
         assert!(error.contains("folder of the voter a"), "{error}");
     }
 
     #[test]
     fn a_log_without_an_identity_file_is_damage() {
-        let dir = Scratch::new("missing");
-        assert_eq!(read(&dir.0).unwrap(), Found::Nothing);
-        fs::create_dir_all(log_dir(&dir.0, 7)).unwrap();
-        assert_eq!(read(&dir.0).unwrap(), Found::Nothing);
-        fs::write(log_dir(&dir.0, 7).join("raft-0000000001"), "x").unwrap();
-        assert!(matches!(read(&dir.0).unwrap(), Found::Damaged(_)));
+        let dir = temp_dir();
+        assert_eq!(read(dir.path()).unwrap(), Found::Nothing);
+        fs::create_dir_all(log_dir(dir.path(), 7)).unwrap();
+        assert_eq!(read(dir.path()).unwrap(), Found::Nothing);
+        fs::write(log_dir(dir.path(), 7).join("raft-0000000001"), "x").unwrap();
+        assert!(matches!(read(dir.path()).unwrap(), Found::Damaged(_)));
     }
 }

@@ -62,7 +62,7 @@ fn is_in_step(report: &Report) -> bool {
     is_well(report) && replicas.all(|behind| *behind == Some(0))
 }
 
-fn filled_cluster(scratch: &Scratch) -> Vec<Part> {
+fn filled_cluster(scratch: &TempDir) -> Vec<Part> {
     let parts = start_with(scratch, &["a", "b", "c"], PATIENT);
     parts[0].sees(is_well);
     fill(&parts[0]);
@@ -72,11 +72,11 @@ fn filled_cluster(scratch: &Scratch) -> Vec<Part> {
 
 #[test]
 fn zeroed_files_of_one_node_lose_nothing_and_are_repaired() {
-    let scratch = Scratch::new("zeroed");
+    let scratch = temp_dir();
     let parts = filled_cluster(&scratch);
     let c = &parts[2];
     let zero_all = || {
-        let files = data_files(&scratch.0.join("c/volumes"));
+        let files = data_files(&scratch.path().join("c/volumes"));
         for (file, bytes) in &files {
             fs::write(file, vec![0; bytes.len()]).unwrap();
         }
@@ -88,7 +88,7 @@ fn zeroed_files_of_one_node_lose_nothing_and_are_repaired() {
     let count = intact.len() as f64;
     c.sees(|report| is_well(report) && c.metric("volumes_blocks_repaired_total") == count);
     assert_eq!(c.metric("volumes_blocks_damaged_total"), count);
-    assert!(data_files(&scratch.0.join("c/volumes")) == intact);
+    assert!(data_files(&scratch.path().join("c/volumes")) == intact);
     assert_eq!(c.problems(), []);
 
     // Without a scrub, the stores meet the damage when they are opened.
@@ -99,11 +99,11 @@ fn zeroed_files_of_one_node_lose_nothing_and_are_repaired() {
 
 #[test]
 fn a_block_that_cannot_be_repaired_shows_in_the_report_and_in_health() {
-    let scratch = Scratch::new("unrepaired");
+    let scratch = temp_dir();
     let mut parts = filled_cluster(&scratch);
     let c = parts.pop().unwrap();
     parts.into_iter().for_each(Part::kill);
-    let (file, mut bytes) = data_files(&scratch.0.join("c/volumes")).remove(0);
+    let (file, mut bytes) = data_files(&scratch.path().join("c/volumes")).remove(0);
     bytes[0] ^= 1;
     fs::write(file, bytes).unwrap();
 
@@ -135,16 +135,16 @@ fn delete_log(volumes: &Path) {
     fs::remove_dir_all(volumes.join("log")).unwrap();
 }
 
-fn node_is_unready_until_rebuilt(name: &str, damage: fn(&Path)) {
-    let scratch = Scratch::new(name);
+fn node_is_unready_until_rebuilt(damage: fn(&Path)) {
+    let scratch = temp_dir();
     let mut parts = filled_cluster(&scratch);
-    let volumes = scratch.0.join("c/volumes");
+    let volumes = scratch.path().join("c/volumes");
     parts.pop().unwrap().stop();
     damage(&volumes);
 
     // While b is down, the volumes have no majority that could rebuild the replicas of c.
     parts.pop().unwrap().stop();
-    let c = Part::start("c", &scratch.0, &parts, PATIENT);
+    let c = Part::start("c", scratch.path(), &parts, PATIENT);
     c.sees(|report| report.volumes.len() == usize::from(VOLUMES));
     c.sees(|_| {
         c.problems()
@@ -155,7 +155,7 @@ fn node_is_unready_until_rebuilt(name: &str, damage: fn(&Path)) {
     assert_eq!(c.metric("volumes_logs_damaged_total"), 1.0);
     assert!(!data_files(&volumes.join("damaged-1")).is_empty());
 
-    let _b = Part::start("b", &scratch.0, &parts, PATIENT);
+    let _b = Part::start("b", scratch.path(), &parts, PATIENT);
     c.sees(|report| is_in_step(report) && c.problems().is_empty());
     c.sees(|_| entries(&volumes, "damaged-").is_empty());
     parts.pop().unwrap().kill();
@@ -164,23 +164,23 @@ fn node_is_unready_until_rebuilt(name: &str, damage: fn(&Path)) {
 
 #[test]
 fn a_node_with_a_truncated_log_is_unready_until_it_is_rebuilt() {
-    node_is_unready_until_rebuilt("truncated", truncate_log);
+    node_is_unready_until_rebuilt(truncate_log);
 }
 
 #[test]
 fn a_node_without_its_log_is_unready_until_it_is_rebuilt() {
-    node_is_unready_until_rebuilt("deleted", delete_log);
+    node_is_unready_until_rebuilt(delete_log);
 }
 
 #[test]
 fn a_child_that_restarts_in_the_same_process_opens_its_replicas_again() {
-    let scratch = Scratch::new("restart");
+    let scratch = temp_dir();
     let mut parts = start_with(&scratch, &["a", "b"], PATIENT);
     let without_child = Setup {
         has_copies: false,
         ..PATIENT
     };
-    parts.push(Part::start("c", &scratch.0, &parts, without_child));
+    parts.push(Part::start("c", scratch.path(), &parts, without_child));
     let c = &parts[2];
     let start = || {
         let tree = Supervisor::one_for_one("volumes").child(c.volumes.child());
@@ -191,7 +191,7 @@ fn a_child_that_restarts_in_the_same_process_opens_its_replicas_again() {
     // Repairing a block writes a checkpoint.
     fill(c);
     c.sees(is_in_step);
-    let (file, _) = data_files(&scratch.0.join("c/volumes")).remove(0);
+    let (file, _) = data_files(&scratch.path().join("c/volumes")).remove(0);
     fs::write(file, b"x").unwrap();
     c.run(c.volumes.scrub());
     c.sees(|_| c.metric("volumes_blocks_repaired_total") == 1.0);
@@ -203,14 +203,14 @@ fn a_child_that_restarts_in_the_same_process_opens_its_replicas_again() {
 
 #[test]
 fn the_only_replica_is_left_in_place_when_its_log_is_damaged() {
-    let scratch = Scratch::new("single");
+    let scratch = temp_dir();
     let single = Setup {
         copies: 1,
         has_copies: false,
         ..PATIENT
     };
     let parts = start_with(&scratch, &["a", "b", "c"], single);
-    let (a, volumes) = (&parts[0], scratch.0.join("a/volumes"));
+    let (a, volumes) = (&parts[0], scratch.path().join("a/volumes"));
     let start = || {
         let tree = Supervisor::one_for_one("volumes").child(a.volumes.child());
         a.run(tree.start(a.node.system()))

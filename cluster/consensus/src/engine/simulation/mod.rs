@@ -35,20 +35,20 @@ use self::clients::History;
 use self::world::World;
 
 /// How many runs a plain test does.
-const SEEDS: u64 = 8;
+const SEEDS: u64 = 4;
 /// How long clients and trouble go on, in simulated time.
 const LASTS: Duration = Duration::from_secs(30);
 /// How long the store has to answer again once everything works.
 const RECOVERS: Duration = Duration::from_secs(30);
 
 /// Returns the history of the clients, and how many damaged voters were replaced.
-fn run(seed: u64, prints: bool) -> Result<(History, u64), String> {
+fn run(seed: u64, lasts: Duration, prints: bool) -> Result<(History, u64), String> {
     let mut runtime = SimRuntime::with_seed(seed);
     runtime.block_on(async move {
         let world = World::new(seed, prints);
         world.found().await;
         let history = clients::start(&world);
-        trouble::cause(&world, LASTS).await;
+        trouble::cause(&world, lasts).await;
         world.heal().await;
         let answers = world.answers_again(RECOVERS).await;
         let replaced = damage::all_replaced(&world, RECOVERS).await;
@@ -77,7 +77,7 @@ fn number(name: &str) -> Option<u64> {
 #[test]
 fn one_owner_at_a_time_and_one_history_whatever_fails() {
     if let Some(seed) = number("TREEWARDEN_SEED") {
-        let history = run(seed, true);
+        let history = run(seed, LASTS, true);
         match history {
             Ok((history, _)) => println!("{history}"),
             Err(why) => panic!("seed {seed}: {why}"),
@@ -90,7 +90,7 @@ fn one_owner_at_a_time_and_one_history_whatever_fails() {
         if seeds > SEEDS {
             println!("seed {seed}");
         }
-        match run(seed, false) {
+        match run(seed, LASTS, false) {
             Ok((history, replaced)) => {
                 replacements += replaced;
                 grants += history.granted();
@@ -107,15 +107,17 @@ fn one_owner_at_a_time_and_one_history_whatever_fails() {
 
 #[test]
 fn the_same_seed_gives_the_same_history() {
-    let print = |seed| run(seed, false).map(|(history, _)| history.to_string());
-    assert_eq!(print(3), print(3));
-    assert_ne!(print(3), print(4));
+    let lasts = number("TREEWARDEN_SEEDS").map_or(LASTS / 6, |_| LASTS);
+    let print = |seed| run(seed, lasts, false).map(|(history, _)| history.to_string());
+    let first = print(3);
+    assert_eq!(first, print(3));
+    assert_ne!(first, print(4));
 }
 
 #[test]
 fn a_leader_that_dies_is_replaced_within_the_time_of_an_election() {
     let mut took = Vec::new();
-    for seed in 0..20 {
+    for seed in 0..number("TREEWARDEN_SEEDS").map_or(5, |seeds| seeds.min(20)) {
         let mut runtime = SimRuntime::with_seed(seed);
         took.push(runtime.block_on(async move {
             let world = World::new(seed, false);

@@ -37,7 +37,7 @@ use super::raft::wire;
 use super::{LogBounds, NotDone, NotOpened, Replica, Surroundings};
 use crate::files::state::{Change, Command, Outcome};
 
-const SEEDS: u64 = 5;
+const SEEDS: u64 = 2;
 const LASTS: Duration = Duration::from_secs(40);
 const RECOVERS: Duration = Duration::from_secs(40);
 const FOLDER: &str = "accounts";

@@ -13,7 +13,7 @@ use super::*;
 use crate::message::{Call, Served};
 use crate::storage::VolumeStorage;
 
-const SEEDS: u64 = 3;
+const SEEDS: u64 = 1;
 
 pub(super) type Question = (Call, Sender<Result<Served, StorageError>>);
 

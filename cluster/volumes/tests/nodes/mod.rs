@@ -16,29 +16,10 @@ use treewarden_persistence::storage::{Files, Storage};
 use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions, conformance};
 use treewarden_runtime::System;
 use treewarden_supervisor::{Supervisor, Tree};
+use treewarden_test_support::{DEADLINE, TempDir, soon, temp_dir};
 use treewarden_volumes::{Report, Volumes, VolumesConfig};
 
-/// Nothing here takes long; whoever waits longer waits for ever.
-const SAFETY_NET: Duration = Duration::from_secs(60);
 const VOLUMES: u16 = 4;
-
-struct Scratch(PathBuf);
-
-impl Scratch {
-    fn new(name: &str) -> Self {
-        let name = format!("treewarden-volumes-{}-{name}", std::process::id());
-        let dir = std::env::temp_dir().join(name);
-        let _ = std::fs::remove_dir_all(&dir);
-        std::fs::create_dir_all(&dir).unwrap();
-        Self(dir)
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
-    }
-}
 
 /// What differs from node to node, or from test to test.
 #[derive(Clone, Copy)]
@@ -91,9 +72,9 @@ impl Part {
                 .plaintext_links_on_loopback()
                 .seeds(seeds);
             let node = Arc::new(Node::start(&system, config).await.unwrap());
+            // The heartbeat interval is also the timeout of a request, and a busy machine is slow.
             let timing = Timing {
-                heartbeat: Duration::from_millis(100),
-                election: (Duration::from_millis(600), Duration::from_millis(1000)),
+                heartbeat: Duration::from_millis(250),
                 ..Timing::default()
             };
             let config = ConsensusConfig::new(["a", "b", "c"], dir.join("consensus"));
@@ -122,10 +103,7 @@ impl Part {
 
     fn run<F: Future>(&self, what: F) -> F::Output {
         let runtime = self.runtime.as_ref().unwrap();
-        let within = async { tokio::time::timeout(SAFETY_NET, what).await };
-        runtime
-            .block_on(within)
-            .expect("it takes much longer than it may")
+        runtime.block_on(soon(what))
     }
 
     /// Waits until the volumes are as they should be.
@@ -136,14 +114,14 @@ impl Part {
             if what(&report) {
                 return report;
             }
-            assert!(begun.elapsed() < SAFETY_NET, "{}:\n{report}", self.name);
-            std::thread::sleep(Duration::from_millis(50));
+            assert!(begun.elapsed() < DEADLINE, "{}:\n{report}", self.name);
+            std::thread::sleep(Duration::from_millis(100));
         }
     }
 
     /// Nobody hears of it.
     fn kill(mut self) {
-        self.runtime.take().unwrap().shutdown_timeout(SAFETY_NET);
+        self.runtime.take().unwrap().shutdown_timeout(DEADLINE);
     }
 }
 
@@ -155,14 +133,14 @@ impl Drop for Part {
     }
 }
 
-fn start(scratch: &Scratch, names: &[&'static str]) -> Vec<Part> {
+fn start(scratch: &TempDir, names: &[&'static str]) -> Vec<Part> {
     start_with(scratch, names, HASTY)
 }
 
-fn start_with(scratch: &Scratch, names: &[&'static str], setup: Setup) -> Vec<Part> {
+fn start_with(scratch: &TempDir, names: &[&'static str], setup: Setup) -> Vec<Part> {
     let mut parts = Vec::new();
     for name in names {
-        let part = Part::start(name, &scratch.0, &parts, setup);
+        let part = Part::start(name, scratch.path(), &parts, setup);
         parts.push(part);
     }
     parts
@@ -181,7 +159,7 @@ fn is_well(report: &Report) -> bool {
 
 #[test]
 fn a_folder_of_a_volume_does_what_every_storage_must_do() {
-    let scratch = Scratch::new("conformance");
+    let scratch = temp_dir();
     // The last one has no copies: everything goes over the network.
     let parts = start(&scratch, &["a", "b", "c"]);
     parts[0].sees(is_well);
@@ -194,7 +172,7 @@ fn a_folder_of_a_volume_does_what_every_storage_must_do() {
 
 #[test]
 fn the_largest_event_that_a_store_takes_fits_into_a_volume() {
-    let scratch = Scratch::new("large");
+    let scratch = temp_dir();
     let parts = start(&scratch, &["a", "b", "c"]);
     parts[0].sees(is_well);
     let open = |part: &Part| {
@@ -230,7 +208,7 @@ fn append(store: &Store, from: u64, count: u64) {
 
 #[test]
 fn what_a_store_was_told_outlives_any_node_and_lost_copies_are_made_again() {
-    let scratch = Scratch::new("lost");
+    let scratch = temp_dir();
     let mut parts = start(&scratch, &["a", "b", "c", "d"]);
     let report = parts[3].sees(is_well);
     let open = |part: &Part| {
@@ -304,7 +282,7 @@ fn assign(part: &Part, change: impl Fn(u16, &mut Assignment)) {
 
 #[test]
 fn a_copy_that_leads_while_it_leaves_is_found_by_writers() {
-    let scratch = Scratch::new("leaving");
+    let scratch = temp_dir();
     let parts = start_with(&scratch, &["a", "b", "c"], PATIENT);
     let report = parts[0].sees(is_well);
     // The copies that lead are to move to a node that has just died.
@@ -348,7 +326,7 @@ fn fill(part: &Part) {
 
 #[test]
 fn nothing_is_lost_with_a_zone_though_the_volumes_began_before_all_zones_were_there() {
-    let scratch = Scratch::new("zones");
+    let scratch = temp_dir();
     let mut parts = Vec::new();
     for (name, zone) in [("a", "x"), ("b", "y"), ("c", "z"), ("d", "x"), ("e", "y")] {
         let has_copies = ["a", "b", "d"].contains(&name);
@@ -357,7 +335,7 @@ fn nothing_is_lost_with_a_zone_though_the_volumes_began_before_all_zones_were_th
             has_copies,
             ..PATIENT
         };
-        parts.push(Part::start(name, &scratch.0, &parts, setup));
+        parts.push(Part::start(name, scratch.path(), &parts, setup));
     }
     parts[0].sees(is_well);
     fill(&parts[0]);
@@ -402,7 +380,7 @@ fn nothing_is_lost_with_a_zone_though_the_volumes_began_before_all_zones_were_th
 
 #[test]
 fn all_copies_of_a_node_write_to_one_log() {
-    let scratch = Scratch::new("log");
+    let scratch = temp_dir();
     let parts = start_with(&scratch, &["a", "b", "c"], PATIENT);
     parts[0].sees(is_well);
     fill(&parts[0]);
@@ -414,7 +392,7 @@ fn all_copies_of_a_node_write_to_one_log() {
     });
     parts[0].run(parts[0].tree.shutdown());
 
-    let dir = scratch.0.join("a/volumes");
+    let dir = scratch.path().join("a/volumes");
     let entries = std::fs::read_dir(&dir).unwrap();
     let mut names: Vec<_> = entries.map(|entry| entry.unwrap().file_name()).collect();
     names.sort();
@@ -431,7 +409,7 @@ fn all_copies_of_a_node_write_to_one_log() {
 
 #[test]
 fn the_next_writer_reads_its_own_copy() {
-    let scratch = Scratch::new("near");
+    let scratch = temp_dir();
     let mut parts = start_with(&scratch, &["a", "b", "c"], PATIENT);
     parts[0].sees(is_well);
     // Too long to come with the claim.
@@ -462,7 +440,7 @@ fn the_next_writer_reads_its_own_copy() {
 
 #[test]
 fn with_five_copies_two_nodes_can_be_lost_at_once() {
-    let scratch = Scratch::new("five");
+    let scratch = temp_dir();
     let five = Setup {
         copies: 5,
         ..PATIENT

@@ -1,17 +1,18 @@
 //! Leases and the map, from each node.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use treewarden_base::lease::LeaseError;
 use treewarden_consensus::{ConsensusError, Unserved};
+use treewarden_test_support::{soon, temp_dir, until_some};
 
-use crate::lab::{Part, Scratch, soon, start, until};
+use crate::lab::{Part, start};
 
 const TTL: Duration = Duration::from_secs(30);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn voters_and_clients_use_the_same_leases_and_the_same_map() {
-    let scratch = Scratch::new("same");
+    let scratch = temp_dir();
     let parts = start(&scratch, &["a", "b", "c", "d"]).await;
     let first = soon(parts[3].consensus.leases().acquire("job", "d", TTL))
         .await
@@ -61,7 +62,7 @@ async fn voters_and_clients_use_the_same_leases_and_the_same_map() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_can_never_be_is_refused_with_the_limit() {
-    let scratch = Scratch::new("limits");
+    let scratch = temp_dir();
     let parts = start(&scratch, &["a", "b", "c", "d"]).await;
     for (key, bytes, limit) in [
         ("", 1, "1 to 512 bytes"),
@@ -77,13 +78,13 @@ async fn what_can_never_be_is_refused_with_the_limit() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn when_the_leader_stops_calls_wait_for_the_next_one_and_tokens_rise() {
-    let scratch = Scratch::new("leader");
+    let scratch = temp_dir();
     let mut parts = start(&scratch, &["a", "b", "c", "d"]).await;
     let client = parts[3].consensus.clone();
     let first = soon(client.leases().acquire("job", "one", TTL))
         .await
         .unwrap();
-    let leader = until(|| async { client.report().await.ok()?.leader }).await;
+    let leader = until_some("a leader", || async { client.report().await.ok()?.leader }).await;
     let place = parts
         .iter()
         .position(|part| part.node.id().name.as_str() == leader);
@@ -100,7 +101,7 @@ async fn when_the_leader_stops_calls_wait_for_the_next_one_and_tokens_rise() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_minority_answers_at_once_and_says_for_whom_it_waits() {
-    let scratch = Scratch::new("minority");
+    let scratch = temp_dir();
     let mut parts = start(&scratch, &["a", "b", "c", "d"]).await;
     soon(parts[3].consensus.put("k", "v")).await.unwrap();
     let (d, c) = (parts.pop().unwrap(), parts.pop().unwrap());
@@ -108,20 +109,19 @@ async fn a_minority_answers_at_once_and_says_for_whom_it_waits() {
     parts.pop().unwrap().stop().await;
     let a = &parts[0];
     // The voter has to miss them first.
-    until(|| async { a.consensus.report().await.ok()?.no_majority_for }).await;
+    until_some("the loss of the majority", || async {
+        a.consensus.report().await.ok()?.no_majority_for
+    })
+    .await;
     for part in [a, &d] {
-        let begun = Instant::now();
-        let refused = soon(part.consensus.put("k", "w")).await;
+        // A call that waited for its timeout would outlast the deadline of `soon`.
+        let client = part.consensus.within(Duration::from_secs(3600));
+        let refused = soon(client.put("k", "w")).await;
         let Err(ConsensusError::Unserved(Unserved::NoMajority { waiting_for, .. })) = &refused
         else {
             panic!("{refused:?}");
         };
         assert_eq!(waiting_for, &["b", "c"]);
-        assert!(
-            begun.elapsed() < Duration::from_secs(1),
-            "{:?}",
-            begun.elapsed()
-        );
         let lease = soon(part.consensus.leases().acquire("job", "x", TTL)).await;
         let Err(LeaseError::Unavailable { why }) = lease else {
             panic!("{lease:?}");
@@ -132,11 +132,11 @@ async fn a_minority_answers_at_once_and_says_for_whom_it_waits() {
 
 #[tokio::test]
 async fn a_client_that_asks_nothing_sends_nothing_and_has_no_task() {
-    let scratch = Scratch::new("idle");
-    let a = Part::start("a", &["a"], &scratch.of("a"), &[]).await;
+    let scratch = temp_dir();
+    let a = Part::start("a", &["a"], &scratch.path().join("a"), &[]).await;
     let metrics = tokio::runtime::Handle::current().metrics();
-    let d = Part::start("d", &["a"], &scratch.of("d"), &[&a]).await;
-    until(|| async { d.node.member("a") }).await;
+    let d = Part::start("d", &["a"], &scratch.path().join("d"), &[&a]).await;
+    until_some("the member", || async { d.node.member("a") }).await;
     // The child has ended, in order: only its supervisor is there.
     let children = d.tree.count_children().await.unwrap();
     assert_eq!(children.active, 0);
@@ -153,7 +153,7 @@ async fn a_client_that_asks_nothing_sends_nothing_and_has_no_task() {
     tokio::time::sleep(Duration::from_millis(300)).await;
     assert!(metrics.num_alive_tasks() < tasks + handles.len());
     assert_eq!(asked(), before);
-    assert!(!scratch.of("d").exists(), "only voters write");
+    assert!(!scratch.path().join("d").exists(), "only voters write");
     soon(d.consensus.put("k", "v")).await.unwrap();
     assert!(asked() > before);
 }

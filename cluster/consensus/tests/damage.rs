@@ -5,10 +5,11 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use treewarden_consensus::{RecoverError, Timing, recover};
+use treewarden_consensus::{RecoverError, recover};
 use treewarden_runtime::{EventSink, Occurrence, System};
+use treewarden_test_support::{temp_dir, until_some};
 
-use crate::lab::{ABC, Part, Scratch, start, until};
+use crate::lab::{ABC, Options, Part, start};
 
 #[derive(Default)]
 struct Events(Mutex<Vec<&'static str>>);
@@ -55,11 +56,14 @@ fn shorten(dir: &Path, text: &str) {
 }
 
 async fn put(part: &Part, key: &str) {
-    until(|| async { part.consensus.put(key, "v").await.ok() }).await;
+    until_some("a write", || async {
+        part.consensus.put(key, "v").await.ok()
+    })
+    .await;
 }
 
 async fn has(part: &Part, key: &str) -> bool {
-    let entry = until(|| async { part.consensus.get(key).await.ok() }).await;
+    let entry = until_some("a read", || async { part.consensus.get(key).await.ok() }).await;
     entry.is_some()
 }
 
@@ -71,7 +75,7 @@ fn gauge(part: &Part, name: &str) -> f64 {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_voter_with_a_shortened_log_does_not_help_to_erase_a_write() {
-    let scratch = Scratch::new("shortened");
+    let scratch = temp_dir();
     let mut parts = start(&scratch, &ABC).await;
     parts[1].until_healthy().await;
     parts.remove(1).stop().await;
@@ -79,8 +83,8 @@ async fn a_voter_with_a_shortened_log_does_not_help_to_erase_a_write() {
     for part in parts {
         part.stop().await;
     }
-    let damaged = log_file(&scratch.of("c"));
-    shorten(&scratch.of("c"), "only on a and c");
+    let damaged = log_file(&scratch.path().join("c"));
+    shorten(&scratch.path().join("c"), "only on a and c");
     let bytes = fs::read(&damaged).unwrap();
 
     let mut parts = start(&scratch, &["b", "c"]).await;
@@ -88,13 +92,13 @@ async fn a_voter_with_a_shortened_log_does_not_help_to_erase_a_write() {
     // The recovery survives a restart.
     parts.pop().unwrap().stop().await;
     let b = parts.pop().unwrap();
-    let c = Part::start("c", &ABC, &scratch.of("c"), &[&b]).await;
+    let c = Part::start("c", &ABC, &scratch.path().join("c"), &[&b]).await;
     let long_enough_to_elect = b.consensus.within(Duration::from_secs(4));
     long_enough_to_elect.get("k").await.unwrap_err();
     c.stays_unready_until("recovering").await;
     assert_eq!(gauge(&c, "consensus_recovering"), 1.0);
 
-    let a = Part::start("a", &ABC, &scratch.of("a"), &[&b]).await;
+    let a = Part::start("a", &ABC, &scratch.path().join("a"), &[&b]).await;
     c.until_healthy().await;
     assert_eq!(gauge(&c, "consensus_recovering"), 0.0);
     assert_eq!(gauge(&c, "consensus_damaged"), 1.0);
@@ -106,11 +110,11 @@ async fn a_voter_with_a_shortened_log_does_not_help_to_erase_a_write() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_voter_recovers_automatically_from_every_kind_of_damage() {
+async fn a_voter_recovers_automatically_from_a_damaged_log() {
     fn used(bytes: &[u8]) -> usize {
         bytes.iter().rposition(|&byte| byte != 0).unwrap()
     }
-    let kinds: [fn(&Path); 7] = [
+    recovers_from(&[
         |dir| edit(&log_file(dir), |bytes| bytes[40] ^= 1),
         |dir| {
             edit(&log_file(dir), |bytes| {
@@ -120,6 +124,13 @@ async fn a_voter_recovers_automatically_from_every_kind_of_damage() {
         },
         |dir| fs::remove_file(log_file(dir)).unwrap(),
         |dir| fs::remove_dir_all(log_file(dir).parent().unwrap()).unwrap(),
+    ])
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_voter_recovers_automatically_from_a_damaged_identity_file() {
+    recovers_from(&[
         |dir| fs::remove_file(dir.join("voter")).unwrap(),
         |dir| edit(&dir.join("voter"), |bytes| bytes.fill(0)),
         |dir| {
@@ -128,26 +139,30 @@ async fn a_voter_recovers_automatically_from_every_kind_of_damage() {
                 bytes[name] ^= 1;
             });
         },
-    ];
-    let scratch = Scratch::new("kinds");
+    ])
+    .await;
+}
+
+async fn recovers_from(kinds: &[fn(&Path)]) {
+    let scratch = temp_dir();
     let mut parts = start(&scratch, &ABC).await;
     put(&parts[0], "k").await;
     parts[2].until_healthy().await;
-    for (kind, damage) in kinds.into_iter().enumerate() {
+    for (kind, damage) in kinds.iter().enumerate() {
         parts.pop().unwrap().stop().await;
-        let dir = scratch.of("c");
+        let dir = scratch.path().join("c");
         damage(&dir);
         let (system, events) = (System::new("c"), Arc::new(Events::default()));
         system.event_sink_or(|| events.clone());
         let seeds = [&parts[0], &parts[1]];
-        let c = Part::try_start(&system, Timing::default(), "c", &ABC, &dir, &seeds).await;
+        let c = Part::try_start(&system, Options::default(), "c", &ABC, &dir, &seeds).await;
         let c = c.unwrap();
         c.until_healthy().await;
         let events = events.0.lock().unwrap().clone();
         assert_eq!(events, ["voter.damaged", "voter.recovered"], "kind {kind}");
         parts.push(c);
     }
-    until(|| async {
+    until_some("a healthy store", || async {
         parts[2]
             .consensus
             .report()
@@ -162,7 +177,7 @@ async fn a_voter_recovers_automatically_from_every_kind_of_damage() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_damaged_last_survivor_prevents_a_new_store_and_can_be_salvaged() {
-    let scratch = Scratch::new("survivor");
+    let scratch = temp_dir();
     let mut parts = start(&scratch, &ABC).await;
     parts[2].until_healthy().await;
     parts.remove(1).stop().await;
@@ -172,28 +187,28 @@ async fn a_damaged_last_survivor_prevents_a_new_store_and_can_be_salvaged() {
         part.stop().await;
     }
     for name in ["a", "b"] {
-        fs::remove_dir_all(scratch.of(name)).unwrap();
+        fs::remove_dir_all(scratch.path().join(name)).unwrap();
     }
-    shorten(&scratch.of("c"), "second");
+    shorten(&scratch.path().join("c"), "second");
 
     let parts = start(&scratch, &ABC).await;
     let why = "c has been part of an earlier one";
     parts[0].stays_unready_until(why).await;
-    let refused = recover(&scratch.of("c")).unwrap_err();
+    let refused = recover(&scratch.path().join("c")).unwrap_err();
     assert!(matches!(refused, RecoverError::Runs { .. }), "{refused}");
     for part in parts {
         part.stop().await;
     }
-    let recovered = recover(&scratch.of("c")).unwrap();
+    let recovered = recover(&scratch.path().join("c")).unwrap();
     assert!(recovered.to_string().contains("WARNING"), "{recovered}");
-    let c = Part::start("c", &ABC, &scratch.of("c"), &[]).await;
+    let c = Part::start("c", &ABC, &scratch.path().join("c"), &[]).await;
     assert!(has(&c, "first").await);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_damaged_sole_voter_refuses_to_start_until_it_is_recovered() {
-    let scratch = Scratch::new("sole");
-    let dir = scratch.of("a");
+    let scratch = temp_dir();
+    let dir = scratch.path().join("a");
     let a = Part::start("a", &["a"], &dir, &[]).await;
     put(&a, "first").await;
     put(&a, "second").await;
@@ -201,7 +216,7 @@ async fn a_damaged_sole_voter_refuses_to_start_until_it_is_recovered() {
     shorten(&dir, "second");
     let refusal = || async {
         let system = System::new("a");
-        let started = Part::try_start(&system, Timing::default(), "a", &["a"], &dir, &[]).await;
+        let started = Part::try_start(&system, Options::default(), "a", &["a"], &dir, &[]).await;
         started.err().expect("the voter has started")
     };
     let error = refusal().await;

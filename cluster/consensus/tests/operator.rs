@@ -5,8 +5,9 @@ use std::path::Path;
 
 use treewarden_consensus::control::{self, ControlError, Order};
 use treewarden_consensus::{ConsensusError, Report, VoterState};
+use treewarden_test_support::{soon, temp_dir, until_some};
 
-use crate::lab::{ABC, Part, Scratch, soon, start, until};
+use crate::lab::{ABC, Part, start};
 
 async fn order(dir: &Path, order: Order) -> Result<Report, String> {
     try_order(dir, order).await.expect("a voter listens")
@@ -19,7 +20,7 @@ async fn try_order(dir: &Path, order: Order) -> Result<Result<Report, String>, C
 }
 
 async fn is_well(dir: &Path) -> Report {
-    until(|| async {
+    until_some("a healthy store", || async {
         // A voter does not listen while it opens its files again.
         let report = try_order(dir, Order::Status).await.ok()?.ok()?;
         report.is_well().then_some(report)
@@ -29,9 +30,9 @@ async fn is_well(dir: &Path) -> Report {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_status_names_the_leader_who_is_missing_and_files_that_say_something_else() {
-    let scratch = Scratch::new("status");
+    let scratch = temp_dir();
     let mut parts = start(&scratch, &ABC).await;
-    let report = is_well(&scratch.of("a")).await;
+    let report = is_well(&scratch.path().join("a")).await;
     let leads = report
         .voters
         .iter()
@@ -42,8 +43,8 @@ async fn the_status_names_the_leader_who_is_missing_and_files_that_say_something
     );
     let c = parts.pop().unwrap();
     c.stop().await;
-    let report = until(|| async {
-        let report = order(&scratch.of("a"), Order::Status).await.ok()?;
+    let report = until_some("a leader", || async {
+        let report = order(&scratch.path().join("a"), Order::Status).await.ok()?;
         report.leader.is_some().then_some(report)
     })
     .await;
@@ -52,21 +53,27 @@ async fn the_status_names_the_leader_who_is_missing_and_files_that_say_something
         report.voters.iter().find(|v| v.node == "c").unwrap().state,
         VoterState::Missing { .. }
     ));
-    let _c = Part::start("c", &["c", "a", "b"], &scratch.of("c"), &[&parts[0]]).await;
+    let _c = Part::start(
+        "c",
+        &["c", "a", "b"],
+        &scratch.path().join("c"),
+        &[&parts[0]],
+    )
+    .await;
     // The order doesn't matter once there is a store.
-    is_well(&scratch.of("a")).await;
+    is_well(&scratch.path().join("a")).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_voter_that_lost_its_disk_does_not_vote_until_it_is_replaced() {
-    let scratch = Scratch::new("disk");
+    let scratch = temp_dir();
     let mut parts = start(&scratch, &ABC).await;
     soon(parts[0].consensus.put("k", "v")).await.unwrap();
     parts.pop().unwrap().stop().await;
-    std::fs::remove_dir_all(scratch.of("c")).unwrap();
-    let c = Part::start("c", &ABC, &scratch.of("c"), &[&parts[0]]).await;
-    let missing = until(|| async {
-        let report = order(&scratch.of("c"), Order::Status).await.ok()?;
+    std::fs::remove_dir_all(scratch.path().join("c")).unwrap();
+    let c = Part::start("c", &ABC, &scratch.path().join("c"), &[&parts[0]]).await;
+    let missing = until_some("the problem", || async {
+        let report = order(&scratch.path().join("c"), Order::Status).await.ok()?;
         report
             .problems
             .iter()
@@ -76,8 +83,8 @@ async fn a_voter_that_lost_its_disk_does_not_vote_until_it_is_replaced() {
     .await;
     assert!(missing.contains("treewarden voters replace c"), "{missing}");
     // The orders go to a, which has to reach the new c. And b need not have been part of any majority so far.
-    until(|| async {
-        let report = order(&scratch.of("a"), Order::Status).await.ok()?;
+    until_some("the other voters", || async {
+        let report = order(&scratch.path().join("a"), Order::Status).await.ok()?;
         let is_settled = report.voters.iter().all(|voter| match &voter.state {
             VoterState::Missing { why } => voter.node == "c" && why.contains("lost its disk"),
             VoterState::Follows { behind } => *behind == 0,
@@ -90,29 +97,37 @@ async fn a_voter_that_lost_its_disk_does_not_vote_until_it_is_replaced() {
         old: old.into(),
         new: new.into(),
     };
-    let refused = order(&scratch.of("a"), replace("b", "b"))
+    let refused = order(&scratch.path().join("a"), replace("b", "b"))
         .await
         .unwrap_err();
     assert!(refused.contains("has its disk"), "{refused}");
-    order(&scratch.of("a"), replace("c", "c")).await.unwrap();
-    let report = is_well(&scratch.of("a")).await;
+    order(&scratch.path().join("a"), replace("c", "c"))
+        .await
+        .unwrap();
+    let report = is_well(&scratch.path().join("a")).await;
     assert_eq!(report.voters.len(), 3);
     // It counts again: the store bears the loss of another one.
     parts.remove(1).stop().await;
-    until(|| async { c.consensus.put("k", "w").await.ok() }).await;
+    until_some("a write", || async { c.consensus.put("k", "w").await.ok() }).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn another_node_takes_the_place_of_a_voter_and_old_settings_are_named() {
-    let scratch = Scratch::new("replace");
+    let scratch = temp_dir();
     let mut parts = start(&scratch, &ABC).await;
     soon(parts[0].consensus.put("k", "v")).await.unwrap();
-    let orders = scratch.of("a");
+    let orders = scratch.path().join("a");
     let add = |node: &str| Order::Add { node: node.into() };
     let refused = order(&orders, add("d")).await.unwrap_err();
     assert!(refused.contains("start d with its name"), "{refused}");
-    let d = Part::start("d", &["a", "b", "d"], &scratch.of("d"), &[&parts[0]]).await;
-    until(|| async { parts[0].node.member("d") }).await;
+    let d = Part::start(
+        "d",
+        &["a", "b", "d"],
+        &scratch.path().join("d"),
+        &[&parts[0]],
+    )
+    .await;
+    until_some("the member", || async { parts[0].node.member("d") }).await;
     let refused = order(&orders, Order::Remove { node: "x".into() })
         .await
         .unwrap_err();
@@ -132,7 +147,10 @@ async fn another_node_takes_the_place_of_a_voter_and_old_settings_are_named() {
     );
     // Who only knows the old list finds the new voter all the same.
     parts.remove(1).stop().await;
-    until(|| async { parts[0].consensus.put("k", "w").await.ok() }).await;
+    until_some("a write", || async {
+        parts[0].consensus.put("k", "w").await.ok()
+    })
+    .await;
     drop(d);
 }
 
@@ -143,14 +161,14 @@ async fn a_voter_whose_disk_fails_leaves_its_tree_alone_and_comes_back() {
         let found = files.find(|file| file.file_name().to_string_lossy().starts_with(start));
         found.map(|file| file.path())
     };
-    let scratch = Scratch::new("fails");
+    let scratch = temp_dir();
     let parts = start(&scratch, &ABC).await;
     for leads in [false, true] {
-        let leader = is_well(&scratch.of("a")).await.leader.unwrap();
+        let leader = is_well(&scratch.path().join("a")).await.leader.unwrap();
         let failing = ABC.iter().position(|name| (*name == leader) == leads);
         let failing = failing.unwrap();
         // Somebody else has taken the files over, as far as its disk says.
-        let log = find(&scratch.of(ABC[failing]), "log-").unwrap();
+        let log = find(&scratch.path().join(ABC[failing]), "log-").unwrap();
         std::fs::remove_file(find(&log, "EPOCH.").unwrap()).unwrap();
         // A leader that fails while it writes cannot say whether the others have it.
         if let Err(error) = soon(parts[(failing + 1) % 3].consensus.put("k", "v")).await {
@@ -158,9 +176,12 @@ async fn a_voter_whose_disk_fails_leaves_its_tree_alone_and_comes_back() {
             assert!(is_in_doubt, "{error}");
         }
         // It opens them again.
-        until(|| async { find(&log, "EPOCH.") }).await;
-        until(|| async { parts[failing].consensus.put("k", "w").await.ok() }).await;
-        is_well(&scratch.of("a")).await;
+        until_some("the reopened log", || async { find(&log, "EPOCH.") }).await;
+        until_some("a write", || async {
+            parts[failing].consensus.put("k", "w").await.ok()
+        })
+        .await;
+        is_well(&scratch.path().join("a")).await;
         let tree = parts[failing].tree.inspect();
         assert_eq!(
             tree.children[0].restarts, 0,
@@ -171,8 +192,8 @@ async fn a_voter_whose_disk_fails_leaves_its_tree_alone_and_comes_back() {
 
 #[test]
 fn a_folder_without_a_voter_is_named() {
-    let scratch = Scratch::new("nobody");
-    let error = control::order(&scratch.of("a"), &Order::Status).unwrap_err();
+    let scratch = temp_dir();
+    let error = control::order(&scratch.path().join("nobody"), &Order::Status).unwrap_err();
     assert!(matches!(error, ControlError::NoVoter { .. }));
     assert!(error.to_string().contains("nobody"), "{error}");
 }

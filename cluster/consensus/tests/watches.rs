@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use treewarden_consensus::{Change, Watch};
+use treewarden_test_support::{soon, temp_dir, until_some};
 
-use crate::lab::{Scratch, soon, start, until};
+use crate::lab::start;
 
 /// Applies what a watch tells until the copy is as expected.
 async fn follow(
@@ -35,7 +36,7 @@ async fn follow(
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_watch_tells_what_there_is_and_what_changes_also_when_the_leader_does() {
-    let scratch = Scratch::new("watch");
+    let scratch = temp_dir();
     let mut parts = start(&scratch, &["a", "b", "c", "d"]).await;
     let client = parts[3].consensus.clone();
     soon(client.put("w/a", "1")).await.unwrap();
@@ -46,19 +47,19 @@ async fn a_watch_tells_what_there_is_and_what_changes_also_when_the_leader_does(
     soon(client.delete("w/a")).await.unwrap();
     follow(&mut watch, &mut copy, &[("w/b", "2")]).await;
 
-    let leader = until(|| async { client.report().await.ok()?.leader }).await;
+    let leader = until_some("a leader", || async { client.report().await.ok()?.leader }).await;
     let place = parts
         .iter()
         .position(|part| part.node.id().name.as_str() == leader);
     parts.remove(place.unwrap()).stop().await;
-    until(|| async { client.put("w/c", "3").await.ok() }).await;
-    until(|| async { client.delete("w/b").await.ok() }).await;
+    until_some("a write", || async { client.put("w/c", "3").await.ok() }).await;
+    until_some("a deletion", || async { client.delete("w/b").await.ok() }).await;
     follow(&mut watch, &mut copy, &[("w/c", "3")]).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_watch_says_that_it_is_cut_off_and_tells_the_rest_afterwards() {
-    let scratch = Scratch::new("cut");
+    let scratch = temp_dir();
     let mut parts = start(&scratch, &["a", "b", "c", "d"]).await;
     let client = parts[3].consensus.clone();
     soon(client.put("w", "1")).await.unwrap();
@@ -76,12 +77,12 @@ async fn a_watch_says_that_it_is_cut_off_and_tells_the_rest_afterwards() {
     let d = parts.pop().unwrap();
     let mut voters = Vec::new();
     for name in crate::lab::ABC {
-        let dir = scratch.of(name);
+        let dir = scratch.path().join(name);
         let mut seeds: Vec<_> = voters.iter().collect();
         seeds.push(&d);
         let part = crate::lab::Part::start(name, &crate::lab::ABC, &dir, &seeds).await;
         voters.push(part);
     }
-    until(|| async { client.put("w", "2").await.ok() }).await;
+    until_some("a write", || async { client.put("w", "2").await.ok() }).await;
     follow(&mut watch, &mut copy, &[("w", "2")]).await;
 }

@@ -1,0 +1,3 @@
+//! The integration tests of volumes, as one binary.
+
+mod nodes;
