@@ -36,15 +36,10 @@
 
 pub mod engine;
 mod log;
+#[doc(hidden)]
+pub mod raft;
 mod service;
 pub mod state;
-
-/// What other groups of voters in this project are built from: openraft's types, and those that are written and sent instead. Not for users; it may change in any version.
-#[doc(hidden)]
-pub mod plumbing {
-    pub use crate::engine::plumbing::*;
-    pub use crate::log::{Member, Membership, Position, Vote, shared};
-}
 
 pub use engine::Timing;
 #[cfg(unix)]

@@ -14,14 +14,14 @@ use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::membership::{NodeId, State};
 use treewarden_consensus::engine::VoterId;
-use treewarden_consensus::{Change, ConsensusError};
+use treewarden_consensus::{Change, ConsensusError, raft};
 use treewarden_leases::hold;
 use treewarden_persistence::storage::Files;
 use treewarden_persistence::{OpenError, Store, StoreOptions};
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, Occurrence, Severity};
 use treewarden_supervisor::TaskContext;
 
-use crate::group::{LogBounds, NotOpened, Replica, Surroundings};
+use crate::group::{LOG_BOUNDS, NotOpened, Replica, Surroundings};
 use crate::message::{Greeting, Message};
 use crate::peers::NodePeers;
 use crate::planner::{Candidate, Planner};
@@ -282,7 +282,8 @@ async fn adjust(shared: &Arc<Shared>, place: &LocalCopies) -> Result<(), Stopped
             peers: Arc::new(NodePeers::new(shared, volume, place.id)),
             timing: shared.config.timing,
             rate: shared.config.rate,
-            bounds: LogBounds::default(),
+            bounds: LOG_BOUNDS,
+            build: raft::build_on_tokio,
             is_inline: false,
         };
         let files = Files::at(folder(&shared.config.dir, volume, group)).unreserved();

@@ -317,7 +317,7 @@ impl Storage for VolumeStorage {
         while changes.peek().is_some() {
             let (mut group, mut bytes) = (Vec::new(), 0);
             while let Some(change) = changes.next_if(|change| {
-                bytes += size(change);
+                bytes += change.size();
                 group.is_empty() || bytes <= WRITE_BYTES
             }) {
                 group.push(change);
@@ -385,13 +385,6 @@ impl Storage for VolumeStorage {
 
     fn reader(&self) -> Arc<dyn Reader> {
         self.way.clone()
-    }
-}
-
-fn size(change: &Change) -> usize {
-    match change {
-        Change::Append { bytes, .. } => bytes.len() + 64,
-        _ => 64,
     }
 }
 

@@ -8,7 +8,7 @@ use treewarden_base::sync::MutexExt;
 
 use super::Timing;
 use super::tenure::Tenure;
-use crate::log::{Membership, Position};
+use crate::raft::{Membership, Position, Progress};
 use crate::state::{Command, Outcome, State};
 
 /// A clock that never goes back. Leases are counted on it.
@@ -167,6 +167,13 @@ pub(crate) struct Image {
 const VERSION: u32 = 1;
 
 impl Image {
+    pub(crate) fn progress(&self) -> Progress {
+        Progress {
+            last: self.last,
+            membership: self.membership.clone(),
+        }
+    }
+
     pub(crate) fn to_bytes(&self) -> Result<Vec<u8>, postcard::Error> {
         postcard::to_extend(&(VERSION, self), Vec::new())
     }

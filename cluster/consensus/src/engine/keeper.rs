@@ -5,12 +5,10 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver;
-use openraft::metrics::RaftDataMetrics;
-use openraft::{AsyncRuntime, RaftTypeConfig, ServerState};
+use openraft::{AsyncRuntime, ServerState};
 
 use super::core::Parts;
-use super::raft::{Leader, LogId, Proposal};
-use super::upkeep::{LogEnds, Upkeep, Work};
+use crate::raft::{Compaction, Leader, Proposal};
 use crate::state::Command;
 
 /// How long nothing is looked at when nothing happens.
@@ -19,15 +17,19 @@ const IDLE: Duration = Duration::from_millis(250);
 const BUSY: Duration = Duration::from_millis(50);
 
 pub(super) async fn keep<R: AsyncRuntime>(parts: Weak<Parts<R>>) {
-    let Some(mut metrics) = parts.upgrade().map(|parts| parts.raft.server_metrics()) else {
+    let Some(mut metrics) = parts
+        .upgrade()
+        .map(|parts| parts.group.raft.server_metrics())
+    else {
         return;
     };
-    let (mut disk, mut log) = (DiskWatch::default(), Upkeep::default());
+    let (mut disk, mut compaction) = (DiskWatch::default(), Compaction::default());
     while let Some(parts) = parts.upgrade().filter(|parts| !parts.is_closed()) {
         parts.update_status();
         disk.look(&parts);
         super::voters::complete_change(&parts);
-        look_after_log(&mut log, &parts).await;
+        let now = (parts.applied.clock)();
+        parts.group.compact(&mut compaction, now).await;
         let pause = expire(&parts).await;
         drop(parts);
         // It tells no more when it has ended: closed, without its disk, or by a panic.
@@ -41,37 +43,9 @@ pub(super) async fn keep<R: AsyncRuntime>(parts: Weak<Parts<R>>) {
     }
 }
 
-/// Keeps the log short.
-async fn look_after_log<R: AsyncRuntime>(upkeep: &mut Upkeep, parts: &Parts<R>) {
-    let is_large = parts.log.bytes() > parts.bounds.bytes;
-    let ends = log_ends(&parts.raft.data_metrics().borrow_watched());
-    let now = (parts.applied.clock)();
-    let work = upkeep.look(now, ends, parts.bounds.snapshot_every, is_large);
-    // If it has ended, so has this.
-    let trigger = parts.raft.trigger();
-    let _ = match work {
-        None => Ok(()),
-        Some(Work::Purge(upto)) => trigger.purge_log(upto).await,
-        Some(Work::Snapshot) => trigger.snapshot().await,
-    };
-}
-
-/// What openraft says of its log.
-pub fn log_ends<C>(data: &RaftDataMetrics<C>) -> LogEnds
-where
-    C: RaftTypeConfig<NodeId = u64, LeaderId = Leader>,
-{
-    let end = |last: &Option<LogId>| last.map_or(0, |last| last.index + 1);
-    LogEnds {
-        applied: end(&data.last_applied),
-        covered: end(&data.snapshot),
-        removed: end(&data.purged),
-    }
-}
-
 /// Proposes the end of leases that have run out, if this voter leads, and returns when to look again.
 async fn expire<R: AsyncRuntime>(parts: &Arc<Parts<R>>) -> Duration {
-    let server = parts.raft.server_metrics().borrow_watched().clone();
+    let server = parts.group.raft.server_metrics().borrow_watched().clone();
     if server.state != ServerState::Leader || !server.vote.committed {
         return IDLE;
     }
@@ -93,6 +67,7 @@ async fn expire<R: AsyncRuntime>(parts: &Arc<Parts<R>>) -> Duration {
         };
         // If this time in office is over, the next leader counts anew.
         let proposed = parts
+            .group
             .raft
             .write(Proposal(Arc::new(command)))
             .with_leader(Leader { term, node_id })
@@ -134,8 +109,8 @@ impl DiskWatch {
                 true => tracing::warn!("the disk of this voter hangs; others may lead meanwhile"),
                 false => tracing::info!("the disk of this voter writes again"),
             }
-            parts.raft.runtime_config().heartbeat(!hangs);
-            parts.raft.runtime_config().elect(!hangs);
+            parts.group.raft.runtime_config().heartbeat(!hangs);
+            parts.group.raft.runtime_config().elect(!hangs);
         }
     }
 }

@@ -41,12 +41,12 @@
 mod applied;
 mod contacts;
 mod core;
-mod hand_over;
 mod keeper;
+mod machine;
+mod network;
 mod observe;
 mod options;
 mod proof;
-mod raft;
 mod receive;
 mod recover;
 mod request;
@@ -54,24 +54,10 @@ mod request;
 mod simulation;
 mod status;
 mod tenure;
-mod upkeep;
+#[cfg(test)]
+mod tests;
 mod voters;
-
-pub(crate) mod plumbing {
-    pub use super::core::config;
-    pub use super::hand_over::hand_over;
-    pub use super::keeper::log_ends;
-    pub use super::raft::batches::Batches;
-    pub use super::raft::convert::{
-        log_id, membership, position, stored_membership, to_membership, to_vote, vote,
-    };
-    pub use super::raft::network::append_limit;
-    pub use super::raft::piggyback::{Appended, stream_append};
-    pub use super::raft::{
-        Leader, LogId, Membership as RaftMembership, StoredMembership, TypesOf, Vote as RaftVote,
-    };
-    pub use super::upkeep::{LogEnds, Upkeep, Work};
-}
+mod wire;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -84,7 +70,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use treewarden_base::random::fresh_seed;
 
-use self::core::{Core, LogBounds, Surroundings};
+use self::core::{Core, LOG_BOUNDS, Surroundings};
 pub use self::options::{Call, EngineOptions, PeerError, Peers, Timing, VoterId};
 pub(crate) use self::recover::recover_from;
 pub use self::recover::{Recovered, recover};
@@ -128,7 +114,8 @@ impl Engine {
             peers,
             timing,
             clock: Arc::new(move || begun.elapsed()),
-            bounds: LogBounds::default(),
+            bounds: LOG_BOUNDS,
+            build: crate::raft::build_on_tokio,
         };
         if writes_in_task {
             let journal = open()?;
@@ -217,7 +204,7 @@ impl Engine {
     /// Returns whether this voter has ever voted or stored an entry. Unlike the
     /// [status](Self::status), the result is accurate as soon as the engine is open.
     pub(crate) fn has_history(&self) -> bool {
-        self.core.parts().log.has_history()
+        self.core.parts().group.log.has_history()
     }
 
     /// Returns whether this voter has applied everything that was committed when it first heard

@@ -9,9 +9,8 @@ use treewarden_base::sync::MutexExt;
 
 use super::contacts::Situation;
 use super::core::Parts;
-use super::raft::convert;
 use super::{NoMajority, Role, Status, VoterId};
-use crate::log::{Position, Vote};
+use crate::raft::{Position, Vote};
 
 impl<R: AsyncRuntime> Parts<R> {
     /// Since when there has been no majority, as of the last look.
@@ -35,7 +34,7 @@ impl<R: AsyncRuntime> Parts<R> {
 
     /// Looks at everything anew, and tells whoever watches.
     pub(super) fn update_status(&self) {
-        let metrics = self.raft.server_metrics().borrow_watched().clone();
+        let metrics = self.group.raft.server_metrics().borrow_watched().clone();
         let membership = metrics.membership_config.membership().clone();
         let voters: Vec<BTreeSet<u64>> = membership.get_joint_config().clone();
         let named = |ids: BTreeSet<u64>| -> BTreeMap<VoterId, String> {
@@ -66,7 +65,7 @@ impl<R: AsyncRuntime> Parts<R> {
         }
         let applied = self.applied.lock().last;
         if metrics.state == ServerState::Leader {
-            self.note_commit(convert::to_vote(&metrics.vote), applied);
+            self.note_commit(metrics.vote.into(), applied);
         }
         let status = Status {
             me: self.me,

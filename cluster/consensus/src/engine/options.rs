@@ -52,6 +52,14 @@ impl fmt::Display for PeerError {
 
 impl std::error::Error for PeerError {}
 
+impl PeerError {
+    /// Creates the error for a response that does not match its request.
+    #[doc(hidden)]
+    pub fn unexpected(response: &dyn fmt::Debug) -> Self {
+        Self::Unreachable(format!("unexpected response: {response:?}"))
+    }
+}
+
 /// Times that all voters of a store have in common.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Timing {
@@ -89,7 +97,7 @@ impl Timing {
     }
 
     /// The setting that is wrong, and what it must be.
-    pub(super) fn check(&self) -> Result<(), &'static str> {
+    pub(crate) fn check(&self) -> Result<(), &'static str> {
         let (least, most) = self.election;
         if self.heartbeat < Duration::from_millis(5) {
             return Err("timing.heartbeat must be at least 5 ms");

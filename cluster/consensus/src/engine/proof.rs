@@ -1,17 +1,16 @@
 //! Proofs that this voter leads, which many share.
 
 use std::sync::Arc;
-use std::time::Duration;
 
+use openraft::AsyncRuntime;
 use openraft::async_runtime::Select2;
-use openraft::errors::{LinearizableReadError, RaftError};
-use openraft::{AsyncRuntime, LinearizerOption};
 use tokio::sync::oneshot;
 use treewarden_base::sync::MutexExt;
 
 use super::Refusal;
 use super::core::{Core, Parts};
 use super::tenure::Office;
+use crate::raft::GroupError;
 
 /// That this voter led after it was asked for, in which office.
 pub(super) type Proof = Result<Office, Refusal>;
@@ -61,27 +60,13 @@ async fn prove_all<R: AsyncRuntime>(parts: Arc<Parts<R>>) {
 
 impl<R: AsyncRuntime> Parts<R> {
     async fn prove_once(&self) -> Proof {
-        // No answer counts that was asked for before this. A majority that is slow has as long as a voter that stands for election.
-        let proven = LinearizerOption::new(Some(Duration::ZERO), true)
-            .with_wait_timeout(self.timing().election.1);
-        let proven = self.raft.get_read_linearizer(proven).await;
-        match proven {
-            Ok(linearizer) => {
-                let at = linearizer.read_log_id();
-                let leader = at.committed_leader_id();
-                let office = (leader.term, leader.node_id);
-                match self.applied.reached(at.index()).await {
-                    true => Ok(office),
-                    false => Err(self.stopped()),
-                }
-            }
-            Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(forward))) => {
-                Err(self.forward(&forward))
-            }
-            Err(RaftError::APIError(LinearizableReadError::QuorumNotEnough(_))) => {
-                Err(self.no_majority())
-            }
-            Err(RaftError::Fatal(_)) => Err(self.stopped()),
+        // A slow majority gets as much time as an election may take.
+        let timeout = self.timing().election.1;
+        match self.group.confirm_leadership(timeout).await {
+            Ok(at) if self.applied.reached(at.index).await => Ok((at.term, at.leader)),
+            Ok(_) | Err(GroupError::Failed(_)) => Err(self.stopped()),
+            Err(GroupError::NotLeader(leader)) => Err(self.not_leader(leader)),
+            Err(GroupError::NoMajority) => Err(self.no_majority()),
         }
     }
 }

@@ -1,18 +1,15 @@
 //! Answers the requests of other voters.
 
+use std::sync::Arc;
+
 use openraft::AsyncRuntime;
-use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest,
-};
 use treewarden_base::sync::MutexExt;
 
 use super::VoterId;
 use super::applied::Image;
 use super::core::{Core, Parts};
-use super::raft::convert;
-use super::raft::wire::{self, Ballot, Call, Reply};
-use super::raft::{Snapshot, machine};
-use crate::log::{Entry, Position, Vote};
+use super::wire::{self, Call, Reply};
+use crate::raft::{self, Entry, Position, Request, Response, Snapshot, Vote};
 
 /// The longest snapshot that is taken: the state can't be larger.
 const SNAPSHOT_MAX: u64 = 256 << 20;
@@ -34,7 +31,7 @@ impl<R: AsyncRuntime> Core<R> {
             }
             Err(why) => Err(why),
         };
-        wire::write(&reply.unwrap_or_else(Reply::Refused))
+        raft::encode(&reply.unwrap_or_else(Reply::Refused))
     }
 }
 
@@ -64,38 +61,15 @@ impl<R: AsyncRuntime> Parts<R> {
     }
 
     async fn answer(&self, from: VoterId, call: Call) -> Result<Reply, String> {
-        match call {
-            Call::Append {
-                vote,
-                previous,
-                entries,
-                committed,
-            } => {
-                entries.iter().try_for_each(Entry::check)?;
-                let request = AppendEntriesRequest {
-                    vote: convert::vote(vote),
-                    prev_log_id: previous.map(convert::log_id),
-                    entries: entries.into_iter().map(convert::entry).collect(),
-                    leader_commit: committed.map(convert::log_id),
-                };
-                let response = self.raft.append_entries(request).await;
-                let response = response.map_err(|error| error.to_string())?;
-                if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
-                    self.note_commit(vote, committed);
-                }
-                Ok(match response {
-                    AppendEntriesResponse::Success => Reply::Appended,
-                    AppendEntriesResponse::PartialSuccess(last) => {
-                        Reply::AppendedUpTo(last.as_ref().map(convert::position))
-                    }
-                    AppendEntriesResponse::Conflict => Reply::Conflict,
-                    AppendEntriesResponse::HigherVote(vote) => {
-                        Reply::HigherVote(convert::to_vote(&vote))
-                    }
-                })
-            }
-            Call::Vote(ballot) => self.vote(ballot, false).await,
-            Call::PreVote(ballot) => self.vote(ballot, true).await,
+        let commit = match &call {
+            Call::Append(append) => Some((append.vote, append.committed)),
+            _ => None,
+        };
+        let request = match call {
+            Call::Append(append) => Request::Append(append.map(Entry::erase)),
+            Call::Vote(ballot) => Request::Vote(ballot),
+            Call::PreVote(ballot) => Request::PreVote(ballot),
+            Call::Transfer(transfer) => Request::Transfer(transfer),
             Call::Snapshot {
                 vote,
                 last,
@@ -107,47 +81,19 @@ impl<R: AsyncRuntime> Parts<R> {
                 let Some(bytes) = whole else {
                     return Ok(Reply::Piece);
                 };
-                let image = Image::from_bytes(&bytes)?;
-                let snapshot = Snapshot {
-                    meta: machine::meta(&image),
-                    snapshot: bytes.into(),
-                };
-                let installed = self
-                    .raft
-                    .install_full_snapshot(convert::vote(vote), snapshot)
-                    .await
-                    .map_err(|error| error.to_string())?;
-                Ok(Reply::Installed(convert::to_vote(&installed.vote)))
+                let snapshot =
+                    Snapshot::new(Image::from_bytes(&bytes)?.progress(), Arc::new(bytes));
+                let installed = self.group.install_snapshot(vote, snapshot).await;
+                return installed.map(Reply::Installed);
             }
-            Call::TakeOver { vote, next, last } => {
-                let request = TransferLeaderRequest::new(
-                    convert::vote(vote),
-                    next,
-                    last.map(convert::log_id),
-                );
-                let response = self.raft.handle_transfer_leader(request).await;
-                if let Err(error) = response.map_err(|error| error.to_string())? {
-                    tracing::info!(%error, "this voter does not take over");
-                }
-                Ok(Reply::Understood)
-            }
-        }
-    }
-
-    async fn vote(&self, ballot: Ballot, is_trial: bool) -> Result<Reply, String> {
-        let last = ballot.last.map(convert::log_id);
-        let mut request = VoteRequest::new(convert::vote(ballot.vote), last);
-        request.leadership_transfer = ballot.is_handed_over;
-        let response = match is_trial {
-            true => self.raft.pre_vote(request).await,
-            false => self.raft.vote(request).await,
         };
-        let response = response.map_err(|error| error.to_string())?;
-        Ok(Reply::Voted {
-            vote: convert::to_vote(&response.vote),
-            is_granted: response.vote_granted,
-            last: response.last_log_id.as_ref().map(convert::position),
-        })
+        let response = self.group.handle(request).await?;
+        if let Some((leader, committed)) = commit
+            && !matches!(response, Response::HigherVote(_))
+        {
+            self.note_commit(leader, committed);
+        }
+        Ok(response.into())
     }
 
     /// Adds a piece, and returns the snapshot when it is whole.

@@ -7,7 +7,8 @@ use treewarden_persistence::storage::Storage;
 
 use super::applied::Image;
 use super::{OpenError, VoterId};
-use crate::log::{self, Content, Journal, Kept, Member, Membership, Salvaged};
+use crate::log::{self, Journal, Kept, Salvaged};
+use crate::raft::{Content, Member, Membership, Vote};
 
 /// By how much the base of the tokens is raised: more than the lost voters can have granted after the survivor heard of them last.
 const TOKENS_ABOVE: u64 = 1 << 32;
@@ -102,7 +103,7 @@ pub(crate) fn recover_from(
         .map_err(|error| OpenError::Failed(error.to_string()))?;
     let kept = Kept {
         store: Some(fresh_seed() | 1),
-        vote: Some(log::Vote {
+        vote: Some(Vote {
             term: last.term,
             candidate: last.leader,
             is_elected: true,

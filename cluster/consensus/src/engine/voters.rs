@@ -10,9 +10,8 @@ use openraft::{AsyncRuntime, ChangeMembers, ServerState};
 use serde::{Deserialize, Serialize};
 
 use super::core::{Core, Parts};
-use super::raft::Types;
 use super::{Refusal, VoterId};
-use crate::log::Member;
+use crate::raft::{Member, Types};
 use treewarden_base::sync::MutexExt;
 
 /// How long a new voter may be silent, before the change is given up.
@@ -62,14 +61,14 @@ impl<R: AsyncRuntime> Core<R> {
             if let Err(refusal) = result {
                 // It has no vote, so it only costs the leader its attempts to reach it.
                 let forget = ChangeMembers::RemoveNodes(BTreeSet::from([id.0]));
-                if let Err(error) = parts.raft.change_membership(forget, true).await {
+                if let Err(error) = parts.group.raft.change_membership(forget, true).await {
                     tracing::warn!(%error, voter = %id, "a voter that was not added is still a learner");
                 }
                 return Err(refusal);
             }
         }
         let voters: BTreeSet<u64> = voters.into_iter().map(|id| id.0).collect();
-        let changed = parts.raft.change_membership(voters, false).await;
+        let changed = parts.group.raft.change_membership(voters, false).await;
         changed.map_err(|error| parts.change_refused(error))?;
         Ok(())
     }
@@ -91,7 +90,7 @@ impl<R: AsyncRuntime> Core<R> {
 /// Until that step, every commit also needs a majority of the old voters, one of which is usually
 /// gone.
 pub(super) fn complete_change<R: AsyncRuntime>(parts: &Arc<Parts<R>>) {
-    let server = parts.raft.server_metrics().borrow_watched().clone();
+    let server = parts.group.raft.server_metrics().borrow_watched().clone();
     let membership = &server.membership_config;
     let is_halfway = membership.membership().get_joint_config().len() > 1
         && membership.log_id() == server.committed_membership_config.log_id();
@@ -104,7 +103,7 @@ pub(super) fn complete_change<R: AsyncRuntime>(parts: &Arc<Parts<R>>) {
             return;
         };
         let nothing = ChangeMembers::AddVoterIds(BTreeSet::new());
-        let completed = parts.raft.change_membership(nothing, false);
+        let completed = parts.group.raft.change_membership(nothing, false);
         // After a failure, the keeper of the next leader tries again.
         let _ = R::timeout(parts.timing().election.1, completed).await;
     }));
@@ -122,7 +121,7 @@ impl<R: AsyncRuntime> Parts<R> {
         let begun = (self.links.clock)();
         let has_answered = |since| self.links.contacts.locked().last(id.0) > since;
         let learn = async {
-            self.raft.add_learner(id.0, member, true).await?;
+            self.group.raft.add_learner(id.0, member, true).await?;
             // In a short log, somebody who never answered is hardly behind.
             while !has_answered(begun) {
                 R::sleep(self.timing().heartbeat).await;
@@ -149,7 +148,7 @@ impl<R: AsyncRuntime> Parts<R> {
     fn change_refused(&self, error: RaftError<Types<R>, ClientWriteError<Types<R>>>) -> Refusal {
         match error {
             RaftError::APIError(ClientWriteError::ForwardToLeader(forward)) => {
-                self.forward(&forward)
+                self.not_leader(forward.leader_id)
             }
             RaftError::APIError(ClientWriteError::ChangeMembershipError(error)) => {
                 refused(error.to_string())

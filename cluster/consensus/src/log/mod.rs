@@ -26,7 +26,7 @@ mod scan;
 mod tests;
 mod writer;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -35,88 +35,11 @@ pub(crate) use self::journal::Journal;
 pub use self::journal::OpenError;
 pub(crate) use self::scan::{Salvaged, salvage};
 pub(crate) use self::writer::{Disk, run_in_task, run_in_thread};
+use crate::raft::{self, Position, Vote, shared};
 use crate::state::Command;
 
-/// Where an entry is in the log, and which leader put it there.
-#[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
-)]
-pub struct Position {
-    /// The term of that leader.
-    pub term: u64,
-    /// Its number.
-    pub leader: u64,
-    /// Counts the entries.
-    pub index: u64,
-}
-
-/// Whom this voter has voted for, or follows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Vote {
-    /// In which term.
-    pub term: u64,
-    /// The number of the voter.
-    pub candidate: u64,
-    /// A majority has voted the same.
-    pub is_elected: bool,
-}
-
-/// What is known of a voter, or of one who only follows.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Member {
-    /// Its node.
-    pub name: String,
-    /// With the first voters: the base of the tokens.
-    pub token_base: u64,
-}
-
-/// Who decides.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Membership {
-    /// Two while the voters change: each of them needs a majority.
-    pub voters: Vec<BTreeSet<u64>>,
-    /// All of them, and those who only follow.
-    pub members: BTreeMap<u64, Member>,
-}
-
-impl Membership {
-    /// Refuses what no voter writes.
-    pub fn check(&self) -> Result<(), String> {
-        let is_member = |voter: &u64| self.members.contains_key(voter);
-        let is_good = |set: &BTreeSet<u64>| !set.is_empty() && set.iter().all(is_member);
-        match self.voters.iter().all(is_good) {
-            true => Ok(()),
-            false => Err(format!("these can't be the voters: {:?}", self.voters)),
-        }
-    }
-}
-
-/// What an entry says.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Content {
-    /// A leader has begun.
-    Blank,
-    #[serde(with = "shared")]
-    Command(Arc<Command>),
-    Membership(Box<Membership>),
-}
-
 /// An entry of the log.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Entry {
-    pub(crate) at: Position,
-    pub(crate) content: Content,
-}
-
-impl Entry {
-    /// Refuses what no voter writes.
-    pub(crate) fn check(&self) -> Result<(), String> {
-        match &self.content {
-            Content::Membership(membership) => membership.check(),
-            Content::Blank | Content::Command(_) => Ok(()),
-        }
-    }
-}
+pub(crate) type Entry = raft::Entry<Command>;
 
 /// The state after an entry, as bytes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -220,27 +143,5 @@ impl Kept {
     pub(crate) fn next_index(&self) -> u64 {
         let last = self.entries.back().map(|entry| entry.at).or(self.purged);
         last.map_or(0, |last| last.index + 1)
-    }
-}
-
-/// What many share is written as if each had its own.
-pub mod shared {
-    use std::sync::Arc;
-
-    use serde::{Deserialize, Deserializer, Serialize, Serializer};
-
-    /// For `#[serde(with)]`.
-    pub fn serialize<T: Serialize, S: Serializer>(
-        value: &Arc<T>,
-        to: S,
-    ) -> Result<S::Ok, S::Error> {
-        T::serialize(value, to)
-    }
-
-    /// For `#[serde(with)]`.
-    pub fn deserialize<'d, T: Deserialize<'d>, D: Deserializer<'d>>(
-        from: D,
-    ) -> Result<Arc<T>, D::Error> {
-        T::deserialize(from).map(Arc::new)
     }
 }

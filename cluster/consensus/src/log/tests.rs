@@ -6,6 +6,7 @@ use treewarden_persistence::storage::{
 };
 
 use super::*;
+use crate::raft::Content;
 
 fn at(term: u64, index: u64) -> Position {
     Position {

@@ -11,6 +11,7 @@ use tokio::sync::oneshot;
 use treewarden_persistence::storage::{StorageError, StorageErrorKind};
 
 use super::{Change, Journal};
+use crate::raft::{self, LogChange, LogWriter};
 
 /// How long a full disk is left alone before the next attempt.
 const FULL_PAUSE: Duration = Duration::from_millis(500);
@@ -63,6 +64,16 @@ impl Disk {
         (self.send)(Job::Write(change, done));
     }
 
+    /// Writes a change and waits until it is durable.
+    pub(crate) async fn write_durably(&self, change: Change) -> io::Result<()> {
+        let (done, written) = oneshot::channel();
+        self.write(change, Box::new(move |result| drop(done.send(result))));
+        match written.await {
+            Ok(result) => result.map_err(io::Error::other),
+            Err(_) => Err(io::Error::other("the Raft log was closed")),
+        }
+    }
+
     /// Ends the writer after all that was given to it. The files can be opened again then.
     pub(crate) async fn close(&self) {
         let (closed, ended) = oneshot::channel();
@@ -91,6 +102,21 @@ impl Disk {
             (self.send)(job);
         });
         Self { send, state }
+    }
+}
+
+impl LogWriter for Disk {
+    fn write(&self, change: LogChange, done: raft::Done) {
+        let change = match change {
+            LogChange::Vote(vote) => Change::Vote(vote),
+            LogChange::Append(entries) => {
+                Change::Append(entries.into_iter().map(raft::Entry::downcast).collect())
+            }
+            LogChange::Truncate(last) => Change::Truncate(last),
+            LogChange::Purge(upto) => Change::Purge(upto),
+        };
+        let done = move |result: Result<(), StorageError>| done(result.map_err(io::Error::other));
+        Disk::write(self, change, Box::new(done));
     }
 }
 

@@ -1,11 +1,13 @@
 //! Commands and outcomes. Both are written to disks and sent to other versions: new variants go to the end.
 
+use std::fmt;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use treewarden_base::lease::Token;
 
 use super::Limit;
+use crate::raft;
 
 /// What a change of the map builds on. If it doesn't hold, nothing is changed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,6 +60,32 @@ pub(crate) enum Command {
         key: String,
         expected: Expected,
     },
+}
+
+impl fmt::Display for Command {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // Values are left out, because they may be long or secret.
+        match self {
+            Self::Grant { name, owner, .. } => write!(f, "grant {name} to {owner}"),
+            Self::Release { name, owner, .. } => write!(f, "release {name} by {owner}"),
+            Self::Expire { name, .. } => write!(f, "expire {name}"),
+            Self::Put { key, .. } => write!(f, "put {key}"),
+            Self::Delete { key, .. } => write!(f, "delete {key}"),
+        }
+    }
+}
+
+impl raft::Command for Command {
+    fn size(&self) -> usize {
+        match self {
+            Self::Put { key, value, .. } => key.len() + value.len(),
+            Self::Grant { name, owner, .. } | Self::Release { name, owner, .. } => {
+                name.len() + owner.len()
+            }
+            Self::Expire { name, .. } => name.len(),
+            Self::Delete { key, .. } => key.len(),
+        }
+    }
 }
 
 /// What became of a command.

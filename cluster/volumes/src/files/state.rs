@@ -3,9 +3,11 @@
 //! The bytes are not here. Each step says what is to be done with them, and [`Disk`](super::disk::Disk) does it.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::remote::SharedBytes;
+use treewarden_consensus::raft;
 
 /// A step. Written to disks and sent to other nodes: new variants go to the end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,6 +25,26 @@ pub(crate) enum Command {
         number: u64,
         changes: Vec<Change>,
     },
+}
+
+impl fmt::Display for Command {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Claim { folder, .. } => write!(f, "claim {folder}"),
+            Self::Write { folder, number, .. } => write!(f, "write {number} to {folder}"),
+        }
+    }
+}
+
+impl raft::Command for Command {
+    fn size(&self) -> usize {
+        match self {
+            Self::Claim { folder, .. } => folder.len(),
+            Self::Write {
+                folder, changes, ..
+            } => folder.len() + changes.iter().map(Change::size).sum::<usize>(),
+        }
+    }
 }
 
 /// A change of one file.
@@ -43,6 +65,19 @@ pub(crate) enum Change {
     Remove {
         file: String,
     },
+}
+
+impl Change {
+    /// Returns the approximate size of the change in bytes.
+    pub(crate) fn size(&self) -> usize {
+        const OVERHEAD: usize = 32;
+        match self {
+            Self::Append { file, bytes, .. } => OVERHEAD + file.len() + bytes.len(),
+            Self::Create { file } | Self::Cut { file, .. } | Self::Remove { file } => {
+                OVERHEAD + file.len()
+            }
+        }
+    }
 }
 
 /// What came of a step.

@@ -3,17 +3,18 @@
 //! All groups of a node write to one store, so whoever waits while it syncs shares the next sync.
 
 use std::collections::VecDeque;
+use std::io;
+use std::mem::take;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 use std::time::Duration;
 
 use openraft::AsyncRuntime;
 use tokio::sync::{mpsc, oneshot};
 use treewarden_base::sync::MutexExt;
-use treewarden_consensus::plumbing::{LogId, Position, RaftVote, position, to_vote};
+use treewarden_consensus::raft::{self, LogChange, LogWriter, Position, REQUEST_BYTES, Vote};
 use treewarden_persistence::{AppendError, Expected, Journal, NewEvent};
 
-use super::raft::{self, convert};
-use super::record::{Checkpoint, Found, Kept, checkpoint_events};
+use super::record::{Checkpoint, Entry, Found, Kept, checkpoint_events};
 use crate::files::checksums::FileChecksums;
 
 /// How long a full disk is left alone before the next attempt.
@@ -40,13 +41,11 @@ pub(crate) struct Log {
     failed: Arc<OnceLock<AppendError>>,
 }
 
-pub(super) struct Inner {
-    pub(super) vote: Option<RaftVote>,
-    pub(super) purged: Option<LogId>,
-    /// With the events in which they are.
-    pub(super) entries: VecDeque<(u64, raft::Entry)>,
-    /// About how many bytes the entries have.
-    pub(super) bytes: usize,
+struct Inner {
+    vote: Option<Vote>,
+    purged: Option<Position>,
+    /// The index of each entry that has not been purged, and the event that holds it.
+    events: VecDeque<(u64, u64)>,
     /// The last event that was given to the writer.
     last_event: u64,
     checkpoint_event: u64,
@@ -58,13 +57,12 @@ impl Log {
     pub(crate) fn start<R: AsyncRuntime>(journal: Journal, found: &Found) -> Self {
         let (orders, ordered) = mpsc::unbounded_channel();
         let entries = found.entries.iter();
-        let entries = entries.map(|(event, entry)| (*event, convert::entry(entry.clone())));
-        let entries: VecDeque<_> = entries.collect();
         let inner = Inner {
-            vote: found.vote.map(treewarden_consensus::plumbing::vote),
-            purged: found.purged.map(treewarden_consensus::plumbing::log_id),
-            bytes: entries.iter().map(|(_, entry)| convert::size(entry)).sum(),
-            entries,
+            vote: found.vote,
+            purged: found.purged,
+            events: entries
+                .map(|(event, entry)| (entry.at.index, *event))
+                .collect(),
             last_event: journal.last_sequence(),
             checkpoint_event: found.checkpoint_event,
             orders,
@@ -77,13 +75,8 @@ impl Log {
         }
     }
 
-    pub(super) fn lock(&self) -> MutexGuard<'_, Inner> {
+    fn lock(&self) -> MutexGuard<'_, Inner> {
         self.inner.locked()
-    }
-
-    /// About how much memory it takes.
-    pub(crate) fn bytes(&self) -> usize {
-        self.lock().bytes
     }
 
     /// Why nothing more is written.
@@ -93,7 +86,8 @@ impl Log {
 
     /// Waits until all that was given to it is durable.
     pub(crate) async fn flush(&self) -> Result<(), AppendError> {
-        let (done, written) = durable();
+        let (done, written) = oneshot::channel();
+        let done = Box::new(move |result| drop(done.send(result)));
         // If the writer has ended, `done` is dropped.
         let _ = self.lock().orders.send(Order::Flush(done));
         written.await.unwrap_or(Err(AppendError::Closed))
@@ -108,8 +102,8 @@ impl Log {
         let event = {
             let mut inner = self.lock();
             let kept = Kept::Checkpoint {
-                vote: inner.vote.as_ref().map(to_vote),
-                purged: inner.purged.as_ref().map(position),
+                vote: inner.vote,
+                purged: inner.purged,
                 checkpoint,
             };
             let first = inner.last_event + 1;
@@ -125,53 +119,77 @@ impl Log {
     }
 }
 
-/// Tells when something is durable.
-pub(super) fn durable() -> (Done, oneshot::Receiver<Result<(), AppendError>>) {
-    let (done, written) = oneshot::channel();
-    // Whoever asked may have gone.
-    (Box::new(move |result| drop(done.send(result))), written)
+impl LogWriter for Log {
+    fn write(&self, change: LogChange, done: raft::Done) {
+        let done: Done = Box::new(move |result| done(result.map_err(io::Error::other)));
+        let mut log = self.lock();
+        match change {
+            LogChange::Vote(vote) => {
+                log.vote = Some(vote);
+                log.write(&Kept::Vote(vote), done);
+            }
+            LogChange::Append(entries) => {
+                let (mut batch, mut bytes) = (Vec::new(), 0);
+                for entry in entries {
+                    // An event has a size limit. The last event becomes durable after the others.
+                    if bytes >= REQUEST_BYTES {
+                        log.append(take(&mut batch), Box::new(|_| ()));
+                        bytes = 0;
+                    }
+                    bytes += entry.size();
+                    batch.push(entry.downcast());
+                }
+                log.append(batch, done);
+            }
+            LogChange::Truncate(last) => {
+                while log
+                    .events
+                    .pop_back_if(|(index, _)| Some(*index) > last)
+                    .is_some()
+                {}
+                log.write(&Kept::Truncate(last), done);
+            }
+            LogChange::Purge(upto) => {
+                while log
+                    .events
+                    .pop_front_if(|(index, _)| *index <= upto.index)
+                    .is_some()
+                {}
+                log.purged = log.purged.max(Some(upto));
+                log.write(&Kept::Purge(upto), done);
+                log.forget();
+            }
+        }
+    }
 }
 
 impl Inner {
     /// Writes an event behind all before it, and returns its number.
-    pub(super) fn write(&mut self, kept: &Kept, done: Done) -> u64 {
+    fn write(&mut self, kept: &Kept, done: Done) {
         let payload = postcard::to_allocvec(kept).expect("what is kept can be written");
-        self.write_encoded(payload, done)
+        self.write_encoded(payload, done);
     }
 
-    fn write_encoded(&mut self, payload: Vec<u8>, done: Done) -> u64 {
+    fn write_encoded(&mut self, payload: Vec<u8>, done: Done) {
         self.last_event += 1;
         // If the writer has ended, whoever waits hears of it because `done` is dropped.
         let _ = self.orders.send(Order::Write(payload, done));
-        self.last_event
     }
 
-    /// The same for entries, which are in memory too.
-    pub(super) fn append(&mut self, kept: &Kept, entries: Vec<raft::Entry>, done: Done) {
-        let event = self.write(kept, done);
-        self.bytes += entries.iter().map(convert::size).sum::<usize>();
-        let entries = entries.into_iter().map(|entry| (event, entry));
-        self.entries.extend(entries);
+    fn append(&mut self, entries: Vec<Entry>, done: Done) {
+        let event = self.last_event + 1;
+        let events = entries.iter().map(|entry| (entry.at.index, event));
+        self.events.extend(events);
+        self.write(&Kept::Entries(entries), done);
     }
 
     /// Gives back the room of events that nobody needs.
-    pub(super) fn forget(&self) {
-        let first = self.entries.front().map_or(u64::MAX, |(event, _)| *event);
+    fn forget(&self) {
+        let first = self.events.front().map_or(u64::MAX, |(_, event)| *event);
         let needed = first.min(self.checkpoint_event);
         if needed > 1 {
             let _ = self.orders.send(Order::Forget(needed - 1));
         }
-    }
-
-    pub(super) fn purge(&mut self, upto: &LogId) -> Position {
-        while let Some((_, entry)) = self.entries.front()
-            && entry.log_id.index <= upto.index
-        {
-            self.bytes -= convert::size(entry);
-            self.entries.pop_front();
-        }
-        self.purged = self.purged.max(Some(*upto));
-        position(upto)
     }
 }
 
@@ -215,7 +233,7 @@ async fn write<R: AsyncRuntime>(
         }
         if forget > 0 && failed.get().is_none() {
             // Only room depends on it.
-            if let Err(error) = journal.delete_to(std::mem::take(&mut forget)).await {
+            if let Err(error) = journal.delete_to(take(&mut forget)).await {
                 tracing::debug!(%error, "old events of a copy stay for now");
             }
         }

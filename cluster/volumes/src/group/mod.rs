@@ -14,14 +14,18 @@
 //! | `raft/` | openraft, behind types of our own |
 //! | `simulation/` | three copies from a seed, with trouble |
 
+#[cfg(test)]
+mod conformance;
 mod log;
-mod raft;
+mod machine;
+mod network;
 mod receive;
 mod record;
 mod repair;
 mod serve;
 #[cfg(test)]
 mod simulation;
+mod wire;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -32,18 +36,18 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use openraft::async_runtime::watch::WatchReceiver;
-use openraft::errors::{ClientWriteError, RaftError};
-use openraft::{AsyncRuntime, ChangeMembers, Instant, Raft, RaftMetrics};
+use openraft::{AsyncRuntime, ChangeMembers, Instant, RaftMetrics};
 use treewarden_consensus::engine::{Peers, Timing};
-use treewarden_consensus::plumbing::{Batches, Member, Upkeep, Work, config, hand_over, log_ends};
+use treewarden_consensus::raft::{
+    Build, Compaction, Group, GroupError, LogBounds, LogStore, Member, Setup, Types,
+};
 use treewarden_persistence::storage::Storage;
 use treewarden_persistence::{Journal, ReadError};
 use treewarden_runtime::Failure;
 
 use self::log::Log;
-use self::raft::machine::Machine;
-use self::raft::network::{Links, Network};
-use self::raft::{Proposal, Types};
+use self::machine::{Machine, MachineOn};
+use self::network::{Links, Network};
 use self::receive::Incoming;
 use self::record::Found;
 use self::repair::Repairer;
@@ -56,29 +60,18 @@ const LOOK: Duration = Duration::from_millis(250);
 const ARRANGE_MAX: Duration = Duration::from_secs(10);
 /// How long closing a replica waits for its disk.
 const CLOSE_MAX: Duration = Duration::from_secs(2);
+/// How long a commit notification waits for the next entries. No client waits for a follower, and
+/// each of many volumes has few writes, so a shorter delay would double the number of requests.
+const COMMIT_DELAY: Duration = Duration::from_millis(100);
 
-/// How long the log of a copy gets.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct LogBounds {
-    /// After so many steps, or bytes, a checkpoint makes it short again.
-    pub(crate) steps: u64,
-    pub(crate) bytes: usize,
-    /// How many steps stay behind a checkpoint, for copies that are a little late.
-    pub(crate) kept_behind: u64,
-}
-
-impl Default for LogBounds {
-    fn default() -> Self {
-        Self {
-            steps: 20_000,
-            bytes: 16 << 20,
-            kept_behind: 1_000,
-        }
-    }
-}
+pub(crate) const LOG_BOUNDS: LogBounds = LogBounds {
+    snapshot_every: 20_000,
+    kept_behind: 1_000,
+    bytes: 16 << 20,
+};
 
 /// What a copy is given.
-pub(crate) struct Surroundings {
+pub(crate) struct Surroundings<R: AsyncRuntime> {
     /// This copy, among all that ever were.
     pub(crate) me: u64,
     /// Which volume it belongs to, among all that ever had its number.
@@ -88,6 +81,7 @@ pub(crate) struct Surroundings {
     /// How many bytes a second go to a copy that is made anew.
     pub(crate) rate: u64,
     pub(crate) bounds: LogBounds,
+    pub(crate) build: Build<R>,
     /// Disks are waited for where they are used, for simulations.
     pub(crate) is_inline: bool,
 }
@@ -103,9 +97,8 @@ impl<R: AsyncRuntime> Clone for Replica<R> {
 
 struct Parts<R: AsyncRuntime> {
     me: u64,
-    group: u64,
-    raft: Raft<Types<R>, Machine>,
-    batches: Batches<Types<R>>,
+    group_id: u64,
+    group: Group<R>,
     machine: Machine,
     repairer: Repairer,
     blocks: Arc<BlockCounters>,
@@ -155,6 +148,15 @@ impl NotDone {
     }
 }
 
+impl From<GroupError> for NotDone {
+    fn from(error: GroupError) -> Self {
+        match error {
+            GroupError::NotLeader(leader) => Self::Follows { leader },
+            other => Self::unknown(other),
+        }
+    }
+}
+
 /// What a copy knows of its volume.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Status {
@@ -171,7 +173,7 @@ pub(crate) struct Status {
 impl<R: AsyncRuntime> Replica<R> {
     /// Goes on with what is in the journal and in `files`, or begins empty.
     pub(crate) fn open(
-        surroundings: Surroundings,
+        surroundings: Surroundings<R>,
         journal: Journal,
         files: Box<dyn Storage>,
     ) -> BoxFuture<'static, Result<Self, NotOpened>> {
@@ -179,7 +181,7 @@ impl<R: AsyncRuntime> Replica<R> {
     }
 
     async fn begin(
-        surroundings: Surroundings,
+        surroundings: Surroundings<R>,
         journal: Journal,
         files: Box<dyn Storage>,
     ) -> Result<Self, NotOpened> {
@@ -190,6 +192,7 @@ impl<R: AsyncRuntime> Replica<R> {
             timing,
             rate,
             bounds,
+            build,
             is_inline,
         } = surroundings;
         let mut found = read(&journal).await?;
@@ -217,21 +220,25 @@ impl<R: AsyncRuntime> Replica<R> {
         });
         let repairer = Repairer {
             machine: machine.clone(),
-            links: links.clone(),
-        };
-        let network = Network {
             links,
-            runtime: PhantomData,
         };
-        let config = config(&timing, bounds.kept_behind).validate();
-        let config = Arc::new(config.map_err(NotOpened::failed)?);
-        let raft = Raft::build(me, config, network, log.clone(), machine.clone()).await;
-        let raft = raft.map_err(NotOpened::failed)?;
+        let entries = found.entries.into_iter().map(|(_, entry)| entry);
+        let setup = Setup {
+            id: me,
+            timing,
+            bounds,
+            commit_delay: COMMIT_DELAY,
+            log: LogStore::new(found.vote, found.purged, entries, log.clone()),
+            machine: Box::new(MachineOn::<R>(machine.clone(), PhantomData)),
+            transport: Arc::new(Network::<R> {
+                files: repairer.clone(),
+                runtime: PhantomData,
+            }),
+        };
         let parts = Arc::new(Parts {
             me,
-            group,
-            raft,
-            batches: Batches::default(),
+            group_id: group,
+            group: build(setup).await.map_err(NotOpened::Failed)?,
             machine,
             repairer,
             blocks,
@@ -240,42 +247,27 @@ impl<R: AsyncRuntime> Replica<R> {
             changing: tokio::sync::Mutex::default(),
             bounds,
         });
-        parts.raft.run();
+        parts.group.raft.run();
         drop(R::spawn(keep_log_short(Arc::downgrade(&parts))));
         Ok(Self(parts))
     }
 
     /// Founds the volume, with these copies and their nodes. All have to be empty, and this is done on one of them.
     pub(crate) async fn found(&self, members: &BTreeMap<u64, String>) -> Result<(), Failure> {
-        if self.0.raft.is_initialized().await? {
+        if self.0.group.raft.is_initialized().await? {
             return Ok(());
         }
         let members: BTreeMap<u64, Member> = members
             .iter()
             .map(|(id, node)| (*id, member(node)))
             .collect();
-        Ok(self.0.raft.initialize(members).await?)
+        Ok(self.0.group.raft.initialize(members).await?)
     }
 
     /// Has the copies take a step, and says behind which index its outcome can be seen.
     pub(crate) async fn write(&self, command: Command) -> Result<(Outcome, u64), NotDone> {
-        let written = self
-            .0
-            .batches
-            .write(&self.0.raft, Proposal(Arc::new(command)))
-            .await;
-        match written {
-            Ok(written) => Ok((written.response, written.log_id.index + 1)),
-            Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward))) => {
-                Err(self.follows(forward.leader_id))
-            }
-            Err(error) => Err(NotDone::unknown(error)),
-        }
-    }
-
-    fn follows(&self, leader: Option<u64>) -> NotDone {
-        let leader = leader.filter(|leader| *leader != self.0.me);
-        NotDone::Follows { leader }
+        let (outcome, at) = self.0.group.write(command).await?;
+        Ok((outcome, at.index + 1))
     }
 
     /// The next step that this copy will take.
@@ -284,20 +276,26 @@ impl<R: AsyncRuntime> Replica<R> {
     }
 
     pub(crate) fn leads(&self) -> bool {
-        let server = self.0.raft.server_metrics();
+        let server = self.0.group.raft.server_metrics();
         let server = server.borrow_watched();
         server.current_leader == Some(self.0.me)
     }
 
     /// Whether this copy leads, and a majority has answered it within this time.
     pub(crate) fn leads_a_majority(&self, silent_max: Duration) -> bool {
-        let acked = self.0.raft.metrics().borrow_watched().last_quorum_acked;
+        let acked = self
+            .0
+            .group
+            .raft
+            .metrics()
+            .borrow_watched()
+            .last_quorum_acked;
         acked.is_some_and(|at| at.elapsed() <= silent_max)
     }
 
     /// Whether this copy has failed or follows nobody, or leads and has not heard of another one for so long.
     pub(crate) fn misses_a_copy(&self, silent_max: Duration) -> bool {
-        let metrics = self.0.raft.metrics().borrow_watched().clone();
+        let metrics = self.0.group.raft.metrics().borrow_watched().clone();
         let mut others = metrics
             .heartbeat
             .iter()
@@ -320,7 +318,7 @@ impl<R: AsyncRuntime> Replica<R> {
     }
 
     async fn change(&self, wanted: &BTreeMap<u64, String>) -> Result<bool, Failure> {
-        let raft = &self.0.raft;
+        let raft = &self.0.group.raft;
         let server = raft.server_metrics().borrow_watched().clone();
         let membership = server.membership_config.membership();
         // A leader that has removed itself leads for another moment, and openraft does not allow it
@@ -380,7 +378,7 @@ impl<R: AsyncRuntime> Replica<R> {
             let inner = self.0.machine.lock().await;
             (inner.state.folders(), inner.state.bytes())
         };
-        let server = self.0.raft.server_metrics().borrow_watched().clone();
+        let server = self.0.group.raft.server_metrics().borrow_watched().clone();
         let membership = server.membership_config.membership();
         let nodes = membership.nodes();
         Status {
@@ -399,15 +397,7 @@ impl<R: AsyncRuntime> Replica<R> {
     /// Returns the error that has stopped this replica.
     pub(crate) fn stopped(&self) -> Option<String> {
         let log = self.0.log.failed().map(ToString::to_string);
-        log.or_else(|| {
-            let metrics = self.0.raft.metrics();
-            let metrics = metrics.borrow_watched();
-            metrics
-                .running_state
-                .as_ref()
-                .err()
-                .map(ToString::to_string)
-        })
+        log.or_else(|| self.0.group.failure())
     }
 
     /// Returns the counters of damaged and repaired blocks.
@@ -430,13 +420,13 @@ impl<R: AsyncRuntime> Replica<R> {
 
     /// Has another copy lead, if this one does.
     pub(crate) async fn hand_over(&self, limit: Duration) {
-        hand_over(&self.0.raft, limit).await;
+        self.0.group.hand_over(limit).await;
     }
 
     /// Ends it. Its files can be opened again then.
     pub(crate) async fn close(&self) {
         // It panicked, or had ended: the log says so.
-        let _ = self.0.raft.shutdown().await;
+        let _ = self.0.group.raft.shutdown().await;
         // A replica that waits for space on a full disk must not hold up the others.
         let _ = R::timeout(CLOSE_MAX, self.0.machine.close()).await;
     }
@@ -474,19 +464,13 @@ async fn read(journal: &Journal) -> Result<Found, NotOpened> {
 }
 
 async fn keep_log_short<R: AsyncRuntime>(parts: Weak<Parts<R>>) {
-    let (mut upkeep, mut now) = (Upkeep::default(), Duration::ZERO);
+    let (mut compaction, mut now) = (Compaction::default(), Duration::ZERO);
     while let Some(parts) = parts.upgrade() {
-        let is_large = parts.log.bytes() > parts.bounds.bytes;
-        let ends = log_ends(&parts.raft.data_metrics().borrow_watched());
-        let trigger = parts.raft.trigger();
-        let done = match upkeep.look(now, ends, parts.bounds.steps, is_large) {
-            None => Ok(()),
-            Some(Work::Purge(upto)) => trigger.purge_log(upto).await,
-            Some(Work::Snapshot) => trigger.snapshot().await,
-        };
-        if done.is_err() {
+        if let Some(error) = parts.group.failure() {
+            tracing::error!(%error, "a volume replica has stopped; fix the cause and restart");
             return;
         }
+        parts.group.compact(&mut compaction, now).await;
         drop(parts);
         R::sleep(LOOK).await;
         now += LOOK;

@@ -1,16 +1,12 @@
 //! Answers the requests of other copies.
 
 use openraft::AsyncRuntime;
-use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest,
-};
 use treewarden_consensus::engine::VoterId;
-use treewarden_consensus::plumbing::{log_id, position, stored_membership, to_vote, vote};
+use treewarden_consensus::raft::{self, Entry, Request};
 
-use super::raft::machine::Image;
-use super::raft::wire::{self, Ballot, Call, Reply};
-use super::raft::{Snapshot, SnapshotMeta, convert};
+use super::machine::snapshot;
 use super::record::Checkpoint;
+use super::wire::{self, Call, Reply};
 use super::{Parts, Replica};
 
 /// A whole copy of which not all has come yet.
@@ -25,7 +21,7 @@ impl<R: AsyncRuntime> Replica<R> {
             Ok(call) => self.0.answer(from, call).await,
             Err(why) => Err(why),
         };
-        wire::write(&reply.unwrap_or_else(Reply::Refused))
+        raft::encode(&reply.unwrap_or_else(Reply::Refused))
     }
 }
 
@@ -33,7 +29,7 @@ impl<R: AsyncRuntime> Parts<R> {
     /// Reads a request, if it is for this copy.
     fn admit(&self, request: &[u8]) -> Result<Call, String> {
         let (envelope, rest) = wire::read_call(request)?;
-        if (envelope.to, envelope.group) != (self.me, self.group) {
+        if (envelope.to, envelope.group) != (self.me, self.group_id) {
             return Err("it is for another copy".into());
         }
         if let Some(error) = self.log.failed() {
@@ -43,44 +39,12 @@ impl<R: AsyncRuntime> Parts<R> {
     }
 
     async fn answer(&self, from: VoterId, call: Call) -> Result<Reply, String> {
-        match call {
-            Call::Append {
-                vote: theirs,
-                previous,
-                entries,
-                committed,
-            } => {
-                let request = AppendEntriesRequest {
-                    vote: vote(theirs),
-                    prev_log_id: previous.map(log_id),
-                    entries: entries.into_iter().map(convert::entry).collect(),
-                    leader_commit: committed.map(log_id),
-                };
-                let response = self.raft.append_entries(request).await;
-                Ok(match response.map_err(|error| error.to_string())? {
-                    AppendEntriesResponse::Success => Reply::Appended,
-                    AppendEntriesResponse::PartialSuccess(last) => {
-                        Reply::AppendedUpTo(last.as_ref().map(position))
-                    }
-                    AppendEntriesResponse::Conflict => Reply::Conflict,
-                    AppendEntriesResponse::HigherVote(vote) => Reply::HigherVote(to_vote(&vote)),
-                })
-            }
-            Call::Fetch(fetch) => Ok(Reply::Offer(self.repairer.offer::<R>(fetch).await)),
-            Call::Vote(ballot) => self.vote(ballot, false).await,
-            Call::PreVote(ballot) => self.vote(ballot, true).await,
-            Call::TakeOver {
-                vote: theirs,
-                next,
-                last,
-            } => {
-                let request = TransferLeaderRequest::new(vote(theirs), next, last.map(log_id));
-                let response = self.raft.handle_transfer_leader(request).await;
-                if let Err(error) = response.map_err(|error| error.to_string())? {
-                    tracing::debug!(%error, "this copy does not take over");
-                }
-                Ok(Reply::Understood)
-            }
+        let request = match call {
+            Call::Append(append) => Request::Append(append.map(Entry::erase)),
+            Call::Vote(ballot) => Request::Vote(ballot),
+            Call::PreVote(ballot) => Request::PreVote(ballot),
+            Call::Transfer(transfer) => Request::Transfer(transfer),
+            Call::Fetch(fetch) => return Ok(Reply::Offer(self.repairer.offer::<R>(fetch).await)),
             Call::Begin {
                 transfer,
                 checkpoint,
@@ -95,7 +59,7 @@ impl<R: AsyncRuntime> Parts<R> {
                     of: (from, transfer),
                     checkpoint: *checkpoint,
                 });
-                Ok(Reply::Needs(needs.map_err(|error| error.to_string())?))
+                return needs.map(Reply::Needs).map_err(|error| error.to_string());
             }
             Call::Piece {
                 transfer,
@@ -111,11 +75,11 @@ impl<R: AsyncRuntime> Parts<R> {
                 let mut inner = self.machine.lock().await;
                 let taken = inner.disk.take_incoming(id, offset, &bytes);
                 taken.map_err(|error| error.to_string())?;
-                Ok(Reply::Understood)
+                return Ok(Reply::Understood);
             }
             Call::Finish {
                 transfer,
-                vote: theirs,
+                vote,
                 whole_from,
             } => {
                 let mut incoming = self.incoming.lock().await;
@@ -124,39 +88,11 @@ impl<R: AsyncRuntime> Parts<R> {
                     return Err("this copy takes over from another one by now".into());
                 };
                 checkpoint.whole_from = whole_from;
-                let (at, membership) = checkpoint.membership.clone();
-                let snapshot = Snapshot {
-                    meta: SnapshotMeta {
-                        last_log_id: checkpoint.last.map(log_id),
-                        last_membership: stored_membership(at, membership),
-                    },
-                    snapshot: Image {
-                        checkpoint: checkpoint.into(),
-                        machine: self.machine.clone(),
-                    },
-                };
-                let installed = self
-                    .raft
-                    .install_full_snapshot(vote(theirs), snapshot)
-                    .await;
-                let installed = installed.map_err(|error| error.to_string())?;
-                Ok(Reply::Installed(to_vote(&installed.vote)))
+                let snapshot = snapshot(checkpoint.into());
+                let installed = self.group.install_snapshot(vote, snapshot).await;
+                return installed.map(Reply::Installed);
             }
-        }
-    }
-
-    async fn vote(&self, ballot: Ballot, is_trial: bool) -> Result<Reply, String> {
-        let mut request = VoteRequest::new(vote(ballot.vote), ballot.last.map(log_id));
-        request.leadership_transfer = ballot.is_handed_over;
-        let response = match is_trial {
-            true => self.raft.pre_vote(request).await,
-            false => self.raft.vote(request).await,
         };
-        let response = response.map_err(|error| error.to_string())?;
-        Ok(Reply::Voted {
-            vote: to_vote(&response.vote),
-            is_granted: response.vote_granted,
-            last: response.last_log_id.as_ref().map(position),
-        })
+        self.group.handle(request).await.map(Reply::from)
     }
 }

@@ -11,7 +11,7 @@ use std::mem::take;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use treewarden_consensus::plumbing::{Membership, Position, Vote, shared};
+use treewarden_consensus::raft::{self, Content, Membership, Position, Progress, Vote, shared};
 
 use crate::files::checksums::FileChecksums;
 use crate::files::disk::Editions;
@@ -35,20 +35,7 @@ pub(crate) enum Kept {
     },
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Entry {
-    pub(crate) at: Position,
-    pub(crate) content: Content,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Content {
-    /// A leader has begun.
-    Blank,
-    #[serde(with = "shared")]
-    Command(Arc<Command>),
-    Membership(Membership),
-}
+pub(crate) type Entry = raft::Entry<Command>;
 
 /// A volume after an entry, but for the bytes. They were synced before this was written.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -60,6 +47,15 @@ pub(crate) struct Checkpoint {
     pub(crate) editions: Editions,
     /// Bytes that came from another copy may be newer than the state, up to this index. Nothing is read before it was reached.
     pub(crate) whole_from: u64,
+}
+
+impl Checkpoint {
+    pub(crate) fn progress(&self) -> Progress {
+        Progress {
+            last: self.last,
+            membership: self.membership.clone(),
+        }
+    }
 }
 
 /// How many blocks one [`ChecksumPart`] covers, roughly. An event of the journal has a size limit.
@@ -134,6 +130,7 @@ impl Found {
             Kept::Vote(vote) => self.vote = Some(vote),
             Kept::Entries(entries) => {
                 for entry in entries {
+                    entry.check()?;
                     let last = self.entries.back().map(|(_, last)| last.at.index);
                     let found = entry.at.index;
                     if last.is_some_and(|last| last + 1 != found) {

@@ -14,9 +14,9 @@ use futures_util::stream::FuturesUnordered;
 use openraft::AsyncRuntime;
 use treewarden_consensus::engine::PeerError;
 
-use super::raft::machine::Machine;
-use super::raft::network::Links;
-use super::raft::wire::{self, Call, Fetch, Reply};
+use super::machine::Machine;
+use super::network::Links;
+use super::wire::{self, Call, Fetch, Reply};
 use crate::files::checksums::BLOCK;
 use crate::files::disk::{Disk, Suspect};
 use crate::files::local::Accept;

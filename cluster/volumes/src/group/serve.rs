@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use openraft::errors::{LinearizableReadError, RaftError};
-use openraft::{AsyncRuntime, LinearizerOption};
+use openraft::AsyncRuntime;
 use treewarden_cluster::remote::SharedBytes;
 
 use super::{NotDone, Replica};
@@ -51,16 +50,7 @@ impl<R: AsyncRuntime> Replica<R> {
 
     /// Makes sure that this copy leads, without a step. All that was answered so far lies before the index that it returns.
     async fn confirm(&self) -> Result<u64, NotDone> {
-        // No answer counts that was asked for before this.
-        let fresh =
-            LinearizerOption::new(Some(Duration::ZERO), true).with_wait_timeout(CONFIRM_MAX);
-        match self.0.raft.get_read_linearizer(fresh).await {
-            Ok(confirmed) => Ok(confirmed.read_log_id().index() + 1),
-            Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(forward))) => {
-                Err(self.follows(forward.leader_id))
-            }
-            Err(error) => Err(NotDone::unknown(error)),
-        }
+        Ok(self.0.group.confirm_leadership(CONFIRM_MAX).await?.index + 1)
     }
 
     /// Fences whoever wrote to a folder, and says what the next writer will ask for anyway.

@@ -15,12 +15,13 @@ use treewarden_base::sync::MutexExt;
 use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
 
 use super::process::{Process, Processes};
-use crate::engine::core::{Core, LogBounds, Surroundings};
-use crate::engine::raft::wire;
+use crate::engine::core::{Core, Surroundings};
+use crate::engine::wire;
 use crate::engine::{
     Answer, Call, OpenError, PeerError, Peers, Refusal, Request, Role, Timing, VoterChange, VoterId,
 };
 use crate::log::{self, Journal};
+use crate::raft::{Group, LogBounds, Voted};
 use crate::state::Expected;
 
 /// Clocks run so much fast or slow at most, which is what leases allow for.
@@ -209,6 +210,7 @@ impl World {
                 kept_behind: 10,
                 bytes: 4 << 10,
             },
+            build: Group::<Processes>::build,
         };
         let journal = match has_log {
             true => Journal::reopen(Box::new(disk.storage()), id),
@@ -258,9 +260,9 @@ impl World {
 
     /// An answer has left a voter.
     fn has_answered(&self, id: u64, request: &[u8], answer: &[u8]) {
-        let Ok(wire::Reply::Voted {
+        let Ok(wire::Reply::Voted(Voted {
             is_granted: true, ..
-        }) = postcard::from_bytes(answer)
+        })) = postcard::from_bytes(answer)
         else {
             return;
         };

@@ -36,7 +36,7 @@ impl Case {
         SimRuntime::sleep(Duration::from_secs(2)).await;
         for id in case.world.ids() {
             let (replica, _) = case.world.running(id).unwrap();
-            assert_eq!(replica.0.log.bytes(), 0, "{id} has no checkpoint");
+            assert_eq!(replica.0.group.log.bytes(), 0, "{id} has no checkpoint");
         }
         case
     }

@@ -30,11 +30,11 @@ use tokio::sync::oneshot;
 use treewarden_base::random::Random;
 use treewarden_base::sync::MutexExt;
 use treewarden_consensus::engine::{Call, PeerError, Peers, Timing, VoterId};
+use treewarden_consensus::raft::{self, Group, LogBounds};
 use treewarden_persistence::storage::SimulatedDisk;
 use treewarden_persistence::{OpenError, StoreOptions};
 
-use super::raft::wire;
-use super::{LogBounds, NotDone, NotOpened, Replica, Surroundings};
+use super::{NotDone, NotOpened, Replica, Surroundings, wire};
 use crate::files::state::{Change, Command, Outcome};
 
 const SEEDS: u64 = 2;
@@ -176,10 +176,11 @@ impl World {
             rate: RATE,
             // So that some copies are too late for the log.
             bounds: LogBounds {
-                steps: 40,
+                snapshot_every: 40,
                 bytes: 16 << 10,
                 kept_behind: 10,
             },
+            build: Group::<SimRuntime>::build,
             is_inline: true,
         };
         let storage = Box::new(files.storage());
@@ -596,7 +597,7 @@ impl Peers for Network {
                 && wire::read_call(&request).unwrap().0.version > 1;
             let refusal = "the request has format 2, and this copy reads up to 1";
             let reply = match is_too_new {
-                true => wire::write(&wire::Reply::Refused(refusal.into())),
+                true => raft::encode(&wire::Reply::Refused(refusal.into())),
                 false => replica.receive(VoterId(me), &request).await,
             };
             world.travel().await;

@@ -2,26 +2,24 @@
 
 use std::collections::BTreeSet;
 use std::io;
+use std::marker::PhantomData;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use futures_util::{Stream, StreamExt};
-use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
-use openraft::{AsyncRuntime, OptionalSend};
+use futures_util::future::BoxFuture;
+use openraft::AsyncRuntime;
 use tokio::sync::{OwnedMutexGuard, watch};
 use treewarden_base::sync::MutexExt;
-use treewarden_consensus::plumbing::{
-    LogId, Membership, Position, StoredMembership, log_id, position, stored_membership,
-    to_membership,
+use treewarden_consensus::raft::{
+    self, Content, Membership, Position, Progress, Snapshot, StateMachine,
 };
 use treewarden_persistence::storage::{StorageError, StorageErrorKind};
 
-use super::{Entry, Payload, Snapshot, SnapshotMeta, Types};
 use crate::files::disk::Disk;
 use crate::files::state::{Effect, Outcome, State};
 use crate::group::log::Log;
-use crate::group::record::Checkpoint;
+use crate::group::record::{Checkpoint, Entry};
 
 /// How long a full disk is left alone before the next attempt.
 const FULL_PAUSE: Duration = Duration::from_millis(500);
@@ -39,7 +37,7 @@ struct Parts {
     applied: watch::Sender<u64>,
     /// How many other copies are just reading the files, which have to stay meanwhile.
     sending: AtomicUsize,
-    /// Not a `Snapshot`, which refers to the machine and would keep its files locked forever.
+    /// The newest durable checkpoint.
     latest: Mutex<Option<Arc<Checkpoint>>>,
     /// Disks are waited for where they are used, for simulations.
     is_inline: bool,
@@ -51,14 +49,6 @@ pub(crate) struct Inner {
     last: Option<Position>,
     membership: (Option<Position>, Membership),
     whole_from: u64,
-}
-
-/// A volume as it was, for another copy.
-#[derive(Clone)]
-pub(crate) struct Image {
-    pub(crate) checkpoint: Arc<Checkpoint>,
-    /// Who has the bytes.
-    pub(crate) machine: Machine,
 }
 
 /// Keeps the files that others read.
@@ -136,20 +126,6 @@ impl Machine {
         }))
     }
 
-    fn snapshot(&self, checkpoint: Arc<Checkpoint>) -> Snapshot {
-        let (at, membership) = checkpoint.membership.clone();
-        Snapshot {
-            meta: SnapshotMeta {
-                last_log_id: checkpoint.last.map(log_id),
-                last_membership: stored_membership(at, membership),
-            },
-            snapshot: Image {
-                checkpoint,
-                machine: self.clone(),
-            },
-        }
-    }
-
     /// The next index to be applied, and a way to wait for later ones.
     pub(crate) fn applied(&self) -> watch::Receiver<u64> {
         self.0.applied.subscribe()
@@ -213,17 +189,17 @@ impl Machine {
         }
     }
 
-    async fn step<R: AsyncRuntime>(self, entry: Entry) -> io::Result<Outcome> {
+    async fn apply<R: AsyncRuntime>(&self, entry: Entry) -> io::Result<Outcome> {
         let mut inner = self.lock().await;
-        let at = position(&entry.log_id);
-        let outcome = match &entry.payload {
-            Payload::Blank => Outcome::Nothing,
-            Payload::Membership(membership) => {
-                inner.membership = (Some(at), to_membership(membership));
+        let Entry { at, content } = entry;
+        let outcome = match content {
+            Content::Blank => Outcome::Nothing,
+            Content::Membership(membership) => {
+                inner.membership = (Some(at), *membership);
                 Outcome::Nothing
             }
-            Payload::Normal(proposal) => {
-                let (outcome, effects) = inner.state.apply(&proposal.0);
+            Content::Command(command) => {
+                let (outcome, effects) = inner.state.apply(&command);
                 if effects
                     .iter()
                     .any(|effect| matches!(effect, Effect::Cut { .. }))
@@ -247,6 +223,8 @@ impl Machine {
             }
         };
         inner.last = Some(at);
+        drop(inner);
+        self.0.applied.send_replace(at.index + 1);
         Ok(outcome)
     }
 
@@ -267,7 +245,7 @@ impl Machine {
         let kept = self.0.log.keep(checkpoint.clone(), checksums).await;
         kept.map_err(io::Error::other)?;
         *self.0.latest.locked() = Some(checkpoint.clone());
-        let snapshot = self.snapshot(checkpoint);
+        let snapshot = snapshot(checkpoint);
         if self.0.sending.load(Ordering::Relaxed) == 0 {
             let swept = self.lock().await.disk.sweep(removed);
             if let Err(error) = swept {
@@ -282,66 +260,55 @@ fn next(last: Option<Position>) -> u64 {
     last.map_or(0, |last| last.index + 1)
 }
 
-impl<R: AsyncRuntime> RaftSnapshotBuilder<Types<R>> for Machine {
-    type SnapshotData = Image;
-
-    async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
-        self.checkpoint::<R>().await
-    }
+/// Wraps a checkpoint for Raft. The file contents are transferred separately.
+pub(super) fn snapshot(checkpoint: Arc<Checkpoint>) -> Snapshot {
+    Snapshot::new(checkpoint.progress(), checkpoint)
 }
 
-impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for Machine {
-    type SnapshotData = Image;
-    type SnapshotBuilder = Self;
+/// A [`Machine`] on the runtime `R`.
+pub(super) struct MachineOn<R>(pub(super) Machine, pub(super) PhantomData<fn() -> R>);
 
-    async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembership)> {
-        let inner = self.lock().await;
-        let (at, membership) = inner.membership.clone();
-        Ok((inner.last.map(log_id), stored_membership(at, membership)))
-    }
-
-    async fn apply<S>(&mut self, mut entries: S) -> io::Result<()>
-    where
-        S: Stream<Item = io::Result<EntryResponder<Types<R>>>> + Unpin + OptionalSend,
-    {
-        while let Some(next) = entries.next().await {
-            let (entry, responder) = next?;
-            let index = entry.log_id.index;
-            let outcome = self.clone().step::<R>(entry).await?;
-            self.0.applied.send_replace(index + 1);
-            if let Some(responder) = responder {
-                responder.send(outcome);
+impl<R: AsyncRuntime> StateMachine for MachineOn<R> {
+    fn progress(&self) -> BoxFuture<'_, Progress> {
+        Box::pin(async move {
+            let inner = self.0.lock().await;
+            Progress {
+                last: inner.last,
+                membership: inner.membership.clone(),
             }
-        }
-        Ok(())
+        })
     }
 
-    async fn get_snapshot_builder(&mut self) -> Self {
-        self.clone()
+    fn apply(
+        &self,
+        entry: raft::Entry<dyn raft::Command>,
+    ) -> BoxFuture<'_, io::Result<raft::Outcome>> {
+        let applied = self.0.apply::<R>(entry.downcast());
+        Box::pin(async move { applied.await.map(raft::Outcome::new) })
     }
 
-    /// The bytes have come already.
-    async fn install_snapshot(&mut self, _: &SnapshotMeta, image: Image) -> io::Result<()> {
-        let _only = self.0.keeping.lock().await;
-        let mut inner = self.lock().await;
-        inner.disk.install_incoming();
-        let Checkpoint {
-            last,
-            membership,
-            state,
-            whole_from,
-            ..
-        } = Checkpoint::clone(&image.checkpoint);
-        inner.state = state;
-        (inner.last, inner.membership) = (last, membership);
-        inner.whole_from = whole_from;
-        self.clone().keep::<R>(inner).await?;
-        self.0.applied.send_replace(next(last));
-        Ok(())
+    fn build_snapshot(&self) -> BoxFuture<'static, io::Result<Snapshot>> {
+        let machine = self.0.clone();
+        Box::pin(async move { machine.checkpoint::<R>().await })
     }
 
-    async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot>> {
-        let latest = self.0.latest.locked().clone();
-        Ok(latest.map(|checkpoint| self.snapshot(checkpoint)))
+    /// Switches to the files of the snapshot, which have been received already.
+    fn install_snapshot(&self, snapshot: Snapshot) -> BoxFuture<'_, io::Result<()>> {
+        let (machine, checkpoint) = (&self.0, snapshot.data::<Checkpoint>());
+        Box::pin(async move {
+            let _only = machine.0.keeping.lock().await;
+            let mut inner = machine.lock().await;
+            inner.disk.install_incoming();
+            inner.state = checkpoint.state.clone();
+            (inner.last, inner.membership) = (checkpoint.last, checkpoint.membership.clone());
+            inner.whole_from = checkpoint.whole_from;
+            machine.clone().keep::<R>(inner).await?;
+            machine.0.applied.send_replace(next(checkpoint.last));
+            Ok(())
+        })
+    }
+
+    fn current_snapshot(&self) -> Option<Snapshot> {
+        self.0.0.latest.locked().clone().map(snapshot)
     }
 }

@@ -1,38 +1,20 @@
-//! News of a commit travels with the next entries, if those come soon.
+//! Sends a commit notification together with the next entries, if those follow soon.
 //!
-//! openraft tells each follower of each commit at once. Requests to a follower go one after the other, so the next entries would wait for the answer to that, and
-//! each write would cost two round trips. The leader answers its clients without it.
+//! openraft notifies each follower of each commit immediately. Requests to a follower are
+//! sequential, so the next entries would wait for that response, and each write would take two
+//! round trips. The leader replies to its clients without waiting for the notification.
 
 use std::time::Duration;
 
-use futures_util::future::BoxFuture;
 use futures_util::stream::{self, BoxStream};
 use futures_util::{Stream, StreamExt};
-use openraft::errors::RPCError;
-use openraft::network::{NetAppend, RPCOption, stream_append_sequential};
-use openraft::raft::{AppendEntriesRequest, StreamAppendResult};
-use openraft::{AsyncRuntime, RaftTypeConfig};
+use openraft::AsyncRuntime;
 
-/// What a follower answers to a stream of requests.
-pub type Appended<'s, C> =
-    BoxFuture<'s, Result<BoxStream<'s, Result<StreamAppendResult<C>, RPCError<C>>>, RPCError<C>>>;
-
-/// Sends requests one after the other. Each begins where the one before has ended and has its commit, so one without entries can be left out for the next.
+/// Skips a request without entries if the next request follows within `wait_max`. The next request
+/// starts at the same position and carries the commit index too.
 ///
-/// `wait_max`: how much later than the leader a follower may apply the last entry.
-pub fn stream_append<C: RaftTypeConfig>(
-    network: &mut impl NetAppend<C>,
-    requests: impl Stream<Item = AppendEntriesRequest<C>> + Send + Unpin + 'static,
-    option: RPCOption,
-    wait_max: Duration,
-) -> Appended<'_, C> {
-    let requests =
-        piggybacked::<C::AsyncRuntime, _>(requests, wait_max, |request| request.entries.is_empty());
-    stream_append_sequential(network, requests, option)
-}
-
-/// A heartbeat is a stream of its own, which ends: it never waits.
-fn piggybacked<R: AsyncRuntime, T: Send + 'static>(
+/// A heartbeat is never delayed, because it is the only request of its stream.
+pub(super) fn piggybacked<R: AsyncRuntime, T: Send + 'static>(
     requests: impl Stream<Item = T> + Send + Unpin + 'static,
     wait_max: Duration,
     is_empty: fn(&T) -> bool,
@@ -58,7 +40,7 @@ mod tests {
 
     use super::*;
 
-    /// Requests as the millisecond in which they come, and their number of entries.
+    /// Each request is given as its arrival time in milliseconds and its number of entries.
     async fn sent(requests: &'static [(u64, usize)]) -> Vec<(u64, usize)> {
         let begun = Instant::now();
         let requests = stream::iter(requests).then(move |(at, entries)| async move {

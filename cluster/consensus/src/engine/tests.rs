@@ -4,18 +4,17 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use openraft::StorageError;
-use openraft::storage::{RaftLogStorage, RaftSnapshotBuilder, RaftStateMachine};
+use openraft::storage::RaftLogStorage;
 use openraft::testing::log::{StoreBuilder, Suite};
 use openraft_rt_tokio::TokioRuntime;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::storage::SimulatedDisk;
 
-use super::machine::{Machine, meta};
-use super::store::LogStore;
-use super::{Types, convert};
-use crate::engine::Timing;
-use crate::engine::applied::{Applied, Image};
-use crate::log::{self, Change, Content, Disk, Entry, Journal, Kept, Position};
+use super::Timing;
+use super::applied::{Applied, Image};
+use super::machine::Machine;
+use crate::log::{self, Change, Disk, Entry, Journal, Kept};
+use crate::raft::{Content, LogStore, MachineAdapter, Position, Snapshot, StateMachine, Types};
 
 type Config = Types<TokioRuntime>;
 
@@ -34,7 +33,7 @@ fn stores(writer: &Disk) -> (LogStore, Machine, Arc<Applied>) {
     let clock = Arc::new(|| Duration::ZERO);
     let applied = Arc::new(Applied::new(Image::default(), clock, Timing::default()));
     let machine = Machine::new(applied.clone(), writer.clone(), None);
-    let log = LogStore::new(&Kept::default(), writer.clone());
+    let log = LogStore::new(None, None, Kept::default().entries, writer.clone());
     (log, machine, applied)
 }
 
@@ -68,8 +67,8 @@ fn missing_before(kept: &Kept, change: &Change) -> Vec<Change> {
 
 struct OnSimulatedDisk;
 
-impl StoreBuilder<Config, LogStore, Machine> for OnSimulatedDisk {
-    async fn build(&self) -> Result<((), LogStore, Machine), StorageError<Config>> {
+impl StoreBuilder<Config, LogStore, MachineAdapter> for OnSimulatedDisk {
+    async fn build(&self) -> Result<((), LogStore, MachineAdapter), StorageError<Config>> {
         let kept = Mutex::new(Kept::default());
         let writer = writer(&SimulatedDisk::seeded(1)).preceded_by(move |change| {
             let mut kept = kept.locked();
@@ -80,7 +79,7 @@ impl StoreBuilder<Config, LogStore, Machine> for OnSimulatedDisk {
             missing
         });
         let (log, machine, _) = stores(&writer);
-        Ok(((), log, machine))
+        Ok(((), log, MachineAdapter(Box::new(machine))))
     }
 }
 
@@ -94,26 +93,25 @@ async fn a_slow_build_does_not_replace_an_installed_snapshot() {
     for is_concurrent in [false, true] {
         let disk = SimulatedDisk::seeded(1);
         let writer = writer(&disk);
-        let (mut log, mut machine, applied) = stores(&writer);
+        let (mut log, machine, applied) = stores(&writer);
         applied.blank(at(3));
-        let mut builder = RaftStateMachine::<Config>::get_snapshot_builder(&mut machine).await;
+        let build = machine.build_snapshot();
         let newer = Image {
             last: Some(at(9)),
             ..Image::default()
         };
-        let (meta, bytes) = (meta(&newer), Arc::new(newer.to_bytes().unwrap()));
-        let install = RaftStateMachine::<Config>::install_snapshot(&mut machine, &meta, bytes);
-        let build = RaftSnapshotBuilder::<Config>::build_snapshot(&mut builder);
+        let bytes = Arc::new(newer.to_bytes().unwrap());
+        let install = machine.install_snapshot(Snapshot::new(newer.progress(), bytes));
         let (installed, built) = match is_concurrent {
             true => tokio::join!(install, build),
             false => (install.await, build.await),
         };
         installed.and(built).unwrap();
-        let purge = RaftLogStorage::<Config>::purge(&mut log, convert::log_id(at(9)));
+        let purge = RaftLogStorage::<Config>::purge(&mut log, at(9).into());
         purge.await.unwrap();
 
-        let current = RaftStateMachine::<Config>::get_current_snapshot(&mut machine).await;
-        assert_eq!(current.unwrap().unwrap().meta, meta);
+        let current = machine.current_snapshot().unwrap();
+        assert_eq!(current.progress, newer.progress());
         writer.close().await;
         let journal = open(&disk);
         assert_eq!(journal.kept().covered(), Some(at(9)));

@@ -1,22 +1,25 @@
 //! Runs the storage test suite of openraft against the log and the state machine of a replica.
 
+use std::marker::PhantomData;
+
 use openraft::StorageError;
 use openraft::testing::log::{StoreBuilder, Suite};
 use openraft_rt_tokio::TokioRuntime;
+use treewarden_consensus::raft::{self, LogStore, MachineAdapter};
 use treewarden_persistence::StoreOptions;
 use treewarden_persistence::storage::SimulatedDisk;
 
-use super::machine::Machine;
+use super::machine::{Machine, MachineOn};
 use crate::files::disk::Disk;
 use crate::group::log::Log;
-use crate::group::record::{Checkpoint, Found};
+use crate::group::record::{Checkpoint, Entry, Found};
 
-type Types = super::Types<TokioRuntime>;
+type Types = raft::Types<TokioRuntime>;
 
 struct EmptyReplica;
 
-impl StoreBuilder<Types, Log, Machine> for EmptyReplica {
-    async fn build(&self) -> Result<((), Log, Machine), StorageError<Types>> {
+impl StoreBuilder<Types, LogStore, MachineAdapter> for EmptyReplica {
+    async fn build(&self) -> Result<((), LogStore, MachineAdapter), StorageError<Types>> {
         let storage = || SimulatedDisk::seeded(7).storage();
         let store = StoreOptions::new().inline().open(storage()).await.unwrap();
         let found = Found::default();
@@ -26,7 +29,13 @@ impl StoreBuilder<Types, Log, Machine> for EmptyReplica {
         } = Checkpoint::default();
         let (files, cuts) = (Box::new(storage()), Default::default());
         let disk = Disk::open(files, &state, &editions, found.checksums, &cuts).unwrap();
-        Ok(((), log.clone(), Machine::new(None, disk, log, true)))
+        let machine = Machine::new(None, disk, log.clone(), true);
+        let machine = MachineAdapter(Box::new(MachineOn::<TokioRuntime>(machine, PhantomData)));
+        Ok((
+            (),
+            LogStore::new(None, None, Vec::<Entry>::new(), log),
+            machine,
+        ))
     }
 }
 

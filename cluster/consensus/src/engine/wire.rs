@@ -1,0 +1,160 @@
+//! What voters send each other. New variants go to the end.
+
+use serde::{Deserialize, Serialize};
+
+use super::PeerError;
+use crate::raft::{Append, Ballot, Entry, Position, Request, Response, Transfer, Vote, Voted};
+use crate::state::Command;
+
+/// What this version sends. A voter refuses what is greater.
+pub(crate) const VERSION: u32 = 1;
+
+/// What comes before each request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Envelope {
+    pub(crate) version: u32,
+    /// Which store is meant. Voters of another one, such as that from which a survivor was recovered, are refused.
+    pub(crate) store: Option<u64>,
+    pub(crate) to: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Call {
+    Append(Append<Command>),
+    Vote(Ballot),
+    PreVote(Ballot),
+    /// A piece of a snapshot. With the last one it is complete.
+    Snapshot {
+        vote: Vote,
+        last: Option<Position>,
+        offset: u64,
+        length: u64,
+        bytes: Vec<u8>,
+    },
+    Transfer(Transfer),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Reply {
+    Appended,
+    AppendedUpTo(Option<Position>),
+    Conflict,
+    HigherVote(Vote),
+    Voted(Voted),
+    Piece,
+    Installed(Vote),
+    Understood,
+    /// The request is not for this voter, or it can't answer.
+    Refused(String),
+}
+
+impl From<Request> for Call {
+    fn from(request: Request) -> Self {
+        match request {
+            Request::Append(append) => Self::Append(append.map(Entry::downcast)),
+            Request::Vote(ballot) => Self::Vote(ballot),
+            Request::PreVote(ballot) => Self::PreVote(ballot),
+            Request::Transfer(transfer) => Self::Transfer(transfer),
+        }
+    }
+}
+
+impl From<Response> for Reply {
+    fn from(response: Response) -> Self {
+        match response {
+            Response::Appended => Self::Appended,
+            Response::AppendedUpTo(last) => Self::AppendedUpTo(last),
+            Response::Conflict => Self::Conflict,
+            Response::HigherVote(vote) => Self::HigherVote(vote),
+            Response::Voted(voted) => Self::Voted(voted),
+            Response::TransferReceived => Self::Understood,
+        }
+    }
+}
+
+impl TryFrom<Reply> for Response {
+    type Error = PeerError;
+
+    fn try_from(reply: Reply) -> Result<Self, PeerError> {
+        Ok(match reply {
+            Reply::Appended => Self::Appended,
+            Reply::AppendedUpTo(last) => Self::AppendedUpTo(last),
+            Reply::Conflict => Self::Conflict,
+            Reply::HigherVote(vote) => Self::HigherVote(vote),
+            Reply::Voted(voted) => Self::Voted(voted),
+            Reply::Understood => Self::TransferReceived,
+            other => return Err(PeerError::unexpected(&other)),
+        })
+    }
+}
+
+pub(crate) fn read_call(bytes: &[u8]) -> Result<(Envelope, &[u8]), String> {
+    let (envelope, rest): (Envelope, _) =
+        postcard::take_from_bytes(bytes).map_err(|error| error.to_string())?;
+    match envelope.version <= VERSION {
+        true => Ok((envelope, rest)),
+        false => Err(format!(
+            "the request has format {}, and this voter reads up to {VERSION}",
+            envelope.version
+        )),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::raft::{Content, encode};
+
+    use super::*;
+
+    #[test]
+    fn requests_and_replies_have_the_bytes_of_earlier_releases() {
+        let vote = Vote {
+            term: 5,
+            candidate: 6,
+            is_elected: true,
+        };
+        let at = Position {
+            term: 2,
+            leader: 3,
+            index: 4,
+        };
+        let (last, committed) = (Some(at), None);
+        let content = Content::Command(
+            Command::Expire {
+                name: "a".into(),
+                touched: 7,
+            }
+            .into(),
+        );
+        let entries = vec![Entry { at, content }];
+        let append = Call::Append(Append {
+            vote,
+            previous: last,
+            entries,
+            committed,
+        });
+        assert_eq!(
+            encode(&append),
+            [0, 5, 6, 1, 1, 2, 3, 4, 1, 2, 3, 4, 1, 2, 1, b'a', 7, 0]
+        );
+        let ballot = Call::PreVote(Ballot {
+            vote,
+            last,
+            is_transfer: false,
+        });
+        assert_eq!(encode(&ballot), [2, 5, 6, 1, 1, 2, 3, 4, 0]);
+        let transfer = Call::Transfer(Transfer {
+            vote,
+            next: 9,
+            last,
+        });
+        assert_eq!(encode(&transfer), [4, 5, 6, 1, 9, 1, 2, 3, 4]);
+        let voted = Reply::Voted(Voted {
+            vote,
+            is_granted: false,
+            last,
+        });
+        assert_eq!(encode(&voted), [4, 5, 6, 1, 0, 1, 2, 3, 4]);
+        assert_eq!(encode(&Reply::from(Response::TransferReceived)), [7]);
+    }
+}

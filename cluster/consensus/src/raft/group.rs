@@ -1,0 +1,338 @@
+//! One member of a Raft group.
+
+use std::any::Any;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+use openraft::async_runtime::watch::WatchReceiver;
+use openraft::errors::{ClientWriteError, Fatal, LinearizableReadError, RaftError};
+use openraft::raft::{
+    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest,
+};
+use openraft::{
+    AsyncRuntime, Config, Instant, LinearizerOption, Raft, RaftMetrics, SnapshotPolicy,
+    StepDownPolicy,
+};
+use openraft_rt_tokio::TokioRuntime;
+
+use super::batches::Batches;
+use super::compaction::{LogEnds, Work};
+use super::network::Network;
+use super::types::LogId;
+use super::{
+    Ballot, Command, Compaction, Entry, LogBounds, LogStore, MachineAdapter, Position, Proposal,
+    Request, Response, Snapshot, StateMachine, Transfer, Transport, Types, Vote, Voted,
+};
+use crate::Timing;
+
+/// The parts and the configuration of a member.
+pub struct Setup {
+    pub id: u64,
+    pub timing: Timing,
+    pub bounds: LogBounds,
+    /// How long a commit notification may wait for entries to travel with.
+    pub commit_delay: Duration,
+    pub log: LogStore,
+    pub machine: Box<dyn StateMachine>,
+    pub transport: Arc<dyn Transport>,
+}
+
+/// A function that creates a member: [`build_on_tokio`], or [`Group::build`] in a simulation.
+pub type Build<R> = fn(Setup) -> BoxFuture<'static, Result<Group<R>, String>>;
+
+/// Calls [`Group::build`]. This function is not generic, so other crates use this crate's machine
+/// code for openraft instead of compiling their own.
+#[inline(never)]
+pub fn build_on_tokio(setup: Setup) -> BoxFuture<'static, Result<Group<TokioRuntime>, String>> {
+    Group::build(setup)
+}
+
+/// Why a write or a read failed.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum GroupError {
+    /// The operation had no effect. The field is the leader, if another one is known.
+    #[error("this member is not the leader")]
+    NotLeader(Option<u64>),
+    #[error("a majority did not confirm that this member is the leader")]
+    NoMajority,
+    /// The member has stopped or failed. A write may still take effect.
+    #[error("{0}")]
+    Failed(String),
+}
+
+/// One member of a Raft group.
+pub struct Group<R: AsyncRuntime> {
+    /// For metrics, membership changes and shutdown.
+    pub raft: Raft<Types<R>, MachineAdapter>,
+    pub log: LogStore,
+    id: u64,
+    timing: Timing,
+    bounds: LogBounds,
+    batches: Batches<R>,
+}
+
+impl<R: AsyncRuntime> Group<R> {
+    /// Creates a member, which takes part once the caller has called `raft.run()`.
+    pub fn build(setup: Setup) -> BoxFuture<'static, Result<Self, String>> {
+        Box::pin(async move {
+            let config = config(&setup.timing, setup.bounds.kept_behind).validate();
+            let config = Arc::new(config.map_err(|error| error.to_string())?);
+            let network = Network {
+                transport: setup.transport,
+                commit_delay: setup.commit_delay,
+            };
+            let machine = MachineAdapter(setup.machine);
+            let raft = Raft::build(setup.id, config, network, setup.log.clone(), machine).await;
+            Ok(Self {
+                raft: raft.map_err(|error| error.to_string())?,
+                log: setup.log,
+                id: setup.id,
+                timing: setup.timing,
+                bounds: setup.bounds,
+                batches: Batches::default(),
+            })
+        })
+    }
+
+    /// Commits and applies a command. Returns its outcome and its position in the log.
+    pub async fn write<O: Any>(&self, command: impl Command) -> Result<(O, Position), GroupError> {
+        let proposal = Proposal(Arc::new(command));
+        match self.batches.write(&self.raft, proposal).await {
+            Ok(written) => Ok((written.response.downcast(), written.log_id.into())),
+            Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward))) => {
+                Err(self.not_leader(forward.leader_id))
+            }
+            Err(error) => Err(GroupError::Failed(error.to_string())),
+        }
+    }
+
+    /// Confirms with a majority that this member is the leader, without a log entry.
+    ///
+    /// A read is linearizable once the returned entry has been applied. Only heartbeats that are
+    /// sent after this call count, so the result does not depend on clocks.
+    pub async fn confirm_leadership(&self, timeout: Duration) -> Result<Position, GroupError> {
+        let fresh = LinearizerOption::new(Some(Duration::ZERO), true).with_wait_timeout(timeout);
+        match self.raft.get_read_linearizer(fresh).await {
+            Ok(confirmed) => {
+                let at = confirmed.read_log_id();
+                Ok(LogId::new(*at.committed_leader_id(), at.index()).into())
+            }
+            Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(forward))) => {
+                Err(self.not_leader(forward.leader_id))
+            }
+            Err(RaftError::APIError(LinearizableReadError::QuorumNotEnough(_))) => {
+                Err(GroupError::NoMajority)
+            }
+            Err(RaftError::Fatal(error)) => Err(GroupError::Failed(error.to_string())),
+        }
+    }
+
+    fn not_leader(&self, leader: Option<u64>) -> GroupError {
+        GroupError::NotLeader(leader.filter(|leader| *leader != self.id))
+    }
+
+    /// Handles a request from another member.
+    pub async fn handle(&self, request: Request) -> Result<Response, String> {
+        let response = match request {
+            Request::Append(append) => {
+                append.check()?;
+                let request = AppendEntriesRequest {
+                    vote: append.vote.into(),
+                    prev_log_id: append.previous.map(Into::into),
+                    entries: append.entries.iter().map(Entry::to_raft).collect(),
+                    leader_commit: append.committed.map(Into::into),
+                };
+                let response = self.raft.append_entries(request).await;
+                match response.map_err(|error| error.to_string())? {
+                    AppendEntriesResponse::Success => Response::Appended,
+                    AppendEntriesResponse::PartialSuccess(last) => {
+                        Response::AppendedUpTo(last.map(Into::into))
+                    }
+                    AppendEntriesResponse::Conflict => Response::Conflict,
+                    AppendEntriesResponse::HigherVote(vote) => Response::HigherVote(vote.into()),
+                }
+            }
+            Request::Vote(ballot) => self.vote(ballot, false).await?,
+            Request::PreVote(ballot) => self.vote(ballot, true).await?,
+            Request::Transfer(Transfer { vote, next, last }) => {
+                let request = TransferLeaderRequest::new(vote.into(), next, last.map(Into::into));
+                let response = self.raft.handle_transfer_leader(request).await;
+                if let Err(error) = response.map_err(|error| error.to_string())? {
+                    tracing::debug!(%error, "declined a transfer of Raft leadership");
+                }
+                Response::TransferReceived
+            }
+        };
+        Ok(response)
+    }
+
+    async fn vote(&self, ballot: Ballot, is_pre_vote: bool) -> Result<Response, String> {
+        let mut request = VoteRequest::new(ballot.vote.into(), ballot.last.map(Into::into));
+        request.leadership_transfer = ballot.is_transfer;
+        let response = match is_pre_vote {
+            true => self.raft.pre_vote(request).await,
+            false => self.raft.vote(request).await,
+        };
+        let response = response.map_err(|error| error.to_string())?;
+        Ok(Response::Voted(Voted {
+            vote: response.vote.into(),
+            is_granted: response.vote_granted,
+            last: response.last_log_id.map(Into::into),
+        }))
+    }
+
+    /// Installs a snapshot from the leader with this vote, and returns the vote of this member.
+    pub async fn install_snapshot(&self, vote: Vote, snapshot: Snapshot) -> Result<Vote, String> {
+        snapshot.progress.membership.1.check()?;
+        let snapshot = snapshot.into_raft();
+        let installed = self.raft.install_full_snapshot(vote.into(), snapshot).await;
+        Ok(installed.map_err(|error| error.to_string())?.vote.into())
+    }
+
+    /// Requests a snapshot or a purge if the log has outgrown its bounds. Call it periodically.
+    pub async fn compact(&self, compaction: &mut Compaction, now: Duration) {
+        let ends = {
+            let metrics = self.raft.data_metrics();
+            let metrics = metrics.borrow_watched();
+            let end = |last: Option<LogId>| last.map_or(0, |last| last.index + 1);
+            LogEnds {
+                applied: end(metrics.last_applied),
+                covered: end(metrics.snapshot),
+                purged: end(metrics.purged),
+            }
+        };
+        let is_large = self.log.bytes() > self.bounds.bytes;
+        let trigger = self.raft.trigger();
+        // An error means that the member has stopped, which `failure` reports.
+        let _ = match compaction.poll(now, ends, self.bounds.snapshot_every, is_large) {
+            None => Ok(()),
+            Some(Work::Purge(upto)) => trigger.purge_log(upto).await,
+            Some(Work::Snapshot) => trigger.snapshot().await,
+        };
+    }
+
+    /// Returns the error that has stopped this member. A shutdown is not an error.
+    pub fn failure(&self) -> Option<String> {
+        match &self.raft.metrics().borrow_watched().running_state {
+            Ok(()) | Err(Fatal::Stopped) => None,
+            Err(error) => Some(error.to_string()),
+        }
+    }
+
+    /// Transfers leadership to the voter with the longest log before this member stops, so that
+    /// the others need not wait for an election timeout. Does nothing unless this member leads.
+    pub async fn hand_over(&self, timeout: Duration) {
+        let metrics = self.raft.metrics().borrow_watched().clone();
+        if metrics.current_leader != Some(self.id) {
+            return;
+        }
+        let voters: BTreeSet<u64> = metrics.membership_config.membership().voter_ids().collect();
+        let others = metrics.replication.iter().flatten();
+        let others = others.filter(|(id, _)| **id != self.id && voters.contains(id));
+        if let Some((next, _)) = others.max_by_key(|(_, matched)| **matched) {
+            self.transfer(*next, timeout).await;
+        }
+    }
+
+    /// Transfers leadership to `to`, if that voter responds and keeps up with the log. Returns
+    /// whether the transfer was started.
+    ///
+    /// A transfer cannot be aborted. If it fails, the group accepts no writes until it has held
+    /// an ordinary election.
+    pub async fn transfer_leadership(&self, to: u64) -> bool {
+        let needed = self.raft.metrics().borrow_watched().last_log_index;
+        let is_ready = |metrics: &RaftMetrics<Types<R>>| {
+            let voters = metrics.membership_config.membership().get_joint_config();
+            let matched = metrics.replication.as_ref().and_then(|all| *all.get(&to)?);
+            let heard = metrics.heartbeat.as_ref().and_then(|all| *all.get(&to)?);
+            matches!(&voters[..], [voters] if voters.contains(&to))
+                && matched.map(|matched| matched.index) >= needed
+                && heard.is_some_and(|at| at.elapsed() <= 3 * self.timing.heartbeat)
+        };
+        let wait = self.raft.wait(Some(self.timing.heartbeat));
+        if to == self.id || wait.metrics(is_ready, "the next leader").await.is_err() {
+            return false;
+        }
+        self.transfer(to, self.timing.election.0).await;
+        true
+    }
+
+    /// Starts a transfer, and waits for the next leader, whose election may need this vote.
+    async fn transfer(&self, to: u64, timeout: Duration) {
+        // An error means that this member has stopped, which also ends the wait.
+        let _ = self.raft.trigger().transfer_leader(to).await;
+        let other_leads = |metrics: &RaftMetrics<Types<R>>| {
+            let leader = metrics.current_leader;
+            leader.is_some_and(|leader| leader != self.id)
+        };
+        let wait = self.raft.wait(Some(timeout));
+        let _ = wait.metrics(other_leads, "another leader").await;
+    }
+}
+
+/// Translates [`Timing`] into openraft's configuration.
+///
+/// After a message from a leader, an openraft voter neither campaigns nor votes for a lease of
+/// `election_timeout_max`. It then waits for a random time between `election_timeout_min` and
+/// `election_timeout_max`. With half of our longest timeout as the lease, the sum of both is within
+/// [`Timing::election`]. No read relies on that lease.
+fn config(timing: &Timing, kept_behind: u64) -> Config {
+    let millis = |duration: Duration| duration.as_millis() as u64;
+    let heartbeat = millis(timing.heartbeat);
+    let (election_min, election_max) = (millis(timing.election.0), millis(timing.election.1));
+    let lease = election_max.div_ceil(2);
+    // A vote must be requested, synced and returned in this time.
+    let vote = election_min.saturating_sub(lease).max(lease / 3);
+    Config {
+        cluster_name: "treewarden".into(),
+        election_timeout_min: vote.max(heartbeat + 1),
+        election_timeout_max: lease,
+        heartbeat_interval: heartbeat,
+        install_snapshot_timeout: 5_000.max(election_max),
+        max_payload_entries: 4096,
+        // `Group::compact` requests snapshots.
+        snapshot_policy: SnapshotPolicy::Never,
+        max_in_snapshot_log_to_keep: kept_behind,
+        replication_lag_threshold: kept_behind,
+        removed_leader_step_down: StepDownPolicy::After(heartbeat),
+        quorum_loss_probe_interval: Some(2 * lease),
+        // The leader and its followers write to their disks in parallel.
+        broadcast_submitted_on_append: Some(true),
+        enable_pre_vote: Some(true),
+        allow_log_reversion: Some(false),
+        // A leader times leases from its election, and its state is behind after a restart.
+        enable_leader_restore: Some(false),
+        ..Config::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn voters_stand_for_election_when_the_settings_say_so() {
+        let millis = Duration::from_millis;
+        for (heartbeat, least, most) in [
+            (150, 1_000, 1_500),
+            (200, 1_000, 2_000),
+            (50, 300, 600),
+            (5, 15, 16),
+            (1_000, 3_000, 3_001),
+            (10, 30, 60_000),
+        ] {
+            let timing = Timing {
+                heartbeat: millis(heartbeat),
+                election: (millis(least), millis(most)),
+                ..Timing::default()
+            };
+            timing.check().unwrap();
+            let config = config(&timing, 2_000).validate().unwrap();
+            let lease = config.election_timeout_max;
+            assert!(lease + config.election_timeout_min >= least, "{timing:?}");
+            assert!(2 * lease <= most + 1, "{timing:?}");
+        }
+    }
+}

@@ -1,0 +1,229 @@
+//! The Raft requests between members, and the adapter through which openraft sends them.
+
+use std::marker::PhantomData;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::Stream;
+use futures_util::future::BoxFuture;
+use futures_util::stream::BoxStream;
+use openraft::async_runtime::Select2;
+use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
+use openraft::network::{RPCOption, stream_append_sequential};
+use openraft::raft::{
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
+    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+};
+use openraft::{AsyncRuntime, OptionalSend, RaftNetworkFactory, RaftNetworkV2};
+use serde::Serialize;
+
+use super::machine::RaftSnapshot;
+use super::piggyback::piggybacked;
+use super::types::RaftVote;
+use super::{
+    Append, Ballot, Command, Entry, Member, Position, Snapshot, Transfer, Types, Vote, Voted,
+};
+use crate::engine::PeerError;
+
+/// How many heartbeat intervals a follower has for a request with entries. It must receive and
+/// sync them, and a retry would only add to the load of a slow link or a busy disk.
+const APPEND_TIMEOUT_FACTOR: u32 = 6;
+
+/// A Raft request. Each kind of group has its own wire format for it.
+pub enum Request {
+    Append(Append<dyn Command>),
+    Vote(Ballot),
+    /// Asks whether a vote would be granted, without changing any state. This keeps a member that
+    /// returns from a partition from ending the current term.
+    PreVote(Ballot),
+    Transfer(Transfer),
+}
+
+/// The response to a [`Request`].
+#[derive(Debug)]
+pub enum Response {
+    Appended,
+    AppendedUpTo(Option<Position>),
+    Conflict,
+    HigherVote(Vote),
+    Voted(Voted),
+    TransferReceived,
+}
+
+/// Sends requests to the other members of a group.
+pub trait Transport: Send + Sync + 'static {
+    /// Sends a request, which the member `to` passes to [`Group::handle`](super::Group::handle).
+    fn send(
+        &self,
+        to: u64,
+        request: Request,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Result<Response, PeerError>>;
+
+    /// Sends a snapshot, and returns the vote of the receiver. The timeout is for each part.
+    fn send_snapshot(
+        &self,
+        to: u64,
+        vote: Vote,
+        snapshot: Snapshot,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Result<Vote, PeerError>>;
+}
+
+/// Encodes a request or a response.
+pub fn encode<T: Serialize>(message: &T) -> Vec<u8> {
+    postcard::to_extend(message, Vec::new()).expect("Raft messages can be encoded")
+}
+
+pub(super) struct Network {
+    pub(super) transport: Arc<dyn Transport>,
+    pub(super) commit_delay: Duration,
+}
+
+impl<R: AsyncRuntime> RaftNetworkFactory<Types<R>> for Network {
+    type Network = Peer<R>;
+
+    async fn new_client(&mut self, target: u64, _: &Member) -> Peer<R> {
+        Peer {
+            transport: self.transport.clone(),
+            commit_delay: self.commit_delay,
+            target,
+            runtime: PhantomData,
+        }
+    }
+}
+
+/// The connection to one member.
+pub(super) struct Peer<R> {
+    transport: Arc<dyn Transport>,
+    commit_delay: Duration,
+    target: u64,
+    runtime: PhantomData<fn() -> R>,
+}
+
+type RpcResult<T, R> = Result<T, RPCError<Types<R>>>;
+
+impl<R: AsyncRuntime> Peer<R> {
+    async fn send(&self, request: Request, timeout: Duration) -> RpcResult<Response, R> {
+        let response = self.transport.send(self.target, request, timeout).await;
+        response.map_err(rpc_error)
+    }
+
+    async fn request_vote(
+        &self,
+        kind: fn(Ballot) -> Request,
+        request: VoteRequest<Types<R>>,
+        option: RPCOption,
+    ) -> RpcResult<VoteResponse<Types<R>>, R> {
+        let ballot = Ballot {
+            vote: request.vote.into(),
+            last: request.last_log_id.map(Into::into),
+            is_transfer: request.leadership_transfer,
+        };
+        match self.send(kind(ballot), option.hard_ttl()).await? {
+            Response::Voted(voted) => {
+                let (vote, last) = (RaftVote::from(voted.vote), voted.last.map(Into::into));
+                Ok(VoteResponse::new(vote, last, voted.is_granted))
+            }
+            other => Err(rpc_error(PeerError::unexpected(&other))),
+        }
+    }
+}
+
+fn rpc_error<R: AsyncRuntime>(error: PeerError) -> RPCError<Types<R>> {
+    match error {
+        PeerError::Unreachable(_) => RPCError::Unreachable(Unreachable::new(&error)),
+        PeerError::TimedOut => RPCError::Network(NetworkError::new(&error)),
+    }
+}
+
+impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Peer<R> {
+    type SnapshotData = Snapshot;
+
+    async fn append_entries(
+        &mut self,
+        request: AppendEntriesRequest<Types<R>>,
+        option: RPCOption,
+    ) -> RpcResult<AppendEntriesResponse<Types<R>>, R> {
+        let timeout = match request.entries.is_empty() {
+            true => option.hard_ttl(),
+            false => option.hard_ttl() * APPEND_TIMEOUT_FACTOR,
+        };
+        let append = Append {
+            vote: request.vote.into(),
+            previous: request.prev_log_id.map(Into::into),
+            entries: request.entries.iter().map(Entry::from_raft).collect(),
+            committed: request.leader_commit.map(Into::into),
+        };
+        Ok(match self.send(Request::Append(append), timeout).await? {
+            Response::Appended => AppendEntriesResponse::Success,
+            Response::AppendedUpTo(last) => {
+                AppendEntriesResponse::PartialSuccess(last.map(Into::into))
+            }
+            Response::Conflict => AppendEntriesResponse::Conflict,
+            Response::HigherVote(vote) => AppendEntriesResponse::HigherVote(vote.into()),
+            other => return Err(rpc_error(PeerError::unexpected(&other))),
+        })
+    }
+
+    fn stream_append<'s, S>(
+        &'s mut self,
+        requests: S,
+        option: RPCOption,
+    ) -> BoxFuture<'s, RpcResult<BoxStream<'s, RpcResult<StreamAppendResult<Types<R>>, R>>, R>>
+    where
+        S: Stream<Item = AppendEntriesRequest<Types<R>>> + OptionalSend + Unpin + 'static,
+    {
+        let is_empty = |request: &S::Item| request.entries.is_empty();
+        let requests = piggybacked::<R, _>(requests, self.commit_delay, is_empty);
+        stream_append_sequential(self, requests, option)
+    }
+
+    async fn vote(
+        &mut self,
+        request: VoteRequest<Types<R>>,
+        option: RPCOption,
+    ) -> RpcResult<VoteResponse<Types<R>>, R> {
+        self.request_vote(Request::Vote, request, option).await
+    }
+
+    async fn pre_vote(
+        &mut self,
+        request: VoteRequest<Types<R>>,
+        option: RPCOption,
+    ) -> RpcResult<VoteResponse<Types<R>>, R> {
+        self.request_vote(Request::PreVote, request, option).await
+    }
+
+    async fn full_snapshot(
+        &mut self,
+        vote: RaftVote,
+        snapshot: RaftSnapshot,
+        cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
+        option: RPCOption,
+    ) -> Result<SnapshotResponse<Types<R>>, StreamingError<Types<R>>> {
+        let (transport, timeout) = (&self.transport, option.hard_ttl());
+        let send = transport.send_snapshot(self.target, vote.into(), snapshot.snapshot, timeout);
+        match R::select2(send, cancel).await {
+            Select2::First(Ok(vote)) => Ok(SnapshotResponse::new(vote.into())),
+            Select2::First(Err(error)) => Err(rpc_error::<R>(error).into()),
+            Select2::Second(closed) => Err(closed.into()),
+        }
+    }
+
+    async fn transfer_leader(
+        &mut self,
+        request: TransferLeaderRequest<Types<R>>,
+        option: RPCOption,
+    ) -> RpcResult<TransferLeaderResponse<Types<R>>, R> {
+        let transfer = Request::Transfer(Transfer {
+            vote: (*request.from_leader()).into(),
+            next: *request.to_node_id(),
+            last: request.last_log_id().copied().map(Into::into),
+        });
+        match self.send(transfer, option.hard_ttl()).await? {
+            Response::TransferReceived => Ok(Ok(())),
+            other => Err(rpc_error(PeerError::unexpected(&other))),
+        }
+    }
+}

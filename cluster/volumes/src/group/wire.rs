@@ -1,0 +1,207 @@
+//! What copies of a volume send each other. New variants go to the end.
+
+use std::ops::Range;
+
+use serde::{Deserialize, Serialize};
+use treewarden_cluster::remote::SharedBytes;
+use treewarden_consensus::engine::PeerError;
+use treewarden_consensus::raft::{
+    Append, Ballot, Entry, Position, Request, Response, Transfer, Vote, Voted,
+};
+
+use crate::files::state::Command;
+use crate::files::tally::Offer;
+use crate::group::record::Checkpoint;
+
+/// The newest format that this version reads. A replica refuses requests with a greater one.
+const VERSION: u32 = 2;
+
+/// What comes before each request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Envelope {
+    pub(crate) version: u32,
+    /// Which volume is meant, of all that ever had its number.
+    pub(crate) group: u64,
+    pub(crate) to: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Call {
+    Append(Append<Command>),
+    Vote(Ballot),
+    PreVote(Ballot),
+    Transfer(Transfer),
+    /// A whole copy is about to come, because the log doesn't reach back far enough.
+    Begin {
+        /// The same for all that belongs to it.
+        transfer: u64,
+        checkpoint: Box<Checkpoint>,
+    },
+    Piece {
+        transfer: u64,
+        id: u64,
+        offset: u64,
+        bytes: SharedBytes,
+    },
+    /// Everything has come.
+    Finish {
+        transfer: u64,
+        vote: Vote,
+        /// Up to where the sender had gone on meanwhile.
+        whole_from: u64,
+    },
+    /// Asks for a block, in order to repair or confirm it.
+    Fetch(Fetch),
+}
+
+impl Call {
+    /// Returns the oldest format that has this request, so that older replicas accept the others.
+    pub(crate) fn version(&self) -> u32 {
+        match self {
+            Self::Fetch(_) => 2,
+            _ => 1,
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Fetch {
+    pub(crate) id: u64,
+    /// How often the file has been truncated. Only replicas that agree have the same bytes.
+    pub(crate) cuts: u64,
+    pub(crate) range: Range<u64>,
+    /// The next log index that the requesting replica will apply.
+    pub(crate) seen: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Reply {
+    Appended,
+    AppendedUpTo(Option<Position>),
+    Conflict,
+    HigherVote(Vote),
+    Voted(Voted),
+    Understood,
+    /// These files, each from this offset on.
+    Needs(Vec<(u64, u64)>),
+    Installed(Vote),
+    /// The request is not for this copy, or it can't answer.
+    Refused(String),
+    Offer(Offer),
+}
+
+/// Returns whether a refusal is the one with which a replica of format 1 rejects newer requests.
+pub(crate) fn is_from_version_1(refusal: &str) -> bool {
+    refusal.ends_with("and this copy reads up to 1")
+}
+
+impl From<Request> for Call {
+    fn from(request: Request) -> Self {
+        match request {
+            Request::Append(append) => Self::Append(append.map(Entry::downcast)),
+            Request::Vote(ballot) => Self::Vote(ballot),
+            Request::PreVote(ballot) => Self::PreVote(ballot),
+            Request::Transfer(transfer) => Self::Transfer(transfer),
+        }
+    }
+}
+
+impl From<Response> for Reply {
+    fn from(response: Response) -> Self {
+        match response {
+            Response::Appended => Self::Appended,
+            Response::AppendedUpTo(last) => Self::AppendedUpTo(last),
+            Response::Conflict => Self::Conflict,
+            Response::HigherVote(vote) => Self::HigherVote(vote),
+            Response::Voted(voted) => Self::Voted(voted),
+            Response::TransferReceived => Self::Understood,
+        }
+    }
+}
+
+impl TryFrom<Reply> for Response {
+    type Error = PeerError;
+
+    fn try_from(reply: Reply) -> Result<Self, PeerError> {
+        Ok(match reply {
+            Reply::Appended => Self::Appended,
+            Reply::AppendedUpTo(last) => Self::AppendedUpTo(last),
+            Reply::Conflict => Self::Conflict,
+            Reply::HigherVote(vote) => Self::HigherVote(vote),
+            Reply::Voted(voted) => Self::Voted(voted),
+            Reply::Understood => Self::TransferReceived,
+            other => return Err(PeerError::unexpected(&other)),
+        })
+    }
+}
+
+pub(crate) fn read_call(bytes: &[u8]) -> Result<(Envelope, &[u8]), String> {
+    let (envelope, rest): (Envelope, _) =
+        postcard::take_from_bytes(bytes).map_err(|error| error.to_string())?;
+    match envelope.version <= VERSION {
+        true => Ok((envelope, rest)),
+        false => Err(format!(
+            "the request has format {}, and this copy reads up to {VERSION}",
+            envelope.version
+        )),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use treewarden_consensus::raft::{Content, encode};
+
+    use super::*;
+
+    #[test]
+    fn requests_and_replies_have_the_bytes_of_earlier_releases() {
+        let vote = Vote {
+            term: 5,
+            candidate: 6,
+            is_elected: true,
+        };
+        let at = Position {
+            term: 2,
+            leader: 3,
+            index: 4,
+        };
+        let (last, committed) = (Some(at), None);
+        let content = Content::Command(
+            Command::Claim {
+                folder: "a".into(),
+                floor: 7,
+            }
+            .into(),
+        );
+        let entries = vec![Entry { at, content }];
+        let append = Call::Append(Append {
+            vote,
+            previous: last,
+            entries,
+            committed,
+        });
+        assert_eq!(
+            encode(&append),
+            [0, 5, 6, 1, 1, 2, 3, 4, 1, 2, 3, 4, 1, 0, 1, b'a', 7, 0]
+        );
+        let ballot = Call::PreVote(Ballot {
+            vote,
+            last,
+            is_transfer: false,
+        });
+        assert_eq!(encode(&ballot), [2, 5, 6, 1, 1, 2, 3, 4, 0]);
+        let transfer = Call::Transfer(Transfer {
+            vote,
+            next: 9,
+            last,
+        });
+        assert_eq!(encode(&transfer), [3, 5, 6, 1, 9, 1, 2, 3, 4]);
+        let voted = Reply::Voted(Voted {
+            vote,
+            is_granted: false,
+            last,
+        });
+        assert_eq!(encode(&voted), [4, 5, 6, 1, 0, 1, 2, 3, 4]);
+        assert_eq!(encode(&Reply::from(Response::TransferReceived)), [5]);
+    }
+}
