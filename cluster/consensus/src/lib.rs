@@ -35,6 +35,8 @@
 #![forbid(unsafe_code)]
 
 pub mod engine;
+#[doc(hidden)]
+pub mod host;
 mod log;
 #[doc(hidden)]
 pub mod raft;

@@ -10,4 +10,5 @@ mod kills;
 mod lab;
 mod operator;
 mod readiness;
+mod resources;
 mod watches;

@@ -76,6 +76,26 @@ async fn what_can_never_be_is_refused_with_the_limit() {
     }
 }
 
+#[tokio::test]
+async fn oversized_input_is_rejected_without_asking_a_voter() {
+    let scratch = temp_dir();
+    let client = Part::start("d", &["a"], scratch.path(), &[]).await;
+    let store = client.consensus.within(Duration::MAX);
+    let long = "k".repeat(513);
+    for (error, limit) in [
+        (soon(store.put("k", vec![0; 65_537])).await.err(), "65536"),
+        (soon(store.get(&long)).await.err(), "512"),
+        (soon(store.list(&long)).await.err(), "512"),
+        (soon(store.delete(&long)).await.err(), "512"),
+    ] {
+        let is_named =
+            matches!(&error, Some(ConsensusError::Invalid { why }) if why.contains(limit));
+        assert!(is_named, "{error:?}");
+    }
+    let lease = soon(store.leases().acquire("job", "d", Duration::ZERO)).await;
+    assert!(lease.unwrap_err().to_string().contains("100ms"));
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn when_the_leader_stops_calls_wait_for_the_next_one_and_tokens_rise() {
     let scratch = temp_dir();

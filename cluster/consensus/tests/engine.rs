@@ -443,6 +443,24 @@ async fn what_can_never_fit_is_refused_before_it_is_in_the_log() {
     assert_eq!(engine.status().applied, applied);
 }
 
+#[tokio::test(start_paused = true)]
+async fn malformed_requests_are_rejected_and_the_voter_continues() {
+    let cluster = Cluster::founded(1).await;
+    let (_, engine) = cluster.leader().await;
+    // The envelope has format 1, no store ID, and voter 1 as its receiver.
+    let envelope = [1, 0, 1];
+    // An append in term 9 whose only entry has index 7, although there is no previous entry.
+    let gap = [0, 9, 2, 1, 0, 1, 9, 2, 7, 0, 0];
+    const REFUSED: u8 = 8;
+    for body in [&[][..], &[0xFF; 100], &[0; 4], &[9; 100_000], &gap] {
+        let reply = engine
+            .receive(VoterId(2), &[&envelope, body].concat())
+            .await;
+        assert_eq!(reply[0], REFUSED, "{:?}", &body[..body.len().min(20)]);
+    }
+    engine.propose(put("k", "v")).await.unwrap();
+}
+
 #[tokio::test]
 async fn the_files_of_a_voter_are_free_when_it_is_closed_and_nobody_else_opens_them_before() {
     let directory = treewarden_test_support::temp_dir();

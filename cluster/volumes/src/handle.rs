@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use treewarden_cluster::Node;
+use treewarden_consensus::host::run_with_cleanup;
 use treewarden_supervisor::{Child, Shutdown};
 
 use crate::config::VolumesConfig;
@@ -38,8 +39,11 @@ impl Volumes {
     /// The child that has this node's copies, for the tree of each node. Put it behind the child of the replicated store.
     pub fn child(&self) -> Child {
         let shared = self.shared.clone();
-        Child::task("volumes", move |cx| service::run(cx, shared.clone()))
-            .shutdown(Shutdown::Timeout(Duration::from_secs(10)))
+        let run = move |cx| {
+            let (shared, dir) = (shared.clone(), shared.config.dir.clone());
+            run_with_cleanup(cx, dir, |stop| service::run(stop, shared))
+        };
+        Child::task("volumes", run).shutdown(Shutdown::Timeout(Duration::from_secs(10)))
     }
 
     /// The files of a folder, for a [`Store`](treewarden_persistence::Store) or whoever else writes to a [`Storage`](treewarden_persistence::storage::Storage).

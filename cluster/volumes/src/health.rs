@@ -36,6 +36,7 @@ fn replica_problems(shared: &Shared, place: &LocalCopies) -> Vec<HealthProblem> 
     let me = shared.node.id().name;
     let (mut waiting, mut lost, mut damaged) = (0, 0, 0);
     let mut errors: Vec<String> = place.unopened.locked().values().cloned().collect();
+    let unopened = errors.len();
     for volume in 0..shared.config.volumes {
         match shared.assignment(volume) {
             Some(known) if known.stage != Stage::New => {
@@ -60,8 +61,12 @@ fn replica_problems(shared: &Shared, place: &LocalCopies) -> Vec<HealthProblem> 
         problems.push(not_ready(reason));
     }
     if let Some(first) = errors.first() {
-        let count = errors.len();
-        let reason = format!("replicas that have failed: {count}; fix the cause and restart");
+        let (count, has_stopped) = (errors.len(), errors.len() > unopened);
+        let remedy = match has_stopped {
+            true => "fix the cause and restart",
+            false => "the node keeps trying to open them",
+        };
+        let reason = format!("replicas that have failed: {count}; {remedy}");
         problems.push(not_ready(reason).with_detail(first));
     }
     if damaged > 0 {

@@ -47,6 +47,7 @@ mod files;
 mod group;
 mod handle;
 mod health;
+mod leadership;
 mod maintenance;
 mod message;
 mod peers;

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::remote::{RemoteMessage, SharedBytes};
+use treewarden_consensus::raft::Command as _;
 use treewarden_runtime::Reply;
 
 use crate::files::state::{Command, Outcome};
@@ -67,6 +68,50 @@ pub(crate) enum Call {
         folder: String,
         floor: u64,
     },
+}
+
+/// The longest name of a folder, in bytes.
+const FOLDER_BYTES_MAX: usize = 1024;
+/// The most bytes that one call reads or writes. Our client sends larger amounts in pieces.
+const CALL_BYTES_MAX: usize = 4 << 20;
+/// The highest epoch that a claim may ask for. Later claims need room to count up.
+const EPOCH_FLOOR_MAX: u64 = u64::MAX - (1 << 32);
+
+/// A limit that a call exceeds.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum LimitError {
+    #[error("the folder name has {0} bytes, but the limit is {FOLDER_BYTES_MAX}")]
+    Folder(usize),
+    #[error("the request has {0} bytes, but the limit is {CALL_BYTES_MAX}")]
+    Bytes(usize),
+    #[error("the requested epoch is {0}, but the limit is {EPOCH_FLOOR_MAX}")]
+    Epoch(u64),
+}
+
+impl Call {
+    /// Rejects a call that a replica could not store or apply.
+    ///
+    /// The client checks this to fail fast. The replica checks it too, because an entry that cannot
+    /// be written or applied would stop every replica of the volume.
+    pub(crate) fn check(&self) -> Result<(), LimitError> {
+        let (folder, bytes, floor) = match self {
+            Self::Claim { folder, floor } | Self::Write(Command::Claim { folder, floor }) => {
+                (folder, 0, *floor)
+            }
+            Self::Write(write @ Command::Write { folder, .. }) => (folder, write.size(), 0),
+            Self::List { folder } => (folder, 0, 0),
+            Self::Read { folder, length, .. } => (folder, *length as usize, 0),
+        };
+        if folder.len() > FOLDER_BYTES_MAX {
+            Err(LimitError::Folder(folder.len()))
+        } else if bytes > CALL_BYTES_MAX {
+            Err(LimitError::Bytes(bytes))
+        } else if floor > EPOCH_FLOOR_MAX {
+            Err(LimitError::Epoch(floor))
+        } else {
+            Ok(())
+        }
+    }
 }
 
 /// `seen`: a copy that has all steps before this one can be read.

@@ -14,12 +14,12 @@ use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::membership::{NodeId, State};
 use treewarden_consensus::engine::VoterId;
+use treewarden_consensus::host::{Stop, create_private_directory};
 use treewarden_consensus::{Change, ConsensusError, raft};
 use treewarden_leases::hold;
 use treewarden_persistence::storage::Files;
 use treewarden_persistence::{OpenError, Store, StoreOptions};
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, Occurrence, Severity};
-use treewarden_supervisor::TaskContext;
 
 use crate::group::{LOG_BOUNDS, NotOpened, Replica, Surroundings};
 use crate::message::{Greeting, Message};
@@ -27,7 +27,7 @@ use crate::peers::NodePeers;
 use crate::planner::{Candidate, Planner};
 use crate::shared::{Copy, LocalCopies, Shared};
 use crate::table::{self, Assignment, Fate, Stage};
-use crate::{maintenance, set_aside};
+use crate::{leadership, maintenance, set_aside};
 
 const LOOK: Duration = Duration::from_millis(300);
 const ANSWER_MAX: Duration = Duration::from_secs(1);
@@ -35,6 +35,8 @@ const ANSWER_MAX: Duration = Duration::from_secs(1);
 const OFFICE: Duration = Duration::from_secs(5);
 /// How long other copies have to take over from one that ends.
 const HAND_OVER_MAX: Duration = Duration::from_secs(1);
+/// How long a node waits before it tries again to open a replica.
+const REOPEN_PAUSE: Duration = Duration::from_secs(5);
 
 /// Why the replicas of a node stopped although the child was not cancelled.
 enum Stopped {
@@ -49,11 +51,11 @@ impl Stopped {
     }
 }
 
-pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Failure> {
-    let mut ended = run_replicas(&cx, &shared).await;
+pub(crate) async fn run(stop: Stop, shared: Arc<Shared>) -> Result<(), Failure> {
+    let mut ended = run_replicas(&stop, &shared).await;
     if let Err(Stopped::LogDamaged(why)) = &ended {
         ended = match replace_log(&shared, why).await {
-            Ok(()) => run_replicas(&cx, &shared).await,
+            Ok(()) => run_replicas(&stop, &shared).await,
             Err(failure) => Err(Stopped::Failed(failure)),
         };
     }
@@ -98,13 +100,16 @@ async fn replace_log(shared: &Shared, why: &str) -> Result<(), Failure> {
 
 async fn open_log(dir: &Path) -> Result<Store, Stopped> {
     let checked = dir.to_owned();
-    let is_missing = tokio::task::spawn_blocking(move || set_aside::is_log_missing(&checked));
+    let is_missing = tokio::task::spawn_blocking(move || {
+        create_private_directory(&checked)?;
+        set_aside::is_log_missing(&checked)
+    });
     let is_missing = is_missing
         .await
         .map_err(Stopped::failed)?
         .map_err(|error| {
             Stopped::Failed(Failure::msg(format!(
-                "failed to list {}: {error}",
+                "failed to open the directory {}: {error}",
                 dir.display()
             )))
         })?;
@@ -120,7 +125,7 @@ async fn open_log(dir: &Path) -> Result<Store, Stopped> {
     })
 }
 
-async fn run_replicas(cx: &TaskContext, shared: &Arc<Shared>) -> Result<(), Stopped> {
+async fn run_replicas(stop: &Stop, shared: &Arc<Shared>) -> Result<(), Stopped> {
     let store = open_log(&shared.config.dir).await?;
     let place = Arc::new(LocalCopies {
         // A new log has a new ID.
@@ -130,31 +135,37 @@ async fn run_replicas(cx: &TaskContext, shared: &Arc<Shared>) -> Result<(), Stop
         unopened: Default::default(),
         is_current: Default::default(),
     });
+    let answerer = stop.cx.system().spawn(Answerer(shared.clone()));
+    if let Err(error) = shared.node.expose(&shared.target(), &answerer) {
+        answerer.stop();
+        store.close().await.map_err(Stopped::failed)?;
+        return Err(Stopped::failed(error));
+    }
     shared.set_place(Some(place.clone()));
-    let answerer = cx.system().spawn(Answerer(shared.clone()));
-    let answering = Answering(shared.clone(), answerer.clone());
-    let exposed = shared.node.expose(&shared.target(), &answerer);
-    exposed.map_err(Stopped::failed)?;
-    cx.ready();
+    let answering = Answering(shared.clone(), answerer);
+    stop.cx.ready();
     let ended = tokio::select! {
-        failure = follow(shared.clone(), place.clone()) => Err(failure),
+        ended = follow(stop, shared, &place) => ended,
         () = tend(shared.clone(), place.clone()) => Ok(()),
         () = plan(shared.clone()) => Ok(()),
         never = maintenance::run(shared.clone(), place.clone()) => match never {},
-        () = cx.cancelled() => Ok(()),
+        never = leadership::run(shared, &place) => match never {},
     };
-    // They still vote meanwhile, and hear who has taken over.
-    let copies = place.copies.locked().clone();
-    let mut handing_over = Vec::new();
-    for copy in copies.values() {
-        let replica = copy.replica.clone();
-        handing_over.push(async move { replica.hand_over(HAND_OVER_MAX).await });
+    let copies: Vec<Copy> = place.copies.locked().values().cloned().collect();
+    if !stop.is_killed() {
+        // The replicas stay reachable, because their votes may be needed.
+        let mut handing_over = Vec::new();
+        for copy in &copies {
+            handing_over.push(copy.replica.hand_over(HAND_OVER_MAX));
+        }
+        join_all(handing_over).await;
     }
-    join_all(handing_over).await;
     drop(answering);
-    for copy in copies.into_values() {
-        copy.replica.close().await;
+    let mut closing = Vec::new();
+    for copy in &copies {
+        closing.push(copy.replica.close());
     }
+    join_all(closing).await;
     let closed = store.close().await;
     ended.and(closed.map_err(Stopped::failed))
 }
@@ -170,24 +181,31 @@ impl Drop for Answering {
     }
 }
 
-/// Reads who has what, and opens and closes copies. Returns when one can't be opened at all.
-async fn follow(shared: Arc<Shared>, place: Arc<LocalCopies>) -> Stopped {
+/// Follows the assignment table, and opens and closes replicas accordingly.
+///
+/// It only stops between two adjustments, so no replica is left half opened or half closed.
+async fn follow(stop: &Stop, shared: &Arc<Shared>, place: &LocalCopies) -> Result<(), Stopped> {
     let name = &shared.config.name;
     let mut watch = shared.config.consensus.watch(&table::prefix(name));
     let mut is_current = false;
     loop {
-        match watch.next().await {
-            Change::Put(entry) => match Assignment::decode(&entry.value) {
-                Ok(assignment) => {
-                    if let Some(volume) = table::volume_of(name, &entry.key) {
-                        let known = (assignment, entry.revision);
-                        shared
-                            .table
-                            .send_modify(|table| drop(table.insert(volume, known)));
-                    }
+        let has_unopened = !place.unopened.locked().is_empty();
+        let change = tokio::select! {
+            biased;
+            () = stop.requested() => return Ok(()),
+            change = watch.next() => change,
+            () = sleep(REOPEN_PAUSE), if has_unopened => Change::Current,
+        };
+        match change {
+            Change::Put(entry) => {
+                if let Some(volume) = table::volume_of(name, &entry.key) {
+                    let assignment = Assignment::decode(&entry.value).map_err(Stopped::failed)?;
+                    let known = (assignment, entry.revision);
+                    shared
+                        .table
+                        .send_modify(|table| drop(table.insert(volume, known)));
                 }
-                Err(error) => return Stopped::Failed(Failure::msg(error.to_string())),
-            },
+            }
             Change::Deleted { key, .. } => {
                 if let Some(volume) = table::volume_of(name, &key) {
                     shared
@@ -200,9 +218,7 @@ async fn follow(shared: Arc<Shared>, place: Arc<LocalCopies>) -> Stopped {
             _ => {}
         }
         if is_current {
-            if let Err(failure) = adjust(&shared, &place).await {
-                return failure;
-            }
+            adjust(shared, place).await?;
             place.is_current.store(true, Ordering::Release);
             *shared.failure.locked() = None;
         }
@@ -297,12 +313,11 @@ async fn adjust(shared: &Arc<Shared>, place: &LocalCopies) -> Result<(), Stopped
             ),
             Err(NotOpened::LogDamaged(why)) => return Err(Stopped::LogDamaged(why)),
             Err(error) => {
-                tracing::error!(
-                    volume,
-                    %error,
-                    "failed to open a volume replica; the other replicas continue without it"
-                );
-                unopened.insert(volume, error.to_string());
+                let error = error.to_string();
+                if place.unopened.locked().get(&volume) != Some(&error) {
+                    tracing::error!(volume, error, "failed to open a volume replica; retrying");
+                }
+                unopened.insert(volume, error);
             }
         }
     }

@@ -13,6 +13,8 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
+use treewarden_consensus::host::{create_private_directory, sync_directory};
+
 /// The directory of the Raft log that all replicas of a node share.
 pub(crate) const LOG: &str = "log";
 /// The directory with one subdirectory for each replica.
@@ -21,16 +23,20 @@ const DAMAGED: &str = "damaged-";
 
 /// Returns whether there are files of replicas, but no log that they belong to.
 pub(crate) fn is_log_missing(dir: &Path) -> io::Result<bool> {
-    let is_segment = |(name, _): &(String, PathBuf)| name.starts_with("log-");
+    let is_segment = |(name, _): &(String, PathBuf)| {
+        let number = name.strip_prefix("log-").unwrap_or_default();
+        number.len() == 10 && number.bytes().all(|byte| byte.is_ascii_digit())
+    };
     let has_log = entries(&dir.join(LOG))?.iter().any(is_segment);
     Ok(!has_log && !replicas(dir)?.is_empty())
 }
 
 /// Moves the log and the files into a new directory, and returns that directory.
 pub(crate) fn move_all(dir: &Path) -> io::Result<PathBuf> {
-    let last = damaged(dir)?.into_iter().map(|(number, _)| number).max();
+    let names = entries(dir)?.into_iter();
+    let last = names.filter_map(|(name, _)| damaged_number(&name)).max();
     let target = dir.join(format!("{DAMAGED}{}", last.unwrap_or(0) + 1));
-    fs::create_dir(&target)?;
+    create_private_directory(&target)?;
     // The log goes first. After a crash in between, the next start finds files without a log.
     for name in [LOG, FILES] {
         match fs::rename(dir.join(name), target.join(name)) {
@@ -74,7 +80,8 @@ pub(crate) fn replica_name(volume: u16, group: u64) -> String {
 /// Returns the volume and the group in such a name.
 pub(crate) fn parse_replica_name(name: &str) -> Option<(u16, u64)> {
     let (volume, group) = name.split_once('-')?;
-    Some((volume.parse().ok()?, u64::from_str_radix(group, 16).ok()?))
+    let (volume, group) = (volume.parse().ok()?, u64::from_str_radix(group, 16).ok()?);
+    (replica_name(volume, group) == name).then_some((volume, group))
 }
 
 fn replicas(dir: &Path) -> io::Result<Vec<((u16, u64), PathBuf)>> {
@@ -84,10 +91,13 @@ fn replicas(dir: &Path) -> io::Result<Vec<((u16, u64), PathBuf)>> {
 }
 
 fn damaged(dir: &Path) -> io::Result<Vec<(u64, PathBuf)>> {
-    let number = |name: &str| name.strip_prefix(DAMAGED)?.parse().ok();
-    let entries = entries(dir)?.into_iter();
-    let damaged = entries.filter_map(|(name, path)| Some((number(&name)?, path)));
+    let entries = entries(dir)?.into_iter().filter(|(_, path)| path.is_dir());
+    let damaged = entries.filter_map(|(name, path)| Some((damaged_number(&name)?, path)));
     Ok(damaged.collect())
+}
+
+fn damaged_number(name: &str) -> Option<u64> {
+    name.strip_prefix(DAMAGED)?.parse().ok()
 }
 
 /// Lists a directory. One that does not exist has no entries.
@@ -98,12 +108,4 @@ fn entries(dir: &Path) -> io::Result<Vec<(String, PathBuf)>> {
     };
     let named = |entry: fs::DirEntry| (entry.file_name().to_string_lossy().into(), entry.path());
     entries.map(|entry| entry.map(named)).collect()
-}
-
-fn sync_directory(dir: &Path) -> io::Result<()> {
-    // Windows cannot open a directory as a file.
-    match cfg!(unix) {
-        true => fs::File::open(dir)?.sync_all(),
-        false => Ok(()),
-    }
 }

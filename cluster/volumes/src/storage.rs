@@ -188,6 +188,11 @@ fn call(
 
 impl Way {
     fn call(&self, call: Call, attempt: &str) -> Result<Served, StorageError> {
+        if let Err(limit) = call.check() {
+            // `attempt` is left out, because it quotes the folder name, which may be huge.
+            let attempt = format!("use a folder of the volumes {}: {limit}", self.name);
+            return Err(StorageError::new(StorageErrorKind::Failed, attempt));
+        }
         (self.caller)(call, attempt)
     }
 
@@ -288,10 +293,8 @@ impl Storage for VolumeStorage {
 
     fn append(&mut self, file: &FileName, offset: u64, bytes: &[u8]) -> Result<(), StorageError> {
         // In pieces, because each step has to fit into the log of a copy.
-        for (bytes, offset) in bytes
-            .chunks(WRITE_BYTES)
-            .zip((offset..).step_by(WRITE_BYTES))
-        {
+        for (piece, bytes) in bytes.chunks(WRITE_BYTES).enumerate() {
+            let offset = offset.saturating_add((piece * WRITE_BYTES) as u64);
             self.change(file, "append to", |files| {
                 let view = files.get_mut(file).ok_or(StorageErrorKind::NotFound)?;
                 if view.length() != offset {
@@ -495,6 +498,26 @@ mod tests {
             })
         };
         VolumeStorage::through(Box::new(caller), "test".into(), 0, "orders".into())
+    }
+
+    #[test]
+    fn input_beyond_a_limit_is_an_error_that_names_the_limit() {
+        let unreachable = |_, _: &str| unreachable!("the call was sent");
+        let folder = "f".repeat(20 << 20);
+        let mut long = VolumeStorage::through(Box::new(unreachable), "test".into(), 0, folder);
+        for error in [long.claim(Epoch(0)).unwrap_err(), long.list().unwrap_err()] {
+            let error = error.to_string();
+            assert!(error.len() < 200 && error.contains("the limit is 1024"));
+        }
+
+        let mut writer = storage(&Arc::default());
+        let error = writer.claim(Epoch(u64::MAX)).unwrap_err().to_string();
+        assert!(error.contains("the limit is"), "{error}");
+        writer.claim(Epoch(0)).unwrap();
+        let file = FileName::new("1.log").unwrap();
+        writer.create(&file).unwrap();
+        writer.append(&file, u64::MAX, b"a").unwrap_err();
+        writer.sync().unwrap();
     }
 
     #[test]

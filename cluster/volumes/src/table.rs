@@ -1,7 +1,6 @@
 //! Which node has which volume: an entry of the replicated store for each of them (pure).
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
@@ -91,22 +90,14 @@ pub(crate) fn fate(known: Option<&Assignment>, group: u64, id: u64) -> Fate {
 }
 
 /// An entry that this node can't read.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum TableError {
+    #[error(
+        "a volume assignment has format {found}, but this version reads only up to format {VERSION}; upgrade this node"
+    )]
     Newer { found: u32 },
+    #[error("failed to decode a volume assignment in the Raft store: {0}")]
     Unreadable(String),
-}
-
-impl fmt::Display for TableError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Newer { found } => write!(
-                f,
-                "a later version wrote which node has which volume, in format {found}, and this one reads up to {VERSION}"
-            ),
-            Self::Unreadable(why) => write!(f, "which node has which volume can't be read: {why}"),
-        }
-    }
 }
 
 /// Under which keys they are.
@@ -118,8 +109,9 @@ pub(crate) fn key(name: &str, volume: u16) -> String {
     format!("{}{volume:05}", prefix(name))
 }
 
-pub(crate) fn volume_of(name: &str, key: &str) -> Option<u16> {
-    key.strip_prefix(&prefix(name))?.parse().ok()
+pub(crate) fn volume_of(name: &str, found: &str) -> Option<u16> {
+    let volume = found.strip_prefix(&prefix(name))?.parse().ok()?;
+    (key(name, volume) == found).then_some(volume)
 }
 
 #[cfg(test)]

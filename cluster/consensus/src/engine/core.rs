@@ -206,7 +206,7 @@ impl<R: AsyncRuntime> Core<R> {
     }
 
     pub(crate) async fn propose(&self, request: Request) -> Result<Answer, Refusal> {
-        request.check()?;
+        request.check().map_err(Refusal::Limit)?;
         let received = (self.0.applied.clock)();
         if let Request::Acquire { name, owner, ttl } = &request {
             // Nobody needs the log to hear that a lease is still its own, or somebody else's.
@@ -363,15 +363,19 @@ impl<R: AsyncRuntime> Parts<R> {
     }
 
     pub(super) fn stopped(&self) -> Refusal {
-        let why = match self.disk.state().failed() {
-            Some(error) => error.to_string(),
-            None if self.is_closed() => "it was closed".into(),
-            None => self
-                .group
-                .failure()
-                .unwrap_or_else(|| "its Raft task panicked".into()),
-        };
-        Refusal::Stopped { why }
+        Refusal::Stopped {
+            why: self.stop_cause(),
+        }
+    }
+
+    /// Describes why this voter has stopped.
+    pub(super) fn stop_cause(&self) -> String {
+        match (self.disk.state().failed(), self.group.failure()) {
+            (Some(error), _) => error.to_string(),
+            (None, Some(error)) => error,
+            (None, None) if self.is_closed() => "it was closed".into(),
+            (None, None) => "its Raft task panicked".into(),
+        }
     }
 
     /// Belongs to this store from now on, durably.

@@ -213,6 +213,11 @@ impl Engine {
         self.core.has_caught_up()
     }
 
+    /// Describes why this voter has [stopped](Role::Stopped).
+    pub(crate) fn stop_cause(&self) -> String {
+        self.core.parts().stop_cause()
+    }
+
     /// Returns whether a committed and completed membership change lists this voter.
     pub(crate) fn is_confirmed_voter(&self) -> bool {
         let (_, voters) = self.core.confirmed_voters().unwrap_or_default();

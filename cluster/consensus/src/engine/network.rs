@@ -54,6 +54,7 @@ impl Links {
             }
             return Err(PeerError::Unreachable(why));
         }
+        self.refusals.locked().remove(&to);
         self.heard(to);
         Ok(reply)
     }

@@ -152,7 +152,7 @@ impl std::error::Error for Refusal {}
 
 impl Request {
     /// Refuses what can never fit, before it is in the log.
-    pub(super) fn check(&self) -> Result<(), Refusal> {
+    pub(crate) fn check(&self) -> Result<(), Limit> {
         let (names, limit): (&[&String], _) = match self {
             Self::Acquire { name, owner, .. } | Self::Release { name, owner, .. } => {
                 (&[name, owner], Limit::Name)
@@ -161,13 +161,11 @@ impl Request {
         };
         const { assert!(NAME_MAX == KEY_MAX) };
         if names.iter().any(|n| n.is_empty() || n.len() > KEY_MAX) {
-            return Err(Refusal::Limit(limit));
+            return Err(limit);
         }
         match self {
-            Self::Acquire { ttl, .. } if !(TTL_MIN..=TTL_MAX).contains(ttl) => {
-                Err(Refusal::Limit(Limit::Ttl))
-            }
-            Self::Put { value, .. } if value.len() > VALUE_MAX => Err(Refusal::Limit(Limit::Value)),
+            Self::Acquire { ttl, .. } if !(TTL_MIN..=TTL_MAX).contains(ttl) => Err(Limit::Ttl),
+            Self::Put { value, .. } if value.len() > VALUE_MAX => Err(Limit::Value),
             _ => Ok(()),
         }
     }

@@ -15,11 +15,15 @@ use super::handle::Consensus;
 use super::message::{Call, Message, NotServed, Served, TARGET};
 use super::search::{Said, Search, Step};
 use crate::engine::Request;
+use crate::state::{KEY_MAX, Limit};
 
 /// A voter that doesn't answer for so long is passed by, if the call can be repeated.
 const ATTEMPT_MAX: Duration = Duration::from_secs(2);
 /// How long a voter that left a call without an answer has to show that it is still there, before it gets another one.
 const GREET_MAX: Duration = Duration::from_millis(200);
+
+/// Longer timeouts are cut to this, so that a deadline cannot overflow.
+const TIMEOUT_MAX: Duration = Duration::from_secs(365 * 24 * 60 * 60);
 
 #[derive(Default)]
 pub(crate) struct Client {
@@ -56,7 +60,8 @@ impl Client {
         call: Call,
         within: Duration,
     ) -> Result<Served, ConsensusError> {
-        let deadline = Instant::now() + within;
+        call.check()?;
+        let deadline = Instant::now() + within.min(TIMEOUT_MAX);
         let voters = consensus.inner.voters.iter().cloned();
         let mut search = Search::new(voters, self.known(|known| known.leader.clone()));
         let can_repeat = call.can_repeat();
@@ -211,6 +216,20 @@ impl From<NotServed> for Asked {
 }
 
 impl Call {
+    /// Rejects a call that exceeds a limit, so that it is neither sent nor retried.
+    fn check(&self) -> Result<(), ConsensusError> {
+        let checked = match self {
+            Self::Change(request) => request.check(),
+            Self::Get { key } | Self::List { prefix: key } if key.len() > KEY_MAX => {
+                Err(Limit::Key)
+            }
+            _ => Ok(()),
+        };
+        checked.map_err(|limit| ConsensusError::Invalid {
+            why: limit.to_string(),
+        })
+    }
+
     /// Whether it may be served twice without harm, also with something else between.
     fn can_repeat(&self) -> bool {
         match self {

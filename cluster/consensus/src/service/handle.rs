@@ -21,6 +21,7 @@ use super::report::Report;
 use super::voter::{self, Voter};
 use super::watch::Watch;
 use crate::engine::{Answer, Request, Timing};
+use crate::host::run_with_cleanup;
 use crate::state::Expected;
 
 /// A node's part in the replicated store: a voter, if the settings name this node, and a client in any case. Clones are the same part.
@@ -112,8 +113,11 @@ impl Consensus {
     /// On a node that isn't a voter it ends at once, in order.
     pub fn child(&self) -> Child {
         let consensus = self.clone();
-        Child::task("consensus", move |cx| voter::run(cx, consensus.clone()))
-            .restart(Restart::Transient)
+        let run = move |cx| {
+            let (consensus, dir) = (consensus.clone(), consensus.inner.dir.clone());
+            run_with_cleanup(cx, dir, |stop| voter::run(stop, consensus))
+        };
+        Child::task("consensus", run).restart(Restart::Transient)
     }
 
     /// Leases from this store, with tokens that only rise.
@@ -249,7 +253,7 @@ impl Consensus {
     }
 
     pub(crate) async fn call(&self, call: Call) -> Result<Served, ConsensusError> {
-        let within = self.timeout + call.patience();
+        let within = self.timeout.saturating_add(call.patience());
         self.call_within(call, within).await
     }
 

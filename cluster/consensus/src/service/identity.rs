@@ -4,11 +4,13 @@
 //! uses the id again; it continues as a [successor](Identity::successor) with a new id.
 
 use std::fmt;
-use std::fs::{self, File};
+use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use treewarden_base::text;
+
+use crate::host::{create_private_directory, sync_directory};
 
 /// The name of the file. Replacing it switches to another log atomically.
 const FILE: &str = "voter";
@@ -72,8 +74,12 @@ impl Identity {
         // The checksum comes first, so that a shortened file does not lose it.
         let text = format!("checksum = {}\n{}", self.checksum(), self.fields());
         let write = || {
-            fs::create_dir_all(dir)?;
-            let mut file = File::create(&draft)?;
+            create_private_directory(dir)?;
+            let mut options = OpenOptions::new();
+            #[cfg(unix)]
+            std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+            let options = options.write(true).create(true).truncate(true);
+            let mut file = options.open(&draft)?;
             file.write_all(text.as_bytes())?;
             file.sync_all()?;
             drop(file);
@@ -180,9 +186,12 @@ fn has_logs(dir: &Path) -> io::Result<bool> {
         Err(error) => return Err(at(dir, &error)),
     };
     for entry in entries {
-        let entry = entry?;
-        if entry.file_name().to_string_lossy().starts_with("log-") {
-            let log = entry.path();
+        let log = entry?.path();
+        let id = log
+            .file_name()
+            .and_then(|name| name.to_str()?.strip_prefix("log-"));
+        let id = id.and_then(|id| u64::from_str_radix(id, 16).ok());
+        if id.is_some_and(|id| log == log_dir(dir, id)) && log.is_dir() {
             let mut files = fs::read_dir(&log).map_err(|error| at(&log, &error))?;
             if files.next().is_some() {
                 return Ok(true);
@@ -190,14 +199,6 @@ fn has_logs(dir: &Path) -> io::Result<bool> {
         }
     }
     Ok(false)
-}
-
-/// Makes a rename durable. Only Unix can open a directory as a file and sync it.
-fn sync_directory(dir: &Path) -> io::Result<()> {
-    match cfg!(unix) {
-        true => File::open(dir)?.sync_all(),
-        false => Ok(()),
-    }
 }
 
 fn at(path: &Path, what: &dyn fmt::Display) -> io::Error {

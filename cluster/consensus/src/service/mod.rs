@@ -33,6 +33,7 @@ mod rejoin;
 mod report;
 mod search;
 mod serve;
+mod status_log;
 mod voter;
 mod watch;
 

@@ -11,7 +11,6 @@ use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::remote::RemoteRef;
 use treewarden_runtime::{Actor, ActorRef, Context, Failure};
-use treewarden_supervisor::TaskContext;
 
 use super::client::locate;
 use super::founding::{Greeting, Standing, Store, Waits, standing};
@@ -19,7 +18,9 @@ use super::handle::Consensus;
 use super::message::{Message, NotServed, TARGET};
 use super::peers::NodePeers;
 use super::rejoin::{self, Recovery};
+use super::status_log::StatusLog;
 use crate::engine::{Engine, Role, Status, VoterId};
+use crate::host::Stop;
 
 /// Whoever doesn't say within this time what it has is asked again later.
 const GREET_MAX: Duration = Duration::from_secs(1);
@@ -49,7 +50,7 @@ pub(crate) struct Voter {
 
 /// The child of a node's tree. A voter that can't begin says so to its supervisor; one that fails later begins again by itself, ever more slowly: a disk that
 /// is broken is no reason to end the rest of the tree, and the other voters go on.
-pub(crate) async fn run(cx: TaskContext, consensus: Consensus) -> Result<(), Failure> {
+pub(crate) async fn run(stop: Stop, consensus: Consensus) -> Result<(), Failure> {
     if !consensus.is_voter() {
         return Ok(());
     }
@@ -59,7 +60,7 @@ pub(crate) async fn run(cx: TaskContext, consensus: Consensus) -> Result<(), Fai
         let failure = match opened {
             Ok(voter) => {
                 let begun = Instant::now();
-                let Some(failure) = vote(&cx, &consensus, Arc::new(voter)).await else {
+                let Some(failure) = vote(&stop, &consensus, Arc::new(voter)).await else {
                     return Ok(());
                 };
                 if begun.elapsed() > AGAIN_MAX {
@@ -72,7 +73,7 @@ pub(crate) async fn run(cx: TaskContext, consensus: Consensus) -> Result<(), Fai
         tracing::error!(%failure, "this node does not vote; it tries again in {pause:?}");
         tokio::select! {
             () = sleep(pause) => {}
-            () = cx.cancelled() => return Ok(()),
+            () = stop.requested() => return Ok(()),
         }
         pause = (pause * 2).min(AGAIN_MAX);
         opened = open(&consensus).await;
@@ -80,26 +81,32 @@ pub(crate) async fn run(cx: TaskContext, consensus: Consensus) -> Result<(), Fai
 }
 
 /// Votes until the child is to stop (`None`), or until the voter has failed.
-async fn vote(cx: &TaskContext, consensus: &Consensus, voter: Arc<Voter>) -> Option<Failure> {
-    let actor = cx.system().spawn(Answerer(voter.clone()));
-    let leaving = Leaving(actor.clone(), consensus.clone());
+async fn vote(stop: &Stop, consensus: &Consensus, voter: Arc<Voter>) -> Option<Failure> {
+    let actor = stop.cx.system().spawn(Answerer(voter.clone()));
     let exposed = voter.node.expose(TARGET, &actor);
+    let registration = Registration {
+        actor,
+        consensus: consensus.clone(),
+        is_exposed: exposed.is_ok(),
+    };
     #[cfg(unix)]
     let _door = open_door(consensus);
     *consensus.voter_place() = Some(voter.clone());
     // Not before: whoever has started the tree may give an order at once.
-    cx.ready();
+    stop.cx.ready();
     let ended = match exposed {
         Ok(()) => tokio::select! {
             failure = voter.find_place(consensus) => Some(failure),
-            () = cx.cancelled() => {
-                voter.engine.hand_over().await;
+            () = stop.requested() => {
+                if !stop.is_killed() {
+                    voter.engine.hand_over().await;
+                }
                 None
             }
         },
         Err(error) => Some(Failure::from(error)),
     };
-    drop(leaving);
+    drop(registration);
     voter.engine.clone().close().await;
     ended
 }
@@ -134,13 +141,20 @@ fn open_door(consensus: &Consensus) -> Option<JoinSet<()>> {
     }
 }
 
-/// Takes the part back when the child ends, however it does.
-struct Leaving(ActorRef<Message>, Consensus);
+/// Makes the voter unreachable for local and remote callers when it is dropped.
+struct Registration {
+    actor: ActorRef<Message>,
+    consensus: Consensus,
+    is_exposed: bool,
+}
 
-impl Drop for Leaving {
+impl Drop for Registration {
     fn drop(&mut self) {
-        self.0.stop();
-        *self.1.voter_place() = None;
+        if self.is_exposed {
+            self.consensus.inner.node.withdraw(TARGET);
+        }
+        self.actor.stop();
+        *self.consensus.voter_place() = None;
     }
 }
 
@@ -188,13 +202,14 @@ impl Voter {
             return failure;
         }
         let mut changes = self.engine.status_changes();
-        let mut warned = None;
+        let (mut warned, mut log) = (None, StatusLog::default());
         loop {
             let status = changes.borrow_and_update().clone();
             if status.role == Role::Stopped {
-                let why = status.disk.unwrap_or_else(|| "for no known reason".into());
+                let why = self.engine.stop_cause();
                 return Failure::msg(format!("the voter has ended: {why}"));
             }
+            log.record(&status);
             let is_member = members(&status).contains_key(&self.id.0);
             // A voter that was removed while it was away still remembers its last leader.
             if is_member && status.leader.is_some() && status.no_majority.is_none() {

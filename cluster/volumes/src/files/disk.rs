@@ -62,7 +62,7 @@ pub(crate) struct Suspect {
 }
 
 impl Disk {
-    /// Opens the files of a checkpoint. Any other file was written after it, and is removed.
+    /// Opens the files of a checkpoint. Other data files were written after it, and are removed.
     ///
     /// `shortest` is how far the log after the checkpoint truncates each file. A file that is
     /// missing or shorter than that is damaged, and its missing blocks become suspects. So do all
@@ -99,7 +99,7 @@ impl Disk {
             }
             disk.adopt(expected, file, shortest.get(&expected.id).copied());
         }
-        for stray in found.keys() {
+        for stray in found.keys().filter(|name| LocalFile::is_name(name)) {
             disk.storage.get()?.remove(stray)?;
         }
         Ok(disk)

@@ -34,6 +34,17 @@ impl LocalFile {
         }
     }
 
+    /// Returns whether `name` is the name of a data file, as opposed to an unrelated file.
+    pub(super) fn is_name(name: &FileName) -> bool {
+        let numbers = name
+            .as_str()
+            .strip_prefix("f-")
+            .and_then(|rest| rest.split_once('-'));
+        numbers.is_some_and(|(id, edition)| {
+            id.len() >= 12 && id.parse::<u64>().is_ok() && edition.parse::<u64>().is_ok()
+        })
+    }
+
     /// Returns whether the disk may have newer bytes than the state in this block. That is not damage.
     pub(super) fn may_be_newer(&self, block: Block) -> bool {
         !block.check.is_crc() && self.pending_cut.is_some_and(|cut| block.end > cut)

@@ -208,12 +208,15 @@ impl Machine {
                     self.0.log.flush().await.map_err(io::Error::other)?;
                 }
                 let mut effects = effects.into_iter().peekable();
+                let mut is_logged = false;
                 while effects.peek().is_some() {
                     // It goes to the cache of the operating system, and only checkpoints wait for disks.
                     match inner.perform(&mut effects) {
                         Ok(()) => {}
                         Err(error) if error.kind == StorageErrorKind::Full => {
-                            tracing::warn!(%error, "a copy waits for room on its disk");
+                            if !std::mem::replace(&mut is_logged, true) {
+                                tracing::warn!(%error, "the disk is full; a volume replica waits for free space");
+                            }
                             R::sleep(FULL_PAUSE).await;
                         }
                         Err(error) => return Err(io::Error::other(error)),

@@ -423,11 +423,15 @@ impl<R: AsyncRuntime> Replica<R> {
         self.0.group.hand_over(limit).await;
     }
 
+    /// Transfers leadership to the replica `to` if that one keeps up, and returns whether it did.
+    pub(crate) async fn transfer_leadership(&self, to: u64) -> bool {
+        self.0.group.transfer_leadership(to).await
+    }
+
     /// Ends it. Its files can be opened again then.
     pub(crate) async fn close(&self) {
-        // It panicked, or had ended: the log says so.
-        let _ = self.0.group.raft.shutdown().await;
-        // A replica that waits for space on a full disk must not hold up the others.
+        // A replica that waits for space on a full disk must not hold up its node.
+        let _ = R::timeout(CLOSE_MAX, self.0.group.raft.shutdown()).await;
         let _ = R::timeout(CLOSE_MAX, self.0.machine.close()).await;
     }
 }

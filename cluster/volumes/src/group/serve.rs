@@ -20,6 +20,7 @@ const SMALL_FILES: u64 = 512 << 10;
 
 impl<R: AsyncRuntime> Replica<R> {
     pub(crate) async fn serve(&self, call: Call) -> Result<Served, NotDone> {
+        call.check().map_err(NotDone::unknown)?;
         match call {
             Call::Write(command) => {
                 let (outcome, seen) = self.write(command).await?;

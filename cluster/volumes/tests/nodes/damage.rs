@@ -7,24 +7,24 @@ use treewarden_runtime::HealthProblem;
 use super::*;
 
 impl Part {
-    fn metric(&self, name: &str) -> f64 {
+    pub(super) fn metric(&self, name: &str) -> f64 {
         let families = self.node.system().metrics().read();
         let family = families.iter().find(|family| family.name == name);
         family.unwrap().samples[0].value
     }
 
-    fn problems(&self) -> Vec<HealthProblem> {
+    pub(super) fn problems(&self) -> Vec<HealthProblem> {
         let mut problems = self.node.system().health().read();
         problems.retain(|problem| problem.component == "volumes/test");
         problems
     }
 
-    fn stop(self) {
+    pub(super) fn stop(self) {
         self.run(self.tree.shutdown());
         self.kill();
     }
 
-    fn assert_has_all_events(&self) {
+    pub(super) fn assert_has_all_events(&self) {
         for folder in FOLDERS {
             let store = open(self, folder);
             let (mut replay, mut found) = (store.journal("orders").replay(..), 0_u64);
@@ -41,7 +41,7 @@ impl Part {
 }
 
 /// Returns the entries of a directory whose names start with `prefix`, in order.
-fn entries(dir: &Path, prefix: &str) -> Vec<PathBuf> {
+pub(super) fn entries(dir: &Path, prefix: &str) -> Vec<PathBuf> {
     let entries = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap());
     let named = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(prefix));
     let mut paths: Vec<_> = named.map(|entry| entry.path()).collect();
@@ -62,7 +62,7 @@ fn is_in_step(report: &Report) -> bool {
     is_well(report) && replicas.all(|behind| *behind == Some(0))
 }
 
-fn filled_cluster(scratch: &TempDir) -> Vec<Part> {
+pub(super) fn filled_cluster(scratch: &TempDir) -> Vec<Part> {
     let parts = start_with(scratch, &["a", "b", "c"], PATIENT);
     parts[0].sees(is_well);
     fill(&parts[0]);
@@ -225,4 +225,49 @@ fn the_only_replica_is_left_in_place_when_its_log_is_damaged() {
     assert!(error.contains("Nothing was changed"), "{error}");
     assert!(data_files(&volumes) == files);
     assert!(a.problems()[0].blocks_readiness);
+}
+
+#[test]
+fn damage_that_a_running_node_finds_in_its_log_degrades_it() {
+    const MARKER: &[u8] = b"an event that no replica reads";
+    let scratch = temp_dir();
+    let mut parts = start_with(&scratch, &["a", "b", "c"], PATIENT);
+    parts[2].sees(is_well);
+    parts.pop().unwrap().stop();
+    // Each opening starts a file. Only the scrubber of the log reads all of an older file.
+    let log = scratch.path().join("c/volumes/log");
+    for payload in [MARKER, b"", b""] {
+        let store = StoreOptions::new()
+            .internal()
+            .open_blocking(Files::at(&log))
+            .unwrap();
+        let event = [NewEvent::new("unused", 1, payload)];
+        store
+            .journal("unused")
+            .append(Expected::Any, &event)
+            .wait()
+            .unwrap();
+        store.close_blocking().unwrap();
+    }
+    let damage = |file: &PathBuf| {
+        let mut bytes = fs::read(file).unwrap();
+        let offset = bytes.windows(MARKER.len()).position(|at| at == MARKER)?;
+        bytes[offset] ^= 1;
+        fs::write(file, bytes).unwrap();
+        Some(file.file_name()?.to_str()?.to_owned())
+    };
+    let damaged = entries(&log, "log-").iter().find_map(damage).unwrap();
+
+    let c = Part::start("c", scratch.path(), &parts, PATIENT);
+    let reason = "a file of the Raft log is damaged; check the disk and restart this node";
+    c.sees(|report| is_well(report) && c.problems().iter().any(|one| one.reason == reason));
+    let [problem] = &c.problems()[..] else {
+        panic!("{:?}", c.problems());
+    };
+    assert!(!problem.blocks_readiness);
+    assert!(
+        problem.detail.as_ref().unwrap().contains(&damaged),
+        "{problem}"
+    );
+    append(&open(&c, "shop"), 0, 1);
 }

@@ -1,6 +1,8 @@
 //! Volumes on nodes that run on loopback, each in a runtime of its own, so that it can end as a process does.
 
 mod damage;
+mod leadership;
+mod resources;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

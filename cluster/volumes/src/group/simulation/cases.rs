@@ -245,3 +245,16 @@ fn a_lost_copy_is_made_again_no_faster_than_the_rate() {
         assert_eq!(files.used(), length);
     });
 }
+
+#[test]
+fn a_replica_rejects_a_call_that_would_stop_the_volume() {
+    simulate(async {
+        let mut case = Case::with_checkpoint(20_000).await;
+        for (folder, floor) in [("f".repeat(20 << 20), 0), (FOLDER.into(), u64::MAX)] {
+            let claim = crate::message::Call::Claim { folder, floor };
+            let error = case.replica(case.leader).serve(claim).await.unwrap_err();
+            assert!(format!("{error:?}").contains("the limit is"), "{error:?}");
+        }
+        case.write(Vec::new()).await;
+    });
+}

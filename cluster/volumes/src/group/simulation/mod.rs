@@ -17,6 +17,7 @@ mod damage;
 mod owners;
 mod repairs;
 mod stores;
+mod transfers;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -290,6 +291,11 @@ impl World {
                 }
                 8..=9 if let Some(id) = self.victim(one).await => self.damage_files(id),
                 10 if let Some(id) = self.victim(one).await => self.damage_log(id).await,
+                11 => {
+                    for (replica, _) in self.ids().into_iter().filter_map(|id| self.running(id)) {
+                        SimRuntime::spawn(async move { replica.transfer_leadership(other).await });
+                    }
+                }
                 _ => {}
             }
             SimRuntime::sleep(pause).await;

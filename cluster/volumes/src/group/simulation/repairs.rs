@@ -14,11 +14,11 @@ const CONTENT: &[u8] = &[1; LENGTH];
 const LAST_BYTE: u64 = LENGTH as u64 - 1;
 
 impl Case {
-    fn replica(&self, id: u64) -> Replica<SimRuntime> {
+    pub(super) fn replica(&self, id: u64) -> Replica<SimRuntime> {
         self.world.running(id).unwrap().0
     }
 
-    fn followers(&self) -> [u64; 2] {
+    pub(super) fn followers(&self) -> [u64; 2] {
         let ids = self.world.ids().into_iter().filter(|id| *id != self.leader);
         ids.collect::<Vec<_>>().try_into().unwrap()
     }

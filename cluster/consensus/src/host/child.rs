@@ -1,0 +1,100 @@
+//! Releases the resources of a child even if the child is killed.
+//!
+//! A supervisor kills a task by dropping its future. That is not enough for a Raft member, whose
+//! tasks and threads hold file locks until it has been closed asynchronously. The future of a
+//! killed child therefore moves to a task of its own, where it is told to stop. The next child
+//! with the same directory waits for that task.
+
+use std::future::poll_fn;
+use std::path::PathBuf;
+use std::sync::Mutex;
+
+use futures_util::future::BoxFuture;
+use tokio::runtime::Handle;
+use tokio::sync::watch;
+use treewarden_base::sync::MutexExt;
+use treewarden_runtime::Failure;
+use treewarden_supervisor::TaskContext;
+
+/// The directories of killed children. Each channel closes when its child has finished.
+static CLOSING: Mutex<Vec<(PathBuf, watch::Sender<bool>)>> = Mutex::new(Vec::new());
+
+/// Tells a child when to stop.
+pub struct Stop {
+    pub cx: TaskContext,
+    killed: watch::Receiver<bool>,
+}
+
+impl Stop {
+    /// Waits until the child is to shut down, or has been killed. Cancel safe.
+    pub async fn requested(&self) {
+        let mut killed = self.killed.clone();
+        tokio::select! {
+            () = self.cx.cancelled() => {}
+            _ = killed.wait_for(|killed| *killed) => {}
+        }
+    }
+
+    /// Returns whether the child has been killed. It should then only release its resources.
+    pub fn is_killed(&self) -> bool {
+        *self.killed.borrow()
+    }
+}
+
+/// Runs a child that keeps its data in `dir`. If this future is dropped, `child` continues in the
+/// background, and must return once [`Stop::requested`] does.
+pub async fn run_with_cleanup<F>(
+    cx: TaskContext,
+    dir: PathBuf,
+    child: impl FnOnce(Stop) -> F,
+) -> Result<(), Failure>
+where
+    F: Future<Output = Result<(), Failure>> + Send + 'static,
+{
+    let predecessors: Vec<_> = {
+        let mut closing = CLOSING.locked();
+        closing.retain(|(_, child)| !child.is_closed());
+        let same = closing.iter().filter(|(other, _)| *other == dir);
+        same.map(|(_, child)| child.clone()).collect()
+    };
+    for predecessor in predecessors {
+        predecessor.closed().await;
+    }
+    let (kill, killed) = watch::channel(false);
+    let unfinished = killed.clone();
+    let child = child(Stop { cx, killed });
+    let mut running = Running {
+        dir,
+        kill,
+        child: Some(Box::pin(async move {
+            let result = child.await;
+            drop(unfinished);
+            result
+        })),
+    };
+    poll_fn(|context| {
+        // The future is put back only if it can be polled again, and not after a panic.
+        let mut child = running.child.take().expect("polled after completion");
+        let polled = child.as_mut().poll(context);
+        running.child = polled.is_pending().then_some(child);
+        polled
+    })
+    .await
+}
+
+struct Running {
+    dir: PathBuf,
+    kill: watch::Sender<bool>,
+    child: Option<BoxFuture<'static, Result<(), Failure>>>,
+}
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        // Without a runtime, the child's other tasks are gone too.
+        if let (Some(child), Ok(runtime)) = (self.child.take(), Handle::try_current()) {
+            self.kill.send_replace(true);
+            CLOSING.locked().push((self.dir.clone(), self.kill.clone()));
+            runtime.spawn(child);
+        }
+    }
+}

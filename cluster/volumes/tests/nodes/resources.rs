@@ -1,0 +1,108 @@
+//! The directory, the files and the metrics of the volumes child.
+
+use std::fs;
+
+use super::damage::{entries, filled_cluster};
+use super::*;
+
+impl Part {
+    fn start_volumes(&self, volumes: &Volumes) -> Tree {
+        let tree = Supervisor::one_for_one("volumes").child(volumes.child());
+        self.run(tree.start(self.node.system())).unwrap()
+    }
+
+    fn becomes_healthy(&self) {
+        self.sees(|report| is_well(report) && self.problems().is_empty());
+    }
+}
+
+#[test]
+fn a_killed_child_releases_its_files_and_its_name() {
+    let scratch = temp_dir();
+    let parts = filled_cluster(&scratch);
+    let c = &parts[2];
+    c.run(c.tree.terminate_child("volumes")).unwrap();
+    let mut tree = c.start_volumes(&c.volumes);
+    // The first kills hit the child while it opens its replicas.
+    for is_running in [false, false, true] {
+        if is_running {
+            c.becomes_healthy();
+        }
+        tree.kill();
+        c.run(tree.wait());
+        tree = c.start_volumes(&c.volumes);
+    }
+    c.becomes_healthy();
+    c.assert_has_all_events();
+}
+
+#[test]
+fn unrelated_files_are_kept_and_a_replica_opens_once_its_problem_is_gone() {
+    let scratch = temp_dir();
+    let dir = scratch.path().join("c/volumes");
+    let create = |stray: PathBuf| {
+        fs::create_dir_all(stray.parent().unwrap()).unwrap();
+        fs::write(&stray, "unrelated").unwrap();
+        stray
+    };
+    let strays = [
+        ".DS_Store",
+        "lost+found/#12",
+        "damaged-1",
+        "files/2024-01/a",
+        "log/.DS_Store",
+    ];
+    let mut strays = Vec::from(strays.map(|stray| create(dir.join(stray))));
+    let parts = filled_cluster(&scratch);
+    let c = &parts[2];
+    assert_eq!(c.metric("volumes_logs_damaged_total"), 0.0);
+    c.run(parts[0].consensus.put("volumes/test/notes", "unrelated"))
+        .unwrap();
+    c.run(c.tree.terminate_child("volumes")).unwrap();
+
+    let replicas = entries(&dir.join("files"), "0000");
+    strays.push(create(replicas[0].join("notes.txt")));
+    // Another writer holds the directory of a replica.
+    let mut blocker = Files::at(&replicas[1]);
+    blocker
+        .claim(treewarden_persistence::storage::Epoch(0))
+        .unwrap();
+    let _tree = c.start_volumes(&c.volumes);
+    c.sees(|_| {
+        c.problems()
+            .iter()
+            .any(|one| one.reason.contains("have failed: 1"))
+    });
+    drop(blocker);
+    c.becomes_healthy();
+    assert!(strays.iter().all(|stray| stray.exists()));
+}
+
+#[test]
+fn each_set_of_volumes_has_its_own_metrics_and_a_private_directory() {
+    let scratch = temp_dir();
+    let parts = start_with(&scratch, &["a", "b", "c"], PATIENT);
+    let (a, dir) = (&parts[0], scratch.path().join("other"));
+    let config = VolumesConfig::new("other", &a.consensus, &dir)
+        .copies(1)
+        .volumes(2);
+    let other = a.run(async { Volumes::new(a.node.clone(), config) });
+    let _tree = a.start_volumes(&other);
+    a.sees(|_| {
+        let families = a.node.system().metrics().read();
+        let family = families.iter().find(|one| one.name == "volumes_copies");
+        let mut samples: Vec<_> = family
+            .unwrap()
+            .samples
+            .iter()
+            .map(|one| one.value)
+            .collect();
+        samples.sort_by(f64::total_cmp);
+        samples == [2.0, f64::from(VOLUMES)]
+    });
+    #[cfg(unix)]
+    {
+        use std::os::unix::fs::PermissionsExt;
+        assert_eq!(fs::metadata(dir).unwrap().permissions().mode() & 0o077, 0);
+    }
+}
