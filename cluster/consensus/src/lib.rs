@@ -1,4 +1,5 @@
-//! A small store that a majority of a few nodes agrees on: [leases](treewarden_base::lease) with tokens, and a map.
+//! An embedded Raft store for a Treewarden cluster. It provides [leases](treewarden_base::lease)
+//! with fencing tokens, and a small key-value map with watches and compare-and-set.
 //!
 //! **Maturity: beta.** It is complete, but still being hardened.
 //!
@@ -26,11 +27,8 @@
 //! # }
 //! ```
 //!
-//! | module | subject |
-//! |---|---|
-//! | `service` | the store as nodes of a cluster use it; what is exported here |
-//! | `control` | the operator's door on a voter's machine, for commands (Unix) |
-//! | [`engine`], [`state`] | one voter, for whoever brings another network; what voters agree on |
+//! Start with [`Consensus`]. On Unix, the module `control` manages the voters of a running store.
+//! [`engine`] and [`state`] are for programs that run a voter on their own network.
 
 #![forbid(unsafe_code)]
 

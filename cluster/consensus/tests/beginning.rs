@@ -9,7 +9,8 @@ use crate::lab::{ABC, Part};
 
 const MOMENT: Duration = Duration::from_millis(500);
 
-/// Whether a node writes nothing, and says this. On a busy machine it may say for a while that nobody answers.
+/// Whether a node writes nothing, and says this. On a busy machine it may say for a while that
+/// nobody answers.
 async fn refuses(part: &Part, said: &str) -> Option<()> {
     match part.consensus.within(MOMENT).put("k", "v").await {
         Ok(revision) => panic!("a store has begun: {revision}"),

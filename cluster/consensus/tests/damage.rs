@@ -168,7 +168,7 @@ async fn recovers_from(kinds: &[fn(&Path)]) {
             .report()
             .await
             .ok()?
-            .is_well()
+            .is_healthy()
             .then_some(())
     })
     .await;

@@ -262,7 +262,7 @@ async fn a_voter_is_replaced_in_one_step_and_the_new_one_knows_everything() {
     cluster.stop(gone.unwrap()).await;
     engine.propose(put("k", "w")).await.unwrap();
     sleep(Duration::from_secs(1)).await;
-    let value = |engine: Engine| engine.look(|state| state.get("k").unwrap().value.clone());
+    let value = |engine: Engine| engine.read_stale(|state| state.get("k").unwrap().value.clone());
     assert_eq!(value(cluster.get(4).unwrap()), b"w");
 }
 
@@ -404,7 +404,8 @@ async fn a_survivor_founds_the_store_anew_and_the_lost_voters_stay_out() {
     assert_eq!((recovered.leases, recovered.keys), (1, 1));
     assert_eq!(recovered.voters.len(), 3);
 
-    // The other two are back as well, and go on without it. Neither store takes anything from the other.
+    // The other two are back as well, and go on without it. Neither store takes anything from the
+    // other.
     for id in [1, 3, 4] {
         cluster.start(id).await.unwrap();
     }

@@ -23,7 +23,7 @@ async fn is_well(dir: &Path) -> Report {
     until_some("a healthy store", || async {
         // A voter does not listen while it opens its files again.
         let report = try_order(dir, Order::Status).await.ok()?.ok()?;
-        report.is_well().then_some(report)
+        report.is_healthy().then_some(report)
     })
     .await
 }
@@ -48,7 +48,7 @@ async fn the_status_names_the_leader_who_is_missing_and_files_that_say_something
         report.leader.is_some().then_some(report)
     })
     .await;
-    assert!(!report.is_well());
+    assert!(!report.is_healthy());
     assert!(matches!(
         report.voters.iter().find(|v| v.node == "c").unwrap().state,
         VoterState::Missing { .. }
@@ -82,7 +82,8 @@ async fn a_voter_that_lost_its_disk_does_not_vote_until_it_is_replaced() {
     })
     .await;
     assert!(missing.contains("treewarden voters replace c"), "{missing}");
-    // The orders go to a, which has to reach the new c. And b need not have been part of any majority so far.
+    // The orders go to a, which has to reach the new c. And b need not have been part of any
+    // majority so far.
     until_some("the other voters", || async {
         let report = order(&scratch.path().join("a"), Order::Status).await.ok()?;
         let is_settled = report.voters.iter().all(|voter| match &voter.state {

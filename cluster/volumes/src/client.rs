@@ -1,4 +1,5 @@
-//! The way to whoever can do something: first the one that did it last, then one copy after the other.
+//! Routes a call to a replica that can serve it: first the last known leader, then each replica in
+//! turn.
 
 use std::time::Duration;
 
@@ -9,26 +10,27 @@ use treewarden_persistence::storage::{StorageError, StorageErrorKind};
 use crate::message::{Call, Message, NotServed, Served};
 use crate::shared::Shared;
 
-/// How long a copy has for an answer. Asking again does no harm: a write that comes twice is done once.
+/// The timeout of one attempt. Retries are safe, because a repeated write is applied only once.
 const ATTEMPT_MAX: Duration = Duration::from_secs(3);
-/// How long a node that left a call without an answer has to show that it is still there, before it gets another one.
+/// The timeout of the probe that precedes a call to a node whose last call got no response.
 const GREET_MAX: Duration = Duration::from_millis(200);
-/// How long calls wait for a majority. Then they fail, and whoever writes has to open its store again.
-const PATIENCE: Duration = Duration::from_secs(60);
-/// Between two rounds, at first and at most.
+/// How long a call waits for a majority. After a failure, the writer must reopen its store.
+const CALL_TIMEOUT: Duration = Duration::from_secs(60);
+/// The shortest and the longest pause between two rounds.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(100));
 
 impl Shared {
-    /// Has a copy of the volume do it, and says what for in errors.
+    /// Sends a call to the replicas of a volume until one serves it. `attempt` describes the
+    /// operation in errors.
     pub(crate) async fn call(
         &self,
         volume: u16,
         call: Call,
         attempt: &str,
     ) -> Result<Served, StorageError> {
-        let until = Instant::now() + PATIENCE;
+        let until = Instant::now() + CALL_TIMEOUT;
         let mut pause = PAUSE.0;
-        let mut last = String::from("nobody has it yet");
+        let mut last = String::from("the volume has no replicas yet");
         loop {
             let mut next = self.first(volume, &call);
             let mut untried = self.nodes(volume);
@@ -46,9 +48,10 @@ impl Shared {
                     }
                     Err(NotServed::Elsewhere { leader }) => {
                         self.set_leader(volume, None);
-                        // Followers name a leader that has died for a while: it is asked once in a round.
+                        // Followers keep naming a dead leader for a while, so it is asked only once
+                        // per round.
                         next = leader.filter(|leader| untried.contains(leader));
-                        last = format!("{node} has no copy that leads");
+                        last = format!("{node} is not the leader");
                     }
                     Err(NotServed::Unknown { why }) => {
                         self.set_leader(volume, None);
@@ -69,25 +72,27 @@ impl Shared {
         }
     }
 
-    /// The copy of this node, for what it can read at once; else the one that leads.
+    /// Returns the node to ask first: this node for a read that its replica can serve now, and
+    /// otherwise the last known leader.
     fn first(&self, volume: u16, call: &Call) -> Option<String> {
         if let Call::Read { seen, .. } = *call
             && self
-                .copy(volume)
-                .is_some_and(|copy| copy.replica.applied() >= seen)
+                .hosted(volume)
+                .is_some_and(|hosted| hosted.replica.applied() >= seen)
         {
             return Some(self.node.id().name.to_string());
         }
         self.leader(volume)
     }
 
-    /// Who has copies, to be asked from the end: this node first, and last those that leave. They are often dead, but one may still lead.
+    /// Returns the nodes with replicas in reverse order of preference. This node is asked first.
+    /// Leaving replicas are asked last: they are often dead, but one may still lead.
     fn nodes(&self, volume: u16) -> Vec<String> {
         let me = self.node.id().name;
         let known = self.assignment(volume);
         let mut nodes: Vec<String> = known
             .into_iter()
-            .flat_map(|one| one.leaving.into_values().chain(one.copies.into_values()))
+            .flat_map(|one| one.leaving.into_values().chain(one.replicas.into_values()))
             .collect();
         nodes.sort_by_key(|node| *node == *me.as_str());
         nodes
@@ -97,11 +102,12 @@ impl Shared {
         let unknown = |why: String| NotServed::Unknown { why };
         if *node == *self.node.id().name.as_str() {
             let served = timeout(ATTEMPT_MAX, self.serve(volume, call.clone())).await;
-            return served.unwrap_or_else(|_| Err(unknown("no answer in time".into())));
+            return served.unwrap_or_else(|_| Err(unknown("the request timed out".into())));
         }
         let remote = self.remote(node).map_err(|why| unknown(why.into()))?;
         if self.suspects.locked().contains(node) {
-            // A call would wait until a node that has died has been dialled in vain.
+            // Without this probe, a call to a dead node would wait for the connection attempt to
+            // time out.
             let greeted = remote.ask(|reply| Message::Greet { reply });
             let greeted = greeted.timeout(GREET_MAX).await;
             greeted.map_err(|error| unknown(error.to_string()))?;

@@ -1,18 +1,19 @@
-//! Settings: [`VolumesConfig`].
+//! [`VolumesConfig`].
 
 use std::path::PathBuf;
 use std::time::Duration;
 
 use treewarden_consensus::{Consensus, Timing};
 
-/// How many copies there are, and where. The same on all nodes, but for the folder.
+/// The configuration of [`Volumes`](crate::Volumes). Except for the directory, it must be the same
+/// on all nodes.
 #[derive(Clone, Debug)]
 pub struct VolumesConfig {
     pub(crate) name: String,
     pub(crate) consensus: Consensus,
     pub(crate) dir: PathBuf,
     pub(crate) volumes: u16,
-    pub(crate) copies: usize,
+    pub(crate) replicas: usize,
     pub(crate) replace_after: Duration,
     pub(crate) rate: u64,
     pub(crate) scrub_rate: u64,
@@ -20,14 +21,17 @@ pub struct VolumesConfig {
 }
 
 impl VolumesConfig {
-    /// Three copies of everything. `dir` is a folder that belongs to this node alone; the cluster's replicated store says which node has what.
+    /// Creates a configuration with 16 volumes of three replicas each.
+    ///
+    /// `name` identifies this set of volumes in the cluster. `dir` is this node's own data
+    /// directory. The Raft store `consensus` records which node has which replica.
     pub fn new(name: impl Into<String>, consensus: &Consensus, dir: impl Into<PathBuf>) -> Self {
         Self {
             name: name.into(),
             consensus: consensus.clone(),
             dir: dir.into(),
             volumes: 16,
-            copies: 3,
+            replicas: 3,
             replace_after: Duration::from_secs(60),
             rate: 32 << 20,
             scrub_rate: 4 << 20,
@@ -35,34 +39,55 @@ impl VolumesConfig {
         }
     }
 
-    /// How many nodes have each file. With 3, one can be lost without anybody noticing; with 5, two. At least 1. Nothing begins before so many nodes are there.
+    /// Sets the number of replicas of each volume. The default is 3, and the minimum is 1.
+    ///
+    /// Three replicas tolerate the loss of one node, and five the loss of two. No volume starts
+    /// until this many nodes are present.
     #[must_use]
-    pub fn copies(mut self, copies: usize) -> Self {
-        self.copies = copies.max(1);
+    pub fn replicas(mut self, replicas: usize) -> Self {
+        self.replicas = replicas.max(1);
         self
     }
 
-    /// Into how many parts everything is divided: 16 if nothing else is said, and at least 1. Each has its copies on other nodes. It can't be changed later.
+    /// The former name of [`replicas`](Self::replicas).
+    #[deprecated(since = "0.1.0", note = "renamed to `replicas`")]
+    #[must_use]
+    pub fn copies(self, copies: usize) -> Self {
+        self.replicas(copies)
+    }
+
+    /// Sets the number of volumes over which the folders are spread. The default is 16, and the
+    /// minimum is 1. It cannot be changed later.
     #[must_use]
     pub fn volumes(mut self, volumes: u16) -> Self {
         self.volumes = volumes.max(1);
         self
     }
 
-    /// After which time the copies of a node that doesn't answer are made again elsewhere. A minute if nothing else is said.
+    /// Sets how long a node may be silent before its replicas are rebuilt on other nodes. The
+    /// default is one minute.
     #[must_use]
     pub fn replace_after(mut self, time: Duration) -> Self {
         self.replace_after = time;
         self
     }
 
-    /// How many bytes a second a node sends to a copy that is made anew, so that others don't suffer. 32 MiB if nothing else is said.
+    /// Sets how many bytes per second a leader sends to a replica that is being rebuilt. The
+    /// default is 32 MiB per second.
     ///
-    /// It holds for each such copy by itself, and for the files as of the last checkpoint. The log since then is sent as fast as it goes.
+    /// The limit applies to each such replica separately, and covers the files as of the last
+    /// checkpoint. The log since then is sent at full speed.
     #[must_use]
-    pub fn rate(mut self, bytes_per_second: u64) -> Self {
+    pub fn transfer_rate(mut self, bytes_per_second: u64) -> Self {
         self.rate = bytes_per_second.max(1);
         self
+    }
+
+    /// The former name of [`transfer_rate`](Self::transfer_rate).
+    #[deprecated(since = "0.1.0", note = "renamed to `transfer_rate`")]
+    #[must_use]
+    pub fn rate(self, bytes_per_second: u64) -> Self {
+        self.transfer_rate(bytes_per_second)
     }
 
     /// Sets how many bytes per second the background scrub reads on each node.
@@ -76,7 +101,7 @@ impl VolumesConfig {
         self
     }
 
-    /// How soon a copy that leads is missed.
+    /// Sets the Raft heartbeat and election timeouts of the volumes.
     #[must_use]
     pub fn timing(mut self, timing: Timing) -> Self {
         self.timing = timing;

@@ -1,4 +1,4 @@
-//! [`Volumes`]: what users hold.
+//! [`Volumes`], the public handle.
 
 use std::fmt;
 use std::sync::Arc;
@@ -12,31 +12,33 @@ use crate::config::VolumesConfig;
 use crate::report::{self, Report};
 use crate::shared::Shared;
 use crate::storage::VolumeStorage;
-use crate::{figures, health, maintenance, service};
+use crate::{health, maintenance, metrics, service};
 
-/// A node's part in files that several nodes keep. Clones are the same part.
+/// A node's handle to a set of Raft-replicated volumes. Clones share the same state.
 #[derive(Clone)]
 pub struct Volumes {
     shared: Arc<Shared>,
 }
 
 impl Volumes {
-    /// The part of `node`. Nothing is started or written: that is what the [child](Self::child) does.
+    /// Creates the handle for `node`. This starts and writes nothing; the [child](Self::child)
+    /// does.
     ///
     /// # Panics
     ///
-    /// Outside of a tokio runtime.
+    /// Panics outside of a tokio runtime.
     pub fn new(node: Arc<Node>, config: VolumesConfig) -> Self {
         let system = node.system().clone();
         let shared = Arc::new(Shared::new(node, config));
-        figures::show(&system, &shared);
+        metrics::register(&system, &shared);
         report::offer(&system, &shared);
         maintenance::offer(&system, &shared);
         health::register(&system, &shared);
         Self { shared }
     }
 
-    /// The child that has this node's copies, for the tree of each node. Put it behind the child of the replicated store.
+    /// Returns the child that runs this node's replicas. Add it to the supervision tree of every
+    /// node, after the child of the Raft store.
     pub fn child(&self) -> Child {
         let shared = self.shared.clone();
         let run = move |cx| {
@@ -46,24 +48,25 @@ impl Volumes {
         Child::task("volumes", run).shutdown(Shutdown::Timeout(Duration::from_secs(10)))
     }
 
-    /// The files of a folder, for a [`Store`](treewarden_persistence::Store) or whoever else writes to a [`Storage`](treewarden_persistence::storage::Storage).
-    /// Works on each node, also on those that have no copy.
+    /// Returns the [`Storage`](treewarden_persistence::storage::Storage) of a folder, on which a
+    /// [`Store`](treewarden_persistence::Store) can be opened.
     ///
-    /// Calls wait up to a minute for a majority of the copies.
+    /// This works on every node, including nodes without a replica. Calls wait up to a minute for a
+    /// majority of the replicas. They fail if `folder` is longer than 1024 bytes.
     pub fn storage(&self, folder: impl Into<String>) -> VolumeStorage {
         let folder = folder.into();
         let volume = volume_of(&folder, self.shared.config.volumes);
         VolumeStorage::new(self.shared.clone(), volume, folder)
     }
 
-    /// Which node has which copies, and how they are.
+    /// Returns the placement and the state of all replicas in the cluster.
     pub async fn report(&self) -> Report {
         report::report(&self.shared).await
     }
 
     /// Verifies all replicas of this node now, and returns how many bytes it has read.
     ///
-    /// It reads at the [transfer rate](VolumesConfig::rate). Damaged blocks are repaired in the
+    /// It reads at the [transfer rate](VolumesConfig::transfer_rate). Damaged blocks are repaired in the
     /// background; until then, the [report](Self::report) lists their replica as unhealthy.
     ///
     /// # Cancel safety
@@ -74,9 +77,11 @@ impl Volumes {
     }
 }
 
-/// The same on each node and in each version: another one would not find the files.
+/// Returns the volume of a folder. The result must never change, or existing files would not be
+/// found.
 fn volume_of(folder: &str, volumes: u16) -> u16 {
-    // FNV-1a, whose upper bits hardly differ between neighbours, and the last steps of MurmurHash3, which mix them.
+    // FNV-1a alone gives similar names similar upper bits, so the finalizer of MurmurHash3 mixes
+    // them.
     let hash = folder
         .bytes()
         .fold(0xCBF2_9CE4_8422_2325_u64, |hash, byte| {

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{HealthProblem, System};
 
-use crate::shared::{LocalCopies, Shared};
+use crate::shared::{LocalReplicas, Shared};
 use crate::table::Stage;
 
 /// Registers the check for as long as `shared` exists.
@@ -18,13 +18,13 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
 
 fn problems(shared: &Shared) -> Vec<HealthProblem> {
     let not_ready = |reason: &str| HealthProblem::not_ready(shared.path(), reason);
-    let place = shared.place();
-    if let Some(place) = &place
-        && place.is_current.load(Ordering::Acquire)
+    let local = shared.local();
+    if let Some(local) = &local
+        && local.is_current.load(Ordering::Acquire)
     {
-        return replica_problems(shared, place);
+        return replica_problems(shared, local);
     }
-    match (&*shared.failure.locked(), place) {
+    match (&*shared.failure.locked(), local) {
         (Some(error), _) => vec![not_ready("the volumes child has failed").with_detail(error)],
         (None, Some(_)) => vec![not_ready("waiting for the replica assignments")],
         // A node that does not run the child has no replicas.
@@ -32,27 +32,27 @@ fn problems(shared: &Shared) -> Vec<HealthProblem> {
     }
 }
 
-fn replica_problems(shared: &Shared, place: &LocalCopies) -> Vec<HealthProblem> {
+fn replica_problems(shared: &Shared, local: &LocalReplicas) -> Vec<HealthProblem> {
     let me = shared.node.id().name;
     let (mut waiting, mut lost, mut damaged) = (0, 0, 0);
-    let mut errors: Vec<String> = place.unopened.locked().values().cloned().collect();
+    let mut errors: Vec<String> = local.unopened.locked().values().cloned().collect();
     let unopened = errors.len();
     for volume in 0..shared.config.volumes {
         match shared.assignment(volume) {
             Some(known) if known.stage != Stage::New => {
-                lost += usize::from(known.has_lost_replica(me.as_str(), place.id));
+                lost += usize::from(known.has_lost_replica(me.as_str(), local.id));
             }
             _ => waiting += 1,
         }
-        if let Some(copy) = shared.copy(volume) {
-            errors.extend(copy.replica.stopped());
-            damaged += copy.replica.blocks().damaged();
+        if let Some(hosted) = shared.hosted(volume) {
+            errors.extend(hosted.replica.stopped());
+            damaged += hosted.replica.blocks().damaged();
         }
     }
     let mut problems = Vec::new();
     let not_ready = |reason: String| HealthProblem::not_ready(shared.path(), reason);
     if waiting > 0 {
-        let nodes = shared.config.copies;
+        let nodes = shared.config.replicas;
         let reason = format!("volumes that wait for {nodes} nodes before they start: {waiting}");
         problems.push(not_ready(reason));
     }
@@ -73,7 +73,7 @@ fn replica_problems(shared: &Shared, place: &LocalCopies) -> Vec<HealthProblem> 
         let reason = format!("damaged blocks that await repair from other replicas: {damaged}");
         problems.push(HealthProblem::degraded(shared.path(), reason));
     }
-    if let Some(damage) = place.store.damages().first() {
+    if let Some(damage) = local.store.damages().first() {
         let reason = "a file of the Raft log is damaged; check the disk and restart this node";
         problems.push(HealthProblem::degraded(shared.path(), reason).with_detail(damage));
     }

@@ -42,7 +42,6 @@
 
 mod client;
 mod config;
-mod figures;
 mod files;
 mod group;
 mod handle;
@@ -50,6 +49,7 @@ mod health;
 mod leadership;
 mod maintenance;
 mod message;
+mod metrics;
 mod peers;
 mod planner;
 mod report;

@@ -11,7 +11,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{Action, Failure, Occurrence, Severity, System};
 
 use crate::files::checksums::BLOCK;
-use crate::shared::{Copy, LocalCopies, Shared};
+use crate::shared::{HostedReplica, LocalReplicas, Shared};
 use crate::table::Stage;
 use crate::{report, set_aside};
 
@@ -30,24 +30,24 @@ pub(crate) struct Totals {
 }
 
 /// Runs until it is cancelled.
-pub(crate) async fn run(shared: Arc<Shared>, place: Arc<LocalCopies>) -> Infallible {
-    while !place.is_current.load(Ordering::Acquire) {
+pub(crate) async fn run(shared: Arc<Shared>, local: Arc<LocalReplicas>) -> Infallible {
+    while !local.is_current.load(Ordering::Acquire) {
         sleep(POLL).await;
     }
     let background = tokio::join!(
-        repair(&shared, &place),
+        repair(&shared, &local),
         scrub_daily(&shared),
-        delete_old_files(&shared, &place),
+        delete_old_files(&shared, &local),
     );
     background.0
 }
 
-async fn repair(shared: &Shared, place: &LocalCopies) -> Infallible {
+async fn repair(shared: &Shared, local: &LocalReplicas) -> Infallible {
     let mut cursors = BTreeMap::new();
     loop {
-        let replicas = place.copies.locked().clone();
+        let replicas = local.replicas.locked().clone();
         let mut restored = 0;
-        for (volume, Copy { replica, .. }) in replicas {
+        for (volume, HostedReplica { replica, .. }) in replicas {
             let cursor = cursors.entry(volume).or_default();
             restored += replica.repair_round(cursor).await as u64;
             publish(shared, volume, replica.blocks().take_changes());
@@ -96,7 +96,7 @@ pub(crate) async fn scrub(shared: &Shared, rate: u64) -> u64 {
     for volume in 0..shared.config.volumes {
         let mut cursor = (0, 0);
         // The replica is looked up for each round, because it may move to another node.
-        while let Some(Copy { replica, .. }) = shared.copy(volume) {
+        while let Some(HostedReplica { replica, .. }) = shared.hosted(volume) {
             let bytes = replica.scrub_round(&mut cursor).await;
             drop(replica);
             if bytes == 0 {
@@ -116,7 +116,7 @@ fn time_for(bytes: u64, rate: u64) -> Duration {
 }
 
 /// Deletes replicas that were [set aside](set_aside), each once its volume is healthy again.
-async fn delete_old_files(shared: &Shared, place: &LocalCopies) {
+async fn delete_old_files(shared: &Shared, local: &LocalReplicas) {
     let mut rebuilt = BTreeMap::new();
     loop {
         let dir = shared.config.dir.clone();
@@ -134,18 +134,18 @@ async fn delete_old_files(shared: &Shared, place: &LocalCopies) {
             }
             _ => return,
         }
-        rebuilt = rebuilt_volumes(shared, place).await;
+        rebuilt = rebuilt_volumes(shared, local).await;
     }
 }
 
 /// Returns the volumes, with their groups, whose replicas are all present and healthy.
-async fn rebuilt_volumes(shared: &Shared, place: &LocalCopies) -> BTreeMap<u16, u64> {
+async fn rebuilt_volumes(shared: &Shared, local: &LocalReplicas) -> BTreeMap<u16, u64> {
     let report = report::report(shared).await;
     let me = shared.node.id().name;
     let healthy = report.volumes.into_iter().filter_map(|(volume, report)| {
         let known = shared.assignment(volume)?;
         let is_rebuilt = known.stage == Stage::Settled
-            && !known.has_lost_replica(me.as_str(), place.id)
+            && !known.has_lost_replica(me.as_str(), local.id)
             && report.leader.is_some()
             && report.missing() == 0;
         is_rebuilt.then_some((volume, known.group))
@@ -161,7 +161,7 @@ pub(crate) fn offer(system: &System, shared: &Arc<Shared>) {
         let effect = "Starts to verify all replicas of this node. Damaged blocks are repaired.";
         let weak = weak.clone();
         let action = Action::new(path, "scrub", effect, move |_| {
-            let shared = weak.upgrade().filter(|shared| shared.place().is_some());
+            let shared = weak.upgrade().filter(|shared| shared.local().is_some());
             async move {
                 let stopped = || Failure::msg("the volumes child is not running on this node");
                 tokio::spawn(scrub_and_report(shared.ok_or_else(stopped)?));

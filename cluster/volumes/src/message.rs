@@ -1,4 +1,4 @@
-//! What nodes say to each other. New variants go to the end.
+//! The messages between nodes. New variants go at the end.
 
 use std::collections::BTreeSet;
 
@@ -13,9 +13,10 @@ use crate::planner::Standing;
 
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Message {
-    /// Who are you?
+    /// Asks a node for its replica ID, zone and standing.
     Greet { reply: Reply<Greeting> },
-    /// From one copy of a volume to another. `None`: it isn't here.
+    /// A request between two replicas of a volume. The reply is `None` if the replica `to` is not
+    /// on this node.
     Peer {
         volume: u16,
         from: u64,
@@ -23,13 +24,13 @@ pub(crate) enum Message {
         request: SharedBytes,
         reply: Reply<Option<SharedBytes>>,
     },
-    /// From whoever uses the files.
+    /// A call from a store.
     Call {
         volume: u16,
         call: Call,
         reply: Reply<Result<Served, NotServed>>,
     },
-    /// How are your copies?
+    /// Asks a node for the status of its replicas.
     Report { reply: Reply<Vec<(u16, Status)>> },
 }
 
@@ -43,15 +44,16 @@ pub(crate) struct Greeting {
     pub(crate) id: u64,
     pub(crate) zone: String,
     pub(crate) standing: Standing,
-    /// Volumes that its copies lead, with a majority.
+    /// The volumes that this node leads with a responding majority.
     pub(crate) leads: BTreeSet<u16>,
 }
 
-/// Any copy that has enough answers a read; all else is for the one that leads.
+/// A client's request. Any replica that is recent enough serves a read. All other calls need the
+/// leader.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Call {
     Write(Command),
-    /// The files as they are now, whoever has written them.
+    /// Lists the current files of a folder, linearizably.
     List {
         folder: String,
     },
@@ -60,10 +62,10 @@ pub(crate) enum Call {
         file: String,
         offset: u64,
         length: u32,
-        /// The answer has to contain all steps before this one.
+        /// The replica must have applied all entries before this index.
         seen: u64,
     },
-    /// [`Command::Claim`], answered with the files.
+    /// Commits a [`Command::Claim`], and returns the files.
     Claim {
         folder: String,
         floor: u64,
@@ -114,7 +116,8 @@ impl Call {
     }
 }
 
-/// `seen`: a copy that has all steps before this one can be read.
+/// The result of a call. A replica that has applied all entries before `seen` can serve later
+/// reads.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Served {
     Written {
@@ -129,22 +132,23 @@ pub(crate) enum Served {
     Claimed(Claimed),
 }
 
-/// A folder as its next writer finds it.
+/// The state of a folder when it was claimed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Claimed {
     pub(crate) epoch: u64,
     pub(crate) files: Vec<(String, u64)>,
-    /// A store has one more file for each time that it was opened, mostly a small one, and looks into all of them when it is opened again. One call for each look
-    /// would make each move of a range take longer than the one before.
+    /// The content of small files. Each opening of a store adds a file, usually a small one, and
+    /// reads from all earlier ones. With one call per file, each move of a range would take longer
+    /// than the previous one.
     pub(crate) small: Vec<(String, SharedBytes)>,
     pub(crate) seen: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum NotServed {
-    /// This node has no copy, or another one leads.
+    /// This node has no replica, or its replica is not the leader.
     Elsewhere { leader: Option<String> },
-    /// It may have been done.
+    /// The call may have taken effect.
     Unknown { why: String },
     /// There is no such file.
     NotFound,

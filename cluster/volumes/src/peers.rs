@@ -1,4 +1,4 @@
-//! Carries what copies say to each other over the node's links.
+//! Sends the requests between replicas over the node's links.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -10,10 +10,10 @@ use treewarden_runtime::AskError;
 use crate::message::Message;
 use crate::shared::Shared;
 
-/// What is longer doesn't go before heartbeats.
+/// Larger requests use the bulk lane, so that they do not delay heartbeats.
 const SMALL_BYTES: usize = 64 << 10;
 
-/// The other copies of a volume.
+/// The connections to the other replicas of a volume.
 pub(crate) struct NodePeers {
     pub(crate) shared: Weak<Shared>,
     pub(crate) volume: u16,
@@ -35,10 +35,11 @@ impl Peers for NodePeers {
         Box::pin(async move {
             let unreachable = |why: &str| PeerError::Unreachable(why.to_owned());
             let shared = self.shared.upgrade();
-            let shared = shared.ok_or_else(|| unreachable("this node has ended"))?;
+            let shared = shared.ok_or_else(|| unreachable("this node has stopped"))?;
             let known = shared.assignment(self.volume);
             let node = known.as_ref().and_then(|known| known.node(to.0));
-            let node = node.ok_or_else(|| unreachable("it has no copy any more"))?;
+            let node = node
+                .ok_or_else(|| unreachable("the assignment table no longer lists the replica"))?;
             let lane = match request.len() > SMALL_BYTES {
                 true => Lane::Bulk,
                 false => Lane::Control,
@@ -53,7 +54,7 @@ impl Peers for NodePeers {
             };
             match remote.ask(question).timeout(limit).await {
                 Ok(Some(answer)) => Ok(answer.0.into()),
-                Ok(None) => Err(unreachable("its node has no such copy")),
+                Ok(None) => Err(unreachable("its node does not have the replica")),
                 Err(RemoteAskError::Ask(AskError::Timeout | AskError::Expired)) => {
                     Err(PeerError::TimedOut)
                 }

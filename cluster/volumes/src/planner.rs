@@ -1,10 +1,13 @@
-//! Who should have copies of which volume (pure).
+//! Decides which nodes have replicas of which volume (sans-I/O).
 //!
-//! - Copies of a volume lie in different zones, as far as there are zones, and on the nodes that have least.
-//! - Copies that had to share a zone move when there is another one. That comes before making nodes alike, which never undoes it, so moving ends.
-//! - One copy of a volume changes at a time, and few volumes at once.
-//! - A volume without a majority can't change. It is left as it is, and keeps no other one waiting.
-//! - A node that doesn't answer keeps its copies for a while: most come back.
+//! - The replicas of a volume go to different zones where possible, and to the nodes with the
+//!   fewest replicas.
+//! - Replicas that had to share a zone move when another zone appears. This takes precedence over
+//!   evening out the nodes, which never undoes it, so the moves come to an end.
+//! - Only one replica of a volume changes at a time, and only a few volumes at once.
+//! - A volume without a majority cannot change. It is left alone and does not hold up other
+//!   volumes.
+//! - A silent node keeps its replicas for a while, because most nodes come back.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,50 +15,50 @@ use std::time::Duration;
 
 use crate::table::{Assignment, Stage};
 
-/// How many volumes change at once.
+/// The limit of volumes that change at the same time.
 const CHANGES_MAX: usize = 2;
 
-/// A node that answered.
+/// A node that has responded to a greeting.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Candidate {
-    /// Of its folder: a node with another disk is another one.
+    /// The ID of its replicas. A node with a new disk has a new ID.
     pub(crate) id: u64,
     pub(crate) node: String,
     pub(crate) zone: String,
     pub(crate) standing: Standing,
-    /// Volumes that it leads, with a majority.
+    /// The volumes that it leads with a responding majority.
     pub(crate) leads: BTreeSet<u16>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub(crate) enum Standing {
     Active,
-    /// Keeps what it has, and gets nothing.
+    /// The node keeps its replicas and gets no new ones.
     Cordoned,
-    /// Others take over.
+    /// The node's replicas move to other nodes.
     Draining,
 }
 
 #[derive(Debug)]
 pub(crate) struct Planner {
     pub(crate) volumes: u16,
-    pub(crate) copies: usize,
+    pub(crate) replicas: usize,
     pub(crate) replace_after: Duration,
-    /// Since when copies were not heard of.
+    /// When each missing replica ID was first found to be missing.
     missed: BTreeMap<u64, Duration>,
 }
 
 impl Planner {
-    pub(crate) fn new(volumes: u16, copies: usize, replace_after: Duration) -> Self {
+    pub(crate) fn new(volumes: u16, replicas: usize, replace_after: Duration) -> Self {
         Self {
             volumes,
-            copies,
+            replicas,
             replace_after,
             missed: BTreeMap::new(),
         }
     }
 
-    /// What is to be written. `fresh` draws a number that no volume had.
+    /// Returns the assignments to write. `fresh` returns an unused group ID.
     pub(crate) fn plan(
         &mut self,
         now: Duration,
@@ -80,14 +83,14 @@ impl Planner {
                         changes.push((volume, next));
                     }
                 }
-                // It begins when all that are to have it are there.
-                Some(known) if known.copies.keys().all(|id| nodes.is_there(*id)) => {}
+                // A new volume starts once all its nodes are present.
+                Some(known) if known.replicas.keys().all(|id| nodes.is_there(*id)) => {}
                 _ => {
-                    let copies = nodes.choose(self.copies, &BTreeMap::new(), volume);
-                    if copies.len() == self.copies {
+                    let replicas = nodes.choose(self.replicas, &BTreeMap::new(), volume);
+                    if replicas.len() == self.replicas {
                         let new = Assignment {
                             group: fresh(),
-                            copies,
+                            replicas,
                             leaving: BTreeMap::new(),
                             stage: Stage::New,
                         };
@@ -102,19 +105,19 @@ impl Planner {
         changes
     }
 
-    /// Copies that won't come back, or have to leave.
+    /// Returns the IDs of replicas that are lost or must leave.
     fn gone(
         &mut self,
         now: Duration,
         nodes: &Nodes<'_>,
         table: &BTreeMap<u16, Assignment>,
     ) -> BTreeSet<u64> {
-        let copies = table.values().flat_map(|assignment| &assignment.copies);
-        let copies: BTreeMap<u64, &String> = copies.map(|(id, node)| (*id, node)).collect();
+        let replicas = table.values().flat_map(|assignment| &assignment.replicas);
+        let replicas: BTreeMap<u64, &String> = replicas.map(|(id, node)| (*id, node)).collect();
         self.missed
-            .retain(|id, _| copies.contains_key(id) && !nodes.is_there(*id));
+            .retain(|id, _| replicas.contains_key(id) && !nodes.is_there(*id));
         let mut gone = BTreeSet::new();
-        for (id, node) in copies {
+        for (id, node) in replicas {
             let is_gone = match nodes.by_id.get(&id) {
                 Some(found) => found.standing == Standing::Draining,
                 None => {
@@ -128,7 +131,7 @@ impl Planner {
         gone
     }
 
-    /// Another node in the place of one that is gone, or one more if there were too few.
+    /// Replaces a lost replica, or adds one if the volume has too few.
     fn repair(
         &self,
         known: &Assignment,
@@ -136,25 +139,25 @@ impl Planner {
         nodes: &mut Nodes<'_>,
         room: &mut usize,
     ) -> Option<Assignment> {
-        let lost = known.copies.keys().find(|id| gone.contains(id)).copied();
+        let lost = known.replicas.keys().find(|id| gone.contains(id)).copied();
         let is_changing = known.stage == Stage::Changing;
-        if lost.is_none() && (known.copies.len() >= self.copies || is_changing) {
+        if lost.is_none() && (known.replicas.len() >= self.replicas || is_changing) {
             return None;
         }
-        // A change whose new copy was lost goes on with another one.
+        // A change whose new replica was lost continues with another node.
         if !is_changing && *room == 0 {
             return None;
         }
         let mut next = known.clone();
         if let Some(lost) = lost {
-            next.leaving.extend(next.copies.remove_entry(&lost));
+            next.leaving.extend(next.replicas.remove_entry(&lost));
         }
-        let others = next.copies.clone();
-        next.copies = nodes.choose(others.len() + 1, &others, known.group as u16);
-        if next.copies.len() == others.len() {
+        let others = next.replicas.clone();
+        next.replicas = nodes.choose(others.len() + 1, &others, known.group as u16);
+        if next.replicas.len() == others.len() {
             return None;
         }
-        next.leaving.retain(|id, _| !next.copies.contains_key(id));
+        next.leaving.retain(|id, _| !next.replicas.contains_key(id));
         next.stage = Stage::Changing;
         *room = room.saturating_sub(usize::from(!is_changing));
         Some(next)
@@ -163,7 +166,7 @@ impl Planner {
 
 struct Nodes<'n> {
     by_id: BTreeMap<u64, &'n Candidate>,
-    /// How many copies each has.
+    /// The number of replicas on each node.
     load: BTreeMap<u64, usize>,
 }
 
@@ -172,7 +175,7 @@ impl<'n> Nodes<'n> {
         let mut load: BTreeMap<u64, usize> = nodes.iter().map(|node| (node.id, 0)).collect();
         for id in table
             .values()
-            .flat_map(|assignment| assignment.copies.keys())
+            .flat_map(|assignment| assignment.replicas.keys())
         {
             *load.entry(*id).or_default() += 1;
         }
@@ -190,7 +193,7 @@ impl<'n> Nodes<'n> {
         self.by_id.get(&id).map_or("", |node| &node.zone)
     }
 
-    /// These copies, and others until there are so many.
+    /// Adds nodes to `chosen` until there are `count`, or no node is left.
     fn choose(
         &mut self,
         count: usize,
@@ -205,7 +208,7 @@ impl<'n> Nodes<'n> {
                     && !chosen.contains_key(&node.id)
                     && !chosen.values().any(|name| *name == node.node)
             });
-            // Among equals another one for each volume.
+            // Ties are broken differently for each volume.
             let next = free.min_by_key(|node| {
                 let turn = node
                     .id
@@ -222,7 +225,8 @@ impl<'n> Nodes<'n> {
         chosen
     }
 
-    /// Moves one copy: to a zone that has fewer of its volume, or else to a node that has at least two fewer, if no zone gets more than before.
+    /// Moves one replica to a zone with fewer replicas of its volume. Failing that, moves one to a
+    /// node with at least two fewer replicas, without crowding any zone.
     fn improve(&self, table: &BTreeMap<u16, Assignment>) -> Option<(u16, Assignment)> {
         let active = self
             .by_id
@@ -230,17 +234,19 @@ impl<'n> Nodes<'n> {
             .filter(|node| node.standing == Standing::Active);
         let mut best = None;
         for (volume, known) in table {
-            // The zone of a silent copy is not known, and its volume needs the others where they are.
-            if known.stage != Stage::Settled || !known.copies.keys().all(|id| self.is_there(*id)) {
+            // The zone of a silent replica is unknown, and its volume needs the other replicas to
+            // stay.
+            if known.stage != Stage::Settled || !known.replicas.keys().all(|id| self.is_there(*id))
+            {
                 continue;
             }
             let (with, without): (Vec<&Candidate>, Vec<_>) = active
                 .clone()
                 .copied()
-                .partition(|node| known.copies.contains_key(&node.id));
+                .partition(|node| known.replicas.contains_key(&node.id));
             for from in with {
                 let in_zone = |zone: &str| {
-                    let others = known.copies.keys().filter(|id| **id != from.id);
+                    let others = known.replicas.keys().filter(|id| **id != from.id);
                     others.filter(|id| self.zone(**id) == zone).count()
                 };
                 let crowd = in_zone(&from.zone);
@@ -257,8 +263,8 @@ impl<'n> Nodes<'n> {
         }
         let (_, _, Reverse(volume), from, to) = best?;
         let mut next = table[&volume].clone();
-        next.leaving.extend(next.copies.remove_entry(&from));
-        next.copies.insert(to, self.by_id[&to].node.clone());
+        next.leaving.extend(next.replicas.remove_entry(&from));
+        next.replicas.insert(to, self.by_id[&to].node.clone());
         next.stage = Stage::Changing;
         Some((volume, next))
     }
@@ -323,7 +329,7 @@ mod tests {
         }
 
         fn load(&self, id: u64) -> usize {
-            let has = |assignment: &&Assignment| assignment.copies.contains_key(&id);
+            let has = |assignment: &&Assignment| assignment.replicas.contains_key(&id);
             self.table.values().filter(has).count()
         }
     }
@@ -348,7 +354,7 @@ mod tests {
         world.settle(&nodes);
         for assignment in world.table.values() {
             let zones: BTreeSet<&str> = assignment
-                .copies
+                .replicas
                 .keys()
                 .map(|id| zones[*id as usize - 1])
                 .collect();
@@ -372,7 +378,7 @@ mod tests {
         assert!(world.table.values().any(|one| one.leaving.contains_key(&1)));
         world.settle(&nodes[1..]);
         assert_eq!(world.load(1), 0);
-        assert!(world.table.values().all(|one| one.copies.len() == 3));
+        assert!(world.table.values().all(|one| one.replicas.len() == 3));
     }
 
     #[test]
@@ -401,7 +407,7 @@ mod tests {
         for (volume, one) in &world.table {
             match stuck.get(volume) {
                 Some(before) => assert_eq!(one, before),
-                None => assert!(one.copies.keys().eq(&[1, 2, 3]), "{one:?}"),
+                None => assert!(one.replicas.keys().eq(&[1, 2, 3]), "{one:?}"),
             }
         }
     }
@@ -494,7 +500,7 @@ mod tests {
                 world.settle(&nodes);
                 let zones: BTreeSet<_> = nodes.iter().map(|node| &node.zone).collect();
                 for assignment in world.table.values() {
-                    let ids = assignment.copies.keys();
+                    let ids = assignment.replicas.keys();
                     let used: BTreeSet<_> = ids.map(|id| &nodes[*id as usize - 1].zone).collect();
                     assert_eq!(used.len(), zones.len().min(3), "seed {seed}");
                 }

@@ -1,4 +1,4 @@
-//! Which node has which copies, and how they are: for people.
+//! [`Report`], the placement and state of the replicas for operators.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -16,30 +16,30 @@ use crate::table::Stage;
 
 const ANSWER_MAX: Duration = Duration::from_secs(1);
 
-/// All volumes, as of now.
+/// The state of all volumes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Report {
-    /// By number.
+    /// The volumes by number.
     pub volumes: BTreeMap<u16, VolumeReport>,
-    /// How many there are to be. Those that are missing wait for enough nodes.
+    /// The configured number of volumes. Those missing from `volumes` are waiting for enough nodes.
     pub expected: u16,
 }
 
-/// One volume.
+/// The state of one volume.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct VolumeReport {
-    /// The node whose copy leads, if one does.
+    /// The node whose replica is the leader, if there is one.
     pub leader: Option<String>,
     /// The nodes that should have a replica, and how many log entries each is behind. `None` means
     /// that the replica did not respond, or that it is listed in [`problems`](Self::problems).
     pub copies: BTreeMap<String, Option<u64>>,
     /// The nodes whose replica has stopped or has damaged blocks, with the reason.
     pub problems: BTreeMap<String, String>,
-    /// Whether a copy is being made, or moves.
+    /// Whether a replica is being built or moved.
     pub is_changing: bool,
-    /// How many bytes each copy has.
+    /// The size of the volume's files in bytes.
     pub bytes: u64,
 }
 
@@ -73,14 +73,14 @@ pub(crate) async fn report(shared: &Shared) -> Report {
             found.map(|(_, status)| status)
         };
         let status = |node: &str| any_status(node).filter(|status| status.failed.is_none());
-        let problems = known.copies.values().filter_map(|node| {
+        let problems = known.replicas.values().filter_map(|node| {
             let problem = any_status(node)?.failed.clone()?;
             Some((node.clone(), problem))
         });
-        let all = || known.copies.values().filter_map(|node| status(node));
+        let all = || known.replicas.values().filter_map(|node| status(node));
         let newest = all().map(|status| status.applied).max().unwrap_or_default();
         let leader = all().find_map(|status| status.leader);
-        let copies = known.copies.values().map(|node| {
+        let copies = known.replicas.values().map(|node| {
             let behind = status(node).map(|status| newest - status.applied);
             (node.clone(), behind)
         });
@@ -109,7 +109,7 @@ impl fmt::Display for Report {
                 self.expected
             )?;
         }
-        writeln!(f, "volume  leader      MiB  copies")?;
+        writeln!(f, "volume  leader      MiB  replicas")?;
         for (number, volume) in &self.volumes {
             let leader = volume.leader.as_deref().unwrap_or("none");
             write!(f, "{number:>6}  {leader:<8} {:>6} ", volume.bytes >> 20)?;
@@ -117,10 +117,10 @@ impl fmt::Display for Report {
                 match behind {
                     None => {
                         let problem = volume.problems.get(node).map(String::as_str);
-                        write!(f, " {node} ({})", problem.unwrap_or("no answer"))?;
+                        write!(f, " {node} ({})", problem.unwrap_or("no response"))?;
                     }
                     Some(0..=100) => write!(f, " {node}")?,
-                    Some(behind) => write!(f, " {node} ({behind} steps behind)")?,
+                    Some(behind) => write!(f, " {node} ({behind} entries behind)")?,
                 }
             }
             writeln!(f, "{}", if volume.is_changing { ", changing" } else { "" })?;
@@ -129,18 +129,18 @@ impl fmt::Display for Report {
     }
 }
 
-/// Offers it to people for as long as the part exists.
+/// Offers the `report` action to operators for as long as `shared` exists.
 pub(crate) fn offer(system: &System, shared: &Arc<Shared>) {
     let weak = Arc::downgrade(shared);
     system.actions().add(move || {
         let path = weak.upgrade()?.path();
-        let effect = "Says which node has which copies, and how they are. Nothing changes.";
+        let effect = "Lists the leader and the replicas of each volume. Changes nothing.";
         let weak = weak.clone();
         let report = Action::new(path, "report", effect, move |_| {
             let shared = weak.upgrade();
             async move {
-                let shared =
-                    shared.ok_or_else(|| Failure::msg("this node has no part in it any more"))?;
+                let shared = shared
+                    .ok_or_else(|| Failure::msg("these volumes no longer exist on this node"))?;
                 Ok(report(&shared).await.to_string())
             }
         });

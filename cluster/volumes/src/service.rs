@@ -1,4 +1,6 @@
-//! The child of a node: has the copies that the table gives it, makes changes take effect where it leads, and plans if it is its turn.
+//! The child of a node. It runs the replicas that the assignment table gives this node, completes
+//! the membership changes of volumes that it leads, and runs the planner while it holds the
+//! planner's lease.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
@@ -21,19 +23,19 @@ use treewarden_persistence::storage::Files;
 use treewarden_persistence::{OpenError, Store, StoreOptions};
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, Occurrence, Severity};
 
-use crate::group::{LOG_BOUNDS, NotOpened, Replica, Surroundings};
+use crate::group::{Environment, LOG_BOUNDS, OpenFailure, Replica};
 use crate::message::{Greeting, Message};
 use crate::peers::NodePeers;
 use crate::planner::{Candidate, Planner};
-use crate::shared::{Copy, LocalCopies, Shared};
+use crate::shared::{HostedReplica, LocalReplicas, Shared};
 use crate::table::{self, Assignment, Fate, Stage};
 use crate::{leadership, maintenance, set_aside};
 
-const LOOK: Duration = Duration::from_millis(300);
+const POLL: Duration = Duration::from_millis(300);
 const ANSWER_MAX: Duration = Duration::from_secs(1);
-/// How long the right to plan lasts if its owner dies.
-const OFFICE: Duration = Duration::from_secs(5);
-/// How long other copies have to take over from one that ends.
+/// The TTL of the planner's lease.
+const PLANNER_TTL: Duration = Duration::from_secs(5);
+/// How long a stopping leader waits for its successor.
 const HAND_OVER_MAX: Duration = Duration::from_secs(1);
 /// How long a node waits before it tries again to open a replica.
 const REOPEN_PAUSE: Duration = Duration::from_secs(5);
@@ -69,14 +71,14 @@ pub(crate) async fn run(stop: Stop, shared: Arc<Shared>) -> Result<(), Failure> 
 
 /// [Sets the replicas aside](set_aside), so that this node starts again under a new ID.
 async fn replace_log(shared: &Shared, why: &str) -> Result<(), Failure> {
-    let (dir, copies) = (shared.config.dir.clone(), shared.config.copies);
+    let (dir, replicas) = (shared.config.dir.clone(), shared.config.replicas);
     let what = format!(
         "the Raft log of the volumes in {} is damaged",
         dir.display()
     );
-    if copies < 3 {
+    if replicas < 3 {
         return Err(Failure::msg(format!(
-            "{what}: {why}. With {copies} replicas per volume, the others are not a majority and \
+            "{what}: {why}. With {replicas} replicas per volume, the others are not a majority and \
              cannot rebuild this one. Nothing was changed; restore the directory or the stores \
              from a backup"
         )));
@@ -127,56 +129,56 @@ async fn open_log(dir: &Path) -> Result<Store, Stopped> {
 
 async fn run_replicas(stop: &Stop, shared: &Arc<Shared>) -> Result<(), Stopped> {
     let store = open_log(&shared.config.dir).await?;
-    let place = Arc::new(LocalCopies {
+    let local = Arc::new(LocalReplicas {
         // A new log has a new ID.
         id: store.id().0 as u64,
         store: store.clone(),
-        copies: Default::default(),
+        replicas: Default::default(),
         unopened: Default::default(),
         is_current: Default::default(),
     });
-    let answerer = stop.cx.system().spawn(Answerer(shared.clone()));
-    if let Err(error) = shared.node.expose(&shared.target(), &answerer) {
-        answerer.stop();
+    let ingress = stop.cx.system().spawn(Ingress(shared.clone()));
+    if let Err(error) = shared.node.expose(&shared.target(), &ingress) {
+        ingress.stop();
         store.close().await.map_err(Stopped::failed)?;
         return Err(Stopped::failed(error));
     }
-    shared.set_place(Some(place.clone()));
-    let answering = Answering(shared.clone(), answerer);
+    shared.set_local(Some(local.clone()));
+    let registration = Registration(shared.clone(), ingress);
     stop.cx.ready();
     let ended = tokio::select! {
-        ended = follow(stop, shared, &place) => ended,
-        () = tend(shared.clone(), place.clone()) => Ok(()),
+        ended = follow(stop, shared, &local) => ended,
+        () = reconcile(shared.clone(), local.clone()) => Ok(()),
         () = plan(shared.clone()) => Ok(()),
-        never = maintenance::run(shared.clone(), place.clone()) => match never {},
-        never = leadership::run(shared, &place) => match never {},
+        never = maintenance::run(shared.clone(), local.clone()) => match never {},
+        never = leadership::run(shared, &local) => match never {},
     };
-    let copies: Vec<Copy> = place.copies.locked().values().cloned().collect();
+    let replicas: Vec<HostedReplica> = local.replicas.locked().values().cloned().collect();
     if !stop.is_killed() {
         // The replicas stay reachable, because their votes may be needed.
         let mut handing_over = Vec::new();
-        for copy in &copies {
-            handing_over.push(copy.replica.hand_over(HAND_OVER_MAX));
+        for hosted in &replicas {
+            handing_over.push(hosted.replica.hand_over(HAND_OVER_MAX));
         }
         join_all(handing_over).await;
     }
-    drop(answering);
+    drop(registration);
     let mut closing = Vec::new();
-    for copy in &copies {
-        closing.push(copy.replica.close());
+    for hosted in &replicas {
+        closing.push(hosted.replica.close());
     }
     join_all(closing).await;
     let closed = store.close().await;
     ended.and(closed.map_err(Stopped::failed))
 }
 
-/// Takes back what others could ask.
-struct Answering(Arc<Shared>, ActorRef<Message>);
+/// Makes the replicas unreachable for local and remote callers when it is dropped.
+struct Registration(Arc<Shared>, ActorRef<Message>);
 
-impl Drop for Answering {
+impl Drop for Registration {
     fn drop(&mut self) {
         self.0.node.withdraw(&self.0.target());
-        self.0.set_place(None);
+        self.0.set_local(None);
         self.1.stop();
     }
 }
@@ -184,12 +186,12 @@ impl Drop for Answering {
 /// Follows the assignment table, and opens and closes replicas accordingly.
 ///
 /// It only stops between two adjustments, so no replica is left half opened or half closed.
-async fn follow(stop: &Stop, shared: &Arc<Shared>, place: &LocalCopies) -> Result<(), Stopped> {
+async fn follow(stop: &Stop, shared: &Arc<Shared>, local: &LocalReplicas) -> Result<(), Stopped> {
     let name = &shared.config.name;
     let mut watch = shared.config.consensus.watch(&table::prefix(name));
     let mut is_current = false;
     loop {
-        let has_unopened = !place.unopened.locked().is_empty();
+        let has_unopened = !local.unopened.locked().is_empty();
         let change = tokio::select! {
             biased;
             () = stop.requested() => return Ok(()),
@@ -214,12 +216,12 @@ async fn follow(stop: &Stop, shared: &Arc<Shared>, place: &LocalCopies) -> Resul
                 }
             }
             Change::Current => is_current = true,
-            // Everything goes on as it is.
+            // The replicas keep running while the Raft store is unavailable.
             _ => {}
         }
         if is_current {
-            adjust(shared, place).await?;
-            place.is_current.store(true, Ordering::Release);
+            adjust(shared, local).await?;
+            local.is_current.store(true, Ordering::Release);
             *shared.failure.locked() = None;
         }
     }
@@ -234,68 +236,73 @@ fn folder(dir: &Path, volume: u16, group: u64) -> PathBuf {
     dir.join(set_aside::FILES).join(name)
 }
 
-/// The volume, and which one of that number.
-fn copy_of(journal: &str) -> Option<(u16, u64)> {
+/// Returns the volume and the group ID in the name of a journal.
+fn parse_journal_name(journal: &str) -> Option<(u16, u64)> {
     set_aside::parse_replica_name(journal.strip_prefix("volume/")?)
 }
 
-/// The copies that have something on this disk.
-fn found(place: &LocalCopies) -> Vec<(u16, u64)> {
+/// Returns the volume and the group ID of each replica that has data on this disk.
+fn stored_replicas(local: &LocalReplicas) -> Vec<(u16, u64)> {
     let mut found = Vec::new();
-    for name in place.store.journals("volume/") {
-        let journal = place.store.journal(name.clone());
+    for name in local.store.journals("volume/") {
+        let journal = local.store.journal(name.clone());
         if journal.first_sequence() <= journal.last_sequence() {
-            found.extend(copy_of(&name));
+            found.extend(parse_journal_name(&name));
         }
     }
     found
 }
 
-/// Opens what this node is to have, and gives up what others have. An error: the table was lost, or the log is damaged.
-async fn adjust(shared: &Arc<Shared>, place: &LocalCopies) -> Result<(), Stopped> {
+/// Opens what this node is to have, and gives up what others have. An error: the table was lost, or
+/// the log is damaged.
+async fn adjust(shared: &Arc<Shared>, local: &LocalReplicas) -> Result<(), Stopped> {
     let table = shared.table.borrow().clone();
     let mut removed = Vec::new();
-    for (volume, group) in found(place) {
+    for (volume, group) in stored_replicas(local) {
         let known = table.get(&volume).map(|(known, _)| known);
-        match table::fate(known, group, place.id) {
+        match table::fate(known, group, local.id) {
             Fate::Used | Fate::Kept => {}
             Fate::Removed => removed.push((volume, group)),
             Fate::Unknown => {
                 return Err(Stopped::Failed(Failure::msg(format!(
-                    "the replicated store knows nothing of volume {volume}, of which this node has a copy: was that store begun anew? Nothing was removed. \
-                     Bring its old voters back, or give the volumes an empty folder to begin anew as well"
+                    "this node has a replica of volume {volume}, but the Raft store does not \
+                     list that volume, so it may have been bootstrapped again. Nothing was \
+                     deleted. Restore its previous voters, or give the volumes an empty \
+                     directory to start over"
                 ))));
             }
         }
     }
     let mine = table
         .into_iter()
-        .filter(|(_, (known, _))| known.has(place.id));
+        .filter(|(_, (known, _))| known.has(local.id));
     let mine: BTreeSet<(u16, u64)> = mine
         .map(|(volume, (known, _))| (volume, known.group))
         .collect();
-    let open: Vec<(u16, Copy)> = {
-        let mut copies = place.copies.locked();
-        let gone = copies.extract_if(.., |volume, copy| !mine.contains(&(*volume, copy.group)));
+    let open: Vec<(u16, HostedReplica)> = {
+        let mut replicas = local.replicas.locked();
+        let gone = replicas.extract_if(.., |volume, hosted| {
+            !mine.contains(&(*volume, hosted.group))
+        });
         gone.collect()
     };
-    for (_, copy) in open {
-        copy.replica.close().await;
+    for (_, hosted) in open {
+        hosted.replica.close().await;
     }
     for (volume, group) in removed {
-        if let Err(error) = remove(shared, place, volume, group).await {
-            tracing::warn!(volume, %error, "a copy that others have now is still on this disk");
+        if let Err(error) = remove(shared, local, volume, group).await {
+            tracing::warn!(volume, %error, "failed to delete a replica that has moved to another node");
         }
     }
     let mut unopened = BTreeMap::new();
     for (volume, group) in mine {
-        if place.copies.locked().contains_key(&volume) {
+        if local.replicas.locked().contains_key(&volume) {
             continue;
         }
-        let surroundings = Surroundings {
-            me: place.id,
+        let environment = Environment {
+            me: local.id,
             group,
-            peers: Arc::new(NodePeers::new(shared, volume, place.id)),
+            peers: Arc::new(NodePeers::new(shared, volume, local.id)),
             timing: shared.config.timing,
             rate: shared.config.rate,
             bounds: LOG_BOUNDS,
@@ -303,32 +310,32 @@ async fn adjust(shared: &Arc<Shared>, place: &LocalCopies) -> Result<(), Stopped
             is_inline: false,
         };
         let files = Files::at(folder(&shared.config.dir, volume, group)).unreserved();
-        let log = place.store.journal(journal(volume, group));
-        match Replica::open(surroundings, log, Box::new(files)).await {
+        let log = local.store.journal(journal(volume, group));
+        match Replica::open(environment, log, Box::new(files)).await {
             Ok(replica) => drop(
-                place
-                    .copies
+                local
+                    .replicas
                     .locked()
-                    .insert(volume, Copy { group, replica }),
+                    .insert(volume, HostedReplica { group, replica }),
             ),
-            Err(NotOpened::LogDamaged(why)) => return Err(Stopped::LogDamaged(why)),
+            Err(OpenFailure::LogDamaged(why)) => return Err(Stopped::LogDamaged(why)),
             Err(error) => {
                 let error = error.to_string();
-                if place.unopened.locked().get(&volume) != Some(&error) {
+                if local.unopened.locked().get(&volume) != Some(&error) {
                     tracing::error!(volume, error, "failed to open a volume replica; retrying");
                 }
                 unopened.insert(volume, error);
             }
         }
     }
-    *place.unopened.locked() = unopened;
+    *local.unopened.locked() = unopened;
     Ok(())
 }
 
-/// The steps last: as long as they are there, it is tried again.
+/// Deletes a replica. Its journal goes last, so that an interrupted deletion is retried.
 async fn remove(
     shared: &Shared,
-    place: &LocalCopies,
+    local: &LocalReplicas,
     volume: u16,
     group: u64,
 ) -> Result<(), Failure> {
@@ -338,25 +345,25 @@ async fn remove(
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(error.into()),
         _ => {}
     }
-    let journal = place.store.journal(journal(volume, group));
+    let journal = local.store.journal(journal(volume, group));
     journal.delete_to(journal.last_sequence()).await?;
     Ok(())
 }
 
-/// Has what was planned take effect, for the volumes that a copy here leads or founds.
-async fn tend(shared: Arc<Shared>, place: Arc<LocalCopies>) {
-    let mut tending = Vec::new();
+/// Carries out the planned changes for the volumes that this node leads or bootstraps.
+async fn reconcile(shared: Arc<Shared>, local: Arc<LocalReplicas>) {
+    let mut reconciling = Vec::new();
     for volume in 0..shared.config.volumes {
         let table = shared.table.subscribe();
-        let (shared, place) = (shared.clone(), place.clone());
-        let attempt = move |known| complete(shared.clone(), place.clone(), volume, known);
-        tending.push(tend_one(table, volume, attempt));
+        let (shared, local) = (shared.clone(), local.clone());
+        let attempt = move |known| complete(shared.clone(), local.clone(), volume, known);
+        reconciling.push(reconcile_volume(table, volume, attempt));
     }
-    join_all(tending).await;
+    join_all(reconciling).await;
 }
 
-/// Makes attempts for as long as a volume is not settled. One for a plan that was given up is cancelled.
-async fn tend_one<F: Future<Output = ()>>(
+/// Repeats `attempt` until a volume is settled. An attempt is cancelled when its plan is replaced.
+async fn reconcile_volume<F: Future<Output = ()>>(
     mut table: watch::Receiver<BTreeMap<u16, (Assignment, u64)>>,
     volume: u16,
     attempt: impl Fn((Assignment, u64)) -> F,
@@ -367,7 +374,7 @@ async fn tend_one<F: Future<Output = ()>>(
             match &known {
                 Some(known) if known.0.stage != Stage::Settled => loop {
                     attempt(known.clone()).await;
-                    sleep(LOOK).await;
+                    sleep(POLL).await;
                 },
                 _ => std::future::pending().await,
             }
@@ -389,31 +396,34 @@ async fn tend_one<F: Future<Output = ()>>(
 
 async fn complete(
     shared: Arc<Shared>,
-    place: Arc<LocalCopies>,
+    local: Arc<LocalReplicas>,
     volume: u16,
     (known, revision): (Assignment, u64),
 ) {
-    let copy = place.copies.locked().get(&volume).cloned();
-    // That of an earlier group of this number may still be open.
-    let Some(Copy { replica, .. }) = copy.filter(|copy| copy.group == known.group) else {
+    let hosted = local.replicas.locked().get(&volume).cloned();
+    // A replica of an earlier group with this volume number may still be open.
+    let Some(HostedReplica { replica, .. }) = hosted.filter(|hosted| hosted.group == known.group)
+    else {
         return;
     };
     let done = match known.stage {
-        Stage::New if known.copies.keys().next() == Some(&place.id) => {
-            replica.found(&known.copies).await.map(|()| true)
+        Stage::New if known.replicas.keys().next() == Some(&local.id) => {
+            replica.bootstrap(&known.replicas).await.map(|()| true)
         }
-        Stage::Changing if replica.leads() => replica.arrange(&known.copies).await,
+        Stage::Changing if replica.leads() => replica.reconfigure(&known.replicas).await,
         _ => Ok(false),
     };
     match done {
         Ok(true) => {
             let written = write(&shared, volume, &known.settled(), Some(revision)).await;
             if let Err(error) = written {
-                tracing::debug!(volume, %error, "that a volume has its copies is written later");
+                tracing::debug!(volume, %error, "failed to record a completed change; retrying");
             }
         }
         Ok(false) => {}
-        Err(error) => tracing::debug!(volume, %error, "its copies change later"),
+        Err(error) => {
+            tracing::debug!(volume, %error, "failed to change the replicas of a volume; retrying")
+        }
     }
 }
 
@@ -428,19 +438,19 @@ async fn write(
     consensus.put_if(&key, assignment.encode(), revision).await
 }
 
-/// Plans whenever this node has the lease for it.
+/// Runs the planner whenever this node holds the lease for it.
 async fn plan(shared: Arc<Shared>) {
     let config = &shared.config;
     let leases = config.consensus.leases();
     let name = format!("volumes/{}/planner", config.name);
     loop {
         let owner = format!("{}/{:x}", shared.node.id(), fresh_seed());
-        let held = hold(leases.clone(), name.clone(), owner, OFFICE).await;
+        let held = hold(leases.clone(), name.clone(), owner, PLANNER_TTL).await;
         let begun = Instant::now();
-        let mut planner = Planner::new(config.volumes, config.copies, config.replace_after);
+        let mut planner = Planner::new(config.volumes, config.replicas, config.replace_after);
         let planning = async {
             loop {
-                sleep(LOOK).await;
+                sleep(POLL).await;
                 if shared.greeting().is_none() {
                     continue;
                 }
@@ -453,20 +463,20 @@ async fn plan(shared: Arc<Shared>) {
                 let changes = planner.plan(begun.elapsed(), &nodes, &table, || fresh_seed() | 1);
                 for (volume, next) in changes {
                     let revision = known.get(&volume).map(|(_, revision)| *revision);
-                    tracing::info!(volume, copies = ?next.copies.values(), "a volume gets other copies");
+                    tracing::info!(volume, replicas = ?next.replicas.values(), "assigning the replicas of a volume");
                     if let Err(error) = write(&shared, volume, &next, revision).await {
-                        tracing::debug!(volume, %error, "it is planned again");
+                        tracing::debug!(volume, %error, "failed to write an assignment; retrying");
                     }
                 }
-                // What was written comes back through the watch.
-                sleep(LOOK).await;
+                // Give the watch time to deliver these writes.
+                sleep(POLL).await;
             }
         };
         tokio::select! {
             () = planning => {}
             _ = held.ended() => {}
         }
-        // If it fails, it ends by itself.
+        // If the release fails, the lease expires.
         let _ = held.release().await;
     }
 }
@@ -477,7 +487,7 @@ async fn greet(shared: Arc<Shared>, node: NodeId) -> (String, Option<Greeting>) 
     (node.name.to_string(), ask.timeout(ANSWER_MAX).await.ok())
 }
 
-/// The nodes that answer, with this one.
+/// Returns the nodes that respond, including this one.
 async fn candidates(shared: Arc<Shared>) -> Vec<Candidate> {
     let me = shared.node.id();
     let mut asked = Vec::new();
@@ -501,10 +511,10 @@ async fn candidates(shared: Arc<Shared>) -> Vec<Candidate> {
     heard.into_iter().filter_map(candidate).collect()
 }
 
-/// Answers other nodes.
-struct Answerer(Arc<Shared>);
+/// The actor that receives messages from other nodes.
+struct Ingress(Arc<Shared>);
 
-impl Actor for Answerer {
+impl Actor for Ingress {
     type Msg = Message;
     type Error = Infallible;
 
@@ -523,9 +533,9 @@ impl Actor for Answerer {
                 request,
                 reply,
             } => {
-                let place = shared.place().filter(|place| place.id == to);
-                let copy = place.and_then(|place| place.copies.locked().get(&volume).cloned());
-                let Some(Copy { replica, .. }) = copy else {
+                let local = shared.local().filter(|local| local.id == to);
+                let hosted = local.and_then(|local| local.replicas.locked().get(&volume).cloned());
+                let Some(HostedReplica { replica, .. }) = hosted else {
                     reply.send(None);
                     return Ok(());
                 };
@@ -561,19 +571,20 @@ mod tests {
         let plan = |volume: u16, stage, revision: u64| {
             let known = Assignment {
                 group: 7,
-                copies: BTreeMap::new(),
+                replicas: BTreeMap::new(),
                 leaving: BTreeMap::new(),
                 stage,
             };
             table.send_modify(|table| drop(table.insert(volume, (known, revision))));
-            sleep(10 * LOOK)
+            sleep(10 * POLL)
         };
         let attempts = RefCell::new(Vec::new());
         let hangs = |(_, revision): (Assignment, u64)| {
             attempts.borrow_mut().push(revision);
             std::future::pending()
         };
-        let tending = join_all([0, 1].map(|volume| tend_one(table.subscribe(), volume, hangs)));
+        let reconciling =
+            join_all([0, 1].map(|volume| reconcile_volume(table.subscribe(), volume, hangs)));
         let planning = async {
             plan(0, Stage::Changing, 1).await;
             plan(1, Stage::Changing, 2).await;
@@ -581,7 +592,7 @@ mod tests {
             plan(0, Stage::Settled, 4).await;
         };
         tokio::select! {
-            _ = tending => unreachable!("the table is still there"),
+            _ = reconciling => unreachable!("the table is still there"),
             () = planning => {}
         }
         assert_eq!(*attempts.borrow(), [1, 2, 3]);

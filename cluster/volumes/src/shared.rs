@@ -1,4 +1,4 @@
-//! What all parts of a node know: who has which volume, and the copies that this node has.
+//! The state that the handle, the child and the storages of a node share.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -14,7 +14,7 @@ use treewarden_cluster::remote::RemoteRef;
 use treewarden_persistence::Store;
 
 use crate::config::VolumesConfig;
-use crate::group::{NotDone, Replica, Status};
+use crate::group::{Replica, ReplicaError, Status};
 use crate::maintenance::Totals;
 use crate::message::{Call, Greeting, Message, NotServed, Served};
 use crate::planner::Standing;
@@ -23,34 +23,34 @@ use crate::table::{Assignment, Stage};
 pub(crate) struct Shared {
     pub(crate) node: Arc<Node>,
     pub(crate) config: VolumesConfig,
-    /// Where calls are made for threads that may block.
+    /// The runtime that executes the calls of blocking threads.
     pub(crate) handle: Handle,
-    /// Entries of the replicated store, with their revisions.
+    /// The assignments from the Raft store, with their revisions.
     pub(crate) table: watch::Sender<BTreeMap<u16, (Assignment, u64)>>,
-    /// While the child runs.
-    place: Mutex<Option<Arc<LocalCopies>>>,
-    /// Who answered last, for each volume.
+    /// Set while the child runs.
+    local: Mutex<Option<Arc<LocalReplicas>>>,
+    /// The node that last served a call as the leader of each volume.
     leaders: Mutex<HashMap<u16, String>>,
-    /// Nodes that left a call without an answer.
+    /// The nodes whose last call got no response.
     pub(crate) suspects: Mutex<HashSet<String>>,
     /// The error with which the child last ended, until it runs again.
     pub(crate) failure: Mutex<Option<String>>,
     pub(crate) totals: Totals,
 }
 
-/// The copies of this node.
-pub(crate) struct LocalCopies {
+/// The replicas of this node.
+pub(crate) struct LocalReplicas {
     pub(crate) id: u64,
     pub(crate) store: Store,
-    pub(crate) copies: Mutex<BTreeMap<u16, Copy>>,
+    pub(crate) replicas: Mutex<BTreeMap<u16, HostedReplica>>,
     /// Why replicas that this node should have were not opened.
     pub(crate) unopened: Mutex<BTreeMap<u16, String>>,
-    /// Whether it has read who has what. Before that it has no say in who gets what.
+    /// Whether the node has read the assignment table. Until then, it is no candidate for replicas.
     pub(crate) is_current: AtomicBool,
 }
 
 #[derive(Clone)]
-pub(crate) struct Copy {
+pub(crate) struct HostedReplica {
     pub(crate) group: u64,
     pub(crate) replica: Replica<TokioRuntime>,
 }
@@ -62,7 +62,7 @@ impl Shared {
             config,
             handle: Handle::current(),
             table: watch::Sender::default(),
-            place: Mutex::default(),
+            local: Mutex::default(),
             leaders: Mutex::default(),
             suspects: Mutex::default(),
             failure: Mutex::default(),
@@ -79,12 +79,12 @@ impl Shared {
         format!("treewarden/volumes/{}", self.config.name)
     }
 
-    pub(crate) fn place(&self) -> Option<Arc<LocalCopies>> {
-        self.place.locked().clone()
+    pub(crate) fn local(&self) -> Option<Arc<LocalReplicas>> {
+        self.local.locked().clone()
     }
 
-    pub(crate) fn set_place(&self, place: Option<Arc<LocalCopies>>) {
-        *self.place.locked() = place;
+    pub(crate) fn set_local(&self, local: Option<Arc<LocalReplicas>>) {
+        *self.local.locked() = local;
     }
 
     pub(crate) fn assignment(&self, volume: u16) -> Option<Assignment> {
@@ -92,8 +92,8 @@ impl Shared {
         table.get(&volume).map(|(assignment, _)| assignment.clone())
     }
 
-    pub(crate) fn copy(&self, volume: u16) -> Option<Copy> {
-        self.place()?.copies.locked().get(&volume).cloned()
+    pub(crate) fn hosted(&self, volume: u16) -> Option<HostedReplica> {
+        self.local()?.replicas.locked().get(&volume).cloned()
     }
 
     pub(crate) fn leader(&self, volume: u16) -> Option<String> {
@@ -108,9 +108,12 @@ impl Shared {
         }
     }
 
-    /// The way to a node, as far as it can be reached.
+    /// Returns a reference to a node, if membership considers it reachable.
     pub(crate) fn remote(&self, node: &str) -> Result<RemoteRef<Message>, &'static str> {
-        let member = self.node.member(node).ok_or("it was not met yet")?;
+        let member = self
+            .node
+            .member(node)
+            .ok_or("this node has not discovered it yet")?;
         match member.state {
             State::Alive | State::Suspect => Ok(self.remote_to(&member.id)),
             State::Unreachable => Err("its node is unreachable"),
@@ -122,10 +125,10 @@ impl Shared {
         self.node.remote(node, &self.target())
     }
 
-    /// `None`: this node can't have copies yet.
+    /// Returns this node's greeting, or `None` if it cannot take replicas yet.
     pub(crate) fn greeting(&self) -> Option<Greeting> {
-        let place = self.place()?;
-        if !place.is_current.load(Ordering::Acquire) {
+        let local = self.local()?;
+        if !local.is_current.load(Ordering::Acquire) {
             return None;
         }
         let metadata = self.node.agent().metadata();
@@ -137,47 +140,47 @@ impl Shared {
             Standing::Active
         };
         let silent_max = 2 * self.config.timing.election.1;
-        let copies = place.copies.locked();
-        let led = copies
+        let replicas = local.replicas.locked();
+        let led = replicas
             .iter()
-            .filter(|(_, copy)| copy.replica.leads_a_majority(silent_max));
+            .filter(|(_, hosted)| hosted.replica.leads_a_majority(silent_max));
         Some(Greeting {
             leads: led.map(|(volume, _)| *volume).collect(),
-            id: place.id,
+            id: local.id,
             zone: metadata.zone,
             standing,
         })
     }
 
-    /// How the copies of this node are.
+    /// Returns the status of each replica on this node.
     pub(crate) async fn statuses(&self) -> Vec<(u16, Status)> {
-        let Some(place) = self.place() else {
+        let Some(local) = self.local() else {
             return Vec::new();
         };
-        let copies = place.copies.locked().clone();
+        let replicas = local.replicas.locked().clone();
         let mut statuses = Vec::new();
-        for (volume, copy) in copies {
-            statuses.push((volume, copy.replica.status().await));
+        for (volume, hosted) in replicas {
+            statuses.push((volume, hosted.replica.status().await));
         }
         statuses
     }
 
-    /// Answers a call with the copy of this node.
+    /// Serves a call with the replica on this node.
     pub(crate) async fn serve(&self, volume: u16, call: Call) -> Result<Served, NotServed> {
         let elsewhere = NotServed::Elsewhere { leader: None };
-        let (copy, known) = (self.copy(volume), self.assignment(volume));
-        let (Some(Copy { replica, .. }), Some(known)) = (copy, known) else {
+        let (hosted, known) = (self.hosted(volume), self.assignment(volume));
+        let (Some(HostedReplica { replica, .. }), Some(known)) = (hosted, known) else {
             return Err(elsewhere);
         };
         if known.stage == Stage::New {
             return Err(elsewhere);
         }
         replica.serve(call).await.map_err(|error| match error {
-            NotDone::Follows { leader } => NotServed::Elsewhere {
+            ReplicaError::Follows { leader } => NotServed::Elsewhere {
                 leader: leader.and_then(|id| known.node(id).map(str::to_owned)),
             },
-            NotDone::Unknown { why } => NotServed::Unknown { why },
-            NotDone::NotFound => NotServed::NotFound,
+            ReplicaError::Unknown { why } => NotServed::Unknown { why },
+            ReplicaError::NotFound => NotServed::NotFound,
         })
     }
 }

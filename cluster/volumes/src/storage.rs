@@ -1,6 +1,6 @@
-//! [`VolumeStorage`]: a folder of a volume, as a store writes to it.
+//! [`VolumeStorage`], a folder of a volume as the storage of a store.
 //!
-//! What is written stays here until the next sync, which returns when a majority of the copies has it.
+//! Writes are buffered until the next sync, which returns once a majority of the replicas has them.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -19,56 +19,59 @@ use crate::files::state::{Change, Command, Outcome};
 use crate::message::{Call, Served};
 use crate::shared::Shared;
 
-/// A store begins another file after so many bytes.
+/// The size at which a store starts a new file.
 const FILE_BYTES: u64 = 4 << 20;
-/// How many bytes go to the copies at a time.
+/// The size limits of one write and of one read.
 const WRITE_BYTES: usize = 512 << 10;
 const READ_BYTES: usize = 512 << 10;
-/// How long the small files of a store stay in memory after it was opened: whoever was busy with it before wakes soon, and reads its events.
-const AHEAD_KEPT: Duration = Duration::from_secs(10);
+/// How long the small files of a store are cached after it was opened. Entities that were active on
+/// the previous owner usually recover within this time.
+const PREFETCH_KEPT: Duration = Duration::from_secs(10);
 
-/// Files that several nodes keep, for one writer. Made by [`Volumes::storage`](crate::Volumes::storage).
+/// A replicated folder with one writer, created by [`Volumes::storage`](crate::Volumes::storage).
 ///
-/// Threads that may block use it, such as those of a [`Store`](treewarden_persistence::Store) that was opened without
-/// [`inline`](treewarden_persistence::StoreOptions::inline).
+/// Its methods block the calling thread, so do not open a [`Store`](treewarden_persistence::Store)
+/// on it with [`inline`](treewarden_persistence::StoreOptions::inline).
 pub struct VolumeStorage {
-    way: Arc<Way>,
+    shared: Arc<Folder>,
     /// `None` in simulations.
     node: Option<Arc<Shared>>,
     epoch: Option<u64>,
-    /// Of the last write in this epoch.
+    /// The number of the last write in this epoch.
     number: u64,
-    /// What the copies don't have yet.
+    /// The changes that have not been sent to the replicas yet.
     unsynced: Vec<Change>,
-    /// Why nothing is written any more.
+    /// The error that has stopped this writer.
     ended: Option<StorageError>,
 }
 
-/// Has a copy do it, and blocks until then. The text says what for, in errors.
+/// Sends a call to the replicas and blocks until it is served. The string describes the operation
+/// in errors.
 pub(crate) type Caller = Box<dyn Fn(Call, &str) -> Result<Served, StorageError> + Send + Sync>;
 
-/// What the writer and its readers share.
-struct Way {
+/// The state that the writer of a folder and its readers share.
+struct Folder {
     caller: Caller,
-    /// Of the volumes.
+    /// The name of the set of volumes.
     name: String,
     volume: u16,
     folder: String,
-    /// Whoever reads without a claim has to see all steps before this one.
+    /// A read without a claim must see all entries before this index.
     seen: AtomicU64,
-    /// The files as the writer has them. `None`: nobody writes here.
+    /// The writer's view of the files, or `None` before a claim.
     files: Mutex<Option<BTreeMap<FileName, View>>>,
 }
 
-/// A file: what the copies have, and what was appended since.
+/// A file: its replicated length, and the bytes that were appended since.
 #[derive(Clone, Default)]
 struct View {
     synced: u64,
-    /// A copy with all steps before this one has these bytes. So old files are read from the copy of this node, however far that is behind the last write.
+    /// A replica that has applied all entries before this index has the synced bytes. Old files can
+    /// thus be read from the local replica even while it lags.
     seen: u64,
     tail: Vec<u8>,
-    /// What the copies had of it at the claim, if it is small.
-    ahead: Option<SharedBytes>,
+    /// The content at the time of the claim, if the file is small.
+    prefetched: Option<SharedBytes>,
 }
 
 impl View {
@@ -88,10 +91,10 @@ impl VolumeStorage {
         }
     }
 
-    /// With any way to the copies: that of a node, or of a simulation.
+    /// Creates a storage that sends its calls through `caller`, which may be a simulation.
     pub(crate) fn through(caller: Caller, name: String, volume: u16, folder: String) -> Self {
         Self {
-            way: Arc::new(Way {
+            shared: Arc::new(Folder {
                 caller,
                 name,
                 volume,
@@ -108,10 +111,10 @@ impl VolumeStorage {
     }
 
     fn attempt(&self, what: &dyn fmt::Display) -> String {
-        format!("{what} in {} of {}", self.way.folder, self.way.name)
+        format!("{what} in {} of {}", self.shared.folder, self.shared.name)
     }
 
-    /// Changes a file here; the copies hear of it with the next sync.
+    /// Changes a file locally. The next sync sends the change to the replicas.
     fn change(
         &mut self,
         file: &FileName,
@@ -121,7 +124,7 @@ impl VolumeStorage {
         if let Some(ended) = &self.ended {
             return Err(ended.clone());
         }
-        let changed = match &mut *self.way.files.locked() {
+        let changed = match &mut *self.shared.files.locked() {
             None => Err(StorageErrorKind::Fenced),
             Some(files) => change(files),
         };
@@ -137,7 +140,8 @@ impl VolumeStorage {
         }
     }
 
-    /// Returns behind which step the changes can be seen.
+    /// Commits changes, and returns the index before which a replica must have applied all entries
+    /// to see them.
     fn write(&mut self, changes: Vec<Change>) -> Result<u64, StorageError> {
         let attempt = self.attempt(&"write");
         let epoch = self
@@ -145,12 +149,12 @@ impl VolumeStorage {
             .ok_or_else(|| StorageError::new(StorageErrorKind::Fenced, &*attempt))?;
         self.number += 1;
         let command = Command::Write {
-            folder: self.way.folder.clone(),
+            folder: self.shared.folder.clone(),
             epoch,
             number: self.number,
             changes,
         };
-        match self.way.call(Call::Write(command), &attempt)? {
+        match self.shared.call(Call::Write(command), &attempt)? {
             Served::Written {
                 outcome: Outcome::Written,
                 seen,
@@ -167,7 +171,7 @@ impl VolumeStorage {
     }
 }
 
-/// Calls from a thread that may block.
+/// Makes a call from a thread that may block.
 fn call(
     shared: &Arc<Shared>,
     volume: u16,
@@ -177,16 +181,16 @@ fn call(
     let (send, answer) = sync_channel(1);
     let (caller, what) = (shared.clone(), attempt.to_owned());
     shared.handle.spawn(async move {
-        // Whoever asked waits for it.
+        // The calling thread is blocked on the receiver.
         let _ = send.send(caller.call(volume, call, &what).await);
     });
     answer.recv().unwrap_or_else(|_| {
-        let attempt = format!("{attempt}: the runtime has ended");
+        let attempt = format!("{attempt}: the tokio runtime has shut down");
         Err(StorageError::new(StorageErrorKind::Failed, attempt))
     })
 }
 
-impl Way {
+impl Folder {
     fn call(&self, call: Call, attempt: &str) -> Result<Served, StorageError> {
         if let Err(limit) = call.check() {
             // `attempt` is left out, because it quotes the folder name, which may be huge.
@@ -196,7 +200,8 @@ impl Way {
         (self.caller)(call, attempt)
     }
 
-    /// The files with all that was written so far, by anybody. Reads see that from now on: without it a copy could answer that is behind, or still empty.
+    /// Lists the files linearizably. Later reads see at least this state, so a lagging or empty
+    /// replica cannot serve them.
     fn list(&self) -> Result<BTreeMap<FileName, View>, StorageError> {
         let attempt = format!("list {}", self.folder);
         let folder = self.folder.clone();
@@ -209,7 +214,8 @@ impl Way {
         }
     }
 
-    /// How somebody sees a file who has not claimed it: as long as the copy that answers has it.
+    /// Returns the view for a reader without a claim. The replica that serves the read determines
+    /// the length.
     fn unclaimed(&self) -> Result<View, StorageError> {
         if self.seen.load(Ordering::Acquire) == 0 {
             self.list()?;
@@ -221,9 +227,9 @@ impl Way {
         })
     }
 
-    fn forget_ahead(&self) {
+    fn drop_prefetched(&self) {
         if let Some(files) = &mut *self.files.locked() {
-            files.values_mut().for_each(|view| view.ahead = None);
+            files.values_mut().for_each(|view| view.prefetched = None);
         }
     }
 }
@@ -241,7 +247,7 @@ fn views(files: Vec<(String, u64)>, seen: u64) -> BTreeMap<FileName, View> {
 }
 
 fn unexpected(attempt: &str, answer: &Served) -> StorageError {
-    let attempt = format!("{attempt}: an answer to another question: {answer:?}");
+    let attempt = format!("{attempt}: unexpected response: {answer:?}");
     StorageError::new(StorageErrorKind::Failed, attempt)
 }
 
@@ -249,28 +255,28 @@ impl Storage for VolumeStorage {
     fn claim(&mut self, floor: Epoch) -> Result<Epoch, StorageError> {
         let attempt = self.attempt(&"claim the files");
         let claim = Call::Claim {
-            folder: self.way.folder.clone(),
+            folder: self.shared.folder.clone(),
             floor: floor.0,
         };
-        let claimed = match self.way.call(claim, &attempt)? {
+        let claimed = match self.shared.call(claim, &attempt)? {
             Served::Claimed(claimed) => claimed,
             other => return Err(unexpected(&attempt, &other)),
         };
         let (epoch, mut files) = (claimed.epoch, views(claimed.files, claimed.seen));
         for (name, bytes) in claimed.small {
             if let Some(view) = FileName::new(&name).and_then(|name| files.get_mut(&name)) {
-                view.ahead = Some(bytes);
+                view.prefetched = Some(bytes);
             }
         }
-        *self.way.files.locked() = Some(files);
+        *self.shared.files.locked() = Some(files);
         (self.epoch, self.number, self.ended) = (Some(epoch), 0, None);
         self.unsynced.clear();
         Ok(Epoch(epoch))
     }
 
     fn list(&mut self) -> Result<Vec<FileInfo>, StorageError> {
-        let claimed = self.way.files.locked().clone();
-        let files = claimed.map_or_else(|| self.way.list(), Ok)?;
+        let claimed = self.shared.files.locked().clone();
+        let files = claimed.map_or_else(|| self.shared.list(), Ok)?;
         let files = files.into_iter().map(|(name, view)| FileInfo {
             name,
             length: view.length(),
@@ -280,7 +286,7 @@ impl Storage for VolumeStorage {
 
     fn create(&mut self, file: &FileName) -> Result<u64, StorageError> {
         self.change(file, "create", |files| {
-            // Never over a file that exists: whoever numbers files twice must hear of it.
+            // An existing file is never replaced, because a writer that reuses a name has a bug.
             if files.contains_key(file) {
                 return Err(StorageErrorKind::Failed);
             }
@@ -292,7 +298,7 @@ impl Storage for VolumeStorage {
     }
 
     fn append(&mut self, file: &FileName, offset: u64, bytes: &[u8]) -> Result<(), StorageError> {
-        // In pieces, because each step has to fit into the log of a copy.
+        // Each piece must fit into one Raft entry.
         for (piece, bytes) in bytes.chunks(WRITE_BYTES).enumerate() {
             let offset = offset.saturating_add((piece * WRITE_BYTES) as u64);
             self.change(file, "append to", |files| {
@@ -325,11 +331,11 @@ impl Storage for VolumeStorage {
             }) {
                 group.push(change);
             }
-            // After an error a part may be on its way.
+            // After an error, some of the changes may still be committed.
             let written = self.write(group);
             seen = written.inspect_err(|error| self.ended = Some(error.clone()))?;
         }
-        if let Some(files) = &mut *self.way.files.locked() {
+        if let Some(files) = &mut *self.shared.files.locked() {
             for view in files.values_mut().filter(|view| !view.tail.is_empty()) {
                 (view.synced, view.seen) = (view.length(), seen);
                 view.tail = Vec::new();
@@ -338,7 +344,7 @@ impl Storage for VolumeStorage {
         Ok(())
     }
 
-    /// The copies take changes in the order in which they were made.
+    /// The replicas apply changes in order, so no sync is needed.
     fn barrier(&mut self) -> Result<(), StorageError> {
         self.ended.clone().map_or(Ok(()), Err)
     }
@@ -346,7 +352,7 @@ impl Storage for VolumeStorage {
     fn truncate(&mut self, file: &FileName, length: u64) -> Result<(), StorageError> {
         self.change(file, "cut", |files| {
             let view = files.get_mut(file).ok_or(StorageErrorKind::NotFound)?;
-            view.ahead = None;
+            view.prefetched = None;
             match length.checked_sub(view.synced) {
                 Some(tail) => view.tail.truncate(tail as usize),
                 None => (view.synced, view.tail) = (length, Vec::new()),
@@ -370,28 +376,28 @@ impl Storage for VolumeStorage {
 
     fn is_near(&self) -> bool {
         let node = self.node.as_ref();
-        node.is_some_and(|node| node.copy(self.way.volume).is_some())
+        node.is_some_and(|node| node.hosted(self.shared.volume).is_some())
     }
 
     fn settle(&mut self) -> Result<(), StorageError> {
         if let Some(node) = &self.node {
-            let way = Arc::downgrade(&self.way);
+            let shared = Arc::downgrade(&self.shared);
             node.handle.spawn(async move {
-                tokio::time::sleep(AHEAD_KEPT).await;
-                way.upgrade().inspect(|way| way.forget_ahead());
+                tokio::time::sleep(PREFETCH_KEPT).await;
+                shared.upgrade().inspect(|shared| shared.drop_prefetched());
             });
         } else {
-            self.way.forget_ahead();
+            self.shared.drop_prefetched();
         }
         Ok(())
     }
 
     fn reader(&self) -> Arc<dyn Reader> {
-        self.way.clone()
+        self.shared.clone()
     }
 }
 
-impl Reader for Way {
+impl Reader for Folder {
     fn read(&self, file: &FileName, offset: u64, into: &mut [u8]) -> Result<usize, StorageError> {
         let attempt = || format!("read {file} in {}", self.folder);
         let view = match &*self.files.locked() {
@@ -405,14 +411,14 @@ impl Reader for Way {
             synced,
             seen,
             tail,
-            ahead,
+            prefetched,
         } = view.map_or_else(|| self.unclaimed(), Ok)?;
-        let ahead = ahead
+        let prefetched = prefetched
             .as_ref()
-            .and_then(|ahead| ahead.get(offset as usize..))
+            .and_then(|prefetched| prefetched.get(offset as usize..))
             .unwrap_or_default();
-        let mut filled = ahead.len().min(into.len());
-        into[..filled].copy_from_slice(&ahead[..filled]);
+        let mut filled = prefetched.len().min(into.len());
+        into[..filled].copy_from_slice(&prefetched[..filled]);
         while filled < into.len() && offset + (filled as u64) < synced {
             let from = offset + filled as u64;
             let length = (into.len() - filled).min(READ_BYTES);
@@ -447,7 +453,7 @@ impl fmt::Debug for VolumeStorage {
         write!(
             f,
             "VolumeStorage({} in volume {})",
-            self.way.folder, self.way.volume
+            self.shared.folder, self.shared.volume
         )
     }
 }
@@ -458,7 +464,7 @@ mod tests {
     use crate::files::state::State;
     use crate::message::Claimed;
 
-    /// The way to a leader with these steps behind it.
+    /// Returns a storage whose leader has these commands in its log.
     fn storage(steps: &Arc<Mutex<Vec<Command>>>) -> VolumeStorage {
         let steps = steps.clone();
         let caller = move |call, _: &str| {
@@ -491,7 +497,7 @@ mod tests {
                     files: after(&steps).0.list(&folder),
                     seen: steps.len() as u64,
                 },
-                // Each byte says how many steps the copy had to have.
+                // Each byte is the index that the replica had to reach.
                 Call::Read { length, seen, .. } => {
                     Served::Bytes(vec![seen as u8; length as usize].into())
                 }

@@ -1,50 +1,50 @@
-//! Which node has which volume: an entry of the replicated store for each of them (pure).
+//! The assignment table, which has one entry in the Raft store for each volume (sans-I/O).
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// What this version writes. Greater ones are not read.
+/// The format that this version writes. It rejects newer formats.
 const VERSION: u32 = 1;
 
-/// Who has copies of a volume, by their ids and nodes. New fields go to the end.
+/// The replicas of a volume, as node names by replica ID. Stored: add new fields at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Assignment {
-    /// Which volume this is, of all that ever had its number.
+    /// The ID of the Raft group. It differs between volumes that had the same number.
     pub(crate) group: u64,
-    pub(crate) copies: BTreeMap<u64, String>,
-    /// Those that had one before. They go on until the others have everything.
+    pub(crate) replicas: BTreeMap<u64, String>,
+    /// The previous replicas, which keep running until their replacements have all data.
     pub(crate) leaving: BTreeMap<u64, String>,
     pub(crate) stage: Stage,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Stage {
-    /// It was not founded yet, so nothing can be in it.
+    /// The group has not been bootstrapped, so it holds no data.
     New,
-    /// The copies are about to be these.
+    /// The membership is being changed to the listed replicas.
     Changing,
     Settled,
 }
 
 impl Assignment {
     pub(crate) fn has(&self, id: u64) -> bool {
-        self.copies.contains_key(&id) || self.leaving.contains_key(&id)
+        self.replicas.contains_key(&id) || self.leaving.contains_key(&id)
     }
 
     pub(crate) fn node(&self, id: u64) -> Option<&str> {
-        let node = self.copies.get(&id).or_else(|| self.leaving.get(&id));
+        let node = self.replicas.get(&id).or_else(|| self.leaving.get(&id));
         node.map(String::as_str)
     }
 
     /// Returns whether the volume still lists a replica on `node` that the node no longer has,
     /// because its replicas now have the ID `id`.
     pub(crate) fn has_lost_replica(&self, node: &str, id: u64) -> bool {
-        let mut replicas = self.copies.iter().chain(&self.leaving);
+        let mut replicas = self.replicas.iter().chain(&self.leaving);
         replicas.any(|(other, name)| name == node && *other != id)
     }
 
-    /// Everything is as it should be.
+    /// Returns this assignment with its change completed.
     pub(crate) fn settled(&self) -> Self {
         Self {
             leaving: BTreeMap::new(),
@@ -67,19 +67,21 @@ impl Assignment {
     }
 }
 
-/// What becomes of a copy that a node has on its disk.
+/// What a node does with a replica that it has on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Fate {
     Used,
-    /// Others have everything.
+    /// The volume has moved to other nodes, so the replica is deleted.
     Removed,
-    /// The volume began anew meanwhile. Nobody says that others have what is in this one.
+    /// The volume was recreated as another group. The replica is kept, because its data may exist
+    /// nowhere else.
     Kept,
-    /// Nobody knows of the volume, so the table was lost, and not the copy.
+    /// The table has no such volume, which means that the table was lost.
     Unknown,
 }
 
-/// Copies are removed for one reason alone: the table names others for the same volume.
+/// Returns the fate of a replica. It is deleted only if the table lists other replicas for the same
+/// group.
 pub(crate) fn fate(known: Option<&Assignment>, group: u64, id: u64) -> Fate {
     match known {
         None => Fate::Unknown,
@@ -89,18 +91,19 @@ pub(crate) fn fate(known: Option<&Assignment>, group: u64, id: u64) -> Fate {
     }
 }
 
-/// An entry that this node can't read.
+/// The reason why an assignment could not be decoded.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum TableError {
     #[error(
-        "a volume assignment has format {found}, but this version reads only up to format {VERSION}; upgrade this node"
+        "a volume assignment has format {found}, but this version reads only up to format \
+         {VERSION}; upgrade this node"
     )]
     Newer { found: u32 },
     #[error("failed to decode a volume assignment in the Raft store: {0}")]
     Unreadable(String),
 }
 
-/// Under which keys they are.
+/// Returns the prefix of the keys of all assignments.
 pub(crate) fn prefix(name: &str) -> String {
     format!("volumes/{name}/")
 }
@@ -122,7 +125,7 @@ mod tests {
     fn a_copy_is_removed_only_when_others_have_its_volume() {
         let known = Assignment {
             group: 7,
-            copies: BTreeMap::from([(1, "a".into())]),
+            replicas: BTreeMap::from([(1, "a".into())]),
             leaving: BTreeMap::from([(2, "b".into())]),
             stage: Stage::Changing,
         };
@@ -137,11 +140,11 @@ mod tests {
     fn an_assignment_is_read_as_it_was_written_and_later_formats_are_named() {
         let assignment = Assignment {
             group: 7,
-            copies: BTreeMap::from([(1, "a".into())]),
+            replicas: BTreeMap::from([(1, "a".into())]),
             leaving: BTreeMap::from([(2, "b".into())]),
             stage: Stage::Changing,
         };
-        // Nodes of this version write it so; others have to read it for ever.
+        // Released nodes write these bytes, so every later version must read them.
         let written = [1, 7, 1, 1, 1, b'a', 1, 2, 1, b'b', 1];
         assert_eq!(assignment.encode(), written);
         assert_eq!(Assignment::decode(&written).as_ref(), Ok(&assignment));

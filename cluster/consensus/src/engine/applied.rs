@@ -1,4 +1,6 @@
-//! What this voter has applied, and how long its leases last if it leads: behind one lock, because renewals and commands must see each other.
+//! The applied state of a voter, and its lease timers if it is the leader.
+//!
+//! One lock protects both, because renewals and commands must see each other's effects.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
@@ -7,17 +9,17 @@ use tokio::sync::{oneshot, watch};
 use treewarden_base::sync::MutexExt;
 
 use super::Timing;
-use super::tenure::Tenure;
+use super::timers::LeaseTimers;
 use crate::raft::{Membership, Position, Progress};
 use crate::state::{Command, Outcome, State};
 
-/// A clock that never goes back. Leases are counted on it.
+/// A monotonic clock, which times the leases.
 pub(crate) type Clock = Arc<dyn Fn() -> Duration + Send + Sync>;
 
 /// Shared by the engine and its state machine.
 pub(crate) struct Applied {
     inner: Mutex<Inner>,
-    /// The index of the last entry.
+    /// The index of the last applied entry.
     changes: watch::Sender<u64>,
     pub(super) clock: Clock,
     pub(super) timing: Timing,
@@ -27,8 +29,8 @@ pub(super) struct Inner {
     pub(super) state: State,
     pub(super) last: Option<Position>,
     pub(super) membership: (Option<Position>, Membership),
-    pub(super) tenure: Tenure,
-    /// Who waits for an entry to be applied.
+    pub(super) timers: LeaseTimers,
+    /// Tasks that wait until the entry with this index is applied.
     waiting: Vec<(u64, oneshot::Sender<()>)>,
 }
 
@@ -40,7 +42,7 @@ impl Applied {
                 state: image.state,
                 last,
                 membership: image.membership,
-                tenure: Tenure::default(),
+                timers: LeaseTimers::default(),
                 waiting: Vec::new(),
             }),
             changes: watch::Sender::new(last.map_or(0, |last| last.index)),
@@ -49,7 +51,7 @@ impl Applied {
         }
     }
 
-    /// Held for moments only: whatever is done with it delays every command.
+    /// Locks the state. Hold the lock briefly, because it delays every command.
     pub(super) fn lock(&self) -> MutexGuard<'_, Inner> {
         self.inner.locked()
     }
@@ -58,21 +60,21 @@ impl Applied {
         self.changes.subscribe()
     }
 
-    /// Applies an entry.
+    /// Applies an entry with a command.
     pub(super) fn command(&self, at: Position, command: &Command) -> Outcome {
         let mut inner = self.lock();
-        let Inner { state, tenure, .. } = &mut *inner;
+        let Inner { state, timers, .. } = &mut *inner;
         let outcome = state.apply(at.index, command);
         match (command, &outcome) {
             (Command::Grant { name, ttl, .. }, Outcome::Granted { .. }) => {
                 let ttl = state.lease(name).map_or(*ttl, |lease| lease.ttl);
-                // Later than when it was received, so nothing ends too early.
-                tenure.granted(name, ttl, (self.clock)(), &self.timing);
+                // This is later than the arrival of the request, so the lease cannot expire early.
+                timers.granted(name, ttl, (self.clock)(), &self.timing);
             }
             (Command::Release { name, .. } | Command::Expire { name, .. }, _)
                 if state.lease(name).is_none() =>
             {
-                tenure.ended(name);
+                timers.ended(name);
             }
             _ => {}
         }
@@ -80,7 +82,7 @@ impl Applied {
         outcome
     }
 
-    /// Applies an entry that says who decides.
+    /// Applies an entry with a membership.
     pub(super) fn membership(&self, at: Position, membership: Membership) {
         let mut inner = self.lock();
         for member in membership.members.values() {
@@ -90,12 +92,12 @@ impl Applied {
         inner.last = Some(at);
     }
 
-    /// Applies an entry that says nothing.
+    /// Applies a blank entry.
     pub(super) fn blank(&self, at: Position) {
         self.lock().last = Some(at);
     }
 
-    /// Takes the state of another voter.
+    /// Replaces the state with the leader's snapshot.
     pub(super) fn replace(&self, image: Image) {
         let mut inner = self.lock();
         inner.state = image.state;
@@ -103,7 +105,7 @@ impl Applied {
         inner.membership = image.membership;
     }
 
-    /// Tells everybody how far this voter is.
+    /// Publishes the index of the last applied entry, and wakes the tasks that wait for it.
     pub(super) fn announce(&self) {
         let mut ready = Vec::new();
         let index = {
@@ -120,12 +122,12 @@ impl Applied {
         };
         self.changes.send_replace(index);
         for waiting in ready {
-            // It may have stopped waiting.
+            // The waiter may have been cancelled.
             let _ = waiting.send(());
         }
     }
 
-    /// Waits until the entry at `index` is applied; `false` if this voter ends before.
+    /// Waits until the entry at `index` is applied. Returns `false` if this voter stops first.
     pub(super) async fn reached(&self, index: u64) -> bool {
         let waiting = {
             let mut inner = self.lock();
@@ -139,12 +141,12 @@ impl Applied {
         waiting.await.is_ok()
     }
 
-    /// Nothing will be applied any more.
+    /// Wakes all waiters, because no more entries will be applied.
     pub(super) fn end(&self) {
         self.lock().waiting.clear();
     }
 
-    /// Everything that a snapshot holds.
+    /// Returns a copy of the state for a snapshot.
     pub(super) fn image(&self) -> Image {
         let inner = self.lock();
         Image {
@@ -155,7 +157,7 @@ impl Applied {
     }
 }
 
-/// What a snapshot holds.
+/// The content of a snapshot.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Image {
     pub(crate) last: Option<Position>,
@@ -163,7 +165,7 @@ pub(crate) struct Image {
     pub(crate) state: State,
 }
 
-/// The version of the format of snapshots; it comes first.
+/// The version of the snapshot format, which is the first field of a snapshot.
 const VERSION: u32 = 1;
 
 impl Image {
@@ -178,7 +180,7 @@ impl Image {
         postcard::to_extend(&(VERSION, self), Vec::new())
     }
 
-    /// Reads a snapshot, or says why it can't be read.
+    /// Decodes and validates a snapshot.
     pub(crate) fn from_bytes(bytes: &[u8]) -> Result<Self, String> {
         let read = postcard::take_from_bytes::<u32>(bytes);
         match read.map_err(|error| error.to_string())? {
@@ -188,7 +190,7 @@ impl Image {
                 Ok(image)
             }
             (version, _) => Err(format!(
-                "the snapshot has format {version}, and this program reads {VERSION}"
+                "the snapshot has format {version}, but this version reads only format {VERSION}"
             )),
         }
     }

@@ -1,30 +1,30 @@
-//! Who was heard of last, and whether that is enough (pure).
+//! Tracks when each voter last responded, and whether a majority is reachable (sans-I/O).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::VoterId;
 
-/// When each voter was last heard of, on the clock of this one.
+/// The time of the last contact with each voter, on the local clock.
 #[derive(Debug)]
 pub(super) struct Contacts {
-    /// Whoever was not heard of yet has had no chance before this.
+    /// The start time, which counts as the last contact with a voter that never responded.
     begun: Duration,
     heard: BTreeMap<u64, Duration>,
-    /// Since when there has been no majority.
+    /// When the majority was lost.
     lost: Option<Duration>,
-    /// Who did not answer when that was last looked at.
+    /// The voters that were silent at the last check.
     silent: Vec<VoterId>,
 }
 
-/// What the judgement depends on.
+/// The input of [`Contacts::update`].
 pub(super) struct Situation<'s> {
     pub(super) me: u64,
     pub(super) voters: &'s [BTreeSet<u64>],
-    /// Including this one.
+    /// The leader, which may be this voter.
     pub(super) leader: Option<u64>,
-    /// After which silence a voter counts as gone.
-    pub(super) patience: Duration,
+    /// How long a voter may be silent before it counts as unreachable.
+    pub(super) timeout: Duration,
 }
 
 impl Contacts {
@@ -45,16 +45,16 @@ impl Contacts {
         self.heard.get(&voter).copied().unwrap_or(self.begun)
     }
 
-    /// Looks whether there is a majority.
-    pub(super) fn judge(&mut self, now: Duration, situation: &Situation<'_>) {
+    /// Checks whether a majority is reachable.
+    pub(super) fn update(&mut self, now: Duration, situation: &Situation<'_>) {
         let Situation {
             me,
             voters,
             leader,
-            patience,
+            timeout,
         } = *situation;
         let is_there =
-            |voter: &u64| *voter == me || now.saturating_sub(self.last(*voter)) < patience;
+            |voter: &u64| *voter == me || now.saturating_sub(self.last(*voter)) < timeout;
         let is_majority = |set: &BTreeSet<u64>| {
             set.iter().filter(|voter| is_there(voter)).count() > set.len() / 2
         };
@@ -70,7 +70,7 @@ impl Contacts {
             .filter(|voter| !is_there(voter))
             .map(|voter| VoterId(*voter))
             .collect();
-        // It was lost when the last one that is needed fell silent, and not when this was noticed.
+        // The loss dates from when the last needed voter fell silent, not from this check.
         let lost_by = |set: &BTreeSet<u64>| {
             let last = |voter: &u64| if *voter == me { now } else { self.last(*voter) };
             let mut heard: Vec<Duration> = set.iter().map(last).collect();
@@ -81,7 +81,7 @@ impl Contacts {
         self.lost = self.lost.or(lost);
     }
 
-    /// Since when there has been no majority, and whom that is waiting for.
+    /// Returns when the majority was lost, and which voters are silent.
     pub(super) fn lost(&self) -> Option<(Duration, &[VoterId])> {
         self.lost.map(|since| (since, &self.silent[..]))
     }
@@ -91,14 +91,14 @@ impl Contacts {
 mod tests {
     use super::*;
 
-    fn judge(contacts: &mut Contacts, now: u64, leader: Option<u64>) -> Option<(u64, Vec<u64>)> {
+    fn update(contacts: &mut Contacts, now: u64, leader: Option<u64>) -> Option<(u64, Vec<u64>)> {
         let situation = Situation {
             me: 1,
             voters: &[BTreeSet::from([1, 2, 3])],
             leader,
-            patience: Duration::from_secs(4),
+            timeout: Duration::from_secs(4),
         };
-        contacts.judge(Duration::from_secs(now), &situation);
+        contacts.update(Duration::from_secs(now), &situation);
         let (since, silent) = contacts.lost()?;
         Some((
             since.as_secs(),
@@ -111,18 +111,18 @@ mod tests {
         let mut contacts = Contacts::new(Duration::ZERO);
         contacts.heard(2, Duration::from_secs(1));
         contacts.heard(3, Duration::from_secs(2));
-        assert_eq!(judge(&mut contacts, 5, Some(1)), None);
-        assert_eq!(judge(&mut contacts, 6, Some(1)), Some((2, vec![2, 3])));
-        assert_eq!(judge(&mut contacts, 9, None), Some((2, vec![2, 3])));
+        assert_eq!(update(&mut contacts, 5, Some(1)), None);
+        assert_eq!(update(&mut contacts, 6, Some(1)), Some((2, vec![2, 3])));
+        assert_eq!(update(&mut contacts, 9, None), Some((2, vec![2, 3])));
         contacts.heard(3, Duration::from_secs(9));
-        assert_eq!(judge(&mut contacts, 9, None), None);
+        assert_eq!(update(&mut contacts, 9, None), None);
     }
 
     #[test]
     fn who_follows_a_leader_needs_to_hear_nobody_else() {
         let mut contacts = Contacts::new(Duration::ZERO);
         contacts.heard(2, Duration::from_secs(9));
-        assert_eq!(judge(&mut contacts, 10, Some(2)), None);
-        assert_eq!(judge(&mut contacts, 13, Some(2)), Some((9, vec![2, 3])));
+        assert_eq!(update(&mut contacts, 10, Some(2)), None);
+        assert_eq!(update(&mut contacts, 13, Some(2)), Some((9, vec![2, 3])));
     }
 }

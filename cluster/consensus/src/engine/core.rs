@@ -1,4 +1,5 @@
-//! The engine, on any runtime: what [`Engine`](super::Engine) is on tokio, and the simulation on its own.
+//! A voter on any runtime. [`Engine`](super::Engine) runs it on tokio, and the simulation on a
+//! simulated runtime.
 
 use std::collections::BTreeMap;
 use std::pin::pin;
@@ -12,12 +13,12 @@ use openraft::errors::RaftError;
 use tokio::sync::{Notify, oneshot, watch};
 
 use super::applied::{Applied, Clock, Image};
+use super::confirmation::Confirmation;
 use super::contacts::Contacts;
 use super::machine::Machine;
 use super::network::Links;
-use super::proof::Proof;
 use super::receive::Incoming;
-use super::tenure::Renewal;
+use super::timers::Renewal;
 use super::{
     Answer, InitializeError, NoMajority, OpenError, Peers, Refusal, Request, Role, Status, Timing,
     VoterId,
@@ -26,10 +27,10 @@ use crate::log::{Change, Disk, Journal};
 use crate::raft::{Build, Group, GroupError, LogBounds, LogStore, Member, Setup, Snapshot};
 use crate::state::{Command, Outcome, State};
 
-/// How long a voter has to end what it is writing.
-const END_WITHIN: Duration = Duration::from_secs(1);
-/// How often a proof of leadership is asked for again when the term has changed meanwhile.
-const PROOFS_MAX: usize = 5;
+/// How long a closing voter waits for its pending writes.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
+/// How often a renewal confirms the leadership again after the term has changed.
+const CONFIRMATIONS_MAX: usize = 5;
 /// How much later than the leader a follower may apply an entry and notify watches.
 const COMMIT_DELAY: Duration = Duration::from_millis(10);
 
@@ -39,8 +40,8 @@ pub(super) const LOG_BOUNDS: LogBounds = LogBounds {
     bytes: 64 << 20,
 };
 
-/// What differs between a program and a simulation.
-pub(crate) struct Surroundings<R: AsyncRuntime> {
+/// The parts of a voter that differ between production and a simulation.
+pub(crate) struct Environment<R: AsyncRuntime> {
     pub(crate) me: VoterId,
     pub(crate) peers: Arc<dyn Peers>,
     pub(crate) timing: Timing,
@@ -66,34 +67,35 @@ pub(super) struct Parts<R: AsyncRuntime> {
     pub(super) incoming: Mutex<Incoming>,
     timing: Timing,
     pub(super) status: watch::Sender<Status>,
-    /// Who waits for the next proof of leadership; `None` while nobody asks for one.
-    pub(super) proofs: Mutex<Option<Vec<oneshot::Sender<Proof>>>>,
-    /// Wakes proposals when there is no majority any more.
+    /// The callers that wait for the next leadership confirmation, or `None` while no confirmation
+    /// is running.
+    pub(super) confirmations: Mutex<Option<Vec<oneshot::Sender<Confirmation>>>>,
+    /// Wakes pending proposals when the majority is lost.
     pub(super) lost: Notify,
     pub(super) is_lost: AtomicBool,
     is_closed: AtomicBool,
-    /// openraft has ended, whatever the reason.
-    pub(super) has_ended: AtomicBool,
+    /// Set when openraft has stopped for any reason.
+    pub(super) has_stopped: AtomicBool,
     pub(super) changing: tokio::sync::Mutex<()>,
     /// The first commit index that this voter learned from a leader after it opened.
     pub(super) catch_up_to: OnceLock<u64>,
 }
 
 impl<R: AsyncRuntime> Core<R> {
-    /// Starts a voter on a log that `run` writes.
+    /// Starts a voter. `run` starts the writer of its log.
     pub(crate) async fn open(
-        surroundings: Surroundings<R>,
+        environment: Environment<R>,
         journal: Journal,
         run: impl FnOnce(Journal) -> Result<Disk, OpenError>,
     ) -> Result<Self, OpenError> {
-        let Surroundings {
+        let Environment {
             me,
             peers,
             timing,
             clock,
             bounds,
             build,
-        } = surroundings;
+        } = environment;
         timing.check().map_err(OpenError::Setting)?;
         let mut kept = journal.kept().clone();
         let (image, snapshot) = match kept.snapshot.as_ref() {
@@ -152,17 +154,17 @@ impl<R: AsyncRuntime> Core<R> {
             incoming: Mutex::default(),
             timing,
             status: watch::Sender::new(status),
-            proofs: Mutex::new(None),
+            confirmations: Mutex::new(None),
             lost: Notify::new(),
             is_lost: AtomicBool::new(false),
             is_closed: AtomicBool::new(false),
-            has_ended: AtomicBool::new(false),
+            has_stopped: AtomicBool::new(false),
             changing: tokio::sync::Mutex::new(()),
             catch_up_to: OnceLock::new(),
         }));
         core.0.update_status();
         core.0.group.raft.run();
-        drop(R::spawn(super::keeper::keep(Arc::downgrade(&core.0))));
+        drop(R::spawn(super::maintenance::run(Arc::downgrade(&core.0))));
         Ok(core)
     }
 
@@ -197,7 +199,8 @@ impl<R: AsyncRuntime> Core<R> {
             Err(RaftError::APIError(_)) => return Err(InitializeError::NotEmpty),
             Err(RaftError::Fatal(error)) => return Err(InitializeError::Failed(error.to_string())),
         }
-        // Its entry is on its way to the disk when the next question is answered, and there before whatever is written after it.
+        // When this call returns, the first entry has been queued for the disk. The write after it
+        // therefore returns only when that entry is durable.
         let failed = |why: String| InitializeError::Failed(why);
         let asked = parts.group.raft.is_initialized().await;
         asked.map_err(|error| failed(error.to_string()))?;
@@ -209,7 +212,7 @@ impl<R: AsyncRuntime> Core<R> {
         request.check().map_err(Refusal::Limit)?;
         let received = (self.0.applied.clock)();
         if let Request::Acquire { name, owner, ttl } = &request {
-            // Nobody needs the log to hear that a lease is still its own, or somebody else's.
+            // A renewal, or a request for a lease that another owner holds, needs no log entry.
             if let Some(answer) = self.renew((name, owner, *ttl), received).await {
                 return answer;
             }
@@ -217,27 +220,27 @@ impl<R: AsyncRuntime> Core<R> {
         self.write(request.into_command()).await?.into_answer()
     }
 
-    /// Answers from the leader's memory, or not at all if the log has to decide.
+    /// Answers a lease request from the leader's memory. Returns `None` if it needs a log entry.
     async fn renew(
         &self,
         ask: (&str, &str, Duration),
         received: Duration,
     ) -> Option<Result<Answer, Refusal>> {
         let Applied { clock, timing, .. } = &*self.0.applied;
-        for _ in 0..PROOFS_MAX {
+        for _ in 0..CONFIRMATIONS_MAX {
             self.0.applied.lock().state.lease(ask.0)?;
-            let office = match self.prove().await {
-                Ok(office) => office,
+            let leader_term = match self.confirm_leadership().await {
+                Ok(leader_term) => leader_term,
                 Err(refusal) => return Some(Err(refusal)),
             };
             let mut inner = self.0.applied.lock();
-            let super::applied::Inner { state, tenure, .. } = &mut *inner;
-            tenure.begin(office, clock(), state, timing);
-            if tenure.office() != office {
-                // What was decided in between is not known here yet.
+            let super::applied::Inner { state, timers, .. } = &mut *inner;
+            timers.begin(leader_term, clock(), state, timing);
+            if timers.leader_term() != leader_term {
+                // The term has changed, and the entries of the new term may not be applied yet.
                 continue;
             }
-            return match tenure.renew(state, ask, received, timing) {
+            return match timers.renew(state, ask, received, timing) {
                 Renewal::Renewed(token) => Some(Ok(Answer::Granted { token })),
                 Renewal::Held { owner, token } => Some(Err(Refusal::Held { owner, token })),
                 Renewal::Propose => None,
@@ -247,11 +250,11 @@ impl<R: AsyncRuntime> Core<R> {
     }
 
     pub(crate) async fn read<T>(&self, look: impl FnOnce(&State) -> T) -> Result<T, Refusal> {
-        self.prove().await?;
-        Ok(self.look(look))
+        self.confirm_leadership().await?;
+        Ok(self.read_stale(look))
     }
 
-    pub(crate) fn look<T>(&self, look: impl FnOnce(&State) -> T) -> T {
+    pub(crate) fn read_stale<T>(&self, look: impl FnOnce(&State) -> T) -> T {
         look(&self.0.applied.lock().state)
     }
 
@@ -282,10 +285,10 @@ impl<R: AsyncRuntime> Core<R> {
         if self.0.is_closed.swap(true, Ordering::Relaxed) {
             return;
         }
-        // It panicked, or had ended: the log says so.
+        // An error only means that openraft had already stopped.
         let mut shutdown = pin!(self.0.group.raft.shutdown());
-        let ended = R::timeout(END_WITHIN, shutdown.as_mut()).await;
-        // It may be waiting for a disk that is full.
+        let ended = R::timeout(CLOSE_TIMEOUT, shutdown.as_mut()).await;
+        // openraft may be waiting for a full disk. Closing the disk ends that wait.
         self.0.disk.close().await;
         if ended.is_err() {
             let _ = shutdown.await;
@@ -294,7 +297,7 @@ impl<R: AsyncRuntime> Core<R> {
         self.0.update_status();
     }
 
-    /// Puts a command into the log and waits until it is applied.
+    /// Appends a command to the log and waits until it is applied.
     pub(super) async fn write(&self, command: Command) -> Result<Outcome, Refusal> {
         self.0.check()?;
         let write = self.0.group.write(command);
@@ -303,14 +306,14 @@ impl<R: AsyncRuntime> Core<R> {
             Select2::First(Ok((outcome, _))) => Ok(outcome),
             Select2::First(Err(error)) => Err(self.0.write_refused(error)),
             Select2::Second(()) => Err(Refusal::Unknown {
-                why: "the majority was lost meanwhile".into(),
+                why: "the majority was lost while the request was pending".into(),
             }),
         }
     }
 }
 
 impl<R: AsyncRuntime> Parts<R> {
-    /// Refuses at once what can't succeed.
+    /// Fails immediately if this voter has stopped or cannot reach a majority.
     pub(super) fn check(&self) -> Result<(), Refusal> {
         if self.is_stopped() {
             return Err(self.stopped());
@@ -321,7 +324,7 @@ impl<R: AsyncRuntime> Parts<R> {
         }
     }
 
-    /// Ends when there is no majority any more.
+    /// Waits until the majority is lost.
     pub(super) async fn lost(&self) {
         loop {
             let lost = self.lost.notified();
@@ -347,7 +350,7 @@ impl<R: AsyncRuntime> Parts<R> {
 
     pub(super) fn not_leader(&self, leader: Option<u64>) -> Refusal {
         let leader = leader.map(VoterId);
-        // A leader that has not heard of a majority of late names nobody.
+        // A leader that has had no recent contact with a majority names no leader.
         match leader.filter(|leader| *leader != self.me) {
             None if self.is_lost.load(Ordering::Acquire) => self.no_majority(),
             leader => Refusal::NotLeader { leader },
@@ -378,7 +381,7 @@ impl<R: AsyncRuntime> Parts<R> {
         }
     }
 
-    /// Belongs to this store from now on, durably.
+    /// Durably records that this voter belongs to the store with this ID.
     pub(super) async fn join(&self, store: u64) -> std::io::Result<()> {
         self.disk.write_durably(Change::Store(store)).await?;
         self.links.store.store(store, Ordering::Release);
@@ -389,10 +392,10 @@ impl<R: AsyncRuntime> Parts<R> {
         self.is_closed.load(Ordering::Relaxed)
     }
 
-    /// Whether this voter takes part no more.
+    /// Returns whether this voter has stopped.
     pub(super) fn is_stopped(&self) -> bool {
         self.is_closed()
-            || self.has_ended.load(Ordering::Acquire)
+            || self.has_stopped.load(Ordering::Acquire)
             || self.disk.state().failed().is_some()
     }
 

@@ -1,61 +1,48 @@
-//! The engine: one voter of a small replicated store.
+//! One voter of the Raft store, for programs that supply their own network.
 //!
-//! A few voters keep the same [`State`], in memory and each on its own disk, and decide by majority. An [`Engine`] is one of them. It knows no
-//! network: [`Peers`] carries its requests to the others, and whoever gets one there calls [`Engine::receive`].
+//! Most programs use [`Consensus`](crate::Consensus) instead, which runs a voter on a cluster node.
 //!
-//! # What it promises
+//! A few voters replicate the same [`State`] with Raft. Each keeps it in memory and on its own
+//! disk. An [`Engine`] is one voter. It sends its requests through [`Peers`], and the receiving
+//! side passes them to [`Engine::receive`].
 //!
-//! | what happens | what follows |
+//! # Guarantees
+//!
+//! | Failure | Result |
 //! |---|---|
-//! | voters crash, the power of all fails at once | whatever was answered is there as soon as a majority is back |
-//! | the network is cut | a majority goes on; everybody else answers [`NoMajority`](Refusal::NoMajority) at once, and grants nothing |
-//! | an answer is lost | [`Unknown`](Refusal::Unknown), and asking again gives the same [token](treewarden_base::lease::Token) |
-//! | the leader fails | another is elected, and gives every lease its full time again |
-//! | clocks run fast or slow | no two owners at a time, up to [`Timing::drift`] |
-//! | a disk fails | its voter ends, and says why; the others go on |
-//! | a log is damaged or shortened | its voter does not open; [replace](Engine::change_voters) it with one that has a new [`VoterId`] |
-//! | a disk is full | its voter waits for room; the others go on |
+//! | Voters crash, or all lose power | Acknowledged changes are available once a majority is back. |
+//! | The network is partitioned | A majority continues. The others return [`NoMajority`](Refusal::NoMajority) immediately and grant nothing. |
+//! | A reply is lost | The result is [`Unknown`](Refusal::Unknown). A retry returns the same [fencing token](treewarden_base::lease::Token). |
+//! | The leader fails | The next leader gives every lease its full TTL again. |
+//! | Clocks run fast or slow | A lease has at most one holder, up to [`Timing::drift`]. |
+//! | A disk fails | Its voter stops and reports the error. The others continue. |
+//! | A log is damaged or shortened | Its voter does not open. [Replace](Engine::change_voters) it with a voter that has a new [`VoterId`]. |
+//! | A disk is full | Its voter waits for free space. The others continue. |
 //!
-//! # Files
+//! A leader that is partitioned does not know that it has been replaced. It therefore confirms its
+//! leadership with a majority after each read or renewal has arrived.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `mod` | the engine, as services use it |
-//! | `options`, `request`, `status` | what it is given, what it is asked and answers, what it knows |
-//! | `core` | the same on any runtime: opening, proposals, reads |
-//! | `proof`, `observe` | proofs of leadership, which many share; what a voter knows of itself |
-//! | `tenure` | how long leases last, as the leader counts (pure) |
-//! | `contacts` | who was heard of, and whether that is a majority (pure) |
-//! | `applied` | the state, with the leader's counts beside it |
-//! | `hand_over` | another leader, before this one ends |
-//! | `keeper`, `upkeep` | leases that run out, a disk that hangs; how long the log gets (pure) |
-//! | `receive`, `voters`, `recover` | requests of other voters; other voters; a store from one survivor |
-//! | `raft/` | openraft behind types of our own |
-//! | `simulation/` | a cluster from a seed, and whether its history was right |
-//!
-//! # Rules
-//!
-//! - Whatever depends on being the leader is proven by a majority after the request came: a leader that was cut off doesn't know yet that it is none.
-//! - Renewals are not in the log. The leader counts, from when a request was *received*; owners count from when they *sent* it.
+//! Lease renewals are not logged. The leader times a lease from when it *received* the request, and
+//! the holder from when it *sent* it.
 
 mod applied;
+mod confirmation;
 mod contacts;
 mod core;
-mod keeper;
 mod machine;
+mod maintenance;
 mod network;
 mod observe;
 mod options;
-mod proof;
 mod receive;
 mod recover;
 mod request;
 #[cfg(test)]
 mod simulation;
 mod status;
-mod tenure;
 #[cfg(test)]
 mod tests;
+mod timers;
 mod voters;
 mod wire;
 
@@ -70,7 +57,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use treewarden_base::random::fresh_seed;
 
-use self::core::{Core, LOG_BOUNDS, Surroundings};
+use self::core::{Core, Environment, LOG_BOUNDS};
 pub use self::options::{Call, EngineOptions, PeerError, Peers, Timing, VoterId};
 pub(crate) use self::recover::recover_from;
 pub use self::recover::{Recovered, recover};
@@ -81,20 +68,24 @@ pub use crate::log::OpenError;
 use crate::log::{self, Journal};
 use crate::state::State;
 
-/// One voter. Copies are the same one; it ends with [`close`](Self::close), or when the last copy is gone.
+/// One voter of the Raft store.
+///
+/// Clones refer to the same voter. It stops when it is [closed](Self::close) or its last clone is
+/// dropped.
 #[derive(Clone)]
 pub struct Engine {
     core: Core<TokioRuntime>,
 }
 
 impl Engine {
-    /// Starts a voter with what is on its disk.
+    /// Starts a voter from the files in its storage.
     ///
-    /// It begins to take part at once, so [`receive`](Self::receive) should be called for requests from now on. Must be called on a tokio runtime with time.
+    /// The voter takes part immediately, so pass requests to [`receive`](Self::receive) from now
+    /// on. This needs a tokio runtime with timers.
     ///
     /// # Errors
     ///
-    /// See [`OpenError`]. The files are as they were.
+    /// See [`OpenError`]. The files are unchanged.
     pub async fn open(options: EngineOptions) -> Result<Self, OpenError> {
         let EngineOptions {
             me,
@@ -109,7 +100,7 @@ impl Engine {
             false => Journal::open(storage, me.0),
         };
         let begun = Instant::now();
-        let surroundings = Surroundings {
+        let environment = Environment {
             me,
             peers,
             timing,
@@ -119,7 +110,7 @@ impl Engine {
         };
         if writes_in_task {
             let journal = open()?;
-            let core = Core::open(surroundings, journal, |journal| {
+            let core = Core::open(environment, journal, |journal| {
                 let (disk, task) =
                     log::run_in_task(journal, tokio::time::sleep, || std::time::Duration::ZERO);
                 TokioRuntime::spawn(task);
@@ -129,21 +120,23 @@ impl Engine {
         }
         let opened = tokio::task::spawn_blocking(open).await;
         let journal = opened.map_err(|error| OpenError::Failed(error.to_string()))??;
-        let core = Core::open(surroundings, journal, |journal| {
+        let core = Core::open(environment, journal, |journal| {
             log::run_in_thread(journal).map_err(|error| OpenError::Failed(error.to_string()))
         });
         Ok(Self { core: core.await? })
     }
 
-    /// Answers a request that another voter has sent through its [`Peers`].
+    /// Handles a request that another voter has sent through its [`Peers`], and returns the
+    /// response.
     pub async fn receive(&self, from: VoterId, request: &[u8]) -> Vec<u8> {
         self.core.receive(from, request).await
     }
 
-    /// Founds the store, with these voters and their names. This one must be among them.
+    /// Bootstraps a new store with these voters and their names. This voter must be among them.
     ///
-    /// To be called on one voter, and only when **all** of them are known to be empty and to agree: otherwise there may be two stores. Tokens begin at the
-    /// time of day, in milliseconds since 1970.
+    /// Call it on one voter, and only when **all** voters are known to be empty and to have the
+    /// same list. Otherwise two stores can result. Fencing tokens start at the wall-clock time in
+    /// milliseconds since 1970.
     ///
     /// # Errors
     ///
@@ -157,20 +150,24 @@ impl Engine {
         self.core.initialize(voters, fresh_seed() | 1, now).await
     }
 
-    /// Has the request carried out, and returns when a majority has it on disk.
-    ///
-    /// Cancel safe: if the future is dropped, the request may have been carried out, as after [`Refusal::Unknown`].
+    /// Executes a request, and returns once a majority has it on disk.
     ///
     /// # Errors
     ///
-    /// See [`Refusal`]. It comes without delay if there is no majority, and when one is lost meanwhile.
+    /// See [`Refusal`]. The call fails immediately if there is no majority, or as soon as the
+    /// majority is lost.
+    ///
+    /// # Cancel safety
+    ///
+    /// If the future is dropped, the request may still take effect, as after [`Refusal::Unknown`].
     pub async fn propose(&self, request: Request) -> Result<Answer, Refusal> {
         self.core.propose(request).await
     }
 
-    /// Looks at the state as it is now: everything is in it that was answered, anywhere, before this call. Only the leader can do that.
+    /// Reads the state linearizably: it includes every change that was acknowledged before this
+    /// call. Only the leader can do this.
     ///
-    /// `look` holds up all commands, so let it copy what it needs.
+    /// `look` blocks all commands while it runs, so it should only copy what it needs.
     ///
     /// # Errors
     ///
@@ -179,24 +176,33 @@ impl Engine {
         self.core.read(look).await
     }
 
-    /// Looks at what this voter has applied, which may be old: up to the heartbeat while it follows a leader, and without a limit while it is cut off.
+    /// Reads the state that this voter has applied, which may be stale.
     ///
-    /// `look` holds up all commands, so let it copy what it needs.
-    pub fn look<T>(&self, look: impl FnOnce(&State) -> T) -> T {
-        self.core.look(look)
+    /// A follower lags by up to one heartbeat interval, and a partitioned voter by any amount.
+    /// `look` blocks all commands while it runs, so it should only copy what it needs.
+    pub fn read_stale<T>(&self, look: impl FnOnce(&State) -> T) -> T {
+        self.core.read_stale(look)
     }
 
-    /// The index of the last entry that this voter has applied. It rises with each change of the state, and sometimes without one.
+    /// The former name of [`read_stale`](Self::read_stale).
+    #[deprecated(since = "0.1.0", note = "renamed to `read_stale`")]
+    pub fn look<T>(&self, look: impl FnOnce(&State) -> T) -> T {
+        self.read_stale(look)
+    }
+
+    /// Subscribes to the index of the last applied entry. It increases with each change of the
+    /// state, and sometimes without one.
     pub fn changes(&self) -> watch::Receiver<u64> {
         self.core.changes()
     }
 
-    /// What this voter knows of itself and the others.
+    /// Returns the current status of this voter.
     pub fn status(&self) -> Status {
         self.core.status()
     }
 
-    /// The same, whenever something changes that is neither the time without a majority nor the number of applied entries.
+    /// Subscribes to the status. Changes of [`Status::applied`] and [`NoMajority::since`] alone do
+    /// not notify the receiver.
     pub fn status_changes(&self) -> watch::Receiver<Status> {
         self.core.status_changes()
     }
@@ -224,24 +230,32 @@ impl Engine {
         voters.contains(&self.core.parts().me.0)
     }
 
-    /// Changes the voters, on the leader: new ones follow until they know everything, then all changes take effect in one step.
+    /// Changes the voters. Only the leader can do this.
     ///
-    /// Cancel safe in that the store stays whole; the change may take effect or not. A leader completes
-    /// a change that was interrupted halfway.
+    /// New voters first catch up as learners. Then all additions and removals take effect together.
     ///
     /// # Errors
     ///
-    /// [`Refusal::Voters`] says why it can't be. A new voter must answer within 10 s, and keep answering.
+    /// Returns [`Refusal::Voters`] if the change is not possible. A new voter must respond within
+    /// 10 seconds, and keep responding.
+    ///
+    /// # Cancel safety
+    ///
+    /// If the future is dropped, the change may or may not take effect. The leader completes a
+    /// change that was interrupted halfway.
     pub async fn change_voters(&self, change: VoterChange) -> Result<(), Refusal> {
         self.core.change_voters(change).await
     }
 
-    /// Has another voter lead, if this one does. To be called before it ends, while others can still reach it: then nobody waits for an election.
+    /// Transfers leadership to another voter, if this voter is the leader.
+    ///
+    /// Call it before stopping, while the others can still reach this voter, so that clients need
+    /// not wait for an election timeout.
     pub async fn hand_over(&self) {
         self.core.hand_over().await;
     }
 
-    /// Ends this voter, after which its files can be opened again.
+    /// Stops this voter. Its files can be opened again afterwards.
     pub async fn close(self) {
         self.core.close().await;
     }
@@ -253,29 +267,20 @@ impl fmt::Debug for Engine {
     }
 }
 
-/// Why a store was not founded. Nothing was changed.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The error of [`Engine::initialize`]. No store was created.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum InitializeError {
-    /// This voter belongs to a store already.
+    /// This voter already belongs to a store.
+    #[error("this voter already belongs to a store")]
     NotEmpty,
-    /// This voter is not in the list.
+    /// This voter is not in the list of voters.
+    #[error("voter {me} is not in the list of initial voters")]
     NotAmongThem {
-        /// Who this is.
+        /// The ID of this voter.
         me: VoterId,
     },
-    /// It could not be written.
+    /// The log could not be written.
+    #[error("failed to bootstrap the store: {0}")]
     Failed(String),
 }
-
-impl fmt::Display for InitializeError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NotEmpty => f.write_str("this voter belongs to a store already"),
-            Self::NotAmongThem { me } => write!(f, "voter {me} is not among the first voters"),
-            Self::Failed(why) => write!(f, "the store could not be founded: {why}"),
-        }
-    }
-}
-
-impl std::error::Error for InitializeError {}

@@ -19,11 +19,11 @@ const PIECE: usize = 768 << 10;
 
 pub(crate) struct Links {
     pub(crate) peers: Arc<dyn Peers>,
-    /// The store to which this voter belongs; 0 for none yet.
+    /// The ID of the store that this voter belongs to, or 0 for none.
     pub(crate) store: AtomicU64,
     pub(crate) contacts: Mutex<Contacts>,
     pub(crate) clock: Clock,
-    /// Why voters refuse requests of this one.
+    /// The last logged reason for which each voter rejects the requests of this one.
     pub(crate) refusals: Mutex<BTreeMap<u64, String>>,
 }
 
@@ -49,7 +49,11 @@ impl Links {
         if let Reply::Refused(why) = reply {
             let mut refusals = self.refusals.locked();
             if refusals.get(&to) != Some(&why) {
-                tracing::warn!(voter = to, why, "a voter refuses the requests of this one");
+                tracing::warn!(
+                    voter = to,
+                    why,
+                    "another voter rejects the requests of this voter"
+                );
                 refusals.insert(to, why.clone());
             }
             return Err(PeerError::Unreachable(why));

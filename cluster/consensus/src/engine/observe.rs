@@ -1,4 +1,4 @@
-//! What a voter knows of itself, put together and told to whoever watches.
+//! Computes and publishes the status of a voter.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
@@ -13,7 +13,7 @@ use super::{NoMajority, Role, Status, VoterId};
 use crate::raft::{Position, Vote};
 
 impl<R: AsyncRuntime> Parts<R> {
-    /// Since when there has been no majority, as of the last look.
+    /// Returns how long the majority has been lost, according to the last check.
     pub(super) fn lost_since(&self) -> Option<NoMajority> {
         let now = (self.links.clock)();
         let contacts = self.links.contacts.locked();
@@ -32,7 +32,7 @@ impl<R: AsyncRuntime> Parts<R> {
         }
     }
 
-    /// Looks at everything anew, and tells whoever watches.
+    /// Recomputes the status, and notifies subscribers if it has changed.
     pub(super) fn update_status(&self) {
         let metrics = self.group.raft.server_metrics().borrow_watched().clone();
         let membership = metrics.membership_config.membership().clone();
@@ -54,9 +54,9 @@ impl<R: AsyncRuntime> Parts<R> {
                 me: self.me.0,
                 voters: if is_voter { &voters } else { &[] },
                 leader,
-                patience: self.timing().election.1 * 2,
+                timeout: self.timing().election.1 * 2,
             };
-            self.links.contacts.locked().judge(now, &situation);
+            self.links.contacts.locked().update(now, &situation);
         }
         let no_majority = self.lost_since().filter(|_| !is_stopped);
         let was_lost = self.is_lost.swap(no_majority.is_some(), Ordering::AcqRel);
@@ -88,7 +88,7 @@ impl<R: AsyncRuntime> Parts<R> {
             disk: failed.or_else(|| disk.is_full().then(|| "the disk is full".into())),
         };
         self.status.send_if_modified(|last| {
-            // How long it lasts, and how much was applied, is no news.
+            // The time without a majority and the applied index do not count as changes.
             let is_same = Status {
                 applied: last.applied,
                 no_majority: match (&last.no_majority, &status.no_majority) {
@@ -102,10 +102,10 @@ impl<R: AsyncRuntime> Parts<R> {
             *last = status;
             !is_same
         });
-        let office = metrics.vote.leader_id;
+        let leader_term = metrics.vote.leader_id;
         self.applied
             .lock()
-            .tenure
-            .saw((office.term, office.node_id));
+            .timers
+            .observe_term((leader_term.term, leader_term.node_id));
     }
 }

@@ -1,4 +1,4 @@
-//! What an engine is given: who it is, a disk, a way to the others, and times.
+//! The configuration of an engine: its ID, storage, network and timing.
 
 use std::fmt;
 use std::future::Future;
@@ -9,8 +9,10 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use treewarden_persistence::storage::Storage;
 
-/// One voter with its disk. A voter that lost its disk comes back as another one: the number is never used again, since others could take it for one that
-/// still knows what it promised.
+/// The ID of one voter and its log.
+///
+/// A voter that has lost its disk returns with a new ID. An ID is never reused, because the other
+/// voters would assume that it still remembers its votes and entries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct VoterId(pub u64);
 
@@ -20,37 +22,30 @@ impl fmt::Display for VoterId {
     }
 }
 
-/// Carries requests to other voters, and their answers back.
+/// The network through which a voter reaches the other voters.
 ///
-/// A request is at most about 1 MiB long. It may be lost, arrive late or twice; the engine expects that.
+/// A request has at most about 1 MiB. The engine tolerates requests that are lost, delayed or
+/// duplicated.
 pub trait Peers: Send + Sync + 'static {
-    /// Has `to` [receive](super::Engine::receive) the request, and returns its answer, within `limit`.
+    /// Passes `request` to [`Engine::receive`](super::Engine::receive) on the voter `to`, and
+    /// returns the response. `limit` is the timeout.
     fn call(&self, to: VoterId, request: Vec<u8>, limit: Duration) -> Call<'_>;
 }
 
-/// An answer of another voter that is still to come.
+/// The future that [`Peers::call`] returns.
 pub type Call<'p> = Pin<Box<dyn Future<Output = Result<Vec<u8>, PeerError>> + Send + 'p>>;
 
-/// Why there is no answer.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The reason why another voter did not respond.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum PeerError {
-    /// There is no connection, so trying again at once is of no use.
+    /// There is no connection, so an immediate retry is pointless.
+    #[error("unreachable: {0}")]
     Unreachable(String),
-    /// None came in time.
+    /// No response arrived within the timeout.
+    #[error("the request timed out")]
     TimedOut,
 }
-
-impl fmt::Display for PeerError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unreachable(why) => write!(f, "unreachable: {why}"),
-            Self::TimedOut => f.write_str("no answer in time"),
-        }
-    }
-}
-
-impl std::error::Error for PeerError {}
 
 impl PeerError {
     /// Creates the error for a response that does not match its request.
@@ -60,16 +55,18 @@ impl PeerError {
     }
 }
 
-/// Times that all voters of a store have in common.
+/// The Raft timing, which must be the same on all voters of a store.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Timing {
-    /// How often a leader shows that it is there. Default: 150 ms.
+    /// The interval between the leader's heartbeats. The default is 150 ms.
     pub heartbeat: Duration,
-    /// A voter that hears of no leader stands for election after a random time between these two. Slow syncs of a disk must fit in several times.
-    /// Default: 1 to 1.5 s.
+    /// The range of the random election timeout. It must be several times as long as a slow disk
+    /// sync. The default is 1 to 1.5 seconds.
     pub election: (Duration, Duration),
-    /// By which share the clock of a machine may run fast or slow. A lease is over `ttl x (1 + drift)` after its owner was last heard of; its owner counts
-    /// `ttl x (1 - drift)` from when it asked. Default: 0.1.
+    /// The fraction by which a clock may run fast or slow. The default is 0.1.
+    ///
+    /// The store expires a lease `ttl * (1 + drift)` after the last request of its holder. The
+    /// holder may use it for `ttl * (1 - drift)` after it sent that request.
     pub drift: f64,
 }
 
@@ -84,29 +81,43 @@ impl Default for Timing {
 }
 
 impl Timing {
-    /// For how long the owner of a lease may act, from when it **sent** the request.
+    /// Returns how long the holder may use a lease, from when it **sent** the request.
     #[must_use]
-    pub fn owner_has(&self, ttl: Duration) -> Duration {
+    pub fn holder_ttl(&self, ttl: Duration) -> Duration {
         ttl.mul_f64(1.0 - self.drift)
     }
 
-    /// After which time nobody acts on a lease any more, from when the request was **received**.
+    /// The former name of [`holder_ttl`](Self::holder_ttl).
+    #[deprecated(since = "0.1.0", note = "renamed to `holder_ttl`")]
     #[must_use]
-    pub fn store_waits(&self, ttl: Duration) -> Duration {
+    pub fn owner_has(&self, ttl: Duration) -> Duration {
+        self.holder_ttl(ttl)
+    }
+
+    /// Returns how long the store keeps a lease, from when it **received** the request.
+    #[must_use]
+    pub fn store_ttl(&self, ttl: Duration) -> Duration {
         ttl.mul_f64(1.0 + self.drift)
     }
 
-    /// The setting that is wrong, and what it must be.
+    /// The former name of [`store_ttl`](Self::store_ttl).
+    #[deprecated(since = "0.1.0", note = "renamed to `store_ttl`")]
+    #[must_use]
+    pub fn store_waits(&self, ttl: Duration) -> Duration {
+        self.store_ttl(ttl)
+    }
+
+    /// Validates the settings. The error names the setting and its bound.
     pub(crate) fn check(&self) -> Result<(), &'static str> {
         let (least, most) = self.election;
         if self.heartbeat < Duration::from_millis(5) {
             return Err("timing.heartbeat must be at least 5 ms");
         }
         if least < self.heartbeat * 3 {
-            return Err("timing.election must begin at 3 times timing.heartbeat at least");
+            return Err("timing.election must start at 3 times timing.heartbeat or more");
         }
         if most < least + Duration::from_millis(1) {
-            return Err("timing.election must be a span: from less to more");
+            return Err("timing.election must be a range from a shorter to a longer timeout");
         }
         if !(0.0..=0.5).contains(&self.drift) {
             return Err("timing.drift must be from 0 to 0.5");
@@ -115,7 +126,7 @@ impl Timing {
     }
 }
 
-/// What an engine needs.
+/// The options for [`Engine::open`](super::Engine::open).
 pub struct EngineOptions {
     pub(super) me: VoterId,
     pub(super) storage: Box<dyn Storage>,
@@ -126,7 +137,7 @@ pub struct EngineOptions {
 }
 
 impl EngineOptions {
-    /// A voter with the usual times. The storage is its own: nobody else writes there.
+    /// Creates options with the default timing. No other writer may use `storage`.
     pub fn new(me: VoterId, storage: impl Storage, peers: Arc<dyn Peers>) -> Self {
         Self {
             me,
@@ -138,7 +149,7 @@ impl EngineOptions {
         }
     }
 
-    /// Other times.
+    /// Sets the Raft timing.
     #[must_use]
     pub fn timing(mut self, timing: Timing) -> Self {
         self.timing = timing;
@@ -156,8 +167,8 @@ impl EngineOptions {
         self
     }
 
-    /// Writes in a task instead of a thread of its own, which blocks a thread of the runtime at each sync. For tests with paused time, where nothing may
-    /// happen outside the runtime.
+    /// Writes the log in a task instead of a dedicated thread, so each sync blocks a thread of the
+    /// runtime. This is for tests with paused time.
     #[must_use]
     pub fn write_in_task(mut self) -> Self {
         self.writes_in_task = true;

@@ -1,4 +1,4 @@
-//! Answers the requests of other voters.
+//! Handles the requests of other voters.
 
 use std::sync::Arc;
 
@@ -11,10 +11,10 @@ use super::core::{Core, Parts};
 use super::wire::{self, Call, Reply};
 use crate::raft::{self, Entry, Position, Request, Response, Snapshot, Vote};
 
-/// The longest snapshot that is taken: the state can't be larger.
+/// The size limit of a received snapshot, which is above the largest possible state.
 const SNAPSHOT_MAX: u64 = 256 << 20;
 
-/// A snapshot of which not all has come yet.
+/// A snapshot that has been received in part.
 #[derive(Default)]
 pub(super) struct Incoming {
     of: Option<(VoterId, Vote, Option<Position>)>,
@@ -36,13 +36,15 @@ impl<R: AsyncRuntime> Core<R> {
 }
 
 impl<R: AsyncRuntime> Parts<R> {
-    /// Reads a request, if it is for this voter.
+    /// Decodes a request, and rejects it unless it is for this voter and its store.
     async fn admit(&self, from: VoterId, request: &[u8]) -> Result<Call, String> {
         let me = self.me;
         let (envelope, rest) = wire::read_call(request)?;
         if envelope.to != me.0 {
             let to = envelope.to;
-            return Err(format!("this is voter {me}, and not {to}"));
+            return Err(format!(
+                "the request is for voter {to}, but this is voter {me}"
+            ));
         }
         if self.is_stopped() {
             return Err(self.stopped().to_string());
@@ -51,7 +53,8 @@ impl<R: AsyncRuntime> Parts<R> {
         match (self.links.store(), envelope.store) {
             (Some(mine), Some(theirs)) if mine != theirs => {
                 return Err(format!(
-                    "voter {from} belongs to store {theirs:x}, and voter {me} to {mine:x}: one of them was recovered without the other"
+                    "voter {from} belongs to store {theirs:x}, but voter {me} belongs to store \
+                     {mine:x}; one of them was recovered without the other"
                 ));
             }
             (None, Some(theirs)) => self.join(theirs).await.map_err(|error| error.to_string())?,
@@ -96,7 +99,7 @@ impl<R: AsyncRuntime> Parts<R> {
         Ok(response.into())
     }
 
-    /// Adds a piece, and returns the snapshot when it is whole.
+    /// Adds a piece of a snapshot, and returns the snapshot once it is complete.
     fn piece(
         &self,
         of: (VoterId, Vote, Option<Position>),
@@ -111,10 +114,10 @@ impl<R: AsyncRuntime> Parts<R> {
             };
         }
         if incoming.of != Some(of) || incoming.bytes.len() as u64 != offset {
-            return Err("a piece of a snapshot is missing: send it from the start".into());
+            return Err("a piece of the snapshot is missing; restart the transfer".into());
         }
         if length > SNAPSHOT_MAX || offset + bytes.len() as u64 > length {
-            return Err("the snapshot is longer than any can be".into());
+            return Err("the snapshot exceeds its declared length or the limit of 256 MiB".into());
         }
         incoming.bytes.extend_from_slice(bytes);
         match incoming.bytes.len() as u64 == length {

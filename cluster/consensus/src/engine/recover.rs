@@ -1,4 +1,4 @@
-//! A store from its last survivor, after the majority was lost for good.
+//! Recovers a store from one surviving voter after the permanent loss of the majority.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -7,38 +7,41 @@ use treewarden_persistence::storage::Storage;
 
 use super::applied::Image;
 use super::{OpenError, VoterId};
-use crate::log::{self, Journal, Kept, Salvaged};
+use crate::log::{self, DurableState, Journal, Salvaged};
 use crate::raft::{Content, Member, Membership, Vote};
 
-/// By how much the base of the tokens is raised: more than the lost voters can have granted after the survivor heard of them last.
+/// How much a recovery raises the token base. This is more than the lost voters can have granted
+/// without the survivor.
 const TOKENS_ABOVE: u64 = 1 << 32;
 
-/// What came out of a [`recover`].
+/// The result of [`recover`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Recovered {
-    /// Who had been voters. None of them can take part any more.
+    /// The previous voters. None of them can take part in the new store.
     pub voters: BTreeMap<VoterId, String>,
-    /// How many entries of the log the survivor had.
+    /// The number of log entries that the survivor had.
     pub entries: u64,
-    /// How many leases are taken.
+    /// The number of leases that are held.
     pub leases: usize,
-    /// How many keys have a value.
+    /// The number of keys in the map.
     pub keys: usize,
-    /// All new tokens are above this.
+    /// A number that is below all new fencing tokens.
     pub token_base: u64,
 }
 
-/// Founds a store anew in `new`, which is empty, with all that the survivor in `old` knows, and `me` as its only voter.
+/// Creates a store in the empty storage `new` from the survivor's log in `old`, with `me` as its
+/// only voter.
 ///
-/// What the others had agreed on without the survivor is gone: grants that were answered, and changes of the map. Old tokens stay lower than all new ones.
-/// Voters of the old store are refused by the new one. `old` is left as it is.
+/// Grants and writes that were committed without the survivor are lost. New fencing tokens are
+/// higher than all earlier ones. The new store rejects the voters of the old one. `old` is not
+/// changed.
 ///
-/// Blocks, and is meant for a command: the survivor must have ended.
+/// This function blocks. The survivor must be stopped.
 ///
 /// # Errors
 ///
-/// See [`OpenError`]. Nothing was changed that matters: `new` can be emptied and used again.
+/// See [`OpenError`]. To try again, empty `new`.
 pub fn recover(
     mut old: impl Storage,
     new: impl Storage,
@@ -48,14 +51,16 @@ pub fn recover(
     let Salvaged { kept, damage } = log::salvage(&mut old)?;
     match (damage, kept) {
         (Some(damage), _) => Err(damage),
-        (None, None) => Err(OpenError::Failed("there are no files of a voter".into())),
+        (None, None) => Err(OpenError::Failed(
+            "the storage holds no log of a voter".into(),
+        )),
         (None, Some(kept)) => recover_from(kept, new, me, name),
     }
 }
 
 /// Like [`recover`], for a log that has been read.
 pub(crate) fn recover_from(
-    kept: Kept,
+    kept: DurableState,
     new: impl Storage,
     me: VoterId,
     name: &str,
@@ -64,7 +69,7 @@ pub(crate) fn recover_from(
         Some(snapshot) => Image::from_bytes(&snapshot.bytes).map_err(OpenError::Failed)?,
         None => Image::default(),
     };
-    // Some may not have been agreed on. But all that were, and that it has, must stay.
+    // Some entries may be uncommitted. All are applied, so that no committed entry is lost.
     for entry in kept.entries {
         if image.last.is_some_and(|last| last.index >= entry.at.index) {
             continue;
@@ -84,7 +89,7 @@ pub(crate) fn recover_from(
         image.last = Some(entry.at);
     }
     let Some(last) = image.last else {
-        return Err(OpenError::Failed("there is no store in these files".into()));
+        return Err(OpenError::Failed("the log of the survivor is empty".into()));
     };
     let token_base = image.state.token_base() + TOKENS_ABOVE;
     image.state.raise_token_base(token_base);
@@ -101,7 +106,7 @@ pub(crate) fn recover_from(
     let bytes = image
         .to_bytes()
         .map_err(|error| OpenError::Failed(error.to_string()))?;
-    let kept = Kept {
+    let kept = DurableState {
         store: Some(fresh_seed() | 1),
         vote: Some(Vote {
             term: last.term,

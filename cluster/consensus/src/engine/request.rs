@@ -1,6 +1,6 @@
-//! What can be asked of the store, and what it answers. All of it can be sent to other nodes: new variants go to the end.
+//! The requests to the store and their results. They are sent between nodes, so new variants go at
+//! the end.
 
-use std::fmt;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -11,147 +11,144 @@ use crate::state::{
     Command, Expected, KEY_MAX, Limit, NAME_MAX, Outcome, TTL_MAX, TTL_MIN, VALUE_MAX,
 };
 
-/// A change of the store.
+/// A request to change the store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Request {
-    /// Takes a lease, or keeps it for another `ttl`: whoever has it gets the token that it has.
+    /// Acquires a lease, or renews it for another `ttl`. A renewal returns the same fencing token.
     Acquire {
-        /// Which lease.
+        /// The name of the lease.
         name: String,
-        /// For whom. Two that use the same text are one.
+        /// The owner. Callers that use the same string count as one owner.
         owner: String,
-        /// For how long, from when the request arrives.
+        /// The time to live, from when the request arrives.
         ttl: Duration,
     },
-    /// Gives a lease back. Nothing happens if it has gone to somebody else.
+    /// Releases a lease. This has no effect if another owner holds the lease by now.
     Release {
-        /// Which lease.
+        /// The name of the lease.
         name: String,
-        /// Who had it.
+        /// The owner that held the lease.
         owner: String,
-        /// With which token.
+        /// The fencing token with which it held the lease.
         #[serde(with = "crate::state::token")]
         token: Token,
     },
-    /// Gives a key a value.
+    /// Sets the value of a key.
     Put {
         /// The key.
         key: String,
-        /// Its value.
+        /// The new value.
         value: Vec<u8>,
-        /// What must be there now.
+        /// The precondition of the change.
         expected: Expected,
     },
-    /// Removes a key, if it is there.
+    /// Removes a key, if it exists.
     Delete {
         /// The key.
         key: String,
-        /// What must be there now.
+        /// The precondition of the change.
         expected: Expected,
     },
 }
 
-/// What became of a [`Request`].
+/// The result of a successful [`Request`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Answer {
-    /// The lease is the owner's.
+    /// The owner holds the lease.
     Granted {
-        /// What it shows to resources.
+        /// The fencing token to present to resources.
         #[serde(with = "crate::state::token")]
         token: Token,
     },
-    /// The lease is not the owner's, or not with this token.
+    /// The owner no longer holds the lease with that token.
     Released,
-    /// The map is as it was asked for.
+    /// The map was changed as requested.
     Written {
-        /// Of the last change.
+        /// The revision of the last change.
         revision: u64,
     },
 }
 
-/// Why a request was not carried out.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The reason why a request failed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[non_exhaustive]
 pub enum Refusal {
-    /// Another voter leads. Nothing was done.
+    /// This voter is not the leader. The request had no effect.
+    #[error("{}", not_leader(leader.as_ref()))]
     NotLeader {
-        /// Ask this one. `None` while one is being elected: ask again soon.
+        /// The leader to ask instead. It is `None` during an election; retry soon.
         leader: Option<VoterId>,
     },
-    /// Not enough voters can be reached. Nothing was done.
+    /// A majority of the voters is unreachable. The request had no effect.
+    #[error("no majority for {since:.0?}; waiting for {}", voters(waiting_for))]
     NoMajority {
-        /// For how long it has been so.
+        /// How long the majority has been unreachable.
         since: Duration,
-        /// Who does not answer.
+        /// The voters that do not respond.
         waiting_for: Vec<VoterId>,
     },
-    /// It may have been done, or may still be. Ask again: a lease keeps its token, and the map can be read.
+    /// The request may have taken effect, or may still do so. Retry a lease request, which returns
+    /// the same token, or read the map.
+    #[error("the outcome of the request is unknown: {why}")]
     Unknown {
-        /// What happened.
+        /// The cause.
         why: String,
     },
-    /// This voter has ended. Nothing was done.
+    /// This voter has stopped. The request had no effect.
+    #[error("this voter has stopped: {why}")]
     Stopped {
-        /// What happened.
+        /// The cause.
         why: String,
     },
-    /// Somebody else has the lease.
+    /// Another owner holds the lease.
+    #[error("the lease is held by {owner}, with token {token}")]
     Held {
-        /// Who.
+        /// That owner.
         owner: String,
-        /// Its token.
+        /// The fencing token of that owner.
         #[serde(with = "crate::state::token")]
         token: Token,
     },
-    /// The map is not as [expected](Expected).
+    /// The [precondition](Expected) does not hold.
+    #[error("{}", changed(revision.as_ref()))]
     Changed {
-        /// Which change wrote the value that is there; `None` if there is none.
+        /// The current revision of the key, or `None` if it has no value.
         revision: Option<u64>,
     },
-    /// It would not fit.
+    /// The request exceeds a limit.
+    #[error("{0}")]
     Limit(Limit),
-    /// The voters are being changed already, or can't be changed like this.
+    /// The change of voters is invalid, or another one is in progress.
+    #[error("the voters were not changed: {why}")]
     Voters {
-        /// Why not.
+        /// The reason.
         why: String,
     },
 }
 
-impl fmt::Display for Refusal {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NotLeader {
-                leader: Some(leader),
-            } => write!(f, "voter {leader} leads: ask there"),
-            Self::NotLeader { leader: None } => {
-                f.write_str("no leader is known yet: ask again soon")
-            }
-            Self::NoMajority { since, waiting_for } => {
-                write!(f, "no majority for {since:.0?}; waiting for")?;
-                for (place, voter) in waiting_for.iter().enumerate() {
-                    write!(f, "{} voter {voter}", if place > 0 { "," } else { "" })?;
-                }
-                Ok(())
-            }
-            Self::Unknown { why } => write!(f, "it is not known whether it was done: {why}"),
-            Self::Stopped { why } => write!(f, "this voter has ended: {why}"),
-            Self::Held { owner, token } => write!(f, "{owner} has the lease, with token {token}"),
-            Self::Changed {
-                revision: Some(revision),
-            } => write!(f, "the key was changed by revision {revision}"),
-            Self::Changed { revision: None } => f.write_str("the key has no value"),
-            Self::Limit(limit) => limit.fmt(f),
-            Self::Voters { why } => write!(f, "the voters were not changed: {why}"),
-        }
+fn not_leader(leader: Option<&VoterId>) -> String {
+    match leader {
+        Some(leader) => format!("this voter is not the leader; send the request to voter {leader}"),
+        None => "no leader is known yet; retry soon".into(),
     }
 }
 
-impl std::error::Error for Refusal {}
+fn voters(ids: &[VoterId]) -> String {
+    let voters: Vec<String> = ids.iter().map(|id| format!("voter {id}")).collect();
+    voters.join(", ")
+}
+
+fn changed(revision: Option<&u64>) -> String {
+    match revision {
+        Some(revision) => format!("the key was changed by revision {revision}"),
+        None => "the key has no value".into(),
+    }
+}
 
 impl Request {
-    /// Refuses what can never fit, before it is in the log.
+    /// Rejects a request that exceeds a limit, before it reaches the log.
     pub(crate) fn check(&self) -> Result<(), Limit> {
         let (names, limit): (&[&String], _) = match self {
             Self::Acquire { name, owner, .. } | Self::Release { name, owner, .. } => {

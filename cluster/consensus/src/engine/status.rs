@@ -1,4 +1,4 @@
-//! What a voter knows of itself and the others.
+//! The status of a voter.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -7,55 +7,56 @@ use serde::{Deserialize, Serialize};
 
 use super::VoterId;
 
-/// A voter, as it sees itself.
+/// A voter's view of itself and of the store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Status {
-    /// Who this is.
+    /// The ID of this voter.
     pub me: VoterId,
-    /// What it does.
+    /// The role of this voter.
     pub role: Role,
-    /// Who leads, as far as it knows.
+    /// The leader, as far as this voter knows.
     pub leader: Option<VoterId>,
-    /// The term of the last election that it knows of.
+    /// The latest term that this voter knows.
     pub term: u64,
-    /// Who decides, with names; while the voters are being changed, the old and the new ones.
+    /// The voters and their names. During a change, this includes the old and the new voters.
     pub voters: BTreeMap<VoterId, String>,
-    /// Who follows without a vote: usually about to become a voter.
+    /// The members that replicate without voting. They are usually about to become voters.
     pub learners: BTreeMap<VoterId, String>,
-    /// Whether a change of the voters is under way.
+    /// Whether a change of the voters is in progress.
     pub is_changing: bool,
-    /// How many entries of the log it has applied.
+    /// The number of log entries that this voter has applied.
     pub applied: u64,
-    /// Set while not enough voters can be reached. Nothing is granted or written then.
+    /// Set while a majority is unreachable. Nothing is granted or written in that time.
     pub no_majority: Option<NoMajority>,
-    /// Set while its disk keeps it from working.
+    /// The disk problem that keeps this voter from working, if any.
     pub disk: Option<String>,
 }
 
-/// Not enough voters can be reached.
+/// Details about an unreachable majority.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NoMajority {
-    /// For how long it had been so when this was read.
+    /// How long the majority had been unreachable when the status was read.
     pub since: Duration,
-    /// Who does not answer.
+    /// The voters that do not respond.
     pub waiting_for: Vec<VoterId>,
 }
 
-/// What a voter does.
+/// The Raft role of a voter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Role {
-    /// Nothing: it belongs to no store yet, and can be [initialized](super::Engine::initialize) or added to one.
+    /// The voter belongs to no store yet. It can be [initialized](super::Engine::initialize) or
+    /// added to one.
     Empty,
-    /// It follows without a vote: it was added a moment ago, or removed.
+    /// The voter replicates without voting, because it is being added or has been removed.
     Learner,
-    /// It follows the leader.
+    /// The voter follows a leader.
     Follower,
-    /// It knows of no leader and asks for votes.
+    /// The voter knows no leader and is requesting votes.
     Candidate,
-    /// It decides, together with a majority.
+    /// The voter is the leader.
     Leader,
-    /// It has ended, or its disk failed.
+    /// The voter was closed or has failed.
     Stopped,
 }

@@ -13,7 +13,7 @@ use treewarden_persistence::storage::SimulatedDisk;
 use super::Timing;
 use super::applied::{Applied, Image};
 use super::machine::Machine;
-use crate::log::{self, Change, Disk, Entry, Journal, Kept};
+use crate::log::{self, Change, Disk, DurableState, Entry, Journal};
 use crate::raft::{Content, LogStore, MachineAdapter, Position, Snapshot, StateMachine, Types};
 
 type Config = Types<TokioRuntime>;
@@ -33,7 +33,7 @@ fn stores(writer: &Disk) -> (LogStore, Machine, Arc<Applied>) {
     let clock = Arc::new(|| Duration::ZERO);
     let applied = Arc::new(Applied::new(Image::default(), clock, Timing::default()));
     let machine = Machine::new(applied.clone(), writer.clone(), None);
-    let log = LogStore::new(None, None, Kept::default().entries, writer.clone());
+    let log = LogStore::new(None, None, DurableState::default().entries, writer.clone());
     (log, machine, applied)
 }
 
@@ -47,7 +47,7 @@ fn at(index: u64) -> Position {
 
 /// The suite skips indexes and purges entries that no snapshot covers. Raft does neither, and the
 /// journal rejects both. Returns the writes that make `change` valid; the suite does not see them.
-fn missing_before(kept: &Kept, change: &Change) -> Vec<Change> {
+fn missing_before(kept: &DurableState, change: &Change) -> Vec<Change> {
     let blank = |index| Entry {
         at: at(index),
         content: Content::Blank,
@@ -69,7 +69,7 @@ struct OnSimulatedDisk;
 
 impl StoreBuilder<Config, LogStore, MachineAdapter> for OnSimulatedDisk {
     async fn build(&self) -> Result<((), LogStore, MachineAdapter), StorageError<Config>> {
-        let kept = Mutex::new(Kept::default());
+        let kept = Mutex::new(DurableState::default());
         let writer = writer(&SimulatedDisk::seeded(1)).preceded_by(move |change| {
             let mut kept = kept.locked();
             let missing = missing_before(&kept, change);

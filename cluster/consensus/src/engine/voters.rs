@@ -1,4 +1,4 @@
-//! Changes who the voters are.
+//! Membership changes of the Raft store.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -14,24 +14,27 @@ use super::{Refusal, VoterId};
 use crate::raft::{Member, Types};
 use treewarden_base::sync::MutexExt;
 
-/// How long a new voter may be silent, before the change is given up.
+/// How long a new voter may be silent before the change is abandoned.
 const SILENT_MAX: Duration = Duration::from_secs(10);
 
-/// Who comes and who goes, in one step: replacing a voter never makes their number even.
+/// Voters to add and to remove in one step, so that a replacement never leaves an even number of
+/// voters.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VoterChange {
-    /// New voters with their names. They must be running, and empty.
+    /// The new voters and their names. They must be running and empty.
     pub add: BTreeMap<VoterId, String>,
-    /// Voters that leave, and may be gone already.
+    /// The voters to remove. They need not be running.
     pub remove: BTreeSet<VoterId>,
 }
 
 impl<R: AsyncRuntime> Core<R> {
     pub(crate) async fn change_voters(&self, change: VoterChange) -> Result<(), Refusal> {
         let parts = self.parts();
-        // Two at once could both report success and leave a third result.
+        // Two concurrent changes could both report success and leave a third result.
         let Ok(_only) = parts.changing.try_lock() else {
-            return Err(refused("another change is under way: wait for its end"));
+            return Err(refused(
+                "another change is in progress; wait until it completes",
+            ));
         };
         let status = self.status();
         if !status.voters.contains_key(&parts.me) {
@@ -42,27 +45,27 @@ impl<R: AsyncRuntime> Core<R> {
         }
         let mut voters: BTreeSet<VoterId> = status.voters.keys().copied().collect();
         if let Some(unknown) = change.remove.iter().find(|id| !voters.contains(id)) {
-            return Err(refused(format!("{unknown} is no voter")));
+            return Err(refused(format!("{unknown} is not a voter")));
         }
         if let Some(known) = change.add.keys().find(|id| voters.contains(id)) {
-            return Err(refused(format!("{known} is a voter already")));
+            return Err(refused(format!("{known} is already a voter")));
         }
         voters.retain(|id| !change.remove.contains(id));
         voters.extend(change.add.keys());
         if voters.is_empty() {
-            return Err(refused("nobody would be left"));
+            return Err(refused("no voter would remain"));
         }
         for (id, name) in &change.add {
             let member = Member {
                 name: name.clone(),
                 token_base: 0,
             };
-            let result = parts.teach(*id, member).await;
+            let result = parts.add_learner(*id, member).await;
             if let Err(refusal) = result {
-                // It has no vote, so it only costs the leader its attempts to reach it.
+                // If the learner stays, it only costs the leader some connection attempts.
                 let forget = ChangeMembers::RemoveNodes(BTreeSet::from([id.0]));
                 if let Err(error) = parts.group.raft.change_membership(forget, true).await {
-                    tracing::warn!(%error, voter = %id, "a voter that was not added is still a learner");
+                    tracing::warn!(%error, voter = %id, "failed to remove the learner after an abandoned change");
                 }
                 return Err(refusal);
             }
@@ -104,7 +107,7 @@ pub(super) fn complete_change<R: AsyncRuntime>(parts: &Arc<Parts<R>>) {
         };
         let nothing = ChangeMembers::AddVoterIds(BTreeSet::new());
         let completed = parts.group.raft.change_membership(nothing, false);
-        // After a failure, the keeper of the next leader tries again.
+        // After a failure, the next leader tries again.
         let _ = R::timeout(parts.timing().election.1, completed).await;
     }));
 }
@@ -114,22 +117,22 @@ fn refused(why: impl Into<String>) -> Refusal {
 }
 
 impl<R: AsyncRuntime> Parts<R> {
-    /// Has a new voter follow until it knows nearly everything.
-    async fn teach(&self, id: VoterId, member: Member) -> Result<(), Refusal> {
+    /// Adds a learner and waits until it has nearly caught up.
+    async fn add_learner(&self, id: VoterId, member: Member) -> Result<(), Refusal> {
         use openraft::async_runtime::Select2;
 
         let begun = (self.links.clock)();
         let has_answered = |since| self.links.contacts.locked().last(id.0) > since;
         let learn = async {
             self.group.raft.add_learner(id.0, member, true).await?;
-            // In a short log, somebody who never answered is hardly behind.
+            // In a short log, even a learner that never responded counts as caught up.
             while !has_answered(begun) {
                 R::sleep(self.timing().heartbeat).await;
             }
             Ok(())
         };
         let is_silent = async {
-            // Whoever keeps answering may take its time.
+            // A learner that keeps responding may take as long as it needs.
             loop {
                 let since = (self.links.clock)();
                 R::sleep(SILENT_MAX).await;
@@ -141,7 +144,7 @@ impl<R: AsyncRuntime> Parts<R> {
         match R::select2(learn, is_silent).await {
             Select2::First(Ok(())) => Ok(()),
             Select2::First(Err(error)) => Err(self.change_refused(error)),
-            Select2::Second(()) => Err(refused(format!("{id} does not answer"))),
+            Select2::Second(()) => Err(refused(format!("the new voter {id} does not respond"))),
         }
     }
 

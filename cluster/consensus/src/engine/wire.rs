@@ -1,4 +1,4 @@
-//! What voters send each other. New variants go to the end.
+//! The wire format between voters. New variants go at the end.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,14 +6,15 @@ use super::PeerError;
 use crate::raft::{Append, Ballot, Entry, Position, Request, Response, Transfer, Vote, Voted};
 use crate::state::Command;
 
-/// What this version sends. A voter refuses what is greater.
+/// The format that this version sends. A voter rejects newer formats.
 pub(crate) const VERSION: u32 = 1;
 
-/// What comes before each request.
+/// The header of each request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Envelope {
     pub(crate) version: u32,
-    /// Which store is meant. Voters of another one, such as that from which a survivor was recovered, are refused.
+    /// The ID of the sender's store. Voters of another store, such as the one before a recovery,
+    /// are rejected.
     pub(crate) store: Option<u64>,
     pub(crate) to: u64,
 }
@@ -23,7 +24,7 @@ pub(crate) enum Call {
     Append(Append<Command>),
     Vote(Ballot),
     PreVote(Ballot),
-    /// A piece of a snapshot. With the last one it is complete.
+    /// A piece of a snapshot. The last piece triggers the installation.
     Snapshot {
         vote: Vote,
         last: Option<Position>,
@@ -44,7 +45,7 @@ pub(crate) enum Reply {
     Piece,
     Installed(Vote),
     Understood,
-    /// The request is not for this voter, or it can't answer.
+    /// The request is invalid or not for this voter, or the voter has stopped.
     Refused(String),
 }
 
@@ -94,7 +95,7 @@ pub(crate) fn read_call(bytes: &[u8]) -> Result<(Envelope, &[u8]), String> {
     match envelope.version <= VERSION {
         true => Ok((envelope, rest)),
         false => Err(format!(
-            "the request has format {}, and this voter reads up to {VERSION}",
+            "the request has format {}, but this voter reads only up to format {VERSION}",
             envelope.version
         )),
     }

@@ -1,43 +1,45 @@
-//! Frames: how changes are written, and which of the bytes on a disk are valid.
+//! The frame format of the log file.
 //!
-//! | bytes | a frame |
+//! | Bytes | Field |
 //! |---|---|
 //! | 4 | `TWc1` |
-//! | 4 | CRC-32C of everything after it |
+//! | 4 | CRC-32C of the rest of the frame |
 //! | 4 | length of the content |
-//! | 8 | its number: one more than that of the frame before |
-//! | 8 | the last frame that had been synced when this one was written |
-//! | .. | the content, in postcard |
+//! | 8 | frame number, one more than that of the previous frame |
+//! | 8 | number of the last frame that was synced when this one was written |
+//! | .. | the content, encoded with postcard |
 //!
-//! All numbers are little-endian. The content is a [`Head`] in the first frame of a file, and a list of [`Change`]s in all others.
+//! All numbers are little-endian. The content is a [`Head`] in the first frame of a file, and a
+//! list of [`Change`]s in all others.
 
 use serde::{Deserialize, Serialize};
 
-use super::{Change, Kept};
+use super::{Change, DurableState};
 
 const MAGIC: &[u8; 4] = b"TWc1";
 const HEADER: usize = 28;
-/// What this version writes. It reads all that are not greater.
+/// The format that this version writes. It also reads all older formats.
 pub(super) const VERSION: u32 = 1;
 
-/// What a file begins with. `version` comes first, so that each version can read it.
+/// The content of the first frame of a file. `version` comes first, so that every release can read
+/// it.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Head {
     pub(super) version: u32,
-    /// Who writes here.
+    /// The ID of the voter that owns the log.
     pub(super) voter: u64,
-    pub(super) kept: Kept,
+    pub(super) kept: DurableState,
 }
 
-/// The same, to be written.
+/// A borrowed [`Head`], for encoding.
 #[derive(Serialize)]
 pub(super) struct HeadOf<'k> {
     pub(super) version: u32,
     pub(super) voter: u64,
-    pub(super) kept: &'k Kept,
+    pub(super) kept: &'k DurableState,
 }
 
-/// Puts a frame behind what is in `to`.
+/// Appends a frame to `to`.
 pub(super) fn write_frame(
     number: u64,
     synced: u64,
@@ -58,7 +60,7 @@ pub(super) fn write_frame(
     Ok(())
 }
 
-/// A frame whose checksum is right.
+/// A frame with a valid checksum.
 #[derive(Debug)]
 pub(super) struct Frame<'b> {
     pub(super) number: u64,
@@ -67,7 +69,7 @@ pub(super) struct Frame<'b> {
     pub(super) end: usize,
 }
 
-/// The frame that begins at `offset`.
+/// Returns the valid frame that starts at `offset`, if there is one.
 pub(super) fn frame_at(bytes: &[u8], offset: usize) -> Option<Frame<'_>> {
     let header = bytes.get(offset..offset + HEADER)?;
     if &header[..4] != MAGIC {
@@ -85,11 +87,11 @@ pub(super) fn frame_at(bytes: &[u8], offset: usize) -> Option<Frame<'_>> {
     })
 }
 
-/// Whether the bytes from `offset` on, where frame `number` should be, hold the proof that it had been synced: then it is damaged, and
-/// not just torn.
+/// Returns whether a frame after `offset` proves that frame `number` was synced. If so, an invalid
+/// frame `number` is damaged rather than torn.
 pub(super) fn is_proven(bytes: &[u8], offset: usize, number: u64) -> bool {
     let rest = bytes.get(offset..).unwrap_or_default();
-    // What was reserved is zeros, and long.
+    // Skip the preallocated zeros at the end.
     let end = rest.iter().rposition(|&byte| byte != 0);
     let rest = &rest[..end.map_or(0, |last| last + 1)];
     let mut from = 0;
@@ -109,7 +111,7 @@ fn find(bytes: &[u8]) -> Option<usize> {
         .position(|window| window == MAGIC)
 }
 
-/// The changes in a frame.
+/// Decodes the changes in a frame.
 pub(super) fn changes(content: &[u8]) -> postcard::Result<Vec<Change>> {
     let mut changes = Vec::new();
     let mut rest = content;

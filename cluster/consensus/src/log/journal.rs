@@ -1,4 +1,4 @@
-//! The file of a voter on a [`Storage`]: opening, writing, beginning another one.
+//! Opens, writes and rotates the log file of a voter on a [`Storage`].
 
 use std::fmt;
 
@@ -8,70 +8,58 @@ use treewarden_persistence::storage::{
 
 use super::format::{self, HeadOf, VERSION};
 use super::scan::{Scan, file_of, scan};
-use super::{Change, Kept};
+use super::{Change, DurableState};
 
-/// Another file begins when the present one is this many times as long as what its first frame held.
+/// The log moves to a new file when the current one is this many times as long as its first frame.
 const GROWTH: u64 = 4;
 
-/// Why the log of a voter could not be opened. Nothing was changed.
-#[derive(Clone, Debug)]
+/// The reason why the log of a voter could not be opened. The files are unchanged.
+#[derive(Clone, Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum OpenError {
-    /// Bytes that had been written have changed or are gone. This voter may have forgotten what it promised, so it must not go on.
+    /// Synced data is corrupt or missing. The voter may have forgotten entries or votes, so it must
+    /// not run again.
+    #[error(
+        "{file} is damaged at byte {offset}: {why}; this voter may have lost entries or votes \
+         that it acknowledged, so a new voter must replace it"
+    )]
     Damaged {
-        /// In which file.
+        /// The name of the damaged file.
         file: String,
-        /// Where in it.
+        /// The offset of the damage in bytes.
         offset: u64,
-        /// What is wrong.
+        /// A description of the damage.
         why: String,
     },
     /// The files belong to another voter.
+    #[error("the files belong to voter {found}, not to voter {expected}; check the directory")]
     OtherVoter {
-        /// Whose files they are.
+        /// The ID of the voter that wrote the files.
         found: u64,
-        /// Who was to open them.
+        /// The ID of the voter that tried to open them.
         expected: u64,
     },
-    /// A later version has written them.
+    /// A newer release has written the files.
+    #[error(
+        "the files have format {found}, but this version reads only up to format {known}; use \
+         the release that wrote them"
+    )]
     Newer {
-        /// The version of the format.
+        /// The format version of the files.
         found: u32,
-        /// The latest that this program reads.
+        /// The newest format version that this release reads.
         known: u32,
     },
-    /// Another process uses them, or the disk fails.
+    /// Another process uses the files, or the disk has failed.
+    #[error("{0}")]
     Storage(StorageError),
-    /// A setting can't be as it is.
+    /// A setting is invalid.
+    #[error("{0}")]
     Setting(&'static str),
-    /// Anything else.
+    /// Any other error.
+    #[error("failed to start the voter: {0}")]
     Failed(String),
 }
-
-impl fmt::Display for OpenError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Damaged { file, offset, why } => write!(
-                f,
-                "{file} is damaged at byte {offset}: {why}; this voter may have lost entries or \
-                 votes that it acknowledged, so a new voter must replace it"
-            ),
-            Self::OtherVoter { found, expected } => write!(
-                f,
-                "these are the files of voter {found}, and not of {expected}: check the directory"
-            ),
-            Self::Newer { found, known } => write!(
-                f,
-                "a later version wrote these files, in format {found}; this one reads up to {known}: use the later version"
-            ),
-            Self::Storage(error) => error.fmt(f),
-            Self::Setting(why) => f.write_str(why),
-            Self::Failed(why) => write!(f, "this voter can't start: {why}"),
-        }
-    }
-}
-
-impl std::error::Error for OpenError {}
 
 impl From<StorageError> for OpenError {
     fn from(error: StorageError) -> Self {
@@ -79,21 +67,21 @@ impl From<StorageError> for OpenError {
     }
 }
 
-/// The writing end.
+/// The writer of the log file.
 pub(crate) struct Journal {
     storage: Box<dyn Storage>,
     voter: u64,
-    /// The same as on the disk.
-    kept: Kept,
+    /// The content of the log, as it is on disk.
+    kept: DurableState,
     number: u64,
     file: FileName,
-    /// Where the next frame goes.
+    /// The offset of the next frame.
     offset: u64,
-    /// Where another file begins.
+    /// The offset at which the log moves to a new file.
     full_at: u64,
-    /// Of the next frame.
+    /// The number of the next frame.
     frame: u64,
-    /// The last frame that was synced.
+    /// The number of the last synced frame.
     synced: u64,
     buffer: Vec<u8>,
 }
@@ -113,7 +101,7 @@ impl Journal {
 
     fn resume(storage: Box<dyn Storage>, voter: u64, found: Scan) -> Result<Self, OpenError> {
         let (kept, frame) = match found.read {
-            None => (Kept::default(), 1),
+            None => (DurableState::default(), 1),
             Some(read) if read.voter != voter => {
                 return Err(OpenError::OtherVoter {
                     found: read.voter,
@@ -125,16 +113,16 @@ impl Journal {
         Self::begin(storage, voter, kept, frame, found.files)
     }
 
-    /// Begins a log with this content where there is none.
+    /// Creates a log with this content. Fails if the storage already has a log.
     pub(crate) fn create(
         mut storage: Box<dyn Storage>,
         voter: u64,
-        kept: Kept,
+        kept: DurableState,
     ) -> Result<Self, OpenError> {
         let found = scan(&mut storage)?.intact()?;
         if found.read.is_some() {
             return Err(OpenError::Failed(
-                "there are files of a voter already".into(),
+                "the storage already holds the log of a voter".into(),
             ));
         }
         Self::begin(storage, voter, kept, 1, found.files)
@@ -143,7 +131,7 @@ impl Journal {
     fn begin(
         storage: Box<dyn Storage>,
         voter: u64,
-        kept: Kept,
+        kept: DurableState,
         frame: u64,
         files: Vec<(u64, FileName)>,
     ) -> Result<Self, OpenError> {
@@ -168,16 +156,17 @@ impl Journal {
         Ok(journal)
     }
 
-    /// What is on the disk.
-    pub(crate) fn kept(&self) -> &Kept {
+    /// Returns the content of the log.
+    pub(crate) fn kept(&self) -> &DurableState {
         &self.kept
     }
 
-    /// Makes the changes durable, all of them or none.
+    /// Makes the changes durable, atomically.
     ///
     /// # Errors
     ///
-    /// After [`Full`](StorageErrorKind::Full), the same changes can be tried again. After all others nothing more must be written.
+    /// After [`Full`](StorageErrorKind::Full), the same changes can be retried. After any other
+    /// error, the journal must not be written again.
     pub(crate) fn write(
         &mut self,
         changes: Vec<Change>,
@@ -221,7 +210,8 @@ impl Journal {
         recorded.map_err(|error| self.unwritable(&error))
     }
 
-    /// Writes a frame without content: it proves the one before, so that damage to that one is not taken for a torn write. It needs no sync.
+    /// Writes an empty frame that proves the sync of the previous one, so that damage to that frame
+    /// is not mistaken for a torn write. It needs no sync itself.
     pub(crate) fn prove(&mut self) -> Result<(), StorageError> {
         self.buffer.clear();
         format::write_frame(self.frame, self.synced, &mut self.buffer, Ok)
@@ -234,7 +224,7 @@ impl Journal {
     fn append(&mut self) -> Result<(), StorageError> {
         if let Err(error) = self.storage.append(&self.file, self.offset, &self.buffer) {
             if error.kind == StorageErrorKind::Full {
-                // A part may have been written, and must not be in the way of the next attempt.
+                // Remove a partial frame before the next attempt.
                 self.storage.truncate(&self.file, self.offset)?;
             }
             return Err(error);
@@ -243,7 +233,7 @@ impl Journal {
         Ok(())
     }
 
-    /// Begins a file with all that is kept, durably.
+    /// Durably starts a new file with the whole content of the log.
     fn begin_file(&mut self) -> Result<(), StorageError> {
         let head = HeadOf {
             version: VERSION,
@@ -270,7 +260,8 @@ impl Journal {
         self.file = file;
         self.offset = buffer.len() as u64;
         self.full_at = length.max(GROWTH * self.offset);
-        // Before any older file goes: a first frame that is damaged must not look like one that was never finished.
+        // This precedes the removal of older files, so that a damaged first frame cannot be
+        // mistaken for an unfinished one.
         self.prove()?;
         self.storage.sync()?;
         self.record_end()

@@ -1,21 +1,13 @@
-//! What a voter must not forget: its vote, the log, and the last snapshot. One file, written by one thread.
+//! The durable state of a voter: its vote, its Raft log and its latest snapshot. One thread writes
+//! them to one file.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `mod` | what is kept, and how changes change it (pure) |
-//! | `format` | frames: how changes are written, and which of the bytes on a disk are valid (pure) |
-//! | `journal` | the file on a [`Storage`](treewarden_persistence::storage::Storage): opening, writing, beginning another one |
-//! | `scan` | reads the files at startup, and tells damage from a torn write |
-//! | `writer` | the thread, or the task, that writes; everybody who waits shares one sync |
-//!
-//! Rules:
-//!
-//! - A file begins with a frame that holds everything that was kept when it was created. So the newest file whose first frame is valid is enough, and
-//!   all others are removed.
-//! - A frame is written after the sync of the one before. So only the last one can be torn, and it was never acknowledged.
-//! - Each opening begins another file: what a process that was killed had written, but not synced, is written and synced anew before anybody builds
-//!   on it.
-//! - Entries go only when a snapshot that covers them has been synced.
+//! - The first frame of a file holds the whole state at the time when the file was created. The
+//!   newest file with a valid first frame is therefore enough, and all others are removed.
+//! - A frame is written after the previous one was synced. Only the last frame can be torn, and it
+//!   was never acknowledged.
+//! - Each start creates a new file. Data that a killed process wrote but did not sync is thus
+//!   rewritten and synced before the voter relies on it.
+//! - Entries are purged only after a snapshot that covers them has been synced.
 //! - After each sync, and before the write is acknowledged, the end of the log is recorded outside
 //!   the file. A log that ends before that mark is damaged.
 
@@ -41,7 +33,7 @@ use crate::state::Command;
 /// An entry of the log.
 pub(crate) type Entry = raft::Entry<Command>;
 
-/// The state after an entry, as bytes.
+/// The encoded state after the entry `last`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Snapshot {
     pub(crate) last: Option<Position>,
@@ -49,24 +41,24 @@ pub(crate) struct Snapshot {
     pub(crate) bytes: Arc<Vec<u8>>,
 }
 
-/// A change of what is kept. Written to disks: new variants go to the end.
+/// A change of the durable state. Stored on disk: add new variants at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Change {
-    /// This voter belongs to this store from now on.
+    /// The voter has joined the store with this ID.
     Store(u64),
     Vote(Vote),
-    /// Behind the last entry.
+    /// Adds entries after the last one.
     Append(Vec<Entry>),
-    /// Nothing after this index is kept; `None`: nothing at all.
+    /// Removes the entries after this index, or all entries for `None`.
     Truncate(Option<u64>),
-    /// Entries up to here are not needed.
+    /// Removes the entries up to and including this one.
     Purge(Position),
     Snapshot(Snapshot),
 }
 
-/// Everything that is kept.
+/// The durable state of a voter.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Kept {
+pub(crate) struct DurableState {
     pub(crate) store: Option<u64>,
     pub(crate) vote: Option<Vote>,
     pub(crate) purged: Option<Position>,
@@ -74,8 +66,8 @@ pub(crate) struct Kept {
     pub(crate) entries: VecDeque<Entry>,
 }
 
-impl Kept {
-    /// Carries out a change, or says why it cannot be: then the log is damaged, or its writer has a bug.
+impl DurableState {
+    /// Applies a change. An error means that the log is damaged or that its writer has a bug.
     pub(crate) fn apply(&mut self, change: Change) -> Result<(), String> {
         match change {
             Change::Store(store) => self.store = Some(store),
@@ -86,7 +78,7 @@ impl Kept {
                     let next = self.next_index();
                     if entry.at.index != next {
                         let found = entry.at.index;
-                        return Err(format!("entry {found} where {next} should be"));
+                        return Err(format!("found entry {found} instead of entry {next}"));
                     }
                     self.entries.push_back(entry);
                 }
@@ -94,7 +86,9 @@ impl Kept {
             Change::Truncate(last) => {
                 let keep = last.map_or(0, |last| last + 1);
                 if self.purged.is_some_and(|purged| keep <= purged.index) {
-                    return Err(format!("entries from {keep} on are cut, but some are gone"));
+                    return Err(format!(
+                        "the log is truncated at entry {keep}, which was already purged"
+                    ));
                 }
                 while self.entries.back().is_some_and(|e| e.at.index >= keep) {
                     self.entries.pop_back();
@@ -106,7 +100,9 @@ impl Kept {
                     .is_none_or(|covered| covered.index < upto.index)
                 {
                     let upto = upto.index;
-                    return Err(format!("entries up to {upto} go without a snapshot"));
+                    return Err(format!(
+                        "entries up to {upto} are purged without a snapshot"
+                    ));
                 }
                 while self
                     .entries
@@ -139,7 +135,7 @@ impl Kept {
         last.max(self.covered())
     }
 
-    /// Of the entry that comes next.
+    /// Returns the index of the next entry.
     pub(crate) fn next_index(&self) -> u64 {
         let last = self.entries.back().map(|entry| entry.at).or(self.purged);
         last.map_or(0, |last| last.index + 1)

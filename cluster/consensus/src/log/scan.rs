@@ -10,7 +10,7 @@ use std::fmt;
 use treewarden_persistence::storage::{DurableEnd, Epoch, FileName, Reader, Storage, StorageError};
 
 use super::format::{self, Head, VERSION};
-use super::{Kept, OpenError};
+use super::{DurableState, OpenError};
 
 /// The result of reading a voter's files.
 pub(super) struct Scan {
@@ -25,7 +25,7 @@ pub(super) struct Scan {
 /// The valid part of one file.
 pub(super) struct Read {
     pub(super) voter: u64,
-    pub(super) kept: Kept,
+    pub(super) kept: DurableState,
     /// The number of the next frame.
     pub(super) next: u64,
     /// The number of the file, and the offset at which its valid frames end.
@@ -80,7 +80,7 @@ impl Scan {
         };
         let Some(first) = format::frame_at(&bytes, 0) else {
             if format::is_proven(&bytes, 0, 1) {
-                note(0, &"its first frame is not as it was written");
+                note(0, &"its first frame is corrupt");
             }
             return Ok(None);
         };
@@ -116,7 +116,8 @@ impl Scan {
             (next, offset) = (next + 1, frame.end);
         }
         if format::is_proven(&bytes, offset, next) {
-            let why = format!("frame {next} is not as it was written, and later ones are there");
+            let why =
+                format!("frame {next} is corrupt, although later frames show that it was synced");
             note(offset, &why);
         }
         Ok(Some(Read {
@@ -158,7 +159,7 @@ pub(super) fn scan(storage: &mut dyn Storage) -> Result<Scan, OpenError> {
 /// The readable part of the log of a stopped voter.
 pub(crate) struct Salvaged {
     /// `None` if nothing is readable.
-    pub(crate) kept: Option<Kept>,
+    pub(crate) kept: Option<DurableState>,
     /// Set if acknowledged data is missing from `kept`.
     pub(crate) damage: Option<OpenError>,
 }

@@ -32,8 +32,8 @@ fn open(disk: &SimulatedDisk) -> Result<Journal, OpenError> {
     Journal::open(Box::new(disk.storage()), 7)
 }
 
-/// What a voter could do next.
-fn change(kept: &Kept, random: &mut Random) -> Change {
+/// Returns a random change that is valid in this state.
+fn change(kept: &DurableState, random: &mut Random) -> Change {
     let next = kept.next_index();
     let first = kept.entries.front().map_or(next, |entry| entry.at.index);
     let term = kept.vote.map_or(1, |vote| vote.term);
@@ -66,7 +66,7 @@ fn what_was_synced_is_there_after_any_power_cut() {
         let disk = SimulatedDisk::seeded(seed).file_length(8 << 10);
         let mut random = Random::new(seed);
         // What was acknowledged, and the state with what was being written.
-        let (mut acked, mut torn) = (Kept::default(), Kept::default());
+        let (mut acked, mut torn) = (DurableState::default(), DurableState::default());
         for _ in 0..4 {
             let mut journal = match open(&disk) {
                 Ok(journal) => journal,
@@ -118,7 +118,7 @@ fn damage_to_what_was_acknowledged_is_never_taken_for_a_torn_write() {
         assert!(disk.flip(&file, offset, 1 << random.below(8)));
         match open(&disk) {
             Err(OpenError::Damaged { .. }) => found += 1,
-            // The last frame says nothing, and needs not be there.
+            // The last frame is empty and may be lost.
             Ok(journal) => assert_eq!(*journal.kept(), kept, "seed {seed}"),
             Err(error) => panic!("seed {seed}: {error}"),
         }
@@ -220,10 +220,10 @@ fn an_older_snapshot_that_an_earlier_release_wrote_last_is_ignored() {
 #[test]
 fn a_gap_between_the_snapshot_and_the_log_is_refused() {
     let disk = SimulatedDisk::seeded(1);
-    let kept = Kept {
+    let kept = DurableState {
         purged: Some(at(1, 9)),
         snapshot: Some(snapshot(3)),
-        ..Kept::default()
+        ..DurableState::default()
     };
     Journal::create(Box::new(disk.storage()), 7, kept).unwrap();
     assert_damaged(&disk, "does not cover");

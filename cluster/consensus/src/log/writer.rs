@@ -1,4 +1,5 @@
-//! Who writes: a thread, or in simulations a task. Whoever waits while the disk is busy shares the next sync.
+//! The thread, or in simulations the task, that writes the log. Changes that arrive during a sync
+//! share the next one.
 
 use std::future::Future;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -13,46 +14,46 @@ use treewarden_persistence::storage::{StorageError, StorageErrorKind};
 use super::{Change, Journal};
 use crate::raft::{self, LogChange, LogWriter};
 
-/// How long a full disk is left alone before the next attempt.
+/// The pause before a write to a full disk is retried.
 const FULL_PAUSE: Duration = Duration::from_millis(500);
-/// After this time without work, the last frame is proven.
+/// The idle time after which the last frame is [proven](Journal::prove).
 const IDLE: Duration = Duration::from_millis(500);
 
-/// Hears whether the change is durable. It is called by whoever writes, in the order of the jobs.
+/// Receives the result of a change. The writer calls these in the order of the jobs.
 type Done = Box<dyn FnOnce(Result<(), StorageError>) + Send>;
 
 enum Job {
     Write(Change, Done),
-    /// Ends the writer, and tells when the files are free.
+    /// Stops the writer, and replies when the files are released.
     Close(oneshot::Sender<()>),
 }
 
-/// How the disk is doing.
+/// The state of the disk, readable from any thread.
 #[derive(Debug, Default)]
 pub(crate) struct DiskState {
-    /// Odd while something is being written.
-    turns: AtomicU64,
+    /// Odd while a write is in progress.
+    write_counter: AtomicU64,
     is_full: AtomicBool,
     failed: OnceLock<StorageError>,
 }
 
 impl DiskState {
-    /// Another number each time that a write begins or ends; odd while one is under way.
-    pub(crate) fn turns(&self) -> u64 {
-        self.turns.load(Ordering::Relaxed)
+    /// Returns a counter that increases when a write starts or ends. It is odd during a write.
+    pub(crate) fn write_counter(&self) -> u64 {
+        self.write_counter.load(Ordering::Relaxed)
     }
 
     pub(crate) fn is_full(&self) -> bool {
         self.is_full.load(Ordering::Relaxed)
     }
 
-    /// Why nothing more is written.
+    /// Returns the error that has stopped the writer.
     pub(crate) fn failed(&self) -> Option<&StorageError> {
         self.failed.get()
     }
 }
 
-/// Takes jobs. The writer ends when it is closed, or all copies are gone.
+/// A handle to the writer, which stops when it is closed or the last clone is dropped.
 #[derive(Clone)]
 pub(crate) struct Disk {
     send: Arc<dyn Fn(Job) + Send + Sync>,
@@ -74,11 +75,11 @@ impl Disk {
         }
     }
 
-    /// Ends the writer after all that was given to it. The files can be opened again then.
+    /// Stops the writer after its pending jobs. The files can be opened again afterwards.
     pub(crate) async fn close(&self) {
         let (closed, ended) = oneshot::channel();
         (self.send)(Job::Close(closed));
-        // It had ended already.
+        // An error means that the writer had already stopped.
         let _ = ended.await;
     }
 
@@ -120,7 +121,7 @@ impl LogWriter for Disk {
     }
 }
 
-/// Writes groups of jobs.
+/// Writes jobs in batches.
 struct Writer {
     journal: Journal,
     state: Arc<DiskState>,
@@ -155,12 +156,12 @@ impl Writer {
         let closed = self.closed.take();
         drop(self);
         if let Some(closed) = closed {
-            // Whoever asked may have gone.
+            // The caller may have been cancelled.
             let _ = closed.send(());
         }
     }
 
-    /// Writes what was taken, and returns whether that is done; not if the disk is full.
+    /// Writes the pending changes. Returns `false` if the disk is full and they must be retried.
     fn write(&mut self) -> bool {
         if self.changes.is_empty() {
             return true;
@@ -172,24 +173,24 @@ impl Writer {
             }
             return true;
         }
-        self.state.turns.fetch_or(1, Ordering::Relaxed);
+        self.state.write_counter.fetch_or(1, Ordering::Relaxed);
         let written = self.journal.write(std::mem::take(&mut self.changes));
         let result = match written {
             Ok(()) => Ok(()),
             Err((error, changes)) if error.kind == StorageErrorKind::Full => {
                 if !self.state.is_full.swap(true, Ordering::Relaxed) {
-                    tracing::warn!(%error, "the disk of this voter is full; it goes on when there is room");
+                    tracing::warn!(%error, "the disk of this voter is full; it waits for free space");
                 }
                 self.changes = changes;
                 return false;
             }
             Err((error, _)) => {
-                tracing::error!(%error, "this voter can't write, and ends");
+                tracing::error!(%error, "failed to write the Raft log; this voter stops");
                 Err(self.state.failed.get_or_init(|| error).clone())
             }
         };
         self.state.is_full.store(false, Ordering::Relaxed);
-        self.state.turns.fetch_add(1, Ordering::Relaxed);
+        self.state.write_counter.fetch_add(1, Ordering::Relaxed);
         for done in self.waiting.drain(..) {
             done(result.clone());
         }
@@ -201,13 +202,13 @@ impl Writer {
             && let Err(error) = self.journal.prove()
             && error.kind != StorageErrorKind::Full
         {
-            tracing::error!(%error, "this voter can't write, and ends");
+            tracing::error!(%error, "failed to write the Raft log; this voter stops");
             let _ = self.state.failed.set(error);
         }
     }
 }
 
-/// Writes in a thread of its own.
+/// Starts a dedicated thread that writes the log.
 pub(crate) fn run_in_thread(journal: Journal) -> io::Result<Disk> {
     let (send, jobs) = channel();
     let writer = Writer::new(journal);
@@ -216,7 +217,7 @@ pub(crate) fn run_in_thread(journal: Journal) -> io::Result<Disk> {
         .name("consensus-log".into())
         .spawn(move || work(writer, &jobs))?;
     Ok(Disk {
-        // The thread ends only when this is gone.
+        // Sending fails only after the writer was closed.
         send: Arc::new(move |job| drop(send.send(job))),
         state,
     })
@@ -248,7 +249,8 @@ fn work(mut writer: Writer, jobs: &Receiver<Job>) {
     writer.end();
 }
 
-/// Writes in a task, which blocks its thread meanwhile. `pause` is what a write takes beyond that.
+/// Returns a task that writes the log and blocks its thread while it does. `latency` simulates a
+/// slow disk.
 pub(crate) fn run_in_task<P>(
     journal: Journal,
     pause: impl Fn(Duration) -> P + Send + 'static,

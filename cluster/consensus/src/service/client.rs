@@ -1,4 +1,5 @@
-//! Brings a call to whoever can serve it: the shell around [`Search`]. It has no task, and knows no more than who answered last.
+//! Sends a call to a voter that can serve it. This is the driver of [`Search`]. It has no task, and
+//! remembers only which voters responded last.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Mutex;
@@ -13,13 +14,13 @@ use treewarden_cluster::remote::{RemoteAskError, RemoteRef};
 use super::error::{ConsensusError, Unserved};
 use super::handle::Consensus;
 use super::message::{Call, Message, NotServed, Served, TARGET};
-use super::search::{Said, Search, Step};
+use super::search::{Rejection, Search, Step};
 use crate::engine::Request;
 use crate::state::{KEY_MAX, Limit};
 
-/// A voter that doesn't answer for so long is passed by, if the call can be repeated.
+/// How long an idempotent call waits for one voter before it tries another.
 const ATTEMPT_MAX: Duration = Duration::from_secs(2);
-/// How long a voter that left a call without an answer has to show that it is still there, before it gets another one.
+/// The timeout of the probe that precedes a call to a voter whose last call got no response.
 const GREET_MAX: Duration = Duration::from_millis(200);
 
 /// Longer timeouts are cut to this, so that a deadline cannot overflow.
@@ -32,20 +33,20 @@ pub(crate) struct Client {
 
 #[derive(Default)]
 struct Known {
-    /// Who served the last call.
+    /// The voter that served the last call.
     leader: Option<String>,
     voters: HashMap<String, RemoteRef<Message>>,
-    /// Those that left a call without an answer.
+    /// The voters whose last call got no response.
     suspects: HashSet<String>,
 }
 
-/// What came of asking one voter.
+/// The result of sending a call to one voter.
 enum Asked {
     Served(Served),
-    Not(Said),
-    /// It wasn't done, and no other voter would do it.
+    Not(Rejection),
+    /// The call had no effect, and any other voter would reject it too.
     Refused(ConsensusError),
-    /// There was no answer, and the call may have been served.
+    /// There was no response, and the call may have taken effect.
     Unknown(String),
 }
 
@@ -65,7 +66,7 @@ impl Client {
         let voters = consensus.inner.voters.iter().cloned();
         let mut search = Search::new(voters, self.known(|known| known.leader.clone()));
         let can_repeat = call.can_repeat();
-        // Why an earlier attempt may have been served after all.
+        // Set if an earlier attempt may have taken effect.
         let mut doubt: Option<String> = None;
         let end = |doubt: Option<String>, why: Unserved| match doubt {
             Some(doubt) => ConsensusError::Unknown {
@@ -80,15 +81,15 @@ impl Client {
                     sleep(pause).await;
                     continue;
                 }
-                Step::Pause(_) => return Err(end(doubt, search.trouble())),
+                Step::Pause(_) => return Err(end(doubt, search.best_error())),
                 Step::GiveUp(why) => return Err(end(doubt, why)),
             };
             let left = deadline.saturating_duration_since(Instant::now());
             if left.is_zero() {
-                return Err(end(doubt, search.trouble()));
+                return Err(end(doubt, search.best_error()));
             }
             let limit = match can_repeat {
-                true => left.min(ATTEMPT_MAX + call.patience()),
+                true => left.min(ATTEMPT_MAX + call.wait()),
                 false => left,
             };
             match self.ask(consensus, &voter, &call, limit).await {
@@ -102,14 +103,14 @@ impl Client {
                     }
                     return Ok(answer);
                 }
-                Asked::Not(said) => search.heard(&voter, said),
+                Asked::Not(rejection) => search.record(&voter, rejection),
                 Asked::Refused(error) => return Err(error),
                 Asked::Unknown(why) if can_repeat => {
                     if call.changes() {
                         doubt = Some(format!("{voter}: {why}"));
                     }
                     let is_lost = false;
-                    search.heard(&voter, Said::Unreachable { why, is_lost });
+                    search.record(&voter, Rejection::Unreachable { why, is_lost });
                 }
                 Asked::Unknown(why) => {
                     let why = format!("{voter}: {why}");
@@ -126,22 +127,25 @@ impl Client {
                 Some(here) => match tokio::time::timeout(limit, here.serve(call.clone())).await {
                     Ok(Ok(answer)) => Asked::Served(answer),
                     Ok(Err(refusal)) => refusal.into(),
-                    Err(_) => Asked::Unknown("no answer in time".into()),
+                    Err(_) => Asked::Unknown("the request timed out".into()),
                 },
-                None => Asked::Not(Said::NotReady {
-                    why: "its part has not started: is the child of consensus in its tree?".into(),
+                None => Asked::Not(Rejection::NotReady {
+                    why:
+                        "its voter is not running; add `consensus.child()` to its supervision tree"
+                            .into(),
                 }),
             };
         }
         let remote = match self.reference(node, voter) {
             Ok(remote) => remote,
-            Err(said) => return Asked::Not(said),
+            Err(rejection) => return Asked::Not(rejection),
         };
         if self.known(|known| known.suspects.contains(voter)) {
-            // Followers name a leader that has died for a while. A call would wait until its node has been dialled in vain.
+            // Followers keep naming a dead leader for a while. Without this probe, the call would
+            // wait for the connection attempt to time out.
             let greeted = remote.ask(|reply| Message::Greet { reply });
             if let Err(error) = greeted.timeout(GREET_MAX.min(limit)).await {
-                return Asked::Not(Said::Unreachable {
+                return Asked::Not(Rejection::Unreachable {
                     why: error.to_string(),
                     is_lost: false,
                 });
@@ -153,10 +157,11 @@ impl Client {
         match asked.timeout(limit).await {
             Ok(Ok(answer)) => Asked::Served(answer),
             Ok(Err(refusal)) => refusal.into(),
-            Err(RemoteAskError::NotOpened(_)) => Asked::Not(Said::NotReady {
-                why: "its part has not started: is the child of consensus in its tree?".into(),
+            Err(RemoteAskError::NotOpened(_)) => Asked::Not(Rejection::NotReady {
+                why: "its voter is not running; add `consensus.child()` to its supervision tree"
+                    .into(),
             }),
-            Err(error) if error.is_safe_to_retry() => Asked::Not(Said::Unreachable {
+            Err(error) if error.is_safe_to_retry() => Asked::Not(Rejection::Unreachable {
                 why: error.to_string(),
                 is_lost: false,
             }),
@@ -167,8 +172,8 @@ impl Client {
         }
     }
 
-    /// Where a voter is now.
-    fn reference(&self, node: &Node, voter: &str) -> Result<RemoteRef<Message>, Said> {
+    /// Returns a reference to the current boot of a voter.
+    fn reference(&self, node: &Node, voter: &str) -> Result<RemoteRef<Message>, Rejection> {
         let id = locate(node, voter)?;
         Ok(self.known(|known| {
             if let Some(there) = known.voters.get(voter)
@@ -183,15 +188,15 @@ impl Client {
     }
 }
 
-/// The boot of a node that can be reached, as far as membership knows.
-pub(crate) fn locate(node: &Node, name: &str) -> Result<NodeId, Said> {
-    let lost = |why: &str, is_lost| Said::Unreachable {
+/// Returns the current boot of a node, if membership considers it reachable.
+pub(crate) fn locate(node: &Node, name: &str) -> Result<NodeId, Rejection> {
+    let lost = |why: &str, is_lost| Rejection::Unreachable {
         why: why.to_owned(),
         is_lost,
     };
     let member = node
         .member(name)
-        .ok_or_else(|| lost("this node has not met it yet", false))?;
+        .ok_or_else(|| lost("this node has not discovered it yet", false))?;
     match member.state {
         State::Alive | State::Suspect => Ok(member.id),
         State::Unreachable => Err(lost("its node is unreachable", true)),
@@ -202,11 +207,11 @@ pub(crate) fn locate(node: &Node, name: &str) -> Result<NodeId, Said> {
 impl From<NotServed> for Asked {
     fn from(why: NotServed) -> Self {
         match why {
-            NotServed::Follows { leader } => Self::Not(Said::Follows { leader }),
+            NotServed::Follows { leader } => Self::Not(Rejection::Follows { leader }),
             NotServed::NoMajority { since, waiting_for } => {
-                Self::Not(Said::NoMajority { since, waiting_for })
+                Self::Not(Rejection::NoMajority { since, waiting_for })
             }
-            NotServed::NotReady { why } => Self::Not(Said::NotReady { why }),
+            NotServed::NotReady { why } => Self::Not(Rejection::NotReady { why }),
             NotServed::Unknown { why } => Self::Unknown(why),
             NotServed::Held => Self::Refused(ConsensusError::Held),
             NotServed::Conflict { found } => Self::Refused(ConsensusError::Conflict { found }),
@@ -230,13 +235,13 @@ impl Call {
         })
     }
 
-    /// Whether it may be served twice without harm, also with something else between.
+    /// Returns whether the call is safe to repeat, even with other calls in between.
     fn can_repeat(&self) -> bool {
         match self {
             Self::Change(request) => match request {
-                // The same owner keeps what it has.
+                // The same owner keeps its lease and token.
                 Request::Acquire { .. } | Request::Release { .. } => true,
-                // Another write may have come between, which the repetition would undo or trip over.
+                // A repetition could undo another write, or conflict with its own first attempt.
                 Request::Put { .. } | Request::Delete { .. } => false,
             },
             Self::Voters { .. } => false,
@@ -248,10 +253,10 @@ impl Call {
         matches!(self, Self::Change(_) | Self::Voters { .. })
     }
 
-    /// How long its answer waits for something to tell.
-    pub(crate) fn patience(&self) -> Duration {
+    /// Returns how long the voter may deliberately delay its response.
+    pub(crate) fn wait(&self) -> Duration {
         match self {
-            Self::Changes { patience, .. } => *patience,
+            Self::Changes { wait, .. } => *wait,
             _ => Duration::ZERO,
         }
     }

@@ -1,6 +1,5 @@
-//! Settings of a node's part: [`ConsensusConfig`].
+//! [`ConsensusConfig`].
 
-use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -9,7 +8,8 @@ use treewarden_cluster::node::{ConsensusSettings, VotersError};
 
 use crate::engine::Timing;
 
-/// Settings of a node's part in the store. The list of voters is the same on all nodes.
+/// The configuration of the Raft store on one node. The list of voters must be the same on all
+/// nodes.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ConsensusConfig {
     pub(crate) settings: Result<ConsensusSettings, VotersError>,
@@ -18,11 +18,13 @@ pub struct ConsensusConfig {
 }
 
 impl ConsensusConfig {
-    /// How long a call may take if nothing else is said: longer than an election.
+    /// The default timeout of a call, which is longer than an election.
     pub const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 
-    /// Settings with these voters: 3 or 5 names of nodes, or 1, which bears no loss. They write to `dir`, each on its own machine; the other nodes write
-    /// nowhere.
+    /// Creates a configuration with these node names as voters.
+    ///
+    /// Use three or five voters. A single voter tolerates no failure. Each voter keeps its files in
+    /// `dir` on its own machine. Other nodes do not use `dir`.
     pub fn new(
         voters: impl IntoIterator<Item = impl Into<String>>,
         dir: impl Into<PathBuf>,
@@ -30,11 +32,11 @@ impl ConsensusConfig {
         Self::from_settings(ConsensusSettings::new(voters, dir))
     }
 
-    /// What the section `[consensus]` of the node's file says.
+    /// Reads the section `[consensus]` of the node's configuration.
     ///
     /// # Errors
     ///
-    /// That there is none.
+    /// Fails if the configuration has no such section.
     pub fn of(node: &Node) -> Result<Self, NotConfigured> {
         let settings = node.consensus_settings().ok_or(NotConfigured)?;
         Ok(Self::from_settings(Ok(settings.clone())))
@@ -48,32 +50,26 @@ impl ConsensusConfig {
         }
     }
 
-    /// How long a call may take, with all its repetitions. The default is 10 seconds.
+    /// Sets the timeout of a call, including its retries. The default is 10 seconds.
     ///
-    /// A call that can't be served ends earlier if that is known.
+    /// A call fails earlier if it is known that no majority is available.
     pub fn call_timeout(mut self, timeout: Duration) -> Self {
         self.call_timeout = timeout;
         self
     }
 
-    /// How often the leader shows that it is there, and when others take its place: the same on all voters.
+    /// Sets the Raft heartbeat and election timeouts. They must be the same on all voters.
     pub fn timing(mut self, timing: Timing) -> Self {
         self.timing = timing;
         self
     }
 }
 
-/// The settings of a node say nothing of consensus.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The error for a node configuration without a `[consensus]` section.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "the configuration of this node has no section [consensus]; add it on all nodes, with the \
+     same voters = [\"a\", \"b\", \"c\"]"
+)]
 #[non_exhaustive]
 pub struct NotConfigured;
-
-impl fmt::Display for NotConfigured {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(
-            "the settings of this node have no section [consensus]; it names the voters, the same on all nodes: voters = [\"a\", \"b\", \"c\"]",
-        )
-    }
-}
-
-impl std::error::Error for NotConfigured {}

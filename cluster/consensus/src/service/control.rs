@@ -1,10 +1,9 @@
-//! The door for an operator on a voter's machine: a socket in the voter's folder, which only the user can use that the voter runs as. The
-//! commands `treewarden voters` knock there.
+//! The admin socket of a voter, which the `treewarden voters` commands use.
 //!
-//! So looking at the store needs no name and no certificate in the cluster, adds no member to it (which could tip a majority), and works while
-//! the network doesn't. One line of JSON is asked, one is answered.
+//! It is a Unix socket in the voter's directory that only the voter's user can open. A command
+//! therefore needs no node name or certificate, adds no member that could tip a majority, and works
+//! during a network outage. A request and its response are one line of JSON each.
 
-use std::fmt;
 use std::fs::{self, DirBuilder, File, Permissions};
 use std::io::{self, BufRead, BufReader, Write};
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
@@ -20,96 +19,85 @@ use tokio::task::JoinSet;
 use super::handle::Consensus;
 use super::report::Report;
 
-const FOLDER: &str = "control";
+const DIRECTORY: &str = "control";
 const SOCKET: &str = "socket";
-/// A socket's path may have some hundred bytes, depending on the system.
+/// The longest socket path that all supported systems accept.
 const PATH_BYTES_MAX: usize = 100;
 const ORDER_BYTES_MAX: u64 = 4096;
-/// Whoever connects and asks nothing is left alone after this.
-const ASKS_WITHIN: Duration = Duration::from_secs(5);
-/// A new voter gets everything before it votes.
-pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(150);
-const GUESTS_MAX: usize = 16;
+/// How long a client has to send its request.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+/// The timeout of a command. It is long because a new voter first receives the whole store.
+pub(crate) const COMMAND_TIMEOUT: Duration = Duration::from_secs(150);
+const CLIENTS_MAX: usize = 16;
 
-/// What an operator can ask of a voter.
+/// A command for a voter.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Order {
-    /// How is the store?
+    /// Reports the state of the store.
     Status,
-    /// A node becomes a voter.
+    /// Adds a node as a voter.
     Add {
-        /// Which.
+        /// The name of the node.
         node: String,
     },
-    /// A node is no voter any more.
+    /// Removes a voter.
     Remove {
-        /// Which.
+        /// The name of the node.
         node: String,
     },
-    /// A node, or the same one with a new disk, takes the place of a voter. In one step, so that nothing is less safe meanwhile.
+    /// Replaces a voter with another node, or with the same node on a new disk. This is one step,
+    /// so the store does not pass through an even number of voters.
     Replace {
-        /// Who goes.
+        /// The node to remove.
         old: String,
-        /// Who comes.
+        /// The node to add.
         new: String,
     },
 }
 
-/// What a voter answers. An error was written for people; nothing was changed, unless it says otherwise.
+/// The response of a voter. An error is a message for the operator. The store is unchanged unless
+/// the message says otherwise.
 pub type OrderAnswer = Result<Report, String>;
 
-/// Why a voter could not be asked.
-#[derive(Debug)]
+/// The reason why a command did not get a response.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ControlError {
-    /// No voter runs with this folder, or not on this machine.
+    /// No voter is running with this directory on this machine.
+    #[error("{}", no_voter(dir, source))]
     NoVoter {
-        /// The folder.
+        /// The directory.
         dir: PathBuf,
-        /// What the operating system says.
+        /// The error of the operating system.
         source: io::Error,
     },
-    /// The voter has gone meanwhile, or is of another version. What was ordered may have been done.
+    /// The voter has stopped or runs an incompatible version. The command may have taken effect.
+    #[error("the voter did not respond ({source}); check its status before you retry")]
     Lost {
-        /// What happened.
+        /// The cause.
         source: io::Error,
     },
 }
 
-impl fmt::Display for ControlError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NoVoter { dir, source } if source.kind() == io::ErrorKind::PermissionDenied => {
-                write!(
-                    f,
-                    "the voter in {} listens to its own user alone: run this as that user",
-                    dir.display()
-                )
-            }
-            Self::NoVoter { dir, source } => write!(
-                f,
-                "no voter runs with the folder {} on this machine ({source}): run this where one does",
-                dir.display()
-            ),
-            Self::Lost { source } => write!(
-                f,
-                "the voter gave no answer ({source}); look at the status before you try again"
-            ),
-        }
+fn no_voter(dir: &Path, error: &io::Error) -> String {
+    let dir = dir.display();
+    match error.kind() {
+        io::ErrorKind::PermissionDenied => format!(
+            "permission denied for the voter in {dir}; run this command as the voter's user"
+        ),
+        _ => format!(
+            "no voter runs with the directory {dir} on this machine ({error}); run this command \
+             on a voter's machine"
+        ),
     }
 }
 
-impl std::error::Error for ControlError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match self {
-            Self::NoVoter { source, .. } | Self::Lost { source } => Some(source),
-        }
-    }
-}
-
-/// Asks the voter that runs with the folder `dir` on this machine. Blocks until it has answered: a new voter gets the whole store first.
+/// Sends a command to the voter that runs with the directory `dir` on this machine.
+///
+/// This function blocks until the voter responds. Adding a voter includes sending it the whole
+/// store.
 ///
 /// # Errors
 ///
@@ -119,11 +107,11 @@ pub fn order(dir: &Path, order: &Order) -> Result<OrderAnswer, ControlError> {
         dir: dir.to_owned(),
         source,
     };
-    let folder = dir.join(FOLDER);
+    let folder = dir.join(DIRECTORY);
     let (_open, path) = short(&folder).map_err(no_voter)?;
     let mut stream = UnixStream::connect(path).map_err(no_voter)?;
     let mut ask = || -> io::Result<OrderAnswer> {
-        stream.set_read_timeout(Some(ANSWER_WITHIN + ASKS_WITHIN))?;
+        stream.set_read_timeout(Some(COMMAND_TIMEOUT + REQUEST_TIMEOUT))?;
         let mut line = serde_json::to_string(order)?;
         line.push('\n');
         stream.write_all(line.as_bytes())?;
@@ -137,7 +125,8 @@ pub fn order(dir: &Path, order: &Order) -> Result<OrderAnswer, ControlError> {
     ask().map_err(|source| ControlError::Lost { source })
 }
 
-/// The path of the socket, by way of the open folder where it would be too long.
+/// Returns the path of the socket. A path that is too long is replaced with one through the
+/// returned open directory.
 fn short(folder: &Path) -> io::Result<(Option<File>, PathBuf)> {
     let path = folder.join(SOCKET);
     if path.as_os_str().len() <= PATH_BYTES_MAX {
@@ -149,40 +138,40 @@ fn short(folder: &Path) -> io::Result<(Option<File>, PathBuf)> {
     Ok((Some(open), path))
 }
 
-/// Listens in the folder of a voter, which nobody else uses at the time.
+/// Binds the socket. The caller must hold the lock on the voter's log.
 pub(crate) fn listen(dir: &Path) -> io::Result<UnixListener> {
-    let folder = dir.join(FOLDER);
+    let folder = dir.join(DIRECTORY);
     match DirBuilder::new().mode(0o700).create(&folder) {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => return Err(error),
         _ => fs::set_permissions(&folder, Permissions::from_mode(0o700))?,
     }
     let (_open, path) = short(&folder)?;
     match fs::remove_file(&path) {
-        // Left by a process that was killed.
+        // A killed process leaves its socket behind.
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
         _ => UnixListener::bind(path),
     }
 }
 
-/// Answers until it's dropped.
+/// Serves commands until the future is dropped.
 pub(crate) async fn serve(listener: UnixListener, consensus: Consensus) {
-    let mut guests = JoinSet::new();
+    let mut clients = JoinSet::new();
     loop {
-        while guests.try_join_next().is_some() {}
-        if guests.len() >= GUESTS_MAX {
-            guests.join_next().await;
+        while clients.try_join_next().is_some() {}
+        if clients.len() >= CLIENTS_MAX {
+            clients.join_next().await;
         }
         match listener.accept().await {
             Ok((stream, _)) => {
                 let consensus = consensus.clone();
-                guests.spawn(async move {
+                clients.spawn(async move {
                     if let Err(error) = answer(stream, &consensus).await {
-                        tracing::debug!(%error, "an operator has gone before the answer");
+                        tracing::debug!(%error, "an admin client disconnected before the response");
                     }
                 });
             }
             Err(error) => {
-                tracing::warn!(%error, "the commands of an operator can't reach this voter for a moment");
+                tracing::warn!(%error, "failed to accept a connection on the admin socket; retrying");
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
         }
@@ -193,19 +182,21 @@ async fn answer(mut stream: tokio::net::UnixStream, consensus: &Consensus) -> io
     let (from, mut to) = stream.split();
     let mut line = String::new();
     let mut limited = tokio::io::BufReader::new(from.take(ORDER_BYTES_MAX));
-    tokio::time::timeout(ASKS_WITHIN, limited.read_line(&mut line)).await??;
+    tokio::time::timeout(REQUEST_TIMEOUT, limited.read_line(&mut line)).await??;
     let answer: OrderAnswer = match serde_json::from_str::<Order>(&line) {
         Ok(order) => {
-            let obeyed = tokio::time::timeout(ANSWER_WITHIN, super::orders::obey(consensus, order));
+            let obeyed =
+                tokio::time::timeout(COMMAND_TIMEOUT, super::commands::execute(consensus, order));
             obeyed.await.unwrap_or_else(|_| {
                 Err(format!(
-                    "it wasn't done in {}s, and may still be; look at the status",
-                    ANSWER_WITHIN.as_secs()
+                    "the command did not complete within {}s, and may still take effect; check \
+                     the status",
+                    COMMAND_TIMEOUT.as_secs()
                 ))
             })
         }
         Err(error) => Err(format!(
-            "this voter doesn't know the order ({error}); is it of another version than the command?"
+            "the voter does not know this command ({error}); check that both have the same version"
         )),
     };
     let mut line = serde_json::to_string(&answer)?;

@@ -1,4 +1,4 @@
-//! Why a call to the store did not do what it was to do: [`ConsensusError`] for the map and the voters, and the same in the words of a lease.
+//! The errors of the Raft store, and their conversion to lease errors.
 
 use std::fmt;
 use std::time::Duration;
@@ -6,34 +6,34 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use treewarden_base::lease::LeaseError;
 
-/// Why a call was not served. Nothing was changed, and asking again later does no harm.
+/// The reason why no voter served a call. The call had no effect and is safe to retry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Unserved {
-    /// The voters that can be reached are fewer than half of all.
+    /// A majority of the voters is unreachable.
     NoMajority {
-        /// For how long.
+        /// How long the majority has been unreachable.
         since: Duration,
-        /// Who is missing.
+        /// The voters that do not respond.
         waiting_for: Vec<String>,
     },
-    /// No voter can be reached from this node.
+    /// This node cannot reach any voter.
     Unreachable {
-        /// Each voter, and what is known of it.
+        /// Each voter, and the reason why it is unreachable.
         tried: Vec<(String, String)>,
     },
-    /// The voters had not agreed on a leader before the time of the call was over.
+    /// The voters did not elect a leader before the call timed out.
     NoLeader,
-    /// A voter that could be reached does not vote yet.
+    /// A reachable voter is not ready to vote.
     NotReady {
-        /// Which.
+        /// The name of the voter.
         voter: String,
-        /// Why.
+        /// The reason.
         why: String,
     },
-    /// The call was handled by nobody, for another reason.
+    /// The call failed for another reason.
     Failed {
-        /// What happened.
+        /// The cause.
         why: String,
     },
 }
@@ -43,7 +43,7 @@ impl fmt::Display for Unserved {
         match self {
             Self::NoMajority { since, waiting_for } => write!(
                 f,
-                "no majority of the voters, since {}s, waiting for {}",
+                "no majority of the voters for {}s, waiting for {}",
                 since.as_secs(),
                 waiting_for.join(", ")
             ),
@@ -55,66 +55,57 @@ impl fmt::Display for Unserved {
                 }
                 Ok(())
             }
-            Self::NoLeader => f.write_str("the voters had no leader in the time of the call"),
+            Self::NoLeader => f.write_str("the voters elected no leader before the call timed out"),
             Self::NotReady { voter, why } => write!(f, "{voter} does not vote: {why}"),
             Self::Failed { why } => f.write_str(why),
         }
     }
 }
 
-/// Why a call to the replicated store did not do what it was to do.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The error of a call to the Raft store.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ConsensusError {
-    /// It was not served. Nothing was changed.
+    /// No voter served the call. Nothing was changed.
+    #[error("{0}; nothing was changed")]
     Unserved(Unserved),
-    /// There was no answer, and the change may have been made, or may still be. Read before you decide.
+    /// There was no response. The change may have been made, or may still be made, so read the
+    /// entry before retrying.
+    #[error("the change may or may not have been made: {why}")]
     Unknown {
-        /// What happened.
+        /// The cause.
         why: String,
     },
-    /// Somebody else has the lease.
+    /// Another owner holds the lease.
+    #[error("the lease is held by another owner")]
     Held,
-    /// The entry has another revision than the one that was expected. Nothing was changed.
+    /// The entry does not have the expected revision. Nothing was changed.
+    #[error("{}; nothing was changed", conflict(found.as_ref()))]
     Conflict {
-        /// That which it has; `None`: there is no such entry.
+        /// The current revision, or `None` if the entry does not exist.
         found: Option<u64>,
     },
-    /// It can never be done as it was asked for. Nothing was changed.
+    /// The request is invalid or exceeds a limit. Nothing was changed.
+    #[error("{why}; nothing was changed")]
     Invalid {
-        /// What is wrong, and what it may be.
+        /// The problem, including the limit.
         why: String,
     },
 }
 
 impl ConsensusError {
-    /// Whether it is sure that nothing was changed, so that the call can be repeated as it was.
+    /// Returns whether the call certainly had no effect, so that it can be retried unchanged.
     pub fn is_safe_to_retry(&self) -> bool {
         !matches!(self, Self::Unknown { .. })
     }
 }
 
-impl fmt::Display for ConsensusError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unserved(why) => write!(f, "{why}; nothing was changed"),
-            Self::Unknown { why } => {
-                write!(f, "it is not known whether the change was made: {why}")
-            }
-            Self::Held => f.write_str("somebody else has the lease"),
-            Self::Conflict { found: Some(found) } => write!(
-                f,
-                "the entry has revision {found} by now; nothing was changed"
-            ),
-            Self::Conflict { found: None } => {
-                f.write_str("there is no such entry; nothing was changed")
-            }
-            Self::Invalid { why } => write!(f, "{why}; nothing was changed"),
-        }
+fn conflict(revision: Option<&u64>) -> String {
+    match revision {
+        Some(revision) => format!("the entry now has revision {revision}"),
+        None => "the entry does not exist".into(),
     }
 }
-
-impl std::error::Error for ConsensusError {}
 
 impl From<Unserved> for ConsensusError {
     fn from(why: Unserved) -> Self {

@@ -1,4 +1,4 @@
-//! [`Consensus`]: a node's part in the store, and the map.
+//! [`Consensus`], the public handle of the Raft store.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -24,10 +24,11 @@ use crate::engine::{Answer, Request, Timing};
 use crate::host::run_with_cleanup;
 use crate::state::Expected;
 
-/// A node's part in the replicated store: a voter, if the settings name this node, and a client in any case. Clones are the same part.
+/// A node's handle to the Raft store. Clones share the same state.
 ///
-/// Calls work on each node, also before its [child](Self::child) has started on the voters: they wait for that, as long as a call may take. A node that
-/// is only a client has no task and sends nothing unless it is used.
+/// Every node is a client. A node is also a voter if the configuration lists it. Calls work on any
+/// node, and wait up to their timeout for the voters to start. A node that is only a client has no
+/// task, and sends nothing unless it is used.
 #[derive(Clone)]
 pub struct Consensus {
     pub(crate) inner: Arc<Inner>,
@@ -40,7 +41,7 @@ pub(crate) struct Inner {
     pub(crate) dir: PathBuf,
     pub(crate) timing: Timing,
     pub(crate) client: Client,
-    /// While this node votes, or tries to.
+    /// Set while the voter of this node is running.
     pub(crate) voter: Mutex<Option<Arc<Voter>>>,
     /// When this node last completed the replacement of a damaged voter.
     pub(crate) recovered_at: Mutex<Option<Instant>>,
@@ -49,11 +50,12 @@ pub(crate) struct Inner {
 /// An entry of the map.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// Its key.
+    /// The key.
     pub key: String,
-    /// Its value.
+    /// The value.
     pub value: Vec<u8>,
-    /// Which change wrote it. Later changes, of any key, have higher revisions.
+    /// The revision of the change that wrote the value. Later changes to any key have higher
+    /// revisions.
     pub revision: u64,
 }
 
@@ -68,15 +70,15 @@ impl Entry {
 }
 
 impl Consensus {
-    /// The part of `node` in the store. The same on each node, with the same voters.
+    /// Creates the handle for `node`. Every node does this with the same list of voters.
     ///
-    /// Nothing is started or written: give the [child](Self::child) to the node's tree. A node
-    /// that is a voter is [unready](treewarden_runtime::System::health) until that child has caught
-    /// up with a leader.
+    /// This starts and writes nothing. Add the [child](Self::child) to the node's supervision tree.
+    /// The node of a voter is [unready](treewarden_runtime::System::health) until that child has
+    /// caught up with a leader.
     ///
     /// # Errors
     ///
-    /// A list of voters that is none.
+    /// Fails if the list of voters is invalid.
     pub fn new(node: Arc<Node>, config: ConsensusConfig) -> Result<Self, VotersError> {
         let settings = config.settings?;
         let inner = Inner {
@@ -93,13 +95,13 @@ impl Consensus {
             timeout: config.call_timeout,
         };
         if consensus.is_voter() {
-            super::figures::show(&consensus);
+            super::metrics::register(&consensus);
             super::health::register(&consensus);
         }
         Ok(consensus)
     }
 
-    /// The same part, whose calls take at most so long.
+    /// Returns a handle to the same store whose calls have this timeout.
     #[must_use]
     pub fn within(&self, timeout: Duration) -> Self {
         Self {
@@ -108,9 +110,10 @@ impl Consensus {
         }
     }
 
-    /// The child that votes, for the tree of each node. It counts as started when this node can take part; calls wait until enough others do.
+    /// Returns the child that runs the voter. Add it to the supervision tree of every node.
     ///
-    /// On a node that isn't a voter it ends at once, in order.
+    /// The child counts as started once this voter can take part. Calls wait until a majority does.
+    /// On a node that is not a voter, the child exits normally at once.
     pub fn child(&self) -> Child {
         let consensus = self.clone();
         let run = move |cx| {
@@ -120,12 +123,12 @@ impl Consensus {
         Child::task("consensus", run).restart(Restart::Transient)
     }
 
-    /// Leases from this store, with tokens that only rise.
+    /// Returns the store as a lease provider. Its fencing tokens always increase.
     pub fn leases(&self) -> Arc<dyn Lease> {
         Arc::new(Leases(self.clone()))
     }
 
-    /// Whether the settings name this node as a voter.
+    /// Returns whether the configuration lists this node as a voter.
     pub fn is_voter(&self) -> bool {
         let me = self.inner.node.id();
         self.inner
@@ -134,14 +137,12 @@ impl Consensus {
             .any(|voter| *voter == *me.name.as_str())
     }
 
-    /// Where this node votes. The commands of the operator look for it there.
+    /// Returns the voter's data directory, which also holds its admin socket.
     pub fn dir(&self) -> &Path {
         &self.inner.dir
     }
 
-    // The map.
-
-    /// The entry with this key, as of a moment after the call began.
+    /// Returns the entry with this key. The read is linearizable.
     ///
     /// # Errors
     ///
@@ -154,7 +155,8 @@ impl Consensus {
         }
     }
 
-    /// All entries whose keys begin with `prefix`, in the order of their keys, as of one moment after the call began.
+    /// Returns all entries whose keys start with `prefix`, ordered by key. The read is atomic and
+    /// linearizable.
     ///
     /// # Errors
     ///
@@ -169,7 +171,10 @@ impl Consensus {
         }
     }
 
-    /// Writes an entry, whatever is there, and returns its revision. It's on the disks of a majority then.
+    /// Writes an entry unconditionally, and returns its revision once a majority has it on disk.
+    ///
+    /// A key has 1 to 512 bytes, and a value at most 64 KiB. See [`state`](crate::state) for all
+    /// limits.
     ///
     /// # Errors
     ///
@@ -178,11 +183,13 @@ impl Consensus {
         self.write(key, Some(value.into()), Expected::Any).await
     }
 
-    /// Writes an entry if the one that is there has this revision; `None`: if there is none.
+    /// Writes an entry if its current revision is `revision`. `None` requires that the entry does
+    /// not exist.
     ///
     /// # Errors
     ///
-    /// [`ConsensusError::Conflict`] if it has another one by now, and what happens to a [`put`](Self::put).
+    /// Returns [`ConsensusError::Conflict`] if the revision differs, and otherwise the errors of
+    /// [`put`](Self::put).
     pub async fn put_if(
         &self,
         key: &str,
@@ -193,7 +200,7 @@ impl Consensus {
         self.write(key, Some(value.into()), expected).await
     }
 
-    /// Removes an entry, if there is one.
+    /// Removes an entry, if it exists.
     ///
     /// # Errors
     ///
@@ -202,11 +209,12 @@ impl Consensus {
         self.write(key, None, Expected::Any).await.map(drop)
     }
 
-    /// Removes an entry if it has this revision.
+    /// Removes an entry if its current revision is `revision`.
     ///
     /// # Errors
     ///
-    /// [`ConsensusError::Conflict`] if it has another one by now or is gone, and what happens to a [`delete`](Self::delete).
+    /// Returns [`ConsensusError::Conflict`] if the revision differs or the entry does not exist,
+    /// and otherwise the errors of [`delete`](Self::delete).
     pub async fn delete_if(&self, key: &str, revision: u64) -> Result<(), ConsensusError> {
         let expected = Expected::Revision(revision);
         self.write(key, None, expected).await.map(drop)
@@ -233,18 +241,16 @@ impl Consensus {
         }
     }
 
-    /// The entries whose keys begin with `prefix`, as they are and as they change. See [`Watch`].
+    /// Returns a [`Watch`] of the entries whose keys start with `prefix`.
     pub fn watch(&self, prefix: &str) -> Watch {
         Watch::new(self.clone(), prefix)
     }
 
-    // For those who look after it.
-
-    /// How the store is, as the leader sees it, or else whoever can be asked.
+    /// Returns the state of the store as one voter sees it. That is usually the leader.
     ///
     /// # Errors
     ///
-    /// [`ConsensusError::Unserved`] if no voter can be asked.
+    /// Returns [`ConsensusError::Unserved`] if no voter is reachable.
     pub async fn report(&self) -> Result<Report, ConsensusError> {
         match self.call(Call::Report).await? {
             Served::Report(report) => Ok(*report),
@@ -253,7 +259,7 @@ impl Consensus {
     }
 
     pub(crate) async fn call(&self, call: Call) -> Result<Served, ConsensusError> {
-        let within = self.timeout.saturating_add(call.patience());
+        let within = self.timeout.saturating_add(call.wait());
         self.call_within(call, within).await
     }
 
@@ -266,18 +272,18 @@ impl Consensus {
     }
 
     pub(crate) fn voter(&self) -> Option<Arc<Voter>> {
-        self.voter_place().clone()
+        self.voter_slot().clone()
     }
 
-    pub(crate) fn voter_place(&self) -> MutexGuard<'_, Option<Arc<Voter>>> {
+    pub(crate) fn voter_slot(&self) -> MutexGuard<'_, Option<Arc<Voter>>> {
         self.inner.voter.locked()
     }
 }
 
-/// Another version of the voter has an answer that this one doesn't know.
+/// Returns the error for a response that does not match its call.
 pub(crate) fn unexpected(answer: &Served) -> ConsensusError {
     ConsensusError::Unknown {
-        why: format!("the voter gave an answer to another question: {answer:?}"),
+        why: format!("the voter sent an unexpected response: {answer:?}"),
     }
 }
 

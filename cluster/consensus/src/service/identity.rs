@@ -163,8 +163,8 @@ pub(crate) fn read_own(dir: &Path, node: &str) -> io::Result<Found> {
         Found::Identity(Identity { node: found, .. }) if found != node => Err(at(
             &dir.join(FILE),
             &format!(
-                "this is the folder of the voter {found}, and this node is {node}; give each node \
-                 a folder of its own"
+                "this directory belongs to the voter {found}, but this node is {node}; give each \
+                 node its own directory"
             ),
         )),
         found => Ok(found),
@@ -242,7 +242,7 @@ mod tests {
         let found = read_own(dir.path(), "a").unwrap();
         assert_eq!(found, Found::Identity(Identity::existing("a", 7)));
         let error = read_own(dir.path(), "b").unwrap_err().to_string();
-        assert!(error.contains("folder of the voter a"), "{error}");
+        assert!(error.contains("belongs to the voter a"), "{error}");
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Leases from the store, behind the seam that everything with an owner uses.
+//! Implements [`Lease`] for the Raft store.
 
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ impl Lease for Leases {
                 owner: owner.to_owned(),
                 ttl,
             });
-            // An answer that comes when the lease is over is of no use: who waits for it asks again.
+            // A grant that arrives after its TTL is useless, so the caller should retry instead.
             let within = self.0.timeout.min(ttl);
             match self.0.call_within(call, within).await? {
                 Served::Changed(Answer::Granted { token }) => Ok(token),

@@ -1,4 +1,4 @@
-//! What nodes say to each other about the store. New variants go to the end.
+//! The messages between the nodes of a Raft store. New variants go at the end.
 
 use std::time::Duration;
 
@@ -6,25 +6,26 @@ use serde::{Deserialize, Serialize};
 use treewarden_cluster::remote::{RemoteMessage, SharedBytes};
 use treewarden_runtime::Reply;
 
-use super::founding::Greeting;
+use super::bootstrap::Greeting;
 use super::report::Report;
 use crate::engine::{Answer, Request};
 
-/// Under which name each voter can be reached.
+/// The name under which each voter is exposed.
 pub(crate) const TARGET: &str = "treewarden/consensus";
 
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Message {
-    /// Who are you, and what do you have?
+    /// Asks a voter for its ID and its store.
     Greet { reply: Reply<Greeting> },
-    /// From the engine of one voter to that of another. `None`: whoever was meant isn't here.
+    /// A Raft request between two engines. The reply is `None` if the voter `to` is not on this
+    /// node.
     Peer {
         from: u64,
         to: u64,
         request: SharedBytes,
         reply: Reply<Option<SharedBytes>>,
     },
-    /// From whoever uses the store.
+    /// A call from a client.
     Call {
         call: Call,
         reply: Reply<Result<Served, NotServed>>,
@@ -36,10 +37,10 @@ impl RemoteMessage for Message {
     const VERSION: u32 = 1;
 }
 
-/// What can be asked of a voter.
+/// A client's request to a voter.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Call {
-    /// A change, through the log.
+    /// A change, which goes through the Raft log.
     Change(Request),
     Get {
         key: String,
@@ -47,27 +48,27 @@ pub(crate) enum Call {
     List {
         prefix: String,
     },
-    /// What has changed in the map since a revision. The answer waits until there is something, and for `patience` at most.
+    /// A long poll for the changes after a revision. The voter waits up to `wait` for one.
     Changes {
         prefix: String,
         after: u64,
-        patience: Duration,
+        wait: Duration,
     },
-    /// Others are to vote.
+    /// A change of the voters.
     Voters {
-        /// Nodes, by name.
+        /// The name of the node to remove.
         remove: Option<String>,
-        /// The id of its folder, and its node.
+        /// The ID and the node name of the voter to add.
         add: Option<(u64, String)>,
     },
     Report,
 }
 
-/// An entry of the map, or its end.
+/// An entry of the map, or its deletion.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct WireEntry {
     pub(crate) key: String,
-    /// `None`: it was deleted.
+    /// `None` for a deletion.
     pub(crate) value: Option<SharedBytes>,
     pub(crate) revision: u64,
 }
@@ -76,26 +77,26 @@ pub(crate) struct WireEntry {
 pub(crate) enum Served {
     Changed(Answer),
     Entry(Option<WireEntry>),
-    /// All of them, as they were at a revision.
+    /// All matching entries as of `revision`.
     Entries {
         entries: Vec<WireEntry>,
         revision: u64,
     },
-    /// What has changed up to a revision.
+    /// The changes up to `revision`.
     Changes {
         entries: Vec<WireEntry>,
         revision: u64,
     },
-    /// What has changed since then isn't known any more.
+    /// The voter no longer remembers the changes since the requested revision.
     Forgotten,
     Report(Box<Report>),
     Done,
 }
 
-/// Why a voter didn't serve a call.
+/// The reason why a voter did not serve a call.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum NotServed {
-    /// Ask another one: nothing was done.
+    /// The voter is not the leader. The call had no effect.
     Follows {
         leader: Option<String>,
     },
@@ -106,11 +107,11 @@ pub(crate) enum NotServed {
     NotReady {
         why: String,
     },
-    /// It may have been done.
+    /// The call may have taken effect.
     Unknown {
         why: String,
     },
-    // No other voter would do it either.
+    // Any other voter would give the same result for the following variants.
     Held,
     Conflict {
         found: Option<u64>,

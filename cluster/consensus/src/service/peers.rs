@@ -1,4 +1,4 @@
-//! Carries what engines say to each other over the node's links.
+//! Sends Raft requests between voters over the node's links.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -13,17 +13,17 @@ use treewarden_runtime::AskError;
 
 use super::client::locate;
 use super::message::{Message, TARGET};
-use super::search::Said;
+use super::search::Rejection;
 use crate::engine::{self, PeerError, Peers, Status, VoterId};
 
-/// What is longer doesn't go before heartbeats.
+/// Larger requests use the bulk lane, so that they do not delay heartbeats.
 const SMALL_BYTES: usize = 64 * 1024;
 
-/// Where the other voters are.
+/// Maps voter IDs to nodes.
 pub(crate) struct NodePeers {
     me: VoterId,
     node: Arc<Node>,
-    /// What the engine knows of the voters, once it's open.
+    /// The status of the engine, which lists the voters. Set once the engine is open.
     status: OnceLock<watch::Receiver<Status>>,
     known: Mutex<BTreeMap<VoterId, Known>>,
 }
@@ -44,11 +44,11 @@ impl NodePeers {
     }
 
     pub(crate) fn learn_from(&self, status: watch::Receiver<Status>) {
-        // Only the first counts, and there is no other.
+        // This is called only once.
         let _ = self.status.set(status);
     }
 
-    /// Who is about to join, before the engine says so.
+    /// Records the node of a new voter before the engine's status lists it.
     pub(crate) fn introduce(&self, id: VoterId, name: &str) {
         let mut known = self.known.locked();
         known.insert(
@@ -70,15 +70,14 @@ impl NodePeers {
                     let all = [&status.voters, &status.learners];
                     all.into_iter().find_map(|some| some.get(&to).cloned())
                 });
-                let name = name.ok_or_else(|| {
-                    PeerError::Unreachable("it isn't known yet on which node it is".into())
-                })?;
+                let name =
+                    name.ok_or_else(|| PeerError::Unreachable("its node is not known yet".into()))?;
                 unknown.insert(Known { name, there: None })
             }
         };
-        let id = locate(&self.node, &known.name).map_err(|said| {
-            PeerError::Unreachable(match said {
-                Said::Unreachable { why, .. } => why,
+        let id = locate(&self.node, &known.name).map_err(|rejection| {
+            PeerError::Unreachable(match rejection {
+                Rejection::Unreachable { why, .. } => why,
                 other => format!("{other:?}"),
             })
         })?;
@@ -99,16 +98,16 @@ impl Peers for NodePeers {
             if request.len() > SMALL_BYTES {
                 there = there.on(Lane::Bulk);
             }
-            let question = |reply| Message::Peer {
+            let request = |reply| Message::Peer {
                 from: self.me.0,
                 to: to.0,
                 request: request.into(),
                 reply,
             };
-            match there.ask(question).timeout(limit).await {
+            match there.ask(request).timeout(limit).await {
                 Ok(Some(answer)) => Ok(answer.0.into()),
                 Ok(None) => Err(PeerError::Unreachable(
-                    "its node has another data folder by now".into(),
+                    "its node now has a different data directory".into(),
                 )),
                 Err(RemoteAskError::Ask(AskError::Timeout | AskError::Expired)) => {
                     Err(PeerError::TimedOut)

@@ -1,4 +1,4 @@
-//! A store from its last survivor, for the command of an operator: [`recover`].
+//! [`recover`], which an operator runs after the loss of a majority.
 
 use std::fmt;
 use std::fs;
@@ -11,21 +11,21 @@ use treewarden_persistence::storage::{Files, StorageError, StorageErrorKind};
 
 use super::identity::{self, Found, Identity, log_dir};
 use crate::engine::{self, OpenError, VoterId};
-use crate::log::{self, Kept, Salvaged};
+use crate::log::{self, DurableState, Salvaged};
 
-/// What came out of a recovery.
+/// The result of [`recover`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Recovered {
-    /// The only voter there is now.
+    /// The node that is now the only voter.
     pub node: String,
-    /// Who voted before. The folders of the others can't be used any more.
+    /// The previous voters. The directories of the other ones can no longer be used.
     pub voters_before: Vec<String>,
-    /// How many leases are taken.
+    /// The number of leases that are held.
     pub leases: usize,
-    /// How many entries the map has.
+    /// The number of entries in the map.
     pub entries: usize,
-    /// The log before the recovery, as it was.
+    /// The directory of the previous log, which is unchanged.
     pub kept: PathBuf,
     /// Describes the damage if that log was damaged. Whatever came after the damage is lost.
     pub damage: Option<String>,
@@ -50,82 +50,64 @@ impl fmt::Display for Recovered {
         if !others.is_empty() {
             writeln!(
                 f,
-                "What only {} had is gone: look at what was granted and written last.\n\
-                 Start {node}; then, for each other voter: empty its folder, start it, and run `treewarden voters add NAME` beside {node}.",
+                "Changes that only {} had are lost; check the most recent grants and \
+                 writes.\nStart {node}. Then, for each other voter, empty its directory, start \
+                 it, and run `treewarden voters add NAME` on {node}.",
                 others.join(" and ")
             )?;
         }
-        write!(f, "The log from before is kept in {}", self.kept.display())
+        write!(f, "The previous log is kept in {}", self.kept.display())
     }
 }
 
-/// Why nothing was recovered. The folder is as it was.
-#[derive(Debug)]
+/// The error of [`recover`]. The directory is unchanged.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum RecoverError {
-    /// The voter runs. Stop it first, and be sure that the majority is lost.
+    /// The voter is running. Make sure that the majority is lost, and stop the voter first.
+    #[error("{}: its voter runs; check `treewarden voters status`, and stop the voter only \
+         if the majority is permanently lost", dir.display())]
     Runs {
-        /// Its folder.
+        /// The voter's directory.
         dir: PathBuf,
     },
-    /// There is no voter in this folder, or none that has ever voted.
+    /// The directory holds no voter that has ever been part of a store.
+    #[error("{}: this directory holds no voter that has ever voted", dir.display())]
     Nothing {
-        /// Which folder.
+        /// The directory.
         dir: PathBuf,
     },
-    /// The folder can't be read or written.
-    Folder(io::Error),
-    /// The files can't be read or written.
-    Files(StorageError),
-    /// The log can't be read or written.
-    Log(OpenError),
+    /// The directory or its identity file could not be read or written.
+    #[error("{0}")]
+    Folder(#[source] io::Error),
+    /// The log files could not be accessed.
+    #[error("{0}")]
+    Files(#[source] StorageError),
+    /// The log could not be read or rewritten.
+    #[error("{0}")]
+    Log(#[source] OpenError),
 }
 
 impl RecoverError {
-    /// Whether another folder, or another moment, is needed.
-    pub fn is_of_input(&self) -> bool {
+    /// Returns whether the caller chose the wrong directory or the wrong time, as opposed to a
+    /// failure of the disk.
+    pub fn is_usage_error(&self) -> bool {
         matches!(self, Self::Runs { .. } | Self::Nothing { .. })
     }
-}
 
-impl fmt::Display for RecoverError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Runs { dir } => write!(
-                f,
-                "{}: its voter runs; look at `treewarden voters status`, and stop it if the majority is really lost",
-                dir.display()
-            ),
-            Self::Nothing { dir } => {
-                write!(
-                    f,
-                    "{}: there is no voter that has ever voted",
-                    dir.display()
-                )
-            }
-            Self::Folder(error) => error.fmt(f),
-            Self::Files(error) => error.fmt(f),
-            Self::Log(error) => error.fmt(f),
-        }
+    /// The former name of [`is_usage_error`](Self::is_usage_error).
+    #[deprecated(since = "0.1.0", note = "renamed to `is_usage_error`")]
+    pub fn is_of_input(&self) -> bool {
+        self.is_usage_error()
     }
 }
 
-impl std::error::Error for RecoverError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match self {
-            Self::Runs { .. } | Self::Nothing { .. } => None,
-            Self::Folder(source) => Some(source),
-            Self::Files(source) => Some(source),
-            Self::Log(source) => Some(source),
-        }
-    }
-}
-
-/// Makes the voter with the folder `dir` the only one, with all that it has. For when more than half of the voters are gone for good, and this one has
-/// stopped.
+/// Makes the voter in `dir` the only voter of its store. Use this after the permanent loss of a
+/// majority, while this voter is stopped.
 ///
-/// What only the others had is gone. Tokens go on above all that were ever given. The log is written anew beside the old one, which stays, and takes its place in
-/// one step.
+/// Changes that only the other voters had are lost. New fencing tokens are higher than all earlier
+/// ones. A new log is written beside the old one, which is kept, and the voter switches to it
+/// atomically.
 ///
 /// A damaged log is used up to the damage, which [`Recovered::damage`] then describes. Prefer a
 /// survivor whose log is intact.
@@ -151,7 +133,7 @@ pub fn recover(dir: &Path) -> Result<Recovered, RecoverError> {
         salvaged.push((salvage(dir, files)?, files.directory().to_owned()));
     }
     // A successor that has not caught up may have less than is readable of the damaged log.
-    let last = |log: &Salvaged| log.kept.as_ref().and_then(Kept::last);
+    let last = |log: &Salvaged| log.kept.as_ref().and_then(DurableState::last);
     let best = salvaged.into_iter().max_by_key(|(log, _)| last(log));
     let (Salvaged { kept, damage }, old) = best.ok_or_else(nothing)?;
     let Some(kept) = kept.filter(|kept| kept.last().is_some()) else {
@@ -167,7 +149,7 @@ pub fn recover(dir: &Path) -> Result<Recovered, RecoverError> {
     let log = log_dir(dir, new.id);
     let recovered = engine::recover_from(kept, Files::at(&log), VoterId(new.id), &new.node);
     let recovered = recovered.map_err(|error| {
-        // Nobody would look for it there.
+        // The identity file does not refer to this log yet.
         let _ = fs::remove_dir_all(&log);
         RecoverError::Log(error)
     })?;

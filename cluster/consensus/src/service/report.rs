@@ -1,72 +1,81 @@
-//! How the store is, for people: [`Report`].
+//! [`Report`], the state of the store for operators.
 
 use std::fmt;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-/// The store as one of its voters sees it.
+/// The state of the store as one voter sees it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Report {
-    /// Who says it.
+    /// The voter that created the report.
     pub node: String,
-    /// Who leads. `None`: nobody, or this voter doesn't know.
+    /// The leader, or `None` if there is none or this voter does not know it.
     pub leader: Option<String>,
-    /// Which leader that is, counted since the beginning.
+    /// The current Raft term.
     pub term: u64,
-    /// Whether leases are granted and entries written. If not: for how long.
+    /// How long a majority has been unreachable, if it is. Nothing is granted or written in that
+    /// time.
     pub no_majority_for: Option<Duration>,
-    /// The voters in force.
+    /// The current voters.
     pub voters: Vec<VoterReport>,
-    /// How many leases somebody has.
+    /// The number of leases that are held.
     pub leases: u64,
-    /// How many entries the map has.
+    /// The number of entries in the map.
     pub entries: u64,
-    /// What a person should do something about.
+    /// Problems that need an operator.
     pub problems: Vec<String>,
 }
 
-/// One voter.
+/// One voter in a [`Report`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct VoterReport {
-    /// Its node.
+    /// The name of its node.
     pub node: String,
-    /// Of its data folder.
+    /// The ID of its data directory.
     pub id: u64,
-    /// How it is.
+    /// Its state.
     pub state: VoterState,
 }
 
-/// How a voter is, as far as whoever reports knows.
+/// The state of a voter, as the reporting voter sees it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum VoterState {
-    /// It leads.
+    /// The voter is the leader.
     Leads,
-    /// It follows the leader.
+    /// The voter is a follower.
     Follows {
-        /// How many entries of the log it lacks.
+        /// The number of log entries that it has not applied yet.
         behind: u64,
     },
-    /// It is missing.
+    /// The voter does not take part.
     Missing {
-        /// What is known of it.
+        /// The reason.
         why: String,
     },
 }
 
 impl Report {
-    /// Whether nobody has to do anything: there is a majority, all voters are there, and there are no problems.
+    /// Returns whether the store has a leader and a majority, no voter is missing, and there are no
+    /// problems.
     #[must_use]
-    pub fn is_well(&self) -> bool {
+    pub fn is_healthy(&self) -> bool {
         let is_missing = |voter: &VoterReport| matches!(voter.state, VoterState::Missing { .. });
         self.leader.is_some()
             && self.no_majority_for.is_none()
             && self.problems.is_empty()
             && !self.voters.iter().any(is_missing)
+    }
+
+    /// The former name of [`is_healthy`](Self::is_healthy).
+    #[deprecated(since = "0.1.0", note = "renamed to `is_healthy`")]
+    #[must_use]
+    pub fn is_well(&self) -> bool {
+        self.is_healthy()
     }
 }
 
@@ -75,11 +84,11 @@ impl fmt::Display for Report {
         match (&self.leader, self.no_majority_for) {
             (_, Some(since)) => writeln!(
                 f,
-                "NO MAJORITY for {}s: no lease is granted, and nothing is written",
+                "NO MAJORITY for {}s: leases cannot be granted and entries cannot be written",
                 since.as_secs()
             )?,
             (Some(leader), None) => writeln!(f, "{leader} leads, in term {}", self.term)?,
-            (None, None) => writeln!(f, "no leader: the voters elect one")?,
+            (None, None) => writeln!(f, "no leader: an election is in progress")?,
         }
         let width = self.voters.iter().map(|voter| voter.node.len()).max();
         for voter in &self.voters {
@@ -87,7 +96,7 @@ impl fmt::Display for Report {
             write!(f, "  {:width$}  ", voter.node)?;
             match &voter.state {
                 VoterState::Leads => writeln!(f, "leads"),
-                VoterState::Follows { behind: 0 } => writeln!(f, "follows, has everything"),
+                VoterState::Follows { behind: 0 } => writeln!(f, "follows, up to date"),
                 VoterState::Follows { behind } => {
                     writeln!(f, "follows, {behind} entries behind")
                 }

@@ -1,42 +1,45 @@
-//! Which voter a call goes to: [`Search`], the machine of one call. It's told what each voter said, and says whom to ask next, how long to wait,
-//! or that there is no use in going on.
+//! Decides which voter a call goes to (sans-I/O).
 //!
-//! - The leader answers. Whoever isn't the leader says who is, if it knows.
-//! - While there is an election, the call waits: that takes one to two seconds.
-//! - When no voter that can be reached sees a majority, the call ends at once: it isn't known when that changes.
+//! A [`Search`] receives each voter's rejection, and returns the next voter to ask, a pause, or the
+//! decision to give up.
+//!
+//! - The leader serves the call. Other voters name the leader if they know it.
+//! - During an election, which takes one to two seconds, the call waits.
+//! - If no reachable voter has a majority, the call fails immediately, because that may last for a
+//!   long time.
 
 use std::time::Duration;
 
 use super::error::Unserved;
 
-/// Between two rounds, at first and at most.
+/// The shortest and the longest pause between two rounds.
 const PAUSE_MIN: Duration = Duration::from_millis(5);
 const PAUSE_MAX: Duration = Duration::from_millis(40);
-/// A voter that can't be reached is asked in one of so many rounds, as long as others answer. Each attempt waits for its node to be dialled again, which
-/// would take longer than the election of another leader.
-const ROUNDS_WITHOUT: u32 = 42;
+/// While other voters respond, an unreachable voter is asked only once in this many rounds. Each
+/// attempt waits for a new connection, which takes longer than an election.
+const RETRY_UNREACHABLE_EVERY: u32 = 42;
 
-/// What a voter said that didn't serve the call.
+/// The reason why one voter did not serve the call.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Said {
-    /// It isn't the leader; perhaps it knows who is.
+pub(crate) enum Rejection {
+    /// The voter is not the leader, but may know it.
     Follows { leader: Option<String> },
-    /// It sees no majority.
+    /// The voter cannot reach a majority.
     NoMajority {
         since: Duration,
         waiting_for: Vec<String>,
     },
-    /// It's not ready to vote, and says why.
+    /// The voter is not ready to vote.
     NotReady { why: String },
-    /// It can't be reached.
+    /// The voter is unreachable.
     Unreachable {
         why: String,
-        /// Membership says so as well, so it will take a while.
+        /// Whether membership agrees, in which case the voter will not be back soon.
         is_lost: bool,
     },
 }
 
-/// What to do next.
+/// The next step of a call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
     Ask(String),
@@ -47,8 +50,8 @@ pub(crate) enum Step {
 #[derive(Debug)]
 struct Voter {
     name: String,
-    /// What it said last, in this round or an earlier one.
-    said: Option<Said>,
+    /// Its last rejection, in this round or an earlier one.
+    rejection: Option<Rejection>,
     /// Whether it was asked in this round.
     is_asked: bool,
 }
@@ -57,25 +60,25 @@ impl Voter {
     fn new(name: String) -> Self {
         Self {
             name,
-            said: None,
+            rejection: None,
             is_asked: false,
         }
     }
 }
 
-/// The way of one call.
+/// The state of one call.
 #[derive(Debug)]
 pub(crate) struct Search {
     /// In the order in which they are asked.
     voters: Vec<Voter>,
-    /// Somebody says that this is the leader, and it wasn't asked since.
+    /// A voter that was named as the leader and has not been asked since.
     leader: Option<String>,
     pause: Duration,
     rounds: u32,
 }
 
 impl Search {
-    /// Asks `first` before all others: whoever answered the last call.
+    /// Creates a search that starts with `first`, the voter that served the last call.
     pub(crate) fn new(voters: impl IntoIterator<Item = String>, first: Option<String>) -> Self {
         Self {
             voters: voters.into_iter().map(Voter::new).collect(),
@@ -85,27 +88,29 @@ impl Search {
         }
     }
 
-    /// What a voter said to this call.
-    pub(crate) fn heard(&mut self, voter: &str, said: Said) {
-        if let Said::Follows {
+    /// Records the rejection of a voter.
+    pub(crate) fn record(&mut self, voter: &str, rejection: Rejection) {
+        if let Rejection::Follows {
             leader: Some(leader),
-        } = &said
+        } = &rejection
             && leader != voter
         {
-            let is_gone = |said: &Option<Said>| matches!(said, Some(Said::Unreachable { .. }));
+            let is_gone = |rejection: &Option<Rejection>| {
+                matches!(rejection, Some(Rejection::Unreachable { .. }))
+            };
             let mut voters = self.voters.iter();
             let refuted =
-                voters.any(|one| one.name == *leader && one.is_asked && is_gone(&one.said));
-            // A follower believes in a leader that has died until it misses it.
+                voters.any(|one| one.name == *leader && one.is_asked && is_gone(&one.rejection));
+            // A follower names a dead leader until its election timeout passes.
             self.leader = (!refuted).then(|| leader.clone());
         }
         let place = self.voters.iter().position(|one| one.name == voter);
-        // The leader can be a voter that isn't in this node's settings.
+        // The leader may be a voter that this node's configuration does not list.
         let place = place.unwrap_or_else(|| {
             self.voters.push(Voter::new(voter.to_owned()));
             self.voters.len() - 1
         });
-        self.voters[place].said = Some(said);
+        self.voters[place].rejection = Some(rejection);
         self.voters[place].is_asked = true;
     }
 
@@ -120,9 +125,10 @@ impl Search {
             return Step::GiveUp(unserved);
         }
         self.rounds += 1;
-        let is_gone = |voter: &Voter| matches!(voter.said, Some(Said::Unreachable { .. }));
+        let is_gone =
+            |voter: &Voter| matches!(voter.rejection, Some(Rejection::Unreachable { .. }));
         let asks_all =
-            self.rounds.is_multiple_of(ROUNDS_WITHOUT) || self.voters.iter().all(is_gone);
+            self.rounds.is_multiple_of(RETRY_UNREACHABLE_EVERY) || self.voters.iter().all(is_gone);
         for voter in &mut self.voters {
             voter.is_asked = !asks_all && is_gone(voter);
         }
@@ -131,46 +137,50 @@ impl Search {
         Step::Pause(pause)
     }
 
-    /// What all of them said together, if there is no use in asking again soon: one of them sees no majority and the others can't be reached, or
-    /// membership has lost them all.
+    /// Returns an error if retrying soon is pointless: either every reachable voter lacks a
+    /// majority, or membership has lost all voters.
     fn verdict(&self) -> Option<Unserved> {
-        let all = || self.voters.iter().filter_map(|one| one.said.as_ref());
-        let is_minority = |said: &Said| matches!(said, Said::NoMajority { .. });
+        let all = || self.voters.iter().filter_map(|one| one.rejection.as_ref());
+        let is_minority = |rejection: &Rejection| matches!(rejection, Rejection::NoMajority { .. });
         let is_hopeless = match all().any(is_minority) {
-            true => all().all(|said| is_minority(said) || matches!(said, Said::Unreachable { .. })),
-            false => all().all(|said| matches!(said, Said::Unreachable { is_lost: true, .. })),
+            true => all().all(|rejection| {
+                is_minority(rejection) || matches!(rejection, Rejection::Unreachable { .. })
+            }),
+            false => all()
+                .all(|rejection| matches!(rejection, Rejection::Unreachable { is_lost: true, .. })),
         };
-        is_hopeless.then(|| self.trouble())
+        is_hopeless.then(|| self.best_error())
     }
 
-    /// The clearest word on why the call isn't served: for whoever gives up.
-    pub(crate) fn trouble(&self) -> Unserved {
-        let all = || self.voters.iter().map(|one| (&one.name, &one.said));
-        let minority = all().find_map(|(_, said)| match said {
-            Some(Said::NoMajority { since, waiting_for }) => Some(Unserved::NoMajority {
+    /// Returns the most informative reason why the call has not been served.
+    pub(crate) fn best_error(&self) -> Unserved {
+        let all = || self.voters.iter().map(|one| (&one.name, &one.rejection));
+        let minority = all().find_map(|(_, rejection)| match rejection {
+            Some(Rejection::NoMajority { since, waiting_for }) => Some(Unserved::NoMajority {
                 since: *since,
                 waiting_for: waiting_for.clone(),
             }),
             _ => None,
         });
-        let not_ready = all().find_map(|(voter, said)| match said {
-            Some(Said::NotReady { why }) => Some(Unserved::NotReady {
+        let not_ready = all().find_map(|(voter, rejection)| match rejection {
+            Some(Rejection::NotReady { why }) => Some(Unserved::NotReady {
                 voter: voter.clone(),
                 why: why.clone(),
             }),
             _ => None,
         });
-        let is_there = all().any(|(_, said)| matches!(said, Some(Said::Follows { .. })));
+        let is_there =
+            all().any(|(_, rejection)| matches!(rejection, Some(Rejection::Follows { .. })));
         if let Some(known) = minority.or(not_ready) {
             return known;
         }
         match is_there {
             true => Unserved::NoLeader,
             false => {
-                let tried = all().map(|(voter, said)| {
-                    let why = match said {
-                        Some(Said::Unreachable { why, .. }) => why.clone(),
-                        _ => "no answer yet".to_owned(),
+                let tried = all().map(|(voter, rejection)| {
+                    let why = match rejection {
+                        Some(Rejection::Unreachable { why, .. }) => why.clone(),
+                        _ => "no response yet".to_owned(),
                     };
                     (voter.clone(), why)
                 });
@@ -195,21 +205,21 @@ mod tests {
         Step::Ask(voter.to_owned())
     }
 
-    fn follows(leader: Option<&str>) -> Said {
-        Said::Follows {
+    fn follows(leader: Option<&str>) -> Rejection {
+        Rejection::Follows {
             leader: leader.map(str::to_owned),
         }
     }
 
-    fn lost() -> Said {
-        Said::Unreachable {
+    fn lost() -> Rejection {
+        Rejection::Unreachable {
             why: "down".into(),
             is_lost: true,
         }
     }
 
-    fn minority() -> Said {
-        Said::NoMajority {
+    fn minority() -> Rejection {
+        Rejection::NoMajority {
             since: Duration::from_secs(3),
             waiting_for: vec!["b".into(), "c".into()],
         }
@@ -219,7 +229,7 @@ mod tests {
     fn a_follower_shows_the_way_to_the_leader() {
         let mut search = search(None);
         assert_eq!(search.next(), ask("a"));
-        search.heard("a", follows(Some("c")));
+        search.record("a", follows(Some("c")));
         assert_eq!(search.next(), ask("c"));
     }
 
@@ -227,9 +237,9 @@ mod tests {
     fn a_leader_that_is_on_no_list_is_asked_too() {
         let mut search = search(None);
         search.next();
-        search.heard("a", follows(Some("d")));
+        search.record("a", follows(Some("d")));
         assert_eq!(search.next(), ask("d"));
-        search.heard("d", follows(None));
+        search.record("d", follows(None));
         assert_eq!(search.next(), ask("b"));
     }
 
@@ -237,34 +247,34 @@ mod tests {
     fn a_call_outlasts_an_election() {
         let mut search = search(Some("a"));
         assert_eq!(search.next(), ask("a"));
-        search.heard("a", lost());
-        // They don't miss it yet.
+        search.record("a", lost());
+        // The followers have not noticed the failure yet.
         assert_eq!(search.next(), ask("b"));
-        search.heard("b", follows(Some("a")));
+        search.record("b", follows(Some("a")));
         assert_eq!(search.next(), ask("c"));
-        search.heard("c", follows(Some("a")));
+        search.record("c", follows(Some("a")));
         let mut pauses = Duration::ZERO;
-        for _ in 1..ROUNDS_WITHOUT {
+        for _ in 1..RETRY_UNREACHABLE_EVERY {
             let Step::Pause(pause) = search.next() else {
                 panic!("it gives up");
             };
             pauses += pause;
-            // Nobody waits for a meanwhile, whoever still believes in it.
+            // The dead leader is skipped, although a follower still names it.
             assert_eq!(search.next(), ask("b"));
-            search.heard("b", follows(Some("a")));
+            search.record("b", follows(Some("a")));
             assert_eq!(search.next(), ask("c"));
-            search.heard("c", follows(None));
+            search.record("c", follows(None));
         }
         assert!((1..2).contains(&pauses.as_secs()), "{pauses:?}");
         // It may be back, and lead again.
         assert!(matches!(search.next(), Step::Pause(_)));
         assert_eq!(search.next(), ask("a"));
-        search.heard("a", lost());
+        search.record("a", lost());
         for voter in ["b", "c"] {
             assert_eq!(search.next(), ask(voter));
-            search.heard(voter, follows(None));
+            search.record(voter, follows(None));
         }
-        assert_eq!(search.trouble(), Unserved::NoLeader);
+        assert_eq!(search.best_error(), Unserved::NoLeader);
     }
 
     #[test]
@@ -272,16 +282,16 @@ mod tests {
         let mut search = search(Some("a"));
         for voter in ["a", "b", "c"] {
             assert_eq!(search.next(), ask(voter));
-            let said = match voter {
+            let rejection = match voter {
                 "a" => minority(),
                 "b" => lost(),
                 // Membership hasn't noticed yet.
-                _ => Said::Unreachable {
+                _ => Rejection::Unreachable {
                     why: "refused".into(),
                     is_lost: false,
                 },
             };
-            search.heard(voter, said);
+            search.record(voter, rejection);
         }
         let waiting_for = vec!["b".to_owned(), "c".to_owned()];
         let since = Duration::from_secs(3);
@@ -295,11 +305,11 @@ mod tests {
     fn a_voter_that_is_cut_off_does_not_hide_the_majority() {
         let mut search = search(Some("a"));
         search.next();
-        search.heard("a", minority());
+        search.record("a", minority());
         assert_eq!(search.next(), ask("b"));
-        search.heard("b", follows(None));
+        search.record("b", follows(None));
         assert_eq!(search.next(), ask("c"));
-        search.heard("c", lost());
+        search.record("c", lost());
         assert!(matches!(search.next(), Step::Pause(_)));
     }
 
@@ -308,7 +318,7 @@ mod tests {
         let mut search = search(None);
         for voter in ["a", "b", "c"] {
             search.next();
-            search.heard(voter, lost());
+            search.record(voter, lost());
         }
         let tried = ["a", "b", "c"].map(|voter| (voter.to_owned(), "down".to_owned()));
         assert_eq!(
@@ -325,9 +335,9 @@ mod tests {
         for voter in ["a", "b", "c"] {
             search.next();
             let why = "not met yet".to_owned();
-            search.heard(
+            search.record(
                 voter,
-                Said::Unreachable {
+                Rejection::Unreachable {
                     why,
                     is_lost: false,
                 },

@@ -1,4 +1,4 @@
-//! What a voter answers to calls.
+//! Serves the calls of clients.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -12,7 +12,7 @@ use super::voter::Voter;
 use crate::engine::{Refusal, VoterId};
 use crate::state::{Item, State};
 
-/// An answer that is still to come. Behind a pointer, so that the futures of callers don't contain the engine's.
+/// A pending response. It is boxed to keep the engine's futures out of the caller's.
 pub(crate) type Serving<'v> = Pin<Box<dyn Future<Output = Result<Served, NotServed>> + Send + 'v>>;
 
 impl Voter {
@@ -40,22 +40,22 @@ impl Voter {
             Call::Changes {
                 prefix,
                 after,
-                patience,
-            } => return self.changes(&prefix, after, patience).await,
+                wait,
+            } => return self.changes(&prefix, after, wait).await,
             Call::Voters { remove, add } => return self.change_voters(remove, add).await,
             Call::Report => return Ok(Served::Report(Box::new(self.report().await))),
         };
         served.map_err(|refusal| self.not_served(refusal))
     }
 
-    /// Waits until something with this prefix has changed. Any voter can tell, as long as it hears from a leader.
+    /// Waits until a key with this prefix has changed. Any voter that has a leader can serve this.
     async fn changes(
         &self,
         prefix: &str,
         mut after: u64,
-        patience: Duration,
+        wait: Duration,
     ) -> Result<Served, NotServed> {
-        let until = Instant::now() + patience.min(Duration::from_secs(60));
+        let until = Instant::now() + wait.min(Duration::from_secs(60));
         let (mut changes, mut status) = (self.engine.changes(), self.engine.status_changes());
         loop {
             changes.borrow_and_update();
@@ -63,7 +63,7 @@ impl Voter {
             if leader.is_none() {
                 return Err(self.not_served(Refusal::NotLeader { leader }));
             }
-            let found = self.engine.look(|state| news(state, prefix, after));
+            let found = self.engine.read_stale(|state| news(state, prefix, after));
             match found {
                 News::Nothing { revision } => after = after.max(revision),
                 News::Forgotten => return Ok(Served::Forgotten),
@@ -73,7 +73,7 @@ impl Voter {
             }
             tokio::select! {
                 changed = changes.changed() => if changed.is_err() {
-                    return Err(NotServed::NotReady { why: "it has ended".into() });
+                    return Err(NotServed::NotReady { why: "it has stopped".into() });
                 },
                 _ = status.changed() => {}
                 () = sleep_until(until) => {

@@ -1,4 +1,4 @@
-//! A node that votes: opens the engine, finds its place in the store, and answers others.
+//! The voter of a node. It opens the engine, joins or bootstraps the store, and serves other nodes.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -12,8 +12,8 @@ use treewarden_cluster::Node;
 use treewarden_cluster::remote::RemoteRef;
 use treewarden_runtime::{Actor, ActorRef, Context, Failure};
 
+use super::bootstrap::{Greeting, Standing, Store, Waits, standing};
 use super::client::locate;
-use super::founding::{Greeting, Standing, Store, Waits, standing};
 use super::handle::Consensus;
 use super::message::{Message, NotServed, TARGET};
 use super::peers::NodePeers;
@@ -22,24 +22,24 @@ use super::status_log::StatusLog;
 use crate::engine::{Engine, Role, Status, VoterId};
 use crate::host::Stop;
 
-/// Whoever doesn't say within this time what it has is asked again later.
+/// The timeout of a greeting. A node that misses it is asked again in the next round.
 const GREET_MAX: Duration = Duration::from_secs(1);
-/// Between two rounds of greetings, while there is a place to be found.
+/// The pause between two rounds of greetings while the voter has no leader.
 const ROUND: Duration = Duration::from_millis(250);
-/// The same while a person has to do something.
+/// The pause between two rounds while an operator has to act.
 const ROUND_REFUSED: Duration = Duration::from_secs(2);
-/// Calls that are served at a time; more are refused.
+/// The limit of concurrent calls from other nodes. Further calls are rejected.
 const CALLS_MAX: usize = 8192;
-/// After which time a voter that has failed begins again, at first and at most.
-const AGAIN_MIN: Duration = Duration::from_secs(1);
-const AGAIN_MAX: Duration = Duration::from_secs(60);
+/// The shortest and the longest backoff before a failed voter reopens its files.
+const BACKOFF_MIN: Duration = Duration::from_secs(1);
+const BACKOFF_MAX: Duration = Duration::from_secs(60);
 
-/// The part of a node that votes, while its child runs.
+/// A running voter.
 pub(crate) struct Voter {
     pub(crate) engine: Engine,
     pub(crate) id: VoterId,
     pub(crate) node: Arc<Node>,
-    /// The voters that the settings name.
+    /// The voters in the node's configuration.
     pub(crate) list: Vec<String>,
     pub(crate) peers: Arc<NodePeers>,
     standing: Mutex<Standing>,
@@ -48,14 +48,17 @@ pub(crate) struct Voter {
     calls: Arc<Semaphore>,
 }
 
-/// The child of a node's tree. A voter that can't begin says so to its supervisor; one that fails later begins again by itself, ever more slowly: a disk that
-/// is broken is no reason to end the rest of the tree, and the other voters go on.
+/// Runs the child.
+///
+/// A failure at startup is returned to the supervisor. After a later failure, the voter restarts
+/// itself with backoff: the other voters continue, so a broken disk need not stop the rest of the
+/// tree.
 pub(crate) async fn run(stop: Stop, consensus: Consensus) -> Result<(), Failure> {
     if !consensus.is_voter() {
         return Ok(());
     }
     let mut opened = Ok(open(&consensus).await?);
-    let mut pause = AGAIN_MIN;
+    let mut pause = BACKOFF_MIN;
     loop {
         let failure = match opened {
             Ok(voter) => {
@@ -63,26 +66,26 @@ pub(crate) async fn run(stop: Stop, consensus: Consensus) -> Result<(), Failure>
                 let Some(failure) = vote(&stop, &consensus, Arc::new(voter)).await else {
                     return Ok(());
                 };
-                if begun.elapsed() > AGAIN_MAX {
-                    pause = AGAIN_MIN;
+                if begun.elapsed() > BACKOFF_MAX {
+                    pause = BACKOFF_MIN;
                 }
                 failure
             }
             Err(failure) => failure,
         };
-        tracing::error!(%failure, "this node does not vote; it tries again in {pause:?}");
+        tracing::error!(%failure, "the voter has failed; retrying in {pause:?}");
         tokio::select! {
             () = sleep(pause) => {}
             () = stop.requested() => return Ok(()),
         }
-        pause = (pause * 2).min(AGAIN_MAX);
+        pause = (pause * 2).min(BACKOFF_MAX);
         opened = open(&consensus).await;
     }
 }
 
-/// Votes until the child is to stop (`None`), or until the voter has failed.
+/// Runs the voter until the child is to stop (`None`), or until the voter fails.
 async fn vote(stop: &Stop, consensus: &Consensus, voter: Arc<Voter>) -> Option<Failure> {
-    let actor = stop.cx.system().spawn(Answerer(voter.clone()));
+    let actor = stop.cx.system().spawn(Ingress(voter.clone()));
     let exposed = voter.node.expose(TARGET, &actor);
     let registration = Registration {
         actor,
@@ -90,13 +93,13 @@ async fn vote(stop: &Stop, consensus: &Consensus, voter: Arc<Voter>) -> Option<F
         is_exposed: exposed.is_ok(),
     };
     #[cfg(unix)]
-    let _door = open_door(consensus);
-    *consensus.voter_place() = Some(voter.clone());
-    // Not before: whoever has started the tree may give an order at once.
+    let _socket = open_admin_socket(consensus);
+    *consensus.voter_slot() = Some(voter.clone());
+    // This comes last, because the caller may use the admin socket as soon as the tree has started.
     stop.cx.ready();
     let ended = match exposed {
         Ok(()) => tokio::select! {
-            failure = voter.find_place(consensus) => Some(failure),
+            failure = voter.track_standing(consensus) => Some(failure),
             () = stop.requested() => {
                 if !stop.is_killed() {
                     voter.engine.hand_over().await;
@@ -125,17 +128,18 @@ async fn open(consensus: &Consensus) -> Result<Voter, Failure> {
     })
 }
 
-/// The socket of the operator; without one the voter works all the same.
+/// Starts the admin socket. The voter also works if that fails.
 #[cfg(unix)]
-fn open_door(consensus: &Consensus) -> Option<JoinSet<()>> {
+fn open_admin_socket(consensus: &Consensus) -> Option<JoinSet<()>> {
     match super::control::listen(&consensus.inner.dir) {
         Ok(listener) => {
-            let mut door = JoinSet::new();
-            door.spawn(super::control::serve(listener, consensus.clone()));
-            Some(door)
+            let mut socket = JoinSet::new();
+            socket.spawn(super::control::serve(listener, consensus.clone()));
+            Some(socket)
         }
         Err(error) => {
-            tracing::warn!(%error, "the commands `treewarden voters` can't reach this voter");
+            tracing::warn!(%error, "failed to open the admin socket; `treewarden voters` \
+                 cannot reach this voter");
             None
         }
     }
@@ -154,7 +158,7 @@ impl Drop for Registration {
             self.consensus.inner.node.withdraw(TARGET);
         }
         self.actor.stop();
-        *self.consensus.voter_place() = None;
+        *self.consensus.voter_slot() = None;
     }
 }
 
@@ -168,7 +172,10 @@ impl Voter {
         let store = match status.role {
             Role::Empty => (self.is_recovering() || self.engine.has_history()).then(Store::unknown),
             _ => Some(Store {
-                version: (self.engine.look(|state| state.token_base()), status.applied),
+                version: (
+                    self.engine.read_stale(|state| state.token_base()),
+                    status.applied,
+                ),
                 voters: members(&status),
             }),
         };
@@ -183,21 +190,22 @@ impl Voter {
         self.recovery.locked().is_some()
     }
 
-    /// What there is to say of a node that doesn't vote yet.
+    /// Returns the reason why this node does not vote yet.
     pub(crate) fn why_not_ready(&self) -> Option<String> {
         if let Some(recovery) = &*self.recovery.locked() {
             return Some(recovery.describe());
         }
         match &*self.standing.locked() {
             Standing::Votes => None,
-            Standing::Begins(_) => Some("it begins the store at the moment".into()),
+            Standing::Bootstraps(_) => Some("it is bootstrapping the store".into()),
             Standing::Waits(waits) => Some(waits.to_string()),
             Standing::Refused(refused) => Some(refused.to_string()),
         }
     }
 
-    /// Looks after this voter's place in the store. Returns only when the engine has ended.
-    async fn find_place(&self, consensus: &Consensus) -> Failure {
+    /// Joins or bootstraps the store, and tracks this voter's standing. Returns only when the
+    /// engine has stopped.
+    async fn track_standing(&self, consensus: &Consensus) -> Failure {
         if let Err(failure) = self.rejoin(consensus).await {
             return failure;
         }
@@ -207,15 +215,15 @@ impl Voter {
             let status = changes.borrow_and_update().clone();
             if status.role == Role::Stopped {
                 let why = self.engine.stop_cause();
-                return Failure::msg(format!("the voter has ended: {why}"));
+                return Failure::msg(format!("the voter has stopped: {why}"));
             }
             log.record(&status);
             let is_member = members(&status).contains_key(&self.id.0);
             // A voter that was removed while it was away still remembers its last leader.
             if is_member && status.leader.is_some() && status.no_majority.is_none() {
-                self.stands(Standing::Votes);
+                self.set_standing(Standing::Votes);
                 if !status.is_changing {
-                    let problem = other_list(&self.name(), &self.list, &status);
+                    let problem = list_mismatch(&self.name(), &self.list, &status);
                     if problem != warned
                         && let Some(problem) = &problem
                     {
@@ -224,37 +232,37 @@ impl Voter {
                     warned = problem;
                 }
                 if changes.changed().await.is_err() {
-                    return Failure::msg("the voter has ended");
+                    return Failure::msg("the voter has stopped");
                 }
                 continue;
             }
-            let standing = self.ask_around().await;
+            let standing = self.poll_standing().await;
             let pause = match &standing {
                 Standing::Refused(_) => ROUND_REFUSED,
                 _ => ROUND,
             };
-            if let Standing::Begins(all) = &standing {
-                self.begin(all).await;
+            if let Standing::Bootstraps(all) = &standing {
+                self.bootstrap(all).await;
             }
-            self.stands(standing);
+            self.set_standing(standing);
             tokio::select! {
                 changed = changes.changed() => if changed.is_err() {
-                    return Failure::msg("the voter has ended");
+                    return Failure::msg("the voter has stopped");
                 },
                 () = sleep(pause) => {}
             }
         }
     }
 
-    async fn ask_around(&self) -> Standing {
+    async fn poll_standing(&self) -> Standing {
         let me = self.name();
         let own = self.greeting();
         let mut heard = self.greet(self.list.clone()).await;
         let found = standing(&me, &own, &heard);
-        if !matches!(found, Standing::Begins(_)) {
+        if !matches!(found, Standing::Bootstraps(_)) {
             return found;
         }
-        // Before something is begun: is there anybody else who has a store?
+        // Before bootstrapping, check that no other node has a store.
         let others = self.node.members().into_iter();
         let others = others.map(|member| member.id.name.to_string());
         let others = others.filter(|name| !self.list.contains(name));
@@ -262,7 +270,7 @@ impl Voter {
         standing(&me, &own, &heard)
     }
 
-    /// What these say of themselves, as far as they answer.
+    /// Returns the greetings of those nodes that respond.
     pub(crate) async fn greet(&self, nodes: Vec<String>) -> BTreeMap<String, Greeting> {
         let me = self.name();
         let mut asked = JoinSet::new();
@@ -287,28 +295,28 @@ impl Voter {
         heard
     }
 
-    async fn begin(&self, all: &BTreeMap<u64, String>) {
+    async fn bootstrap(&self, all: &BTreeMap<u64, String>) {
         let voters = all.iter().map(|(id, name)| (VoterId(*id), name.clone()));
         match self.engine.initialize(voters.collect()).await {
             Ok(()) => {
                 let voters: Vec<&str> = all.values().map(String::as_str).collect();
-                tracing::info!(voters = voters.join(", "), "a replicated store begins");
+                tracing::info!(voters = voters.join(", "), "bootstrapped the Raft store");
             }
-            Err(error) => tracing::warn!(%error, "the replicated store could not be begun yet"),
+            Err(error) => tracing::warn!(%error, "failed to bootstrap the Raft store; retrying"),
         }
     }
 
-    /// Says what is new.
-    fn stands(&self, standing: Standing) {
+    /// Records the standing, and logs it if it has changed.
+    fn set_standing(&self, standing: Standing) {
         let mut before = self.standing.locked();
         if *before == standing {
             return;
         }
         match &standing {
-            Standing::Votes => tracing::info!("this node votes on the replicated store"),
-            Standing::Begins(_) => {}
+            Standing::Votes => tracing::info!("this node is a voter of the Raft store"),
+            Standing::Bootstraps(_) => {}
             Standing::Waits(waits) => {
-                tracing::info!("the replicated store waits: {waits}");
+                tracing::info!("the voter is waiting: {waits}");
             }
             Standing::Refused(refused) => tracing::error!("{refused}"),
         }
@@ -316,37 +324,38 @@ impl Voter {
     }
 }
 
-/// Ids and nodes of those that vote or are about to.
+/// Returns the IDs and node names of all voters and learners.
 pub(crate) fn members(status: &Status) -> BTreeMap<u64, String> {
     let all = status.voters.iter().chain(&status.learners);
     all.map(|(id, name)| (id.0, name.clone())).collect()
 }
 
-/// The nodes that vote, in the order of their names.
+/// Returns the sorted node names of the voters.
 pub(crate) fn voter_names(status: &Status) -> Vec<&str> {
     let mut names: Vec<&str> = status.voters.values().map(String::as_str).collect();
     names.sort_unstable();
     names
 }
 
-/// What to say when the settings of a node name other voters than those in force.
-pub(crate) fn other_list(node: &str, list: &[String], status: &Status) -> Option<String> {
-    let mut said: Vec<&str> = list.iter().map(String::as_str).collect();
+/// Returns a warning if a node's configuration does not list the current voters.
+pub(crate) fn list_mismatch(node: &str, list: &[String], status: &Status) -> Option<String> {
+    let mut listed: Vec<&str> = list.iter().map(String::as_str).collect();
     let found = voter_names(status);
-    said.sort_unstable();
-    (said != found && !found.is_empty()).then(|| {
+    listed.sort_unstable();
+    (listed != found && !found.is_empty()).then(|| {
         format!(
-            "the settings of {node} name the voters {}, and in force are {}: correct the settings, or change the voters with `treewarden voters`",
-            said.join(", "),
+            "the settings of {node} name the voters {}, but the current voters are {}; correct \
+             the settings, or change the voters with `treewarden voters`",
+            listed.join(", "),
             found.join(", ")
         )
     })
 }
 
-/// Answers other nodes.
-struct Answerer(Arc<Voter>);
+/// The actor that receives messages from other nodes.
+struct Ingress(Arc<Voter>);
 
-impl Actor for Answerer {
+impl Actor for Ingress {
     type Msg = Message;
     type Error = Failure;
 
@@ -377,7 +386,7 @@ impl Actor for Answerer {
                     });
                 }
                 Err(_) => reply.send(Err(NotServed::NotReady {
-                    why: format!("it serves {CALLS_MAX} calls already"),
+                    why: format!("it has reached its limit of {CALLS_MAX} concurrent calls"),
                 })),
             },
         }

@@ -1,4 +1,4 @@
-//! [`Watch`]: a part of the map as it is, and as it changes.
+//! [`Watch`], a subscription to a part of the map.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
@@ -10,56 +10,57 @@ use super::error::ConsensusError;
 use super::handle::{Consensus, Entry, unexpected};
 use super::message::{Call, Served, WireEntry};
 
-/// How long a voter waits for something to tell before it says that there is nothing.
-const PATIENCE: Duration = Duration::from_secs(30);
-/// Between two attempts while no voter can tell anything.
+/// How long a voter holds a long poll without changes.
+const LONG_POLL: Duration = Duration::from_secs(30);
+/// The pause between two attempts while no voter is available.
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// What a [`Watch`] tells.
+/// An event of a [`Watch`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Change {
-    /// There is this entry now, or it has this value.
+    /// The entry exists, and is new or has changed.
     Put(Entry),
-    /// There is no such entry any more.
+    /// The entry was deleted.
     Deleted {
-        /// Its key.
+        /// The key.
         key: String,
-        /// Not before this change it was gone.
+        /// The revision of the deletion, or a later revision.
         revision: u64,
     },
-    /// Everything that had happened has been told: after the first entries, and after a [`CutOff`](Self::CutOff).
+    /// The watch is up to date. This follows the initial entries, and each recovery from a
+    /// [`CutOff`](Self::CutOff).
     Current,
-    /// No voter can tell anything at the moment, so what was told so far may be out of date until the next [`Current`](Self::Current). What happens
-    /// meanwhile is told then.
+    /// No voter is available. The entries may be stale until the next [`Current`](Self::Current),
+    /// and changes are reported once a voter is back.
     CutOff {
-        /// What is wrong.
+        /// The reason.
         why: String,
     },
 }
 
-/// Follows all entries with a prefix: first those that there are, then what changes, whichever voter can tell it. Made by
-/// [`Consensus::watch`].
+/// A subscription to the entries with a prefix, created by [`Consensus::watch`].
 ///
-/// Whoever applies what it tells to a map of its own has the entries as they are. No change is missed for good: not when the leader changes, not when
-/// this node was cut off for long. If one entry changes several times in quick succession, it may tell only the last of these changes.
+/// It yields the current entries and then their changes. A caller that applies these events to its
+/// own map always converges to the store, across leader changes and disconnections of any length.
+/// Of several quick changes to one entry, the watch may report only the last.
 ///
-/// It has no task: while nobody awaits [`next`](Self::next), it asks for nothing.
+/// A watch has no task, and sends requests only while [`next`](Self::next) is awaited.
 pub struct Watch {
     consensus: Consensus,
     seen: Seen,
     is_cut: bool,
 }
 
-/// What was told, and what is still to be: no clocks, no calls.
+/// The events that were delivered and those that are pending (sans-I/O).
 #[derive(Debug, Default)]
 struct Seen {
     prefix: String,
-    /// Keys that whoever watches knows, with their revisions.
+    /// The keys that the caller knows, with their revisions.
     known: BTreeMap<String, u64>,
-    /// Up to where everything was heard. `None`: it has to begin with what there is.
+    /// The revision up to which all changes are known, or `None` if a full listing is needed.
     revision: Option<u64>,
-    untold: VecDeque<Change>,
+    pending: VecDeque<Change>,
 }
 
 impl Watch {
@@ -74,25 +75,27 @@ impl Watch {
         }
     }
 
-    /// The next change. Waits until there is one.
+    /// Waits for the next event.
     ///
-    /// Cancel safe: nothing that wasn't returned is lost.
+    /// # Cancel safety
+    ///
+    /// No event is lost if the future is dropped.
     pub async fn next(&mut self) -> Change {
         loop {
-            if let Some(change) = self.seen.untold.pop_front() {
+            if let Some(change) = self.seen.pending.pop_front() {
                 return change;
             }
-            match self.consensus.call(self.seen.question()).await {
+            match self.consensus.call(self.seen.request()).await {
                 Ok(answer) => {
-                    if let Err(error) = self.seen.hear(answer) {
+                    if let Err(error) = self.seen.receive(answer) {
                         self.cut_off(&error);
                     } else if std::mem::take(&mut self.is_cut) {
-                        self.seen.untold.push_back(Change::Current);
+                        self.seen.pending.push_back(Change::Current);
                     }
                 }
                 Err(error) => {
                     self.cut_off(&error);
-                    if self.seen.untold.is_empty() {
+                    if self.seen.pending.is_empty() {
                         sleep(PAUSE).await;
                     }
                 }
@@ -106,25 +109,25 @@ impl Watch {
                 ConsensusError::Unserved(why) => why.to_string(),
                 other => other.to_string(),
             };
-            self.seen.untold.push_back(Change::CutOff { why });
+            self.seen.pending.push_back(Change::CutOff { why });
         }
     }
 }
 
 impl Seen {
-    fn question(&self) -> Call {
+    fn request(&self) -> Call {
         let prefix = self.prefix.clone();
         match self.revision {
             None => Call::List { prefix },
             Some(after) => Call::Changes {
                 prefix,
                 after,
-                patience: PATIENCE,
+                wait: LONG_POLL,
             },
         }
     }
 
-    fn hear(&mut self, answer: Served) -> Result<(), ConsensusError> {
+    fn receive(&mut self, answer: Served) -> Result<(), ConsensusError> {
         match answer {
             Served::Entries { entries, revision } => {
                 let is_there: std::collections::BTreeSet<&str> =
@@ -138,17 +141,17 @@ impl Seen {
                 drop(is_there);
                 for key in gone {
                     self.known.remove(&key);
-                    self.untold.push_back(Change::Deleted { key, revision });
+                    self.pending.push_back(Change::Deleted { key, revision });
                 }
                 self.take(entries);
                 self.revision = Some(revision);
-                self.untold.push_back(Change::Current);
+                self.pending.push_back(Change::Current);
             }
             Served::Changes { entries, revision } => {
                 self.take(entries);
                 self.revision = self.revision.max(Some(revision));
             }
-            // It begins anew, and tells what is different.
+            // The next full listing is compared with the known keys.
             Served::Forgotten => self.revision = None,
             other => return Err(unexpected(&other)),
         }
@@ -161,15 +164,16 @@ impl Seen {
                 continue;
             }
             if entry.value.is_none() {
-                // One that came and went meanwhile was never told of.
+                // An entry that was created and deleted in the meantime was never reported.
                 if self.known.remove(&entry.key).is_some() {
                     let (key, revision) = (entry.key, entry.revision);
-                    self.untold.push_back(Change::Deleted { key, revision });
+                    self.pending.push_back(Change::Deleted { key, revision });
                 }
                 continue;
             }
             self.known.insert(entry.key.clone(), entry.revision);
-            self.untold.extend(Entry::from_wire(entry).map(Change::Put));
+            self.pending
+                .extend(Entry::from_wire(entry).map(Change::Put));
         }
     }
 }
@@ -196,7 +200,7 @@ mod tests {
     }
 
     fn told(seen: &mut Seen) -> Vec<String> {
-        let all = seen.untold.drain(..).map(|change| match change {
+        let all = seen.pending.drain(..).map(|change| match change {
             Change::Put(entry) => {
                 format!("{}={}", entry.key, String::from_utf8(entry.value).unwrap())
             }
@@ -210,43 +214,43 @@ mod tests {
     #[test]
     fn a_watch_begins_with_what_there_is_and_goes_on_with_what_changes() {
         let mut seen = Seen::default();
-        assert!(matches!(seen.question(), Call::List { .. }));
+        assert!(matches!(seen.request(), Call::List { .. }));
         let entries = vec![entry("a", Some("1"), 3), entry("b", Some("2"), 5)];
-        seen.hear(Served::Entries {
+        seen.receive(Served::Entries {
             entries,
             revision: 7,
         })
         .unwrap();
         assert_eq!(told(&mut seen), ["a=1", "b=2", "current"]);
-        assert!(matches!(seen.question(), Call::Changes { after: 7, .. }));
+        assert!(matches!(seen.request(), Call::Changes { after: 7, .. }));
         let entries = vec![
             entry("a", None, 8),
             entry("x", None, 9),
             entry("b", Some("3"), 10),
         ];
-        seen.hear(Served::Changes {
+        seen.receive(Served::Changes {
             entries,
             revision: 10,
         })
         .unwrap();
         assert_eq!(told(&mut seen), ["-a", "b=3"]);
-        assert!(matches!(seen.question(), Call::Changes { after: 10, .. }));
+        assert!(matches!(seen.request(), Call::Changes { after: 10, .. }));
     }
 
     #[test]
     fn after_a_gap_it_tells_exactly_what_is_different() {
         let mut seen = Seen::default();
         let entries = vec![entry("a", Some("1"), 3), entry("b", Some("2"), 5)];
-        seen.hear(Served::Entries {
+        seen.receive(Served::Entries {
             entries,
             revision: 7,
         })
         .unwrap();
         told(&mut seen);
-        seen.hear(Served::Forgotten).unwrap();
-        assert!(matches!(seen.question(), Call::List { .. }));
+        seen.receive(Served::Forgotten).unwrap();
+        assert!(matches!(seen.request(), Call::List { .. }));
         let entries = vec![entry("b", Some("2"), 5), entry("c", Some("4"), 900)];
-        seen.hear(Served::Entries {
+        seen.receive(Served::Entries {
             entries,
             revision: 901,
         })

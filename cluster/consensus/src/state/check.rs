@@ -1,10 +1,10 @@
-//! What always holds, looked at after each command in debug builds.
+//! Invariants that debug builds check after each command.
 
 #![cfg(any(test, debug_assertions))]
 
 use super::{Command, ENTRIES_MAX, ITEMS_BYTES_MAX, LEASES_MAX, State};
 
-/// Up to this size, everything is looked at; beyond, what the command was about.
+/// Up to this size, the whole state is checked. Beyond it, only what the command has touched.
 const WHOLE: usize = 64;
 
 impl State {
@@ -20,7 +20,7 @@ impl State {
         }
     }
 
-    /// Looks at everything, after the command at `index`.
+    /// Checks the whole state after the command at `index`.
     pub(super) fn check(&self, index: u64) {
         let mut tokens = Vec::with_capacity(self.leases.len());
         for (name, lease) in &self.leases {

@@ -1,4 +1,5 @@
-//! Commands and outcomes. Both are written to disks and sent to other versions: new variants go to the end.
+//! Commands and their outcomes. Commands are stored and sent between nodes, so new variants go at
+//! the end.
 
 use std::fmt;
 use std::time::Duration;
@@ -9,15 +10,15 @@ use treewarden_base::lease::Token;
 use super::Limit;
 use crate::raft;
 
-/// What a change of the map builds on. If it doesn't hold, nothing is changed.
+/// The precondition of a change to the map. If it does not hold, nothing is changed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Expected {
-    /// Whatever is there.
+    /// No precondition.
     #[default]
     Any,
     /// The key has no value.
     Absent,
-    /// The value that this revision wrote.
+    /// The key has this revision.
     Revision(u64),
 }
 
@@ -31,10 +32,10 @@ impl Expected {
     }
 }
 
-/// An entry of the log.
+/// A command in the Raft log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Command {
-    /// To whoever asks, unless somebody else has it.
+    /// Grants a lease, unless another owner holds it.
     Grant {
         name: String,
         owner: String,
@@ -46,7 +47,8 @@ pub(crate) enum Command {
         #[serde(with = "super::token")]
         token: Token,
     },
-    /// A leader found that the time is over, and knew of no grant after `touched`.
+    /// Ends a lease that the leader found overdue, unless it was granted again after the index
+    /// `touched`.
     Expire {
         name: String,
         touched: u64,
@@ -88,10 +90,10 @@ impl raft::Command for Command {
     }
 }
 
-/// What became of a command.
+/// The result of applying an entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Outcome {
-    /// It was none: a new leader, or other voters.
+    /// The entry was blank or a membership change.
     Nothing,
     Granted {
         token: Token,
@@ -104,7 +106,7 @@ pub(crate) enum Outcome {
     Written {
         revision: u64,
     },
-    /// The expectation did not hold.
+    /// The precondition did not hold.
     Changed {
         revision: Option<u64>,
     },

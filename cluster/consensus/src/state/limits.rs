@@ -1,4 +1,5 @@
-//! How much fits. The whole state is in the memory of each voter, and goes over the wire when one has fallen behind.
+//! The limits of the store. The whole state is in each voter's memory, and is sent to a voter that
+//! has fallen behind.
 
 use std::fmt;
 use std::time::Duration;
@@ -7,19 +8,19 @@ use serde::{Deserialize, Serialize};
 
 /// The longest name of a lease or of its owner, in bytes.
 pub const NAME_MAX: usize = 512;
-/// How many leases there can be at a time.
+/// The maximum number of leases that are held at the same time.
 pub const LEASES_MAX: usize = 65_536;
-/// The shortest time for which a lease is granted.
+/// The shortest TTL of a lease.
 pub const TTL_MIN: Duration = Duration::from_millis(100);
-/// The longest time for which a lease is granted.
+/// The longest TTL of a lease.
 pub const TTL_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 /// The longest key, in bytes.
 pub const KEY_MAX: usize = 512;
 /// The longest value, in bytes.
 pub const VALUE_MAX: usize = 64 << 10;
-/// How many keys can have a value.
+/// The maximum number of keys.
 pub const ENTRIES_MAX: usize = 65_536;
-/// How many bytes all keys and values together can have.
+/// The maximum total size of all keys and values, in bytes.
 pub const ITEMS_BYTES_MAX: u64 = 16 << 20;
 
 /// A limit that a request would exceed.
@@ -45,21 +46,27 @@ pub enum Limit {
 impl fmt::Display for Limit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Name => write!(f, "names of leases and owners have 1 to {NAME_MAX} bytes"),
-            Self::Ttl => write!(f, "a lease is for {TTL_MIN:?} to {TTL_MAX:?}"),
-            Self::Key => write!(f, "keys have 1 to {KEY_MAX} bytes"),
-            Self::Value => write!(f, "values have at most {VALUE_MAX} bytes"),
+            Self::Name => write!(
+                f,
+                "the name of a lease or an owner must have 1 to {NAME_MAX} bytes"
+            ),
+            Self::Ttl => write!(
+                f,
+                "the TTL of a lease must be from {TTL_MIN:?} to {TTL_MAX:?}"
+            ),
+            Self::Key => write!(f, "a key must have 1 to {KEY_MAX} bytes"),
+            Self::Value => write!(f, "a value must have at most {VALUE_MAX} bytes"),
             Self::Leases => write!(
                 f,
-                "there are {LEASES_MAX} leases, which is the most: release some"
+                "the limit of {LEASES_MAX} leases has been reached; release some"
             ),
             Self::Entries => write!(
                 f,
-                "there are {ENTRIES_MAX} keys, which is the most: delete some"
+                "the limit of {ENTRIES_MAX} keys has been reached; delete some"
             ),
             Self::Bytes => write!(
                 f,
-                "keys and values have {ITEMS_BYTES_MAX} bytes together, which is the most: delete some"
+                "the keys and values would exceed the limit of {ITEMS_BYTES_MAX} bytes; delete some"
             ),
         }
     }

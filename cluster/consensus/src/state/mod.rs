@@ -1,19 +1,12 @@
-//! What the voters agree on: leases, and a small map. A pure machine: commands in, outcomes out.
+//! The replicated state of the Raft store, and its limits. It consists of leases and a small
+//! key-value map.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `mod` | the state, as readers see it, and how commands change it |
-//! | `command` | commands and outcomes |
-//! | `limits` | how much fits |
-//! | `recent` | which keys have changed of late |
-//! | `check` | what always holds |
-//! | `token` | how tokens are written |
+//! Every voter applies the same commands in the same order and reaches the same state. The state
+//! therefore uses no clock, no randomness and nothing else that differs between machines. The
+//! expiry of a lease is a command that the leader proposes.
 //!
-//! Rules:
-//!
-//! - Every voter applies the same commands in the same order and gets the same state. So there is no clock in here, no random number, and nothing that
-//!   differs between machines. That a lease has run out is a command, and somebody else's decision.
-//! - A token is the index of the command that granted the lease, on top of a [base](State::token_base). Indices only rise, and the base does too.
+//! A fencing token is the log index of the command that granted the lease, plus a
+//! [base](State::token_base). Both only increase.
 
 mod check;
 mod command;
@@ -36,17 +29,18 @@ pub use self::limits::{
     ENTRIES_MAX, ITEMS_BYTES_MAX, KEY_MAX, LEASES_MAX, Limit, NAME_MAX, TTL_MAX, TTL_MIN, VALUE_MAX,
 };
 
-/// A lease that somebody has.
+/// A lease that is currently held.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lease {
-    /// Who has it.
+    /// The owner that holds the lease.
     pub owner: String,
-    /// What its owner shows to resources.
+    /// The fencing token that the owner presents to resources.
     #[serde(with = "token")]
     pub token: Token,
-    /// For how long it is granted each time.
+    /// The TTL of each grant or renewal.
     pub ttl: Duration,
-    /// The index of the last command that granted or prolonged it. An expiry that was decided before that comes too late.
+    /// The index of the last command that granted or extended the lease. An expiry that was decided
+    /// before that command has no effect.
     pub(crate) touched: u64,
 }
 
@@ -55,17 +49,18 @@ pub struct Lease {
 pub struct Item {
     /// The value.
     pub value: Vec<u8>,
-    /// Which change wrote it. Later changes, of any key, have higher revisions.
+    /// The revision of the change that wrote the value. Later changes to any key have higher
+    /// revisions.
     pub revision: u64,
 }
 
-/// Leases and the map, as of one moment.
+/// The leases and the map at one position in the log.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct State {
     token_base: u64,
     leases: BTreeMap<String, Lease>,
     items: BTreeMap<String, Item>,
-    /// Of all keys and values.
+    /// The total size of all keys and values.
     items_bytes: u64,
     revision: u64,
     #[serde(skip)]
@@ -73,26 +68,26 @@ pub struct State {
 }
 
 impl State {
-    /// Who has the lease `name`, or had it when this state was current.
+    /// Returns the lease `name`, if it is held in this state.
     #[must_use]
     pub fn lease(&self, name: &str) -> Option<&Lease> {
         self.leases.get(name)
     }
 
-    /// All leases that somebody has, in the order of their names.
+    /// Returns all held leases, ordered by name.
     pub fn leases(&self) -> impl ExactSizeIterator<Item = (&str, &Lease)> {
         self.leases
             .iter()
             .map(|(name, lease)| (name.as_str(), lease))
     }
 
-    /// What the map has for `key`.
+    /// Returns the value of `key`.
     #[must_use]
     pub fn get(&self, key: &str) -> Option<&Item> {
         self.items.get(key)
     }
 
-    /// All entries of the map whose keys begin with `prefix`, in the order of their keys.
+    /// Returns the entries whose keys start with `prefix`, ordered by key.
     pub fn items<'s>(&'s self, prefix: &'s str) -> impl Iterator<Item = (&'s str, &'s Item)> {
         let from = (Bound::Included(prefix), Bound::Unbounded);
         self.items
@@ -101,30 +96,32 @@ impl State {
             .map(|(key, item)| (key.as_str(), item))
     }
 
-    /// The revision of the last change of the map; 0 before the first.
+    /// Returns the revision of the last change to the map, or 0 before the first change.
     #[must_use]
     pub fn revision(&self) -> u64 {
         self.revision
     }
 
-    /// Keys that were written or removed after a revision, each with the revision of that, in their order. `None` if that is too long ago, or was before
-    /// this voter started.
+    /// Returns the keys that were written or deleted after `revision`, in order, each with the
+    /// revision of the change.
+    ///
+    /// Returns `None` if `revision` is too old, or precedes the start of this voter.
     pub fn changed_since(&self, revision: u64) -> Option<impl Iterator<Item = (&str, u64)>> {
         self.recent.after(revision)
     }
 
-    /// What is added to an index to make a token.
+    /// Returns the number that is added to a log index to form a fencing token.
     #[must_use]
     pub fn token_base(&self) -> u64 {
         self.token_base
     }
 
-    /// Raises the base of the tokens. A lower one changes nothing.
+    /// Raises the token base to at least `base`.
     pub(crate) fn raise_token_base(&mut self, base: u64) {
         self.token_base = self.token_base.max(base);
     }
 
-    /// Carries out the command at `index`.
+    /// Applies the command at `index`.
     pub(crate) fn apply(&mut self, index: u64, command: &Command) -> Outcome {
         let outcome = match command {
             Command::Grant { name, owner, ttl } => self.grant(index, name, owner, *ttl),
@@ -161,7 +158,8 @@ impl State {
                     token: lease.token,
                 };
             }
-            // An answer was lost, or it wants another ttl. A shorter one may come late, behind a longer one that was answered: that one is still counted on.
+            // This is a retry, or a request for another TTL. The TTL never shrinks, because a
+            // request for a shorter one may arrive after a longer one that the owner relies on.
             (lease.ttl, lease.touched) = (lease.ttl.max(ttl), index);
             return Outcome::Granted { token: lease.token };
         }

@@ -1,15 +1,15 @@
-//! Which keys have changed of late, so that whoever follows the map hears of deletions as well.
+//! The recent changes to the map, from which watches also learn of deletions.
 
 use std::collections::VecDeque;
 
-/// How many changes are remembered. Whoever is further behind compares everything.
+/// How many changes are kept. A watch that is further behind lists all entries again.
 const CHANGES_KEPT: usize = 4096;
 
-/// The last changes of the map that this voter has applied since it started. No part of what voters agree on: copies begin with nothing, and all are
-/// equal.
+/// The latest changes that this voter has applied since it started. They are not replicated state,
+/// so a clone is empty and all values compare equal.
 #[derive(Debug, Default)]
 pub(super) struct Recent {
-    /// The map's revision before the first of them.
+    /// The revision of the map before the first kept change.
     since: u64,
     changes: VecDeque<(u64, String)>,
 }
@@ -27,7 +27,7 @@ impl Recent {
         self.changes.push_back((revision, key.to_owned()));
     }
 
-    /// The changes after a revision that isn't the last one; `None` if some of them aren't known any more.
+    /// Returns the changes after an earlier revision, or `None` if some are no longer known.
     pub(super) fn after(&self, revision: u64) -> Option<impl Iterator<Item = (&str, u64)>> {
         let is_known = !self.changes.is_empty() && self.since <= revision;
         let first = self.changes.partition_point(|(at, _)| *at <= revision);

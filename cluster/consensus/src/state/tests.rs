@@ -66,7 +66,7 @@ fn a_lease_has_one_owner_at_a_time_and_each_gets_a_higher_token() {
         state.apply(7, &grant("job", "b")),
         Outcome::Granted { token: Token(1007) }
     );
-    // Too late: somebody else has it.
+    // This is too late, because another owner holds the lease.
     state.apply(8, &release);
     assert_eq!(state.lease("job").unwrap().owner, "b");
 }

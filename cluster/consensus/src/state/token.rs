@@ -1,4 +1,4 @@
-//! How tokens are written: as their number.
+//! Encodes a fencing token as its number.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use treewarden_base::lease::Token;

@@ -45,7 +45,8 @@ impl LocalFile {
         })
     }
 
-    /// Returns whether the disk may have newer bytes than the state in this block. That is not damage.
+    /// Returns whether the disk may have newer bytes than the state in this block. That is not
+    /// damage.
     pub(super) fn may_be_newer(&self, block: Block) -> bool {
         !block.check.is_crc() && self.pending_cut.is_some_and(|cut| block.end > cut)
     }

@@ -1,13 +1,7 @@
 //! The content of a volume: append-only files, in folders that have one writer each.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `state` | the replicated state: names, lengths and writers (sans-I/O) |
-//! | `checksums` | the checksums of one file on one replica (sans-I/O) |
-//! | `tally` | which bytes replace a block that failed verification (sans-I/O) |
-//! | `local` | one file on the disk of a replica |
-//! | `suspects` | the blocks that await repair or confirmation (sans-I/O) |
-//! | `disk` | all files of a replica |
+//! [`state`] is replicated through Raft. The other modules keep and verify the bytes on one
+//! replica.
 
 pub(crate) mod checksums;
 pub(crate) mod disk;

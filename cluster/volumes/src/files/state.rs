@@ -1,6 +1,8 @@
-//! What all copies of a volume agree on (pure): folders with one writer each, and how long their files are.
+//! The replicated state of a volume: its folders, their writers and the lengths of their files
+//! (sans-I/O).
 //!
-//! The bytes are not here. Each step says what is to be done with them, and [`Disk`](super::disk::Disk) does it.
+//! The file contents are not part of it. Applying a command returns effects, which
+//! [`Disk`](super::disk::Disk) performs.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,10 +11,10 @@ use serde::{Deserialize, Serialize};
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_consensus::raft;
 
-/// A step. Written to disks and sent to other nodes: new variants go to the end.
+/// A command in the Raft log. Stored and sent between nodes: add new variants at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Command {
-    /// Somebody begins to write to a folder. Whoever did so before can't any more.
+    /// Makes the caller the writer of a folder, and fences the previous writer.
     Claim {
         folder: String,
         /// The new epoch is higher than this.
@@ -21,7 +23,7 @@ pub(crate) enum Command {
     Write {
         folder: String,
         epoch: u64,
-        /// Counts the writes of an epoch from 1 on: one that comes twice is done once.
+        /// Numbers the writes of an epoch from 1, so that a repeated write is applied only once.
         number: u64,
         changes: Vec<Change>,
     },
@@ -80,24 +82,24 @@ impl Change {
     }
 }
 
-/// What came of a step.
+/// The result of applying an entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Outcome {
-    /// Of what is no step: a leader began, or the copies changed.
+    /// The entry was blank or a membership change.
     Nothing,
     Claimed {
         epoch: u64,
     },
     Written,
-    /// Somebody else writes to the folder now.
+    /// Another writer has claimed the folder.
     Fenced {
         epoch: u64,
     },
-    /// It makes no sense.
+    /// The write is invalid.
     Refused(String),
 }
 
-/// What a step means for the bytes.
+/// A change to the file contents that follows from a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Effect {
     Create(u64),
@@ -106,7 +108,7 @@ pub(crate) enum Effect {
         offset: u64,
         bytes: SharedBytes,
     },
-    /// What lies behind this length is gone with the next write.
+    /// Truncates a file. The next write drops the bytes beyond this length.
     Cut {
         id: u64,
         length: u64,
@@ -117,16 +119,18 @@ pub(crate) enum Effect {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct State {
     folders: BTreeMap<String, Folder>,
-    /// Of the last file. None is used twice, so the same one is the same file on every copy.
+    /// The ID of the newest file. IDs are never reused, so an ID means the same file on every
+    /// replica.
     last_id: u64,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Folder {
     epoch: u64,
-    /// Of the last write in this epoch.
+    /// The number of the last write in this epoch.
     number: u64,
-    /// What was wrong with a write. Nothing more is written in this epoch: its writer doesn't know what there is.
+    /// The error of an invalid write. The rest of the epoch is rejected, because the writer no
+    /// longer knows the state of its files.
     broken: Option<String>,
     files: BTreeMap<String, FileState>,
 }
@@ -135,12 +139,13 @@ struct Folder {
 pub(crate) struct FileState {
     pub(crate) id: u64,
     pub(crate) length: u64,
-    /// How often it was cut. Two copies with the same number have the same bytes, as far as both reach.
+    /// How often the file was truncated. Two replicas with the same count have the same bytes, up
+    /// to the shorter length.
     pub(crate) cuts: u64,
 }
 
 impl State {
-    /// Takes a step, and says what has to be done with the bytes.
+    /// Applies a command, and returns its effects on the file contents.
     pub(crate) fn apply(&mut self, command: &Command) -> (Outcome, Vec<Effect>) {
         match command {
             Command::Claim { folder, floor } => {
@@ -157,7 +162,7 @@ impl State {
                 changes,
             } => {
                 let Some(found) = self.folders.get_mut(folder) else {
-                    return refused("nobody has claimed the folder");
+                    return refused("the folder has not been claimed");
                 };
                 if found.epoch != *epoch {
                     let epoch = found.epoch;
@@ -191,7 +196,7 @@ impl State {
         }
     }
 
-    /// How short these steps would make the files that they cut, at most, by id.
+    /// Returns the shortest length to which these commands truncate each file, by file ID.
     pub(crate) fn shortest<'c>(
         &self,
         steps: impl Iterator<Item = &'c Command>,
@@ -206,7 +211,7 @@ impl State {
         shortest
     }
 
-    /// The files of a folder with their lengths.
+    /// Returns the files of a folder with their lengths.
     pub(crate) fn list(&self, folder: &str) -> Vec<(String, u64)> {
         let files = self.folders.get(folder).map(|folder| folder.files.iter());
         let files = files.into_iter().flatten();
@@ -215,7 +220,7 @@ impl State {
             .collect()
     }
 
-    /// The same with all that tells whether their bytes have changed.
+    /// Returns the files of a folder with enough state to detect any change of their bytes.
     pub(crate) fn files_of(&self, folder: &str) -> BTreeMap<String, FileState> {
         let files = self.folders.get(folder).map(|folder| folder.files.clone());
         files.unwrap_or_default()
@@ -231,7 +236,7 @@ impl State {
             .flat_map(|folder| folder.files.values().copied())
     }
 
-    /// How many bytes all files have.
+    /// Returns the total size of all files.
     pub(crate) fn bytes(&self) -> u64 {
         self.files().map(|file| file.length).sum()
     }
@@ -247,11 +252,11 @@ fn refused(why: &str) -> (Outcome, Vec<Effect>) {
 
 impl Folder {
     fn change(&mut self, change: &Change, last_id: &mut u64) -> Result<Option<Effect>, String> {
-        let missing = |file: &str| format!("there is no file {file}");
+        let missing = |file: &str| format!("the file {file} does not exist");
         match change {
             Change::Create { file } => {
                 if self.files.contains_key(file) {
-                    return Err(format!("there is a file {file} already"));
+                    return Err(format!("the file {file} already exists"));
                 }
                 *last_id += 1;
                 let created = FileState {
@@ -269,7 +274,9 @@ impl Folder {
                 let found = self.files.get_mut(file).ok_or_else(|| missing(file))?;
                 if found.length != *offset {
                     let length = found.length;
-                    return Err(format!("{file} ends at {length}, and not at {offset}"));
+                    return Err(format!(
+                        "cannot append at offset {offset} to {file}, which ends at {length}"
+                    ));
                 }
                 found.length += bytes.len() as u64;
                 Ok(Some(Effect::Write {

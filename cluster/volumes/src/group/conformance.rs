@@ -12,7 +12,7 @@ use treewarden_persistence::storage::SimulatedDisk;
 use super::machine::{Machine, MachineOn};
 use crate::files::disk::Disk;
 use crate::group::log::Log;
-use crate::group::record::{Checkpoint, Entry, Found};
+use crate::group::record::{Checkpoint, Entry, Replayed};
 
 type Types = raft::Types<TokioRuntime>;
 
@@ -22,7 +22,7 @@ impl StoreBuilder<Types, LogStore, MachineAdapter> for EmptyReplica {
     async fn build(&self) -> Result<((), LogStore, MachineAdapter), StorageError<Types>> {
         let storage = || SimulatedDisk::seeded(7).storage();
         let store = StoreOptions::new().inline().open(storage()).await.unwrap();
-        let found = Found::default();
+        let found = Replayed::default();
         let log = Log::start::<TokioRuntime>(store.journal("volume"), &found);
         let Checkpoint {
             state, editions, ..

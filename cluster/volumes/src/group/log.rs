@@ -1,6 +1,6 @@
-//! The log of a copy: what openraft reads and writes, in memory since the last checkpoint, and in a journal of the node's store.
+//! Writes the Raft log of a replica to a journal.
 //!
-//! All groups of a node write to one store, so whoever waits while it syncs shares the next sync.
+//! All replicas of a node use journals of one store, so their writes share syncs.
 
 use std::collections::VecDeque;
 use std::io;
@@ -14,27 +14,27 @@ use treewarden_base::sync::MutexExt;
 use treewarden_consensus::raft::{self, LogChange, LogWriter, Position, REQUEST_BYTES, Vote};
 use treewarden_persistence::{AppendError, Expected, Journal, NewEvent};
 
-use super::record::{Checkpoint, Entry, Found, Kept, checkpoint_events};
+use super::record::{Checkpoint, Entry, Record, Replayed, checkpoint_events};
 use crate::files::checksums::FileChecksums;
 
-/// How long a full disk is left alone before the next attempt.
+/// The pause before a write to a full disk is retried.
 const FULL_PAUSE: Duration = Duration::from_millis(500);
-/// How many bytes are written at a time, about.
+/// The approximate size limit of one append to the journal.
 const BATCH_BYTES: usize = 4 << 20;
 
-/// Hears whether an event is durable, in the order of the events.
+/// Receives the result of an event. The writer calls these in the order of the events.
 type Done = Box<dyn FnOnce(Result<(), AppendError>) + Send>;
 
-/// What is to be done with the journal.
-enum Order {
+/// A job for the writer task.
+enum Job {
     Write(Vec<u8>, Done),
-    /// Only hears of the events before it.
+    /// Waits for the preceding events without writing one.
     Flush(Done),
-    /// Events up to this one are not needed.
+    /// Deletes the events up to and including this one.
     Forget(u64),
 }
 
-/// Clones are the same log.
+/// A handle to the writer. Clones share the log.
 #[derive(Clone)]
 pub(crate) struct Log {
     inner: Arc<Mutex<Inner>>,
@@ -46,16 +46,16 @@ struct Inner {
     purged: Option<Position>,
     /// The index of each entry that has not been purged, and the event that holds it.
     events: VecDeque<(u64, u64)>,
-    /// The last event that was given to the writer.
+    /// The number of the last event that was queued.
     last_event: u64,
     checkpoint_event: u64,
-    orders: mpsc::UnboundedSender<Order>,
+    jobs: mpsc::UnboundedSender<Job>,
 }
 
 impl Log {
-    /// Goes on with what was found in a journal.
-    pub(crate) fn start<R: AsyncRuntime>(journal: Journal, found: &Found) -> Self {
-        let (orders, ordered) = mpsc::unbounded_channel();
+    /// Starts the writer of a journal whose content is `found`.
+    pub(crate) fn start<R: AsyncRuntime>(journal: Journal, found: &Replayed) -> Self {
+        let (jobs, queue) = mpsc::unbounded_channel();
         let entries = found.entries.iter();
         let inner = Inner {
             vote: found.vote,
@@ -65,10 +65,10 @@ impl Log {
                 .collect(),
             last_event: journal.last_sequence(),
             checkpoint_event: found.checkpoint_event,
-            orders,
+            jobs,
         };
         let failed: Arc<OnceLock<AppendError>> = Arc::default();
-        drop(R::spawn(write::<R>(journal, ordered, failed.clone())));
+        drop(R::spawn(write::<R>(journal, queue, failed.clone())));
         Self {
             inner: Arc::new(Mutex::new(inner)),
             failed,
@@ -79,35 +79,35 @@ impl Log {
         self.inner.locked()
     }
 
-    /// Why nothing more is written.
+    /// Returns the error that has stopped the writer.
     pub(crate) fn failed(&self) -> Option<&AppendError> {
         self.failed.get()
     }
 
-    /// Waits until all that was given to it is durable.
+    /// Waits until all queued events are durable.
     pub(crate) async fn flush(&self) -> Result<(), AppendError> {
         let (done, written) = oneshot::channel();
         let done = Box::new(move |result| drop(done.send(result)));
-        // If the writer has ended, `done` is dropped.
-        let _ = self.lock().orders.send(Order::Flush(done));
+        // If the writer has stopped, `done` is dropped.
+        let _ = self.lock().jobs.send(Job::Flush(done));
         written.await.unwrap_or(Err(AppendError::Closed))
     }
 
-    /// Makes a checkpoint durable. What it has is not needed in the log then.
-    pub(crate) async fn keep(
+    /// Makes a checkpoint durable. The entries that it covers can be purged afterwards.
+    pub(crate) async fn save_checkpoint(
         &self,
         checkpoint: Arc<Checkpoint>,
         checksums: FileChecksums,
     ) -> Result<(), AppendError> {
         let event = {
             let mut inner = self.lock();
-            let kept = Kept::Checkpoint {
+            let record = Record::Checkpoint {
                 vote: inner.vote,
                 purged: inner.purged,
                 checkpoint,
             };
             let first = inner.last_event + 1;
-            for payload in checkpoint_events(&kept, checksums) {
+            for payload in checkpoint_events(&record, checksums) {
                 inner.write_encoded(payload, Box::new(|_| ()));
             }
             first
@@ -126,7 +126,7 @@ impl LogWriter for Log {
         match change {
             LogChange::Vote(vote) => {
                 log.vote = Some(vote);
-                log.write(&Kept::Vote(vote), done);
+                log.write(&Record::Vote(vote), done);
             }
             LogChange::Append(entries) => {
                 let (mut batch, mut bytes) = (Vec::new(), 0);
@@ -147,7 +147,7 @@ impl LogWriter for Log {
                     .pop_back_if(|(index, _)| Some(*index) > last)
                     .is_some()
                 {}
-                log.write(&Kept::Truncate(last), done);
+                log.write(&Record::Truncate(last), done);
             }
             LogChange::Purge(upto) => {
                 while log
@@ -156,7 +156,7 @@ impl LogWriter for Log {
                     .is_some()
                 {}
                 log.purged = log.purged.max(Some(upto));
-                log.write(&Kept::Purge(upto), done);
+                log.write(&Record::Purge(upto), done);
                 log.forget();
             }
         }
@@ -164,57 +164,57 @@ impl LogWriter for Log {
 }
 
 impl Inner {
-    /// Writes an event behind all before it, and returns its number.
-    fn write(&mut self, kept: &Kept, done: Done) {
-        let payload = postcard::to_allocvec(kept).expect("what is kept can be written");
+    /// Queues an event.
+    fn write(&mut self, record: &Record, done: Done) {
+        let payload = postcard::to_allocvec(record).expect("what is kept can be written");
         self.write_encoded(payload, done);
     }
 
     fn write_encoded(&mut self, payload: Vec<u8>, done: Done) {
         self.last_event += 1;
-        // If the writer has ended, whoever waits hears of it because `done` is dropped.
-        let _ = self.orders.send(Order::Write(payload, done));
+        // If the writer has stopped, `done` is dropped, which wakes the caller.
+        let _ = self.jobs.send(Job::Write(payload, done));
     }
 
     fn append(&mut self, entries: Vec<Entry>, done: Done) {
         let event = self.last_event + 1;
         let events = entries.iter().map(|entry| (entry.at.index, event));
         self.events.extend(events);
-        self.write(&Kept::Entries(entries), done);
+        self.write(&Record::Entries(entries), done);
     }
 
-    /// Gives back the room of events that nobody needs.
+    /// Deletes the events that precede both the first entry and the latest checkpoint.
     fn forget(&self) {
         let first = self.events.front().map_or(u64::MAX, |(_, event)| *event);
         let needed = first.min(self.checkpoint_event);
         if needed > 1 {
-            let _ = self.orders.send(Order::Forget(needed - 1));
+            let _ = self.jobs.send(Job::Forget(needed - 1));
         }
     }
 }
 
-/// Writes until the log is gone. Events that come while others are being written go together.
+/// Writes until the log is dropped. Events that arrive during a write form the next batch.
 async fn write<R: AsyncRuntime>(
     journal: Journal,
-    mut orders: mpsc::UnboundedReceiver<Order>,
+    mut jobs: mpsc::UnboundedReceiver<Job>,
     failed: Arc<OnceLock<AppendError>>,
 ) {
     let (mut payloads, mut waiting, mut forget) = (Vec::new(), Vec::new(), 0);
-    while let Some(order) = orders.recv().await {
-        let mut next = Some(order);
+    while let Some(job) = jobs.recv().await {
+        let mut next = Some(job);
         let mut bytes = 0;
-        while let Some(order) = next {
-            match order {
-                Order::Write(payload, done) => {
+        while let Some(job) = next {
+            match job {
+                Job::Write(payload, done) => {
                     bytes += payload.len();
                     payloads.push(payload);
                     waiting.push(done);
                 }
-                Order::Flush(done) => waiting.push(done),
-                Order::Forget(upto) => forget = upto,
+                Job::Flush(done) => waiting.push(done),
+                Job::Forget(upto) => forget = upto,
             }
             next = match bytes < BATCH_BYTES {
-                true => orders.try_recv().ok(),
+                true => jobs.try_recv().ok(),
                 false => None,
             };
         }
@@ -225,16 +225,16 @@ async fn write<R: AsyncRuntime>(
         if let Err(error) = &result
             && failed.set(error.clone()).is_ok()
         {
-            tracing::error!(%error, "a copy can't write its log, and ends");
+            tracing::error!(%error, "failed to write the Raft log of a volume replica; the replica stops");
         }
         payloads.clear();
         for done in waiting.drain(..) {
             done(result.clone());
         }
         if forget > 0 && failed.get().is_none() {
-            // Only room depends on it.
+            // A failure only wastes disk space.
             if let Err(error) = journal.delete_to(take(&mut forget)).await {
-                tracing::debug!(%error, "old events of a copy stay for now");
+                tracing::debug!(%error, "failed to delete old events of a volume replica");
             }
         }
     }
@@ -256,7 +256,7 @@ async fn append<R: AsyncRuntime>(
             Ok(_) => return Ok(()),
             Err(AppendError::Full(error)) => {
                 if !std::mem::replace(&mut is_told, true) {
-                    tracing::warn!(%error, "the disk of this copy is full; it goes on when there is room");
+                    tracing::warn!(%error, "the disk is full; the Raft log of a volume replica waits for free space");
                 }
                 R::sleep(FULL_PAUSE).await;
             }

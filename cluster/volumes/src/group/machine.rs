@@ -1,4 +1,5 @@
-//! Does the steps that were agreed on, makes checkpoints, and takes over what another copy has sent.
+//! The state machine of a replica. It applies committed entries, writes checkpoints and installs
+//! snapshots.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -21,25 +22,26 @@ use crate::files::state::{Effect, Outcome, State};
 use crate::group::log::Log;
 use crate::group::record::{Checkpoint, Entry};
 
-/// How long a full disk is left alone before the next attempt.
+/// The pause before a write to a full disk is retried.
 const FULL_PAUSE: Duration = Duration::from_millis(500);
 
-/// Clones are the same.
+/// Clones share all state.
 #[derive(Clone)]
 pub(crate) struct Machine(Arc<Parts>);
 
 struct Parts {
     inner: Arc<tokio::sync::Mutex<Inner>>,
-    /// Held for a whole checkpoint, and taken before `inner`: one that is built must not overtake one that is installed, nor sweep its files.
-    keeping: tokio::sync::Mutex<()>,
+    /// Held for a whole checkpoint, and acquired before `inner`. A checkpoint that is being built
+    /// must not overtake an installed snapshot or delete its files.
+    checkpointing: tokio::sync::Mutex<()>,
     log: Log,
     /// The next index to be applied.
     applied: watch::Sender<u64>,
-    /// How many other copies are just reading the files, which have to stay meanwhile.
+    /// The number of snapshot transfers in progress. Removed files are kept until they end.
     sending: AtomicUsize,
     /// The newest durable checkpoint.
     latest: Mutex<Option<Arc<Checkpoint>>>,
-    /// Disks are waited for where they are used, for simulations.
+    /// Whether disk I/O runs on the calling thread, for simulations.
     is_inline: bool,
 }
 
@@ -51,7 +53,7 @@ pub(crate) struct Inner {
     whole_from: u64,
 }
 
-/// Keeps the files that others read.
+/// Keeps removed files on disk while a snapshot is being sent.
 pub(crate) struct Sending(Machine);
 
 impl Drop for Sending {
@@ -61,7 +63,7 @@ impl Drop for Sending {
 }
 
 impl Inner {
-    /// Does what is to be done with the bytes. What fails stays in the list.
+    /// Performs the effects in order. An effect that fails stays in the iterator.
     fn perform(
         &mut self,
         effects: &mut std::iter::Peekable<std::vec::IntoIter<Effect>>,
@@ -118,7 +120,7 @@ impl Machine {
         Self(Arc::new(Parts {
             applied: watch::Sender::new(next(inner.last)),
             inner: Arc::new(tokio::sync::Mutex::new(inner)),
-            keeping: tokio::sync::Mutex::default(),
+            checkpointing: tokio::sync::Mutex::default(),
             log,
             sending: AtomicUsize::new(0),
             latest: Mutex::new(checkpoint.cloned()),
@@ -126,7 +128,7 @@ impl Machine {
         }))
     }
 
-    /// The next index to be applied, and a way to wait for later ones.
+    /// Subscribes to the index of the next entry to be applied.
     pub(crate) fn applied(&self) -> watch::Receiver<u64> {
         self.0.applied.subscribe()
     }
@@ -135,17 +137,17 @@ impl Machine {
         self.0.inner.clone().lock_owned()
     }
 
-    /// Waits until everything before this index is here, bytes included.
+    /// Waits until the state and the files include all entries before `index`.
     pub(crate) async fn reached(&self, index: u64) {
         let mut applied = self.applied();
         let whole_from = self.lock().await.whole_from;
-        // It ends with the machine, and so does whoever asks.
+        // The sender lives as long as `self`.
         let _ = applied
             .wait_for(|next| *next >= index.max(whole_from))
             .await;
     }
 
-    /// Has the files stay as long as another copy reads them.
+    /// Keeps removed files on disk until the guard is dropped.
     pub(crate) fn sending(&self) -> Sending {
         self.0.sending.fetch_add(1, Ordering::Relaxed);
         Sending(self.clone())
@@ -159,18 +161,18 @@ impl Machine {
 
     /// Waits for a checkpoint that is being written, and releases the files.
     pub(crate) async fn close(&self) {
-        let _only = self.0.keeping.lock().await;
+        let _only = self.0.checkpointing.lock().await;
         self.lock().await.disk.close();
     }
 
     /// Writes a checkpoint of the current state.
     pub(crate) async fn checkpoint<R: AsyncRuntime>(&self) -> io::Result<Snapshot> {
-        let _only = self.0.keeping.lock().await;
+        let _only = self.0.checkpointing.lock().await;
         let inner = self.lock().await;
-        self.clone().keep::<R>(inner).await
+        self.clone().save_checkpoint::<R>(inner).await
     }
 
-    /// Does what may take long where it holds up nobody.
+    /// Runs `work` on a thread that may block.
     pub(crate) fn blocking<R, T, F>(
         &self,
         work: F,
@@ -204,13 +206,14 @@ impl Machine {
                     .iter()
                     .any(|effect| matches!(effect, Effect::Cut { .. }))
                 {
-                    // The majority may be other copies. After a crash only its own log tells this one a short file from a damaged one.
+                    // The majority may not include this replica. After a crash, only its own log
+                    // can tell a truncated file from a damaged one.
                     self.0.log.flush().await.map_err(io::Error::other)?;
                 }
                 let mut effects = effects.into_iter().peekable();
                 let mut is_logged = false;
                 while effects.peek().is_some() {
-                    // It goes to the cache of the operating system, and only checkpoints wait for disks.
+                    // These writes go to the page cache. Only checkpoints wait for the disk.
                     match inner.perform(&mut effects) {
                         Ok(()) => {}
                         Err(error) if error.kind == StorageErrorKind::Full => {
@@ -231,8 +234,8 @@ impl Machine {
         Ok(outcome)
     }
 
-    /// Makes everything durable, so that the log before it isn't needed.
-    async fn keep<R: AsyncRuntime>(
+    /// Syncs the files and writes a checkpoint, so that the log before it can be purged.
+    async fn save_checkpoint<R: AsyncRuntime>(
         self,
         mut inner: OwnedMutexGuard<Inner>,
     ) -> io::Result<Snapshot> {
@@ -245,14 +248,18 @@ impl Machine {
         let checkpoint = Arc::new(inner.checkpoint());
         let (checksums, removed) = (inner.disk.checksums(), inner.disk.removed());
         drop(inner);
-        let kept = self.0.log.keep(checkpoint.clone(), checksums).await;
-        kept.map_err(io::Error::other)?;
+        let record = self
+            .0
+            .log
+            .save_checkpoint(checkpoint.clone(), checksums)
+            .await;
+        record.map_err(io::Error::other)?;
         *self.0.latest.locked() = Some(checkpoint.clone());
         let snapshot = snapshot(checkpoint);
         if self.0.sending.load(Ordering::Relaxed) == 0 {
             let swept = self.lock().await.disk.sweep(removed);
             if let Err(error) = swept {
-                tracing::warn!(%error, "old files of a copy stay for now");
+                tracing::warn!(%error, "failed to delete old files of a volume replica");
             }
         }
         Ok(snapshot)
@@ -299,13 +306,13 @@ impl<R: AsyncRuntime> StateMachine for MachineOn<R> {
     fn install_snapshot(&self, snapshot: Snapshot) -> BoxFuture<'_, io::Result<()>> {
         let (machine, checkpoint) = (&self.0, snapshot.data::<Checkpoint>());
         Box::pin(async move {
-            let _only = machine.0.keeping.lock().await;
+            let _only = machine.0.checkpointing.lock().await;
             let mut inner = machine.lock().await;
             inner.disk.install_incoming();
             inner.state = checkpoint.state.clone();
             (inner.last, inner.membership) = (checkpoint.last, checkpoint.membership.clone());
             inner.whole_from = checkpoint.whole_from;
-            machine.clone().keep::<R>(inner).await?;
+            machine.clone().save_checkpoint::<R>(inner).await?;
             machine.0.applied.send_replace(next(checkpoint.last));
             Ok(())
         })

@@ -1,18 +1,8 @@
-//! One copy of a volume, and how it agrees with the others.
+//! One replica of a volume.
 //!
-//! The copies of a volume are a group of [openraft](https://docs.rs/openraft): a step is done when a majority has it on disk. A node has a copy of many
-//! volumes; their logs lie in one store and share its syncs, and their requests share the node's links.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `mod` | a copy, as its node uses it |
-//! | `serve` | answers whoever uses the files |
-//! | `receive` | answers other copies |
-//! | `repair` | verified reads, repair from other replicas, and scrubbing |
-//! | `record` | what a copy must not forget (pure) |
-//! | `log` | that, in memory and in a journal |
-//! | `raft/` | openraft, behind types of our own |
-//! | `simulation/` | three copies from a seed, with trouble |
+//! The replicas of a volume form a Raft group, and a command is committed when a majority has it on
+//! disk. A node has replicas of many volumes. Their logs share one store and its syncs, and their
+//! requests share the node's links.
 
 #[cfg(test)]
 mod conformance;
@@ -49,15 +39,16 @@ use self::log::Log;
 use self::machine::{Machine, MachineOn};
 use self::network::{Links, Network};
 use self::receive::Incoming;
-use self::record::Found;
+use self::record::Replayed;
 use self::repair::Repairer;
 use crate::files::disk::Disk;
 use crate::files::state::{Command, Outcome};
 use crate::files::suspects::{BlockCounters, BlockId};
 
-const LOOK: Duration = Duration::from_millis(250);
-/// How long one attempt to change the copies waits for others. What a new copy is being sent goes on after it.
-const ARRANGE_MAX: Duration = Duration::from_secs(10);
+const POLL: Duration = Duration::from_millis(250);
+/// The timeout of one attempt to change the membership. A transfer to a new replica continues after
+/// it.
+const RECONFIGURE_MAX: Duration = Duration::from_secs(10);
 /// How long closing a replica waits for its disk.
 const CLOSE_MAX: Duration = Duration::from_secs(2);
 /// How long a commit notification waits for the next entries. No client waits for a follower, and
@@ -70,23 +61,23 @@ pub(crate) const LOG_BOUNDS: LogBounds = LogBounds {
     bytes: 16 << 20,
 };
 
-/// What a copy is given.
-pub(crate) struct Surroundings<R: AsyncRuntime> {
-    /// This copy, among all that ever were.
+/// The configuration and the network of a replica.
+pub(crate) struct Environment<R: AsyncRuntime> {
+    /// The ID of this replica, which is never reused.
     pub(crate) me: u64,
-    /// Which volume it belongs to, among all that ever had its number.
+    /// The ID of the Raft group. It differs between volumes that had the same number.
     pub(crate) group: u64,
     pub(crate) peers: Arc<dyn Peers>,
     pub(crate) timing: Timing,
-    /// How many bytes a second go to a copy that is made anew.
+    /// The transfer rate to a new replica, in bytes per second.
     pub(crate) rate: u64,
     pub(crate) bounds: LogBounds,
     pub(crate) build: Build<R>,
-    /// Disks are waited for where they are used, for simulations.
+    /// Whether disk I/O runs on the calling thread, for simulations.
     pub(crate) is_inline: bool,
 }
 
-/// One copy of a volume. Clones are the same.
+/// One replica of a volume. Clones refer to the same replica.
 pub(crate) struct Replica<R: AsyncRuntime>(Arc<Parts<R>>);
 
 impl<R: AsyncRuntime> Clone for Replica<R> {
@@ -109,46 +100,41 @@ struct Parts<R: AsyncRuntime> {
 }
 
 /// Why a replica was not opened.
-#[derive(Debug)]
-pub(crate) enum NotOpened {
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum OpenFailure {
     /// The Raft log has lost entries or votes, so the replica must never take part again.
+    #[error("{0}")]
     LogDamaged(String),
     /// Any other cause. Opening may succeed later.
+    #[error("{0}")]
     Failed(String),
 }
 
-impl NotOpened {
+impl OpenFailure {
     fn failed(why: impl ToString) -> Self {
         Self::Failed(why.to_string())
     }
 }
 
-impl fmt::Display for NotOpened {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (Self::LogDamaged(why) | Self::Failed(why)) = self;
-        f.write_str(why)
-    }
-}
-
-/// Why a copy didn't do something.
+/// The reason why a replica did not serve a call.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum NotDone {
-    /// Another one leads, if this one knows which.
+pub(crate) enum ReplicaError {
+    /// This replica is not the leader, but may know it.
     Follows { leader: Option<u64> },
-    /// It may have been done.
+    /// The call may have taken effect.
     Unknown { why: String },
     /// There is no such file.
     NotFound,
 }
 
-impl NotDone {
+impl ReplicaError {
     fn unknown(why: impl ToString) -> Self {
         let why = why.to_string();
         Self::Unknown { why }
     }
 }
 
-impl From<GroupError> for NotDone {
+impl From<GroupError> for ReplicaError {
     fn from(error: GroupError) -> Self {
         match error {
             GroupError::NotLeader(leader) => Self::Follows { leader },
@@ -157,11 +143,11 @@ impl From<GroupError> for NotDone {
     }
 }
 
-/// What a copy knows of its volume.
+/// A replica's view of its volume.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Status {
     pub(crate) leader: Option<u64>,
-    /// Nodes by the ids of their copies.
+    /// The node name of each replica, by ID.
     pub(crate) members: BTreeMap<u64, String>,
     pub(crate) applied: u64,
     pub(crate) folders: usize,
@@ -171,21 +157,21 @@ pub(crate) struct Status {
 }
 
 impl<R: AsyncRuntime> Replica<R> {
-    /// Goes on with what is in the journal and in `files`, or begins empty.
+    /// Opens a replica from its journal and its files, or starts an empty one.
     pub(crate) fn open(
-        surroundings: Surroundings<R>,
+        environment: Environment<R>,
         journal: Journal,
         files: Box<dyn Storage>,
-    ) -> BoxFuture<'static, Result<Self, NotOpened>> {
-        Box::pin(Self::begin(surroundings, journal, files))
+    ) -> BoxFuture<'static, Result<Self, OpenFailure>> {
+        Box::pin(Self::begin(environment, journal, files))
     }
 
     async fn begin(
-        surroundings: Surroundings<R>,
+        environment: Environment<R>,
         journal: Journal,
         files: Box<dyn Storage>,
-    ) -> Result<Self, NotOpened> {
-        let Surroundings {
+    ) -> Result<Self, OpenFailure> {
+        let Environment {
             me,
             group,
             peers,
@@ -194,10 +180,10 @@ impl<R: AsyncRuntime> Replica<R> {
             bounds,
             build,
             is_inline,
-        } = surroundings;
+        } = environment;
         let mut found = read(&journal).await?;
         let checkpoint = found.checkpoint.as_deref().cloned().unwrap_or_default();
-        let shortest = checkpoint.state.shortest(found.steps_after_checkpoint());
+        let shortest = checkpoint.state.shortest(found.commands_after_checkpoint());
         let checksums = std::mem::take(&mut found.checksums);
         let open = move || {
             let (state, editions) = (&checkpoint.state, &checkpoint.editions);
@@ -205,9 +191,9 @@ impl<R: AsyncRuntime> Replica<R> {
         };
         let disk = match is_inline {
             true => open(),
-            false => R::spawn_blocking(open).await.map_err(NotOpened::failed)?,
+            false => R::spawn_blocking(open).await.map_err(OpenFailure::failed)?,
         };
-        let disk = disk.map_err(NotOpened::failed)?;
+        let disk = disk.map_err(OpenFailure::failed)?;
         let blocks = disk.counters();
         let log = Log::start::<R>(journal, &found);
         let machine = Machine::new(found.checkpoint.as_ref(), disk, log.clone(), is_inline);
@@ -238,7 +224,7 @@ impl<R: AsyncRuntime> Replica<R> {
         let parts = Arc::new(Parts {
             me,
             group_id: group,
-            group: build(setup).await.map_err(NotOpened::Failed)?,
+            group: build(setup).await.map_err(OpenFailure::Failed)?,
             machine,
             repairer,
             blocks,
@@ -248,12 +234,13 @@ impl<R: AsyncRuntime> Replica<R> {
             bounds,
         });
         parts.group.raft.run();
-        drop(R::spawn(keep_log_short(Arc::downgrade(&parts))));
+        drop(R::spawn(compact_log(Arc::downgrade(&parts))));
         Ok(Self(parts))
     }
 
-    /// Founds the volume, with these copies and their nodes. All have to be empty, and this is done on one of them.
-    pub(crate) async fn found(&self, members: &BTreeMap<u64, String>) -> Result<(), Failure> {
+    /// Bootstraps the Raft group with these replicas and their nodes. All must be empty, and only
+    /// one of them may call this.
+    pub(crate) async fn bootstrap(&self, members: &BTreeMap<u64, String>) -> Result<(), Failure> {
         if self.0.group.raft.is_initialized().await? {
             return Ok(());
         }
@@ -264,13 +251,14 @@ impl<R: AsyncRuntime> Replica<R> {
         Ok(self.0.group.raft.initialize(members).await?)
     }
 
-    /// Has the copies take a step, and says behind which index its outcome can be seen.
-    pub(crate) async fn write(&self, command: Command) -> Result<(Outcome, u64), NotDone> {
+    /// Commits a command. Returns its outcome, and the index before which a replica must have
+    /// applied all entries to see it.
+    pub(crate) async fn write(&self, command: Command) -> Result<(Outcome, u64), ReplicaError> {
         let (outcome, at) = self.0.group.write(command).await?;
         Ok((outcome, at.index + 1))
     }
 
-    /// The next step that this copy will take.
+    /// Returns the index of the next entry that this replica will apply.
     pub(crate) fn applied(&self) -> u64 {
         *self.0.machine.applied().borrow()
     }
@@ -281,7 +269,7 @@ impl<R: AsyncRuntime> Replica<R> {
         server.current_leader == Some(self.0.me)
     }
 
-    /// Whether this copy leads, and a majority has answered it within this time.
+    /// Returns whether this replica leads, and a majority has responded within `silent_max`.
     pub(crate) fn leads_a_majority(&self, silent_max: Duration) -> bool {
         let acked = self
             .0
@@ -293,8 +281,9 @@ impl<R: AsyncRuntime> Replica<R> {
         acked.is_some_and(|at| at.elapsed() <= silent_max)
     }
 
-    /// Whether this copy has failed or follows nobody, or leads and has not heard of another one for so long.
-    pub(crate) fn misses_a_copy(&self, silent_max: Duration) -> bool {
+    /// Returns whether this replica has failed, has no leader, or leads and has not heard from
+    /// another replica within `silent_max`.
+    pub(crate) fn is_degraded(&self, silent_max: Duration) -> bool {
         let metrics = self.0.group.raft.metrics().borrow_watched().clone();
         let mut others = metrics
             .heartbeat
@@ -306,14 +295,19 @@ impl<R: AsyncRuntime> Replica<R> {
             || others.any(|(_, heard)| heard.as_ref().is_none_or(|at| at.elapsed() > silent_max))
     }
 
-    /// If this copy leads: makes these the copies, new ones with everything that there is. Returns whether that was so already.
+    /// Moves the membership towards `wanted`, if this replica leads. New replicas vote only after
+    /// they have received all data.
     ///
-    /// To be called until it was. It can be cancelled at any point, and called with other copies then.
-    pub(crate) async fn arrange(&self, wanted: &BTreeMap<u64, String>) -> Result<bool, Failure> {
+    /// Call it until it returns `true`, which means that the membership was already as wanted. It
+    /// can be cancelled at any point, and called again with other replicas.
+    pub(crate) async fn reconfigure(
+        &self,
+        wanted: &BTreeMap<u64, String>,
+    ) -> Result<bool, Failure> {
         let Ok(_only) = self.0.changing.try_lock() else {
             return Ok(false);
         };
-        let changed = R::timeout(ARRANGE_MAX, self.change(wanted)).await;
+        let changed = R::timeout(RECONFIGURE_MAX, self.change(wanted)).await;
         changed.unwrap_or(Ok(false))
     }
 
@@ -339,7 +333,7 @@ impl<R: AsyncRuntime> Replica<R> {
         let ids: BTreeSet<u64> = wanted.keys().copied().collect();
         let is_joint = membership.get_joint_config().len() > 1;
         if voters == ids && !is_joint {
-            // Until a majority knows of it, the old copies may be needed for an election.
+            // Until the change is committed, an election may still need the old replicas.
             return Ok(
                 server.committed_membership_config.log_id() == server.membership_config.log_id()
             );
@@ -354,7 +348,8 @@ impl<R: AsyncRuntime> Replica<R> {
                     .index;
             }
         }
-        // Steps alone say little: in a short log, a copy that never answered is hardly behind.
+        // The lag alone is not enough: in a short log, even a replica that never responded is
+        // hardly behind.
         let have_everything = |metrics: &RaftMetrics<Types<R>>| {
             let last = metrics.last_log_index.unwrap_or_default();
             let needed = added.max(last.saturating_sub(self.0.bounds.kept_behind));
@@ -418,7 +413,7 @@ impl<R: AsyncRuntime> Replica<R> {
         self.0.repairer.scrub_round::<R>(cursor).await
     }
 
-    /// Has another copy lead, if this one does.
+    /// Transfers leadership before this replica stops, if it leads.
     pub(crate) async fn hand_over(&self, limit: Duration) {
         self.0.group.hand_over(limit).await;
     }
@@ -428,7 +423,7 @@ impl<R: AsyncRuntime> Replica<R> {
         self.0.group.transfer_leadership(to).await
     }
 
-    /// Ends it. Its files can be opened again then.
+    /// Stops the replica. Its files can be opened again afterwards.
     pub(crate) async fn close(&self) {
         // A replica that waits for space on a full disk must not hold up its node.
         let _ = R::timeout(CLOSE_MAX, self.0.group.raft.shutdown()).await;
@@ -443,19 +438,19 @@ fn member(node: &str) -> Member {
     }
 }
 
-/// What a journal has.
-async fn read(journal: &Journal) -> Result<Found, NotOpened> {
-    let mut found = Found::default();
+/// Replays the journal of a replica.
+async fn read(journal: &Journal) -> Result<Replayed, OpenFailure> {
+    let mut found = Replayed::default();
     let mut replay = journal.replay(journal.first_sequence()..);
     let describe =
         |why: &dyn fmt::Display| format!("failed to read the Raft log {}: {why}", journal.name());
     // Events that pass their checksums but make no sense may come from a newer version.
-    let undecodable = |why: String| NotOpened::Failed(describe(&why));
+    let undecodable = |why: String| OpenFailure::Failed(describe(&why));
     let unreadable = |error: ReadError| match error {
         ReadError::Damaged(_) | ReadError::Missing { .. } => {
-            NotOpened::LogDamaged(describe(&error))
+            OpenFailure::LogDamaged(describe(&error))
         }
-        _ => NotOpened::Failed(describe(&error)),
+        _ => OpenFailure::Failed(describe(&error)),
     };
     while let Some(events) = replay.next().await.map_err(unreadable)? {
         for event in events.iter() {
@@ -467,7 +462,7 @@ async fn read(journal: &Journal) -> Result<Found, NotOpened> {
     Ok(found)
 }
 
-async fn keep_log_short<R: AsyncRuntime>(parts: Weak<Parts<R>>) {
+async fn compact_log<R: AsyncRuntime>(parts: Weak<Parts<R>>) {
     let (mut compaction, mut now) = (Compaction::default(), Duration::ZERO);
     while let Some(parts) = parts.upgrade() {
         if let Some(error) = parts.group.failure() {
@@ -476,7 +471,7 @@ async fn keep_log_short<R: AsyncRuntime>(parts: Weak<Parts<R>>) {
         }
         parts.group.compact(&mut compaction, now).await;
         drop(parts);
-        R::sleep(LOOK).await;
-        now += LOOK;
+        R::sleep(POLL).await;
+        now += POLL;
     }
 }

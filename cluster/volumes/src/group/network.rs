@@ -1,4 +1,4 @@
-//! Sends the requests of openraft to other copies, and whole copies piece by piece.
+//! Sends Raft requests and snapshots to the other replicas of a volume.
 
 use std::marker::PhantomData;
 use std::sync::Arc;
@@ -14,13 +14,14 @@ use super::wire::{Call, Envelope, Reply};
 use crate::group::record::Checkpoint;
 use crate::group::repair::Repairer;
 
-/// How much of a file is sent at a time.
+/// How many bytes of a file are sent in one request.
 const PIECE: usize = 512 << 10;
-/// How long another copy has for a piece, and for the files that it has already.
+/// The timeouts for one piece, and for the start and the end of a transfer, which copy and sync
+/// files.
 const PIECE_MAX: Duration = Duration::from_secs(10);
 const BEGIN_MAX: Duration = Duration::from_secs(120);
 
-/// The way to the others.
+/// The [`Transport`] of a replica.
 pub(crate) struct Network<R> {
     pub(crate) files: Repairer,
     pub(crate) runtime: PhantomData<fn() -> R>,
@@ -30,7 +31,7 @@ pub(crate) struct Links {
     pub(crate) me: u64,
     pub(crate) peers: Arc<dyn Peers>,
     pub(crate) group: u64,
-    /// How many bytes a second go to a copy that is made anew.
+    /// The transfer rate to a new replica, in bytes per second.
     pub(crate) rate: u64,
     pub(crate) transfers: AtomicU64,
 }
@@ -104,7 +105,9 @@ impl<R: AsyncRuntime> Network<R> {
         };
         for (id, mut offset) in needs {
             let Some(file) = checkpoint.state.files().find(|file| file.id == id) else {
-                return Err(failed("a file is asked for that was not offered"));
+                return Err(failed(
+                    "the receiver requested a file that is not in the snapshot",
+                ));
             };
             while offset < file.length {
                 let length = PIECE.min((file.length - offset) as usize);

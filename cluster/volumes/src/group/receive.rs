@@ -1,4 +1,4 @@
-//! Answers the requests of other copies.
+//! Handles the requests of other replicas.
 
 use openraft::AsyncRuntime;
 use treewarden_consensus::engine::VoterId;
@@ -9,7 +9,7 @@ use super::record::Checkpoint;
 use super::wire::{self, Call, Reply};
 use super::{Parts, Replica};
 
-/// A whole copy of which not all has come yet.
+/// A snapshot that has been received in part.
 pub(super) struct Incoming {
     of: (VoterId, u64),
     checkpoint: Checkpoint,
@@ -26,11 +26,11 @@ impl<R: AsyncRuntime> Replica<R> {
 }
 
 impl<R: AsyncRuntime> Parts<R> {
-    /// Reads a request, if it is for this copy.
+    /// Decodes a request, and rejects it unless it is for this replica.
     fn admit(&self, request: &[u8]) -> Result<Call, String> {
         let (envelope, rest) = wire::read_call(request)?;
         if (envelope.to, envelope.group) != (self.me, self.group_id) {
-            return Err("it is for another copy".into());
+            return Err("the request is for another replica".into());
         }
         if let Some(error) = self.log.failed() {
             return Err(error.to_string());
@@ -70,7 +70,7 @@ impl<R: AsyncRuntime> Parts<R> {
                 let incoming = self.incoming.lock().await;
                 let of = incoming.as_ref().map(|incoming| incoming.of);
                 if of != Some((from, transfer)) {
-                    return Err("this copy takes over from another one by now".into());
+                    return Err("a newer snapshot transfer has replaced this one".into());
                 }
                 let mut inner = self.machine.lock().await;
                 let taken = inner.disk.take_incoming(id, offset, &bytes);
@@ -85,7 +85,7 @@ impl<R: AsyncRuntime> Parts<R> {
                 let mut incoming = self.incoming.lock().await;
                 let found = incoming.take_if(|incoming| incoming.of == (from, transfer));
                 let Some(Incoming { mut checkpoint, .. }) = found else {
-                    return Err("this copy takes over from another one by now".into());
+                    return Err("a newer snapshot transfer has replaced this one".into());
                 };
                 checkpoint.whole_from = whole_from;
                 let snapshot = snapshot(checkpoint.into());

@@ -1,8 +1,9 @@
-//! What a copy must not forget, as events of a journal, and what they come to (pure).
+//! The events in which a replica stores its Raft log, and their replay (sans-I/O).
 //!
-//! Everything before the last [`Kept::Checkpoint`] goes, but for entries that others may still ask for. So a checkpoint has all that is not in later events.
+//! Events before the last [`Record::Checkpoint`] are deleted, except for entries that other
+//! replicas may still need. A checkpoint therefore holds all state that is not in later events.
 //!
-//! The checksums of a checkpoint follow the encoded [`Kept`] in the same event, as a
+//! The checksums of a checkpoint follow the encoded [`Record`] in the same event, as a
 //! [`ChecksumPart`]. Versions without checksums ignore these trailing bytes, so they can still open
 //! the log after a rollback.
 
@@ -17,15 +18,15 @@ use crate::files::checksums::FileChecksums;
 use crate::files::disk::Editions;
 use crate::files::state::{Command, State};
 
-/// Written to disks: new variants go to the end.
+/// An event of the journal. Stored on disk: add new variants at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Kept {
+pub(crate) enum Record {
     Vote(Vote),
-    /// Behind the last entry.
+    /// Adds entries after the last one.
     Entries(Vec<Entry>),
-    /// Nothing after this index is kept; `None`: nothing at all.
+    /// Removes the entries after this index, or all entries for `None`.
     Truncate(Option<u64>),
-    /// Entries up to here are not needed.
+    /// Removes the entries up to and including this one.
     Purge(Position),
     Checkpoint {
         vote: Option<Vote>,
@@ -37,15 +38,17 @@ pub(crate) enum Kept {
 
 pub(crate) type Entry = raft::Entry<Command>;
 
-/// A volume after an entry, but for the bytes. They were synced before this was written.
+/// The state of a volume after an entry, without the file contents. Those are synced before the
+/// checkpoint is written.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Checkpoint {
     pub(crate) last: Option<Position>,
     pub(crate) membership: (Option<Position>, Membership),
     pub(crate) state: State,
-    /// Of this copy alone.
+    /// Local to this replica.
     pub(crate) editions: Editions,
-    /// Bytes that came from another copy may be newer than the state, up to this index. Nothing is read before it was reached.
+    /// Files that were received in a snapshot may reflect entries up to this index. They are not
+    /// read until it has been applied.
     pub(crate) whole_from: u64,
 }
 
@@ -62,7 +65,7 @@ impl Checkpoint {
 const PART_BLOCKS: usize = 64 << 10;
 
 /// Some of the checksums of a checkpoint. The last part is attached to the checkpoint itself, and
-/// any others to empty [`Kept::Entries`] right before it.
+/// any others to empty [`Record::Entries`] right before it.
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct ChecksumPart {
     is_first: bool,
@@ -70,9 +73,9 @@ struct ChecksumPart {
 }
 
 /// Encodes a checkpoint with its checksums, as one or more events.
-pub(crate) fn checkpoint_events(checkpoint: &Kept, checksums: FileChecksums) -> Vec<Vec<u8>> {
-    let encode = |kept: &Kept, part: ChecksumPart| {
-        postcard::to_allocvec(&(kept, part)).expect("what is kept can be written")
+pub(crate) fn checkpoint_events(checkpoint: &Record, checksums: FileChecksums) -> Vec<Vec<u8>> {
+    let encode = |record: &Record, part: ChecksumPart| {
+        postcard::to_allocvec(&(record, part)).expect("what is kept can be written")
     };
     let (mut events, mut blocks) = (Vec::new(), 0);
     let mut part = ChecksumPart {
@@ -81,7 +84,7 @@ pub(crate) fn checkpoint_events(checkpoint: &Kept, checksums: FileChecksums) -> 
     };
     for (id, file) in checksums {
         if blocks >= PART_BLOCKS {
-            events.push(encode(&Kept::Entries(Vec::new()), take(&mut part)));
+            events.push(encode(&Record::Entries(Vec::new()), take(&mut part)));
             blocks = 0;
         }
         blocks += file.block_count() + 1;
@@ -91,9 +94,9 @@ pub(crate) fn checkpoint_events(checkpoint: &Kept, checksums: FileChecksums) -> 
     events
 }
 
-/// What the events of a journal come to.
+/// The state that results from replaying a journal.
 #[derive(Debug, Default)]
-pub(crate) struct Found {
+pub(crate) struct Replayed {
     pub(crate) vote: Option<Vote>,
     pub(crate) purged: Option<Position>,
     pub(crate) checkpoint: Option<Arc<Checkpoint>>,
@@ -103,15 +106,16 @@ pub(crate) struct Found {
     pub(crate) checksums: FileChecksums,
     /// The first event and the content of checksum parts whose checkpoint is still to come.
     parts: Option<(u64, FileChecksums)>,
-    /// With the events in which they are.
+    /// The entries, each with the number of the event that holds it.
     pub(crate) entries: VecDeque<(u64, Entry)>,
 }
 
-impl Found {
+impl Replayed {
     /// Decodes and takes the next event.
     pub(crate) fn take_encoded(&mut self, event: u64, payload: &[u8]) -> Result<(), String> {
         let undecodable = |error: postcard::Error| format!("event {event}: {error}");
-        let (kept, rest): (Kept, _) = postcard::take_from_bytes(payload).map_err(undecodable)?;
+        let (record, rest): (Record, _) =
+            postcard::take_from_bytes(payload).map_err(undecodable)?;
         if rest.is_empty() {
             self.parts = None;
         } else {
@@ -121,14 +125,14 @@ impl Found {
             files.extend(part.files);
             self.parts = Some((first, files));
         }
-        self.take(event, kept)
+        self.take(event, record)
     }
 
-    /// The next event. An error: they were not written by this program, or have changed.
-    fn take(&mut self, event: u64, kept: Kept) -> Result<(), String> {
-        match kept {
-            Kept::Vote(vote) => self.vote = Some(vote),
-            Kept::Entries(entries) => {
+    /// Applies the next event. An error means that the journal is damaged or has an unknown format.
+    fn take(&mut self, event: u64, record: Record) -> Result<(), String> {
+        match record {
+            Record::Vote(vote) => self.vote = Some(vote),
+            Record::Entries(entries) => {
                 for entry in entries {
                     entry.check()?;
                     let last = self.entries.back().map(|(_, last)| last.at.index);
@@ -139,21 +143,21 @@ impl Found {
                     self.entries.push_back((event, entry));
                 }
             }
-            Kept::Truncate(last) => {
+            Record::Truncate(last) => {
                 while let Some((_, entry)) = self.entries.back()
                     && Some(entry.at.index) > last
                 {
                     self.entries.pop_back();
                 }
             }
-            Kept::Purge(upto) => self.purged = self.purged.max(Some(upto)),
-            Kept::Checkpoint {
+            Record::Purge(upto) => self.purged = self.purged.max(Some(upto)),
+            Record::Checkpoint {
                 vote,
                 purged,
                 checkpoint,
             } => {
                 (self.vote, self.purged) = (vote, self.purged.max(purged));
-                // What came from another copy takes the place of a log that ends before it.
+                // An installed snapshot replaces a log that ends before it.
                 let last = checkpoint.last.map_or(0, |last| last.index);
                 if let Some((_, entry)) = self.entries.back()
                     && entry.at.index < last
@@ -169,8 +173,8 @@ impl Found {
         Ok(())
     }
 
-    /// The steps that the checkpoint doesn't have.
-    pub(crate) fn steps_after_checkpoint(&self) -> impl Iterator<Item = &Command> {
+    /// Returns the commands that the checkpoint does not include.
+    pub(crate) fn commands_after_checkpoint(&self) -> impl Iterator<Item = &Command> {
         let last = self
             .checkpoint
             .as_ref()
@@ -184,7 +188,7 @@ impl Found {
             })
     }
 
-    /// Called behind the last event.
+    /// Completes the replay after the last event.
     pub(crate) fn finish(&mut self) -> Result<(), String> {
         let purged = self.purged.map_or(0, |purged| purged.index + 1);
         while let Some((_, entry)) = self.entries.front()
@@ -194,7 +198,7 @@ impl Found {
         }
         match self.entries.front() {
             Some((_, entry)) if entry.at.index != purged => Err(format!(
-                "the log begins with entry {}, and not with {purged}",
+                "the log starts with entry {} instead of entry {purged}",
                 entry.at.index
             )),
             _ => Ok(()),
@@ -215,36 +219,36 @@ mod tests {
         }
     }
 
-    fn entries(indexes: std::ops::Range<u64>) -> Kept {
+    fn entries(indexes: std::ops::Range<u64>) -> Record {
         let entry = |index| Entry {
             at: at(index),
             content: Content::Blank,
         };
-        Kept::Entries(indexes.map(entry).collect())
+        Record::Entries(indexes.map(entry).collect())
     }
 
-    fn checkpoint(last: u64, purged: Option<u64>) -> Kept {
+    fn checkpoint(last: u64, purged: Option<u64>) -> Record {
         let checkpoint = Checkpoint {
             last: Some(at(last)),
             ..Checkpoint::default()
         };
-        Kept::Checkpoint {
+        Record::Checkpoint {
             vote: None,
             purged: purged.map(at),
             checkpoint: Arc::new(checkpoint),
         }
     }
 
-    fn found(events: impl IntoIterator<Item = Kept>) -> Result<Found, String> {
-        let mut found = Found::default();
-        for (event, kept) in events.into_iter().enumerate() {
-            found.take(event as u64 + 1, kept)?;
+    fn found(events: impl IntoIterator<Item = Record>) -> Result<Replayed, String> {
+        let mut found = Replayed::default();
+        for (event, record) in events.into_iter().enumerate() {
+            found.take(event as u64 + 1, record)?;
         }
         found.finish()?;
         Ok(found)
     }
 
-    fn indexes(found: &Found) -> Vec<u64> {
+    fn indexes(found: &Replayed) -> Vec<u64> {
         let indexes = found.entries.iter().map(|(_, entry)| entry.at.index);
         indexes.collect()
     }
@@ -254,7 +258,7 @@ mod tests {
         // Events before these are gone: the first entries of a batch had been purged already.
         let events = [
             entries(7..10),
-            Kept::Purge(at(8)),
+            Record::Purge(at(8)),
             checkpoint(9, Some(8)),
             entries(10..12),
         ];
@@ -265,9 +269,9 @@ mod tests {
 
     #[test]
     fn entries_that_a_new_leader_replaced_are_gone() {
-        let events = [entries(0..5), Kept::Truncate(Some(2)), entries(3..4)];
+        let events = [entries(0..5), Record::Truncate(Some(2)), entries(3..4)];
         assert_eq!(indexes(&found(events).unwrap()), [0, 1, 2, 3]);
-        let events = [entries(0..5), Kept::Truncate(None)];
+        let events = [entries(0..5), Record::Truncate(None)];
         assert_eq!(indexes(&found(events).unwrap()), [0; 0]);
     }
 
@@ -276,7 +280,7 @@ mod tests {
         let events = [
             entries(0..5),
             checkpoint(100, None),
-            Kept::Purge(at(100)),
+            Record::Purge(at(100)),
             entries(101..103),
         ];
         assert_eq!(indexes(&found(events).unwrap()), [101, 102]);
@@ -292,10 +296,10 @@ mod tests {
             at: at(3),
             content: Content::Command(command.into()),
         };
-        let kept = Kept::Entries(vec![entry]);
+        let record = Record::Entries(vec![entry]);
         let written = [1, 1, 1, 1, 3, 1, 0, 1, b'a', 7];
-        assert_eq!(postcard::to_allocvec(&kept).unwrap(), written);
-        assert_eq!(postcard::from_bytes::<Kept>(&written).unwrap(), kept);
+        assert_eq!(postcard::to_allocvec(&record).unwrap(), written);
+        assert_eq!(postcard::from_bytes::<Record>(&written).unwrap(), record);
     }
 
     /// Checksums that need three events.
@@ -304,8 +308,8 @@ mod tests {
         (1..=3).map(|id| (id, file.clone())).collect()
     }
 
-    fn decoded(events: &[Vec<u8>]) -> Found {
-        let mut found = Found::default();
+    fn decoded(events: &[Vec<u8>]) -> Replayed {
+        let mut found = Replayed::default();
         for (event, payload) in (1..).zip(events) {
             found.take_encoded(event, payload).unwrap();
         }

@@ -4,7 +4,6 @@
 //! bytes that it should already have. It therefore needs no leader, and several replicas can
 //! repair each other as long as each block is intact on one of them.
 
-use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -38,30 +37,19 @@ pub(crate) struct Repairer {
 }
 
 /// Why a block was not restored.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub(crate) enum RepairError {
     /// No reachable replica has provably right bytes.
-    NoSource {
-        file: u64,
-        offset: u64,
-    },
+    #[error(
+        "the block at offset {offset} of file {file} failed verification on this replica, and no \
+         other replica has supplied it; start the nodes that have the other replicas"
+    )]
+    NoSource { file: u64, offset: u64 },
     /// The block has no checksum, and the other replicas run a version that cannot confirm it.
+    #[error("the other replicas run a version without checksums")]
     OldPeers,
+    #[error("failed to repair a block of this replica: {0}")]
     Disk(String),
-}
-
-impl fmt::Display for RepairError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NoSource { file, offset } => write!(
-                f,
-                "the block at offset {offset} of file {file} failed verification on this replica, \
-                 and no other replica has supplied it; start the nodes that have the other replicas"
-            ),
-            Self::OldPeers => f.write_str("the other replicas run a version without checksums"),
-            Self::Disk(error) => write!(f, "failed to repair a block of this replica: {error}"),
-        }
-    }
 }
 
 fn disk_error(error: impl ToString) -> RepairError {

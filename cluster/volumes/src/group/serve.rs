@@ -1,26 +1,26 @@
-//! Answers the calls of whoever uses the files.
+//! Serves the calls of stores.
 
 use std::time::Duration;
 
 use openraft::AsyncRuntime;
 use treewarden_cluster::remote::SharedBytes;
 
-use super::{NotDone, Replica};
+use super::{Replica, ReplicaError};
 use crate::files::local::Accept;
 use crate::files::state::{Command, Outcome};
 use crate::message::{Call, Claimed, Served};
 
-/// How long a reader waits for a copy that does not have everything yet, before it asks another one.
+/// How long a read waits for a lagging replica before the client tries another one.
 const BEHIND_MAX: Duration = Duration::from_millis(30);
-/// How long a majority has to confirm that this copy leads.
+/// The timeout for confirming the leadership with a majority.
 const CONFIRM_MAX: Duration = Duration::from_secs(1);
-/// Files up to this length come with the answer to a claim, as long as they fit.
+/// Files up to the first size are returned with a claim, up to the second size in total.
 const SMALL_FILE: u64 = 64 << 10;
 const SMALL_FILES: u64 = 512 << 10;
 
 impl<R: AsyncRuntime> Replica<R> {
-    pub(crate) async fn serve(&self, call: Call) -> Result<Served, NotDone> {
-        call.check().map_err(NotDone::unknown)?;
+    pub(crate) async fn serve(&self, call: Call) -> Result<Served, ReplicaError> {
+        call.check().map_err(ReplicaError::unknown)?;
         match call {
             Call::Write(command) => {
                 let (outcome, seen) = self.write(command).await?;
@@ -41,7 +41,7 @@ impl<R: AsyncRuntime> Replica<R> {
                 seen,
             } => {
                 let reached = R::timeout(BEHIND_MAX, self.0.machine.reached(seen)).await;
-                reached.map_err(|_| NotDone::unknown("its copy is behind"))?;
+                reached.map_err(|_| ReplicaError::unknown("its replica is behind"))?;
                 let place = (offset, length as usize);
                 let bytes = self.read((&folder, &file), place, seen).await?;
                 Ok(Served::Bytes(bytes.into()))
@@ -49,13 +49,13 @@ impl<R: AsyncRuntime> Replica<R> {
         }
     }
 
-    /// Makes sure that this copy leads, without a step. All that was answered so far lies before the index that it returns.
-    async fn confirm(&self) -> Result<u64, NotDone> {
+    /// Confirms that this replica leads. All acknowledged writes precede the returned index.
+    async fn confirm(&self) -> Result<u64, ReplicaError> {
         Ok(self.0.group.confirm_leadership(CONFIRM_MAX).await?.index + 1)
     }
 
-    /// Fences whoever wrote to a folder, and says what the next writer will ask for anyway.
-    async fn claim(&self, folder: String, floor: u64) -> Result<Claimed, NotDone> {
+    /// Fences the previous writer of a folder, and returns what the next writer needs to open it.
+    async fn claim(&self, folder: String, floor: u64) -> Result<Claimed, ReplicaError> {
         let machine = &self.0.machine;
         let (before, unchanged_since) = {
             let inner = machine.lock().await;
@@ -67,7 +67,9 @@ impl<R: AsyncRuntime> Replica<R> {
         };
         let (outcome, seen) = self.write(claim).await?;
         let Outcome::Claimed { epoch } = outcome else {
-            return Err(NotDone::unknown(format!("a claim ends as {outcome:?}")));
+            return Err(ReplicaError::unknown(format!(
+                "unexpected outcome of a claim: {outcome:?}"
+            )));
         };
         machine.reached(seen).await;
         let now = machine.lock().await.state.files_of(&folder);
@@ -77,19 +79,21 @@ impl<R: AsyncRuntime> Replica<R> {
             epoch,
             small: self.read_small(&folder, &files).await,
             files,
-            // Other copies hear only with the next step that the claim counts. To read the files they need not.
+            // Followers learn of this commit only with the next request. They can serve unchanged
+            // files without it.
             seen: if now == before { unchanged_since } else { seen },
         })
     }
 
-    /// The files of a folder, once everything before `seen` is here.
+    /// Returns the files of a folder, once all entries before `seen` are applied.
     #[cfg(test)]
     pub(crate) async fn list(&self, folder: &str, seen: u64) -> Vec<(String, u64)> {
         self.0.machine.reached(seen).await;
         self.0.machine.lock().await.state.list(folder)
     }
 
-    /// Bytes of a file, once everything before `seen` is here. Fewer only at its end.
+    /// Reads from a file, once all entries before `seen` are applied. The result is shorter than
+    /// requested only at the end of the file.
     ///
     /// The bytes are verified. Damaged blocks are repaired first, or the read fails.
     pub(crate) async fn read(
@@ -97,17 +101,19 @@ impl<R: AsyncRuntime> Replica<R> {
         (folder, file): (&str, &str),
         (offset, length): (u64, usize),
         seen: u64,
-    ) -> Result<Vec<u8>, NotDone> {
+    ) -> Result<Vec<u8>, ReplicaError> {
         let machine = &self.0.machine;
         machine.reached(seen).await;
         let found = machine.lock().await.state.find(folder, file);
-        let id = found.ok_or(NotDone::NotFound)?.id;
+        let id = found.ok_or(ReplicaError::NotFound)?.id;
         let range = offset..offset.saturating_add(length as u64);
         let read = self.0.repairer.read::<R>(id, range).await;
-        read.map_err(NotDone::unknown)?.ok_or(NotDone::NotFound)
+        read.map_err(ReplicaError::unknown)?
+            .ok_or(ReplicaError::NotFound)
     }
 
-    /// The small ones of these files, the last first. What can't be read is left out: whoever needs it asks again, and hears why.
+    /// Reads the small ones among these files, newest first. Unreadable files are left out, and a
+    /// later read reports their error.
     async fn read_small(
         &self,
         folder: &str,

@@ -1,4 +1,4 @@
-//! What copies of a volume send each other. New variants go to the end.
+//! The wire format between the replicas of a volume. New variants go at the end.
 
 use std::ops::Range;
 
@@ -16,11 +16,11 @@ use crate::group::record::Checkpoint;
 /// The newest format that this version reads. A replica refuses requests with a greater one.
 const VERSION: u32 = 2;
 
-/// What comes before each request.
+/// The header of each request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Envelope {
     pub(crate) version: u32,
-    /// Which volume is meant, of all that ever had its number.
+    /// The ID of the Raft group.
     pub(crate) group: u64,
     pub(crate) to: u64,
 }
@@ -31,9 +31,10 @@ pub(crate) enum Call {
     Vote(Ballot),
     PreVote(Ballot),
     Transfer(Transfer),
-    /// A whole copy is about to come, because the log doesn't reach back far enough.
+    /// Starts the transfer of a snapshot, because the leader's log no longer reaches back far
+    /// enough.
     Begin {
-        /// The same for all that belongs to it.
+        /// Identifies all requests of this transfer.
         transfer: u64,
         checkpoint: Box<Checkpoint>,
     },
@@ -43,11 +44,11 @@ pub(crate) enum Call {
         offset: u64,
         bytes: SharedBytes,
     },
-    /// Everything has come.
+    /// Ends the transfer, and installs the snapshot.
     Finish {
         transfer: u64,
         vote: Vote,
-        /// Up to where the sender had gone on meanwhile.
+        /// The index that the sender had reached by the end of the transfer.
         whole_from: u64,
     },
     /// Asks for a block, in order to repair or confirm it.
@@ -82,10 +83,10 @@ pub(crate) enum Reply {
     HigherVote(Vote),
     Voted(Voted),
     Understood,
-    /// These files, each from this offset on.
+    /// The IDs of the files that the receiver needs, each with the offset to start from.
     Needs(Vec<(u64, u64)>),
     Installed(Vote),
-    /// The request is not for this copy, or it can't answer.
+    /// The request is invalid or not for this replica, or the replica has stopped.
     Refused(String),
     Offer(Offer),
 }
@@ -141,7 +142,7 @@ pub(crate) fn read_call(bytes: &[u8]) -> Result<(Envelope, &[u8]), String> {
     match envelope.version <= VERSION {
         true => Ok((envelope, rest)),
         false => Err(format!(
-            "the request has format {}, and this copy reads up to {VERSION}",
+            "the request has format {}, but this replica reads only up to format {VERSION}",
             envelope.version
         )),
     }

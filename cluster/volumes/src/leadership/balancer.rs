@@ -153,7 +153,7 @@ mod tests {
         let plan = Planner::new(volumes, 3, SECOND).plan(SECOND, &nodes, &BTreeMap::new(), || 1);
         let replicas = plan
             .into_iter()
-            .map(|(volume, one)| (volume, one.copies.into_keys().collect()));
+            .map(|(volume, one)| (volume, one.replicas.into_keys().collect()));
         View {
             replicas: replicas.collect(),
             eligible: nodes.iter().map(|node| node.id).collect(),

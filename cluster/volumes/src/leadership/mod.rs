@@ -16,7 +16,7 @@ use treewarden_cluster::membership::{Metadata, State};
 
 use self::balancer::{Balancer, View};
 use crate::message::Message;
-use crate::shared::{LocalCopies, Shared};
+use crate::shared::{LocalReplicas, Shared};
 
 const POLL: Duration = Duration::from_millis(500);
 /// How many election timeouts pass before a volume is transferred for the first time.
@@ -26,13 +26,13 @@ const CATCH_UP: Duration = Duration::from_millis(250);
 const REPORT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Runs until it is cancelled.
-pub(crate) async fn run(shared: &Shared, place: &LocalCopies) -> Infallible {
+pub(crate) async fn run(shared: &Shared, local: &LocalReplicas) -> Infallible {
     let delay = shared.config.timing.election.1 * DELAY_IN_ELECTIONS;
-    let (mut balancer, started) = (Balancer::new(place.id, delay), Instant::now());
+    let (mut balancer, started) = (Balancer::new(local.id, delay), Instant::now());
     loop {
         let led: BTreeSet<u16> = {
-            let replicas = place.copies.locked();
-            let led = replicas.iter().filter(|(_, local)| local.replica.leads());
+            let replicas = local.replicas.locked();
+            let led = replicas.iter().filter(|(_, hosted)| hosted.replica.leads());
             led.map(|(volume, _)| *volume).collect()
         };
         match balancer.poll(started.elapsed(), view(shared), &led) {
@@ -57,12 +57,12 @@ fn view(shared: &Shared) -> View {
                 && accepts_work(&member.record.metadata)
         }),
     };
-    let nodes = table.values().flat_map(|(known, _)| &known.copies);
+    let nodes = table.values().flat_map(|(known, _)| &known.replicas);
     let nodes: BTreeSet<_> = nodes.collect();
     let eligible = nodes.into_iter().filter(|(_, node)| is_eligible(node));
     let replicas = table
         .iter()
-        .map(|(volume, (known, _))| (*volume, known.copies.keys().copied().collect()));
+        .map(|(volume, (known, _))| (*volume, known.replicas.keys().copied().collect()));
     View {
         replicas: replicas.collect(),
         eligible: eligible.map(|(id, _)| *id).collect(),
@@ -71,7 +71,7 @@ fn view(shared: &Shared) -> View {
 
 /// Transfers a volume to the replica `to`. Returns `None` if that replica is not fit to lead.
 async fn transfer(shared: &Shared, volume: u16, to: u64) -> Option<()> {
-    let (replica, assignment) = (shared.copy(volume)?.replica, shared.assignment(volume)?);
+    let (replica, assignment) = (shared.hosted(volume)?.replica, shared.assignment(volume)?);
     let node = assignment.node(to)?;
     // Raft only knows whether the follower has the log. A leader must also be able to apply it.
     let applied = replica.applied();

@@ -34,7 +34,7 @@ impl Part {
                     found += 1;
                 }
             }
-            assert_eq!(found, 10, "{folder}");
+            assert_eq!(found, EVENTS, "{folder}");
             store.close_blocking().unwrap();
         }
     }

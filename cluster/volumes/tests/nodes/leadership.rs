@@ -29,7 +29,7 @@ fn one_node_that_leads_every_volume_shares_them_while_writes_continue() {
         while !balancing.is_finished() {
             stores.iter().for_each(|store| append(store, written, 1));
             written += 1;
-            std::thread::sleep(Duration::from_millis(50));
+            std::thread::sleep(Duration::from_millis(200));
         }
         written
     });

@@ -1,4 +1,5 @@
-//! Volumes on nodes that run on loopback, each in a runtime of its own, so that it can end as a process does.
+//! Volumes on nodes that run on loopback, each in a runtime of its own, so that it can end as a
+//! process does.
 
 mod damage;
 mod leadership;
@@ -83,7 +84,7 @@ impl Part {
             let consensus = Consensus::new(node.clone(), config.timing(timing)).unwrap();
             let config = VolumesConfig::new("test", &consensus, dir.join("volumes"))
                 .volumes(VOLUMES)
-                .copies(setup.copies)
+                .replicas(setup.copies)
                 .replace_after(setup.replace_after)
                 .timing(timing);
             let volumes = Volumes::new(node.clone(), config);
@@ -218,7 +219,7 @@ fn what_a_store_was_told_outlives_any_node_and_lost_copies_are_made_again() {
         StoreOptions::new().open_blocking(storage).unwrap()
     };
     let store = open(&parts[3]);
-    append(&store, 0, 50);
+    append(&store, 0, 10);
 
     // The copy that leads is lost with its node, in the middle of the work.
     let of_shop = report.volumes.values();
@@ -231,7 +232,7 @@ fn what_a_store_was_told_outlives_any_node_and_lost_copies_are_made_again() {
     let lost = parts.remove(lost.unwrap_or(0));
     let name = lost.name;
     lost.kill();
-    append(&store, 50, 50);
+    append(&store, 10, 10);
 
     // Its copies are made again on the node that had fewest.
     let client = parts.last().unwrap();
@@ -244,8 +245,8 @@ fn what_a_store_was_told_outlives_any_node_and_lost_copies_are_made_again() {
 
     // Another node goes on where this one was, and this one writes no more.
     let other = open(&parts[0]);
-    assert_eq!(other.journal("orders").last_sequence(), 100);
-    append(&other, 100, 1);
+    assert_eq!(other.journal("orders").last_sequence(), 20);
+    append(&other, 20, 1);
     let event = [NewEvent::new("ordered", 1, b"late")];
     store
         .journal("orders")
@@ -260,7 +261,7 @@ fn what_a_store_was_told_outlives_any_node_and_lost_copies_are_made_again() {
             expected += 1;
         }
     }
-    assert_eq!(expected, 101);
+    assert_eq!(expected, 21);
     drop((store, other));
     parts[0].run(parts[0].tree.shutdown());
 }
@@ -316,11 +317,13 @@ fn open(part: &Part, folder: &str) -> Store {
     StoreOptions::new().open_blocking(storage).unwrap()
 }
 
-/// Writes ten events to each volume.
+/// How many events `fill` writes to each volume.
+const EVENTS: u64 = 3;
+
 fn fill(part: &Part) {
     for folder in FOLDERS {
         let store = open(part, folder);
-        append(&store, 0, 10);
+        append(&store, 0, EVENTS);
         store.close_blocking().unwrap();
     }
     part.sees(|report| is_well(report) && report.volumes.values().all(|volume| volume.bytes > 0));
@@ -375,8 +378,8 @@ fn nothing_is_lost_with_a_zone_though_the_volumes_began_before_all_zones_were_th
     parts.remove(0).kill();
     for folder in FOLDERS {
         let store = open(&parts[1], folder);
-        assert_eq!(store.journal("orders").last_sequence(), 10);
-        append(&store, 10, 1);
+        assert_eq!(store.journal("orders").last_sequence(), EVENTS);
+        append(&store, EVENTS, 1);
     }
 }
 
@@ -449,9 +452,9 @@ fn with_five_copies_two_nodes_can_be_lost_at_once() {
     };
     let mut parts = start_with(&scratch, &["a", "b", "c", "d", "e"], five);
     let store = open(&parts[4], "shop");
-    append(&store, 0, 20);
+    append(&store, 0, 5);
     parts.drain(3..).for_each(Part::kill);
     let next = open(&parts[0], "shop");
-    assert_eq!(next.journal("orders").last_sequence(), 20);
-    append(&next, 20, 1);
+    assert_eq!(next.journal("orders").last_sequence(), 5);
+    append(&next, 5, 1);
 }

@@ -84,7 +84,7 @@ fn each_set_of_volumes_has_its_own_metrics_and_a_private_directory() {
     let parts = start_with(&scratch, &["a", "b", "c"], PATIENT);
     let (a, dir) = (&parts[0], scratch.path().join("other"));
     let config = VolumesConfig::new("other", &a.consensus, &dir)
-        .copies(1)
+        .replicas(1)
         .volumes(2);
     let other = a.run(async { Volumes::new(a.node.clone(), config) });
     let _tree = a.start_volumes(&other);

@@ -1,4 +1,4 @@
-//! Who uses the store while things fail: owners of leases, and writers and readers of a few keys.
+//! The clients of the simulation: lease holders, and writers and readers of a few keys.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -87,7 +87,7 @@ impl Client {
         SimRuntime::sleep(pause).await;
     }
 
-    /// Asks somebody else next time, if this one does not lead.
+    /// Switches to another voter if the last one was not the leader.
     fn learn<T>(&mut self, answer: &Result<T, NoAnswer>) {
         self.voter = match answer {
             Ok(_) | Err(NoAnswer::Refused(Refusal::Held { .. } | Refusal::Changed { .. })) => {
@@ -146,7 +146,7 @@ impl Client {
                 let now = self.world.now();
                 if let Ok(Answer::Granted { token }) = answer {
                     // On its own clock.
-                    let until = sent + timing.owner_has(ttl).div_f64(self.rate);
+                    let until = sent + timing.holder_ttl(ttl).div_f64(self.rate);
                     if holding.as_ref().is_some_and(|last| last.token != token) {
                         history.locked().leases.extend(holding.take());
                     }
@@ -196,7 +196,8 @@ impl Client {
         }
     }
 
-    /// Takes a lease as soon as it is free, and gives it back at once: one that ends too early shows only if somebody wants it just then.
+    /// Acquires a lease as soon as it is free, and releases it at once. A lease that expires early
+    /// is only detected if another client requests it at that moment.
     async fn contend(mut self, name: &str, history: Arc<Mutex<History>>) {
         let ttl = Duration::from_millis(400);
         for life in 0.. {
@@ -210,7 +211,7 @@ impl Client {
                 owner: owner.clone(),
                 ttl,
             };
-            let until = self.world.now() + Timing::default().owner_has(ttl).div_f64(self.rate);
+            let until = self.world.now() + Timing::default().holder_ttl(ttl).div_f64(self.rate);
             let Ok(Answer::Granted { token }) = self.propose(request).await else {
                 continue;
             };
@@ -306,7 +307,7 @@ impl Client {
     }
 }
 
-/// What a client knows after a change; `None` if it was not made for sure.
+/// Returns what a client knows after a change, or `None` if it certainly had no effect.
 fn written(answer: Result<Answer, NoAnswer>) -> Option<Seen> {
     match answer {
         Ok(Answer::Written { revision }) => Some(Seen::Written(revision)),

@@ -1,17 +1,17 @@
-//! Whether a lease had one owner at a time, and tokens rose.
+//! Checks that each lease had at most one holder at a time, and that its tokens increased.
 
 use std::fmt;
 use std::time::Duration;
 
 use treewarden_base::lease::Token;
 
-/// That somebody worked, because it had a lease.
+/// A period in which a client held a lease.
 #[derive(Clone, Debug)]
 pub(super) struct Holding {
     pub(super) name: String,
     pub(super) owner: String,
     pub(super) token: Token,
-    /// In true time, which nobody in the simulation knows.
+    /// In true time, which no simulated process knows.
     pub(super) from: Duration,
     pub(super) until: Duration,
 }

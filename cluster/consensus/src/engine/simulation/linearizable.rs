@@ -1,6 +1,7 @@
-//! Whether there is an order that explains what was seen of a key.
+//! Checks that the history of a key is linearizable.
 //!
-//! The search of Wing and Gong, with Lowe's memory: whatever may come next is tried, and no set of finished operations with the same value twice.
+//! This is the search of Wing and Gong with Lowe's memoization. It tries each operation that may
+//! come next, and never revisits a set of finished operations with the same value.
 
 use std::collections::{BTreeMap, HashSet};
 use std::fmt;
@@ -62,7 +63,7 @@ impl fmt::Display for Operation {
 struct Search<'o> {
     /// In the order in which they began.
     operations: &'o [Operation],
-    /// Which revision wrote which value, as far as anybody saw it.
+    /// The revision of each value, as far as a client has seen it.
     revisions: BTreeMap<u64, u64>,
     tried: HashSet<(Vec<u64>, Option<u64>)>,
 }
@@ -157,7 +158,7 @@ impl Search<'_> {
             Seen::Nothing => true,
             Seen::Written(_) => is_met,
             Seen::Changed(None) => !is_met && value.is_none(),
-            // A revision that nobody else saw may be that of a value whose writer had no answer.
+            // An unknown revision may belong to a write whose reply was lost.
             Seen::Changed(Some(seen)) => {
                 let is_known = || self.revisions.values().any(|known| *known == seen);
                 !is_met

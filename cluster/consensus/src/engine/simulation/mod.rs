@@ -1,17 +1,8 @@
-//! A whole cluster that follows from a seed: network, disks, clocks, crashes, pauses, and clients whose history is checked.
+//! A seeded simulation of a whole store: its network, disks, clocks, crashes, pauses and clients.
+//! The history of the clients is checked after each run.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `mod` | one run, and the tests |
-//! | `world` | voters on simulated disks, and the network between them |
-//! | `process` | a process that stands still for a while |
-//! | `trouble` | what goes wrong, in which order |
-//! | `damage` | damaged files on a minority of the voters, and their replacement |
-//! | `clients` | who uses the store meanwhile |
-//! | `linearizable` | whether there is an order that explains what was seen of a key |
-//! | `exclusive` | whether a lease had one owner at a time, and tokens rose |
-//!
-//! `TREEWARDEN_SEED=7` replays one run and prints what happened in it, `TREEWARDEN_SEEDS=1000` runs more of them:
+//! `TREEWARDEN_SEED=7` replays one run and prints its events. `TREEWARDEN_SEEDS=1000` runs more
+//! seeds.
 //!
 //! ```console
 //! $ TREEWARDEN_SEED=7 cargo test -p treewarden-consensus simulation -- --nocapture
@@ -34,11 +25,11 @@ use openraft_rt_sim::SimRuntime;
 use self::clients::History;
 use self::world::World;
 
-/// How many runs a plain test does.
+/// The default number of runs.
 const SEEDS: u64 = 4;
-/// How long clients and trouble go on, in simulated time.
+/// How long faults are injected, in simulated time.
 const LASTS: Duration = Duration::from_secs(30);
-/// How long the store has to answer again once everything works.
+/// How long the store may take to recover after the last fault.
 const RECOVERS: Duration = Duration::from_secs(30);
 
 /// Returns the history of the clients, and how many damaged voters were replaced.
@@ -46,7 +37,7 @@ fn run(seed: u64, lasts: Duration, prints: bool) -> Result<(History, u64), Strin
     let mut runtime = SimRuntime::with_seed(seed);
     runtime.block_on(async move {
         let world = World::new(seed, prints);
-        world.found().await;
+        world.bootstrap().await;
         let history = clients::start(&world);
         trouble::cause(&world, lasts).await;
         world.heal().await;
@@ -121,7 +112,7 @@ fn a_leader_that_dies_is_replaced_within_the_time_of_an_election() {
         let mut runtime = SimRuntime::with_seed(seed);
         took.push(runtime.block_on(async move {
             let world = World::new(seed, false);
-            world.found().await;
+            world.bootstrap().await;
             let answers = world.answers_again(RECOVERS).await;
             answers.expect("it begins");
             SimRuntime::sleep(Duration::from_secs(5)).await;
@@ -133,7 +124,7 @@ fn a_leader_that_dies_is_replaced_within_the_time_of_an_election() {
             world.now() - killed
         }));
     }
-    // Somebody stands for election after 1.5 s at the latest, and clients here look every half second.
+    // An election starts within 1.5 seconds, and the clients poll every half second.
     let longest = took.iter().max().expect("there were some");
     assert!(*longest < Duration::from_millis(2100), "{took:?}");
 }

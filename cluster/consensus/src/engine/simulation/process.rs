@@ -1,4 +1,5 @@
-//! Processes that can be stopped for a while, as by SIGSTOP, a long swap or a machine that moves: nothing of them goes on, and their clocks do.
+//! Simulated processes that can be paused, as by SIGSTOP, swapping or a live migration. Their tasks
+//! stop while their clocks continue.
 
 use std::cell::RefCell;
 use std::future::Future;
@@ -11,7 +12,7 @@ use openraft::{AsyncRuntime, OptionalSend};
 use openraft_rt_sim::SimRuntime;
 use treewarden_base::sync::MutexExt;
 
-/// Copies are the same process.
+/// Clones refer to the same process.
 #[derive(Clone, Default)]
 pub(super) struct Process(Arc<Mutex<Pause>>);
 

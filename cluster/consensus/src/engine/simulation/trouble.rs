@@ -1,4 +1,4 @@
-//! What goes wrong, in which order.
+//! Injects random faults.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -11,7 +11,7 @@ use super::damage::damage_a_voter;
 use super::world::World;
 use crate::engine::{VoterChange, VoterId};
 
-/// One trouble after the other, often before the one before is over.
+/// Injects one fault after another. Faults often overlap.
 pub(super) async fn cause(world: &World, lasts: Duration) {
     world.lock().hits_votes = true;
     while world.now() < lasts {

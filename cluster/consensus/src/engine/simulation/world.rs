@@ -15,7 +15,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
 
 use super::process::{Process, Processes};
-use crate::engine::core::{Core, Surroundings};
+use crate::engine::core::{Core, Environment};
 use crate::engine::wire;
 use crate::engine::{
     Answer, Call, OpenError, PeerError, Peers, Refusal, Request, Role, Timing, VoterChange, VoterId,
@@ -29,7 +29,7 @@ const DRIFT: f64 = 0.1;
 /// The time of day at which the store is founded.
 const TOKEN_BASE: u64 = 1_800_000_000_000;
 
-/// Copies are the same world.
+/// Clones refer to the same world.
 #[derive(Clone)]
 pub(super) struct World(Arc<Parts>);
 
@@ -76,7 +76,7 @@ pub(super) struct Voter {
 struct Running {
     core: Core<Processes>,
     process: Process,
-    /// What a voter does after its end is seen by nobody.
+    /// Cleared when the voter is killed, after which its messages are dropped.
     is_alive: Arc<AtomicBool>,
 }
 
@@ -145,7 +145,7 @@ impl World {
     }
 
     /// Three voters, or five.
-    pub(super) async fn found(&self) {
+    pub(super) async fn bootstrap(&self) {
         let count = if self.lock().random.one_in(3) { 5 } else { 3 };
         let voters: Vec<u64> = (0..count).map(|_| self.add_disk()).collect();
         for &id in &voters {
@@ -192,7 +192,7 @@ impl World {
             _ => return,
         };
         let is_alive = Arc::new(AtomicBool::new(true));
-        let surroundings = Surroundings {
+        let environment = Environment {
             me: VoterId(id),
             peers: Arc::new(Network {
                 world: self.clone(),
@@ -224,7 +224,7 @@ impl World {
         };
         self.check_vote(id, &journal);
         let random = Mutex::new(Random::new(self.lock().random.next_u64()));
-        let opened = Core::open(surroundings, journal, move |journal| {
+        let opened = Core::open(environment, journal, move |journal| {
             let latency = move || random.locked().duration_below(*sync_time.locked());
             let (disk, task) = log::run_in_task(journal, SimRuntime::sleep, latency);
             Processes::spawn(task);
@@ -246,7 +246,8 @@ impl World {
         }
     }
 
-    /// Two leaders in a term need a forgotten vote and much bad luck. So the first is looked for by itself.
+    /// Checks that a restarted voter remembers its vote. A forgotten vote only rarely leads to two
+    /// leaders, so it is checked directly.
     fn check_vote(&self, id: u64, journal: &Journal) {
         let mut inner = self.lock();
         let kept = journal.kept().vote.map(|vote| (vote.term, vote.candidate));
@@ -424,7 +425,7 @@ impl World {
         }
     }
 
-    /// Whether somebody writes something again in time.
+    /// Waits until a write succeeds again.
     pub(super) async fn answers_again(&self, limit: Duration) -> Result<(), String> {
         let until = self.now() + limit;
         let mut last = None;
@@ -552,7 +553,7 @@ impl Peers for Network {
         Box::pin(async move {
             match SimRuntime::timeout(limit, answer).await {
                 Ok(Ok(answer)) => Ok(answer),
-                // Nobody is there, or nothing got through: the same for who asks.
+                // The caller cannot tell a stopped voter from a lost message.
                 _ => Err(PeerError::TimedOut),
             }
         })

@@ -1,4 +1,4 @@
-//! One kind of trouble each, in a fixed order and in virtual time.
+//! Scenarios with one fault each, in virtual time.
 
 use treewarden_persistence::storage::{Fault, Operation};
 
@@ -14,7 +14,8 @@ pub(super) struct Case {
 }
 
 impl Case {
-    /// Each copy has a checkpoint with `FILE`, so many ones long, and the log no longer reaches back to its bytes.
+    /// Each copy has a checkpoint with `FILE`, so many ones long, and the log no longer reaches
+    /// back to its bytes.
     pub(super) async fn with_checkpoint(length: usize) -> Self {
         let world = World::begin(7, false).await;
         let claim = Command::Claim {
@@ -74,7 +75,8 @@ impl Case {
         }
     }
 
-    /// A copy that follows is lost with its disk. Returns the one that is to take its place, which doesn't run yet.
+    /// A copy that follows is lost with its disk. Returns the one that is to take its place, which
+    /// doesn't run yet.
     pub(super) fn lose_one(&self) -> u64 {
         let lost = self.world.ids().into_iter().rfind(|id| *id != self.leader);
         self.world.stop(lost.unwrap(), true);

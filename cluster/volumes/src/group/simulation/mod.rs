@@ -1,16 +1,9 @@
-//! Three copies that follow from a seed, while machines lose power and disks, and the network loses and delays. Writers take each other's place; in the end,
-//! whatever one of them was told to be written has to be there, once and in order.
+//! A seeded simulation of three replicas whose machines lose power and disks, and whose network
+//! drops and delays messages. Writers fence each other. In the end, every acknowledged write must
+//! be present, once and in order.
 //!
-//! `TREEWARDEN_SEED=7` replays one run and prints what happened in it, `TREEWARDEN_SEEDS=1000` runs more of them.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `mod` | machines, the network, trouble from a seed, and writers that know what they wrote |
-//! | `cases` | one kind of trouble each, in a fixed order |
-//! | `damage` | damage to data files and Raft logs, from a seed |
-//! | `repairs` | one kind of damage each, in a fixed order |
-//! | `stores` | the same trouble from a seed, with real stores as writers |
-//! | `owners` | the same, while the owners of these stores fail too |
+//! `TREEWARDEN_SEED=7` replays one run and prints its events. `TREEWARDEN_SEEDS=1000` runs more
+//! seeds.
 
 mod cases;
 mod damage;
@@ -35,7 +28,7 @@ use treewarden_consensus::raft::{self, Group, LogBounds};
 use treewarden_persistence::storage::SimulatedDisk;
 use treewarden_persistence::{OpenError, StoreOptions};
 
-use super::{NotDone, NotOpened, Replica, Surroundings, wire};
+use super::{Environment, OpenFailure, Replica, ReplicaError, wire};
 use crate::files::state::{Change, Command, Outcome};
 
 const SEEDS: u64 = 2;
@@ -61,9 +54,9 @@ struct Inner {
     prints: bool,
     is_over: bool,
     machines: BTreeMap<u64, Machine>,
-    /// Whose copies there are to be.
+    /// The intended replicas.
     wanted: BTreeMap<u64, String>,
-    /// Of which ones a leader said last that they are the copies.
+    /// The last membership that a leader reported as complete.
     settled: BTreeMap<u64, String>,
     cuts: BTreeSet<(u64, u64)>,
     lost_in: u64,
@@ -112,8 +105,8 @@ impl World {
         }
         let wanted = world.lock().wanted.clone();
         let (first, _) = world.running(1).unwrap();
-        first.found(&wanted).await.unwrap();
-        SimRuntime::spawn(world.clone().arrange());
+        first.bootstrap(&wanted).await.unwrap();
+        SimRuntime::spawn(world.clone().reconfigure());
         world
     }
 
@@ -165,7 +158,7 @@ impl World {
             store => store.unwrap_or_else(|error| panic!("the log of {id}: {error}")),
         };
         let is_alive = Arc::new(AtomicBool::new(true));
-        let surroundings = Surroundings {
+        let environment = Environment {
             me: id,
             group: 7,
             peers: Arc::new(Network {
@@ -185,8 +178,8 @@ impl World {
             is_inline: true,
         };
         let storage = Box::new(files.storage());
-        let replica = match Replica::open(surroundings, store.journal("volume"), storage).await {
-            Err(NotOpened::LogDamaged(why)) => return Err(why),
+        let replica = match Replica::open(environment, store.journal("volume"), storage).await {
+            Err(OpenFailure::LogDamaged(why)) => return Err(why),
             replica => replica.unwrap_or_else(|error| panic!("copy {id}: {error}")),
         };
         self.print(&format!("{id} starts"));
@@ -201,7 +194,7 @@ impl World {
         self.lock().machines.get(&id)?.running.clone()
     }
 
-    /// Without power; with `disk`, what it had is gone as well.
+    /// Cuts the power of a machine. With `disk`, its data is lost too.
     fn stop(&self, id: u64, disk: bool) {
         let running = {
             let mut inner = self.lock();
@@ -235,8 +228,8 @@ impl World {
         self.lock().machines.keys().copied().collect()
     }
 
-    /// Has whoever leads make the copies what they should be, until it is over.
-    async fn arrange(self) {
+    /// Makes the leader apply the intended membership, until the run is over.
+    async fn reconfigure(self) {
         while !self.lock().is_over {
             for id in self.ids() {
                 let wanted = self.lock().wanted.clone();
@@ -246,7 +239,7 @@ impl World {
                     // While it works, others may lead. Nothing ends it from outside.
                     let world = self.clone();
                     SimRuntime::spawn(async move {
-                        if let Ok(true) = replica.arrange(&wanted).await {
+                        if let Ok(true) = replica.reconfigure(&wanted).await {
                             let mut inner = world.lock();
                             inner.settled = wanted;
                         }
@@ -270,7 +263,7 @@ impl World {
             };
             match what {
                 0..=2 => self.stop(one, false),
-                // One at a time: whoever takes its place has to know everything first.
+                // Only one disk is lost at a time, and its replacement must catch up first.
                 3 if self.is_whole().await && self.victim(one).await == Some(one) => {
                     self.stop(one, true);
                     let new = self.add();
@@ -331,7 +324,8 @@ impl World {
         false
     }
 
-    /// Asks one copy after the other until one has taken the step. `None`: it is over.
+    /// Tries each replica in turn until one commits the command. Returns `None` when the run is
+    /// over.
     async fn write(&self, command: &Command) -> Option<(Outcome, u64, u64)> {
         loop {
             for id in self.ids() {
@@ -347,7 +341,7 @@ impl World {
                 let is_lost = self.lock().loses() || !is_alive.load(Ordering::Relaxed);
                 match written {
                     Ok(Ok((outcome, seen))) if !is_lost => return Some((outcome, seen, id)),
-                    Ok(Err(NotDone::Follows { .. })) => {}
+                    Ok(Err(ReplicaError::Follows { .. })) => {}
                     _ => SimRuntime::sleep(Duration::from_millis(100)).await,
                 }
             }
@@ -355,7 +349,7 @@ impl World {
         }
     }
 
-    /// All records, as whoever leads has them after `seen`.
+    /// Returns all records on the replica `id`, once it has applied the entries before `seen`.
     async fn records(&self, id: u64, seen: u64) -> Option<Vec<u64>> {
         let (replica, _) = self.running(id)?;
         let look = async {
@@ -400,7 +394,9 @@ fn end(running: Option<(Replica<SimRuntime>, Arc<AtomicBool>)>) {
 async fn read_when_repaired(replica: &Replica<SimRuntime>, file: &str, seen: u64) -> Vec<u8> {
     loop {
         match replica.read((FOLDER, file), (0, usize::MAX), seen).await {
-            Err(NotDone::Unknown { .. }) => SimRuntime::sleep(Duration::from_millis(100)).await,
+            Err(ReplicaError::Unknown { .. }) => {
+                SimRuntime::sleep(Duration::from_millis(100)).await
+            }
             read => return read.unwrap(),
         }
     }
@@ -438,7 +434,7 @@ fn remove(file: &str) -> Change {
     Change::Remove { file: file.into() }
 }
 
-/// Writes records until somebody else does, reads what there is, and begins again.
+/// Claims the folder, checks its content, and writes records until it is fenced. Then repeats.
 async fn writer(world: World, number: u64, told: Arc<Mutex<Vec<u64>>>) {
     let folder = || FOLDER.to_owned();
     let mut record = number << 32;
@@ -502,7 +498,8 @@ async fn writer(world: World, number: u64, told: Arc<Mutex<Vec<u64>>>) {
     }
 }
 
-/// What a writer was told is there, once; and what each of them wrote is in its order.
+/// Checks that each acknowledged record is present once, and that each writer's records are in
+/// order.
 fn check(records: &[u64], told: &[u64]) {
     let found: BTreeSet<u64> = records.iter().copied().collect();
     assert_eq!(found.len(), records.len(), "a record is there twice");

@@ -1,7 +1,9 @@
-//! All faults at once: the simulated cluster of `sharding` decides who has which range, and its nodes keep real stores in these copies.
+//! All faults at once. The simulated cluster of `sharding` assigns the ranges, and its nodes keep
+//! real stores on these replicas.
 //!
-//! Owners crash, drain, stand still past their sessions and lose messages. Meanwhile copies lose power, disks and links, and calls end without an answer, in the
-//! middle of whatever their store does. The cluster has the thread of the stores, so one of its nodes calls at a time.
+//! Owners crash, drain, pause past their sessions and lose messages. At the same time, replicas
+//! lose power, disks and links, and calls time out in the middle of store operations. The cluster
+//! runs on the thread of the stores, so only one node calls at a time.
 
 use std::sync::mpsc::{Receiver, Sender, channel};
 
@@ -17,7 +19,7 @@ const SEEDS: u64 = 2;
 /// So many ranges have an entity.
 const RANGES: u16 = 8;
 /// How long a call waits for a majority.
-const PATIENCE: Duration = Duration::from_secs(2);
+const CALL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// An entity that is awake.
 struct Awake {
@@ -55,7 +57,8 @@ struct Accounts {
 }
 
 impl Accounts {
-    /// Opens the store of a range, and reads the events as an entity does. `None`: the storage has refused or failed.
+    /// Opens the store of a range, and reads the events as an entity does. `None`: the storage has
+    /// refused or failed.
     fn wake(&mut self, range: u16, token: u64) -> Option<Awake> {
         let is_alive = Arc::new(AtomicBool::new(true));
         let storage = storage(&self.questions, &range.to_string(), is_alive.clone());
@@ -145,7 +148,7 @@ impl Entities for Accounts {
     }
 }
 
-/// Runs the cluster. In the end somebody reads all events once more.
+/// Runs the cluster, and finally reads all events once more.
 fn live(seed: u64, questions: Sender<Question>) -> Counts {
     let mut accounts = Accounts {
         random: Random::new(seed),
@@ -170,7 +173,7 @@ async fn serve(world: World, questions: Receiver<Question>) {
             let random = &mut world.lock().random;
             match random.one_in(40) {
                 true => random.duration_below(Duration::from_millis(20)),
-                false => PATIENCE,
+                false => CALL_TIMEOUT,
             }
         };
         let served = SimRuntime::timeout(patience, ask_any(&world, call)).await;

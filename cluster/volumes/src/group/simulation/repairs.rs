@@ -6,7 +6,7 @@ use super::cases::{Case, simulate};
 use super::damage::{Damage, scrub, written};
 use super::*;
 use crate::files::checksums::BLOCK;
-use crate::group::record::Kept;
+use crate::group::record::Record;
 
 /// The length of the file: two full blocks and a partial one.
 const LENGTH: usize = 2 * BLOCK as usize + 1000;
@@ -32,7 +32,7 @@ impl Case {
         damage.apply(&files, &written(&files)[0].0, offset);
     }
 
-    async fn read(&self, id: u64) -> Result<Vec<u8>, NotDone> {
+    async fn read(&self, id: u64) -> Result<Vec<u8>, ReplicaError> {
         let replica = self.replica(id);
         replica
             .read((FOLDER, FILE), (0, usize::MAX), self.seen)
@@ -54,11 +54,11 @@ impl Case {
             let journal = store.journal("volume");
             let (mut replay, mut last) = (journal.replay(journal.first_sequence()..), None);
             while let Some(events) = replay.next().await.unwrap() {
-                let kept = events
+                let record = events
                     .iter()
                     .map(|event| postcard::from_bytes(event.payload).unwrap());
-                last = kept
-                    .filter(|kept| matches!(kept, Kept::Checkpoint { .. }))
+                last = record
+                    .filter(|record| matches!(record, Record::Checkpoint { .. }))
                     .last()
                     .or(last);
             }

@@ -1,6 +1,7 @@
-//! Real stores write through the copies and take each other's place, in the trouble that follows from a seed.
+//! Real stores write through the replicas and fence each other, under seeded faults.
 //!
-//! Their calls block, so they have a thread. It and the simulation take turns: time stands still until the thread has made its next call.
+//! Their calls block, so they run on a thread. That thread and the simulation take turns: virtual
+//! time stands still until the thread has made its next call.
 
 use std::sync::atomic::AtomicUsize;
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -44,7 +45,8 @@ fn payload(sequence: u64) -> Vec<u8> {
     sequence.to_le_bytes().repeat(1 + sequence as usize % 40)
 }
 
-/// Opens the store, finds all that was written, and writes on; again and again, and once more when all is repaired. Returns how many events there are.
+/// Opens the store, finds all that was written, and writes on; again and again, and once more when
+/// all is repaired. Returns how many events there are.
 fn take_turns(seed: u64, questions: &Sender<Question>, is_repaired: &AtomicBool) -> u64 {
     let mut random = Random::new(seed);
     let (mut told, mut before) = (0, None::<Store>);
@@ -116,7 +118,7 @@ pub(super) async fn ask_any(world: &World, call: Call) -> Result<Served, Storage
         let is_lost = world.lock().loses() || !is_alive.load(Ordering::Relaxed);
         match served {
             Ok(Ok(served)) if !is_lost => return Ok(served),
-            Ok(Err(NotDone::NotFound)) if !is_lost => {
+            Ok(Err(ReplicaError::NotFound)) if !is_lost => {
                 return Err(StorageError::new(StorageErrorKind::NotFound, "read"));
             }
             _ => SimRuntime::sleep(Duration::from_millis(10)).await,

@@ -1,4 +1,5 @@
-//! Looks after a voter: leases that run out, a log that grows, a disk that hangs, and what others see of it.
+//! The background task of a voter. It expires leases, compacts the log, detects a hanging disk and
+//! publishes the status.
 
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
@@ -11,12 +12,12 @@ use super::core::Parts;
 use crate::raft::{Compaction, Leader, Proposal};
 use crate::state::Command;
 
-/// How long nothing is looked at when nothing happens.
+/// The poll interval while there are no leases to expire.
 const IDLE: Duration = Duration::from_millis(250);
-/// The shortest lease is longer than this, so none ends unseen.
+/// The longest poll interval while there are leases. It is below the shortest TTL.
 const BUSY: Duration = Duration::from_millis(50);
 
-pub(super) async fn keep<R: AsyncRuntime>(parts: Weak<Parts<R>>) {
+pub(super) async fn run<R: AsyncRuntime>(parts: Weak<Parts<R>>) {
     let Some(mut metrics) = parts
         .upgrade()
         .map(|parts| parts.group.raft.server_metrics())
@@ -26,24 +27,25 @@ pub(super) async fn keep<R: AsyncRuntime>(parts: Weak<Parts<R>>) {
     let (mut disk, mut compaction) = (DiskWatch::default(), Compaction::default());
     while let Some(parts) = parts.upgrade().filter(|parts| !parts.is_closed()) {
         parts.update_status();
-        disk.look(&parts);
+        disk.poll(&parts);
         super::voters::complete_change(&parts);
         let now = (parts.applied.clock)();
         parts.group.compact(&mut compaction, now).await;
         let pause = expire(&parts).await;
         drop(parts);
-        // It tells no more when it has ended: closed, without its disk, or by a panic.
+        // The channel closes when openraft stops: after a shutdown, a disk error or a panic.
         if let Ok(Err(_)) = R::timeout(pause, metrics.changed()).await {
             break;
         }
     }
     if let Some(parts) = parts.upgrade() {
-        parts.has_ended.store(true, Ordering::Release);
+        parts.has_stopped.store(true, Ordering::Release);
         parts.update_status();
     }
 }
 
-/// Proposes the end of leases that have run out, if this voter leads, and returns when to look again.
+/// Proposes the expiry of overdue leases, if this voter leads. Returns the time until the next
+/// check.
 async fn expire<R: AsyncRuntime>(parts: &Arc<Parts<R>>) -> Duration {
     let server = parts.group.raft.server_metrics().borrow_watched().clone();
     if server.state != ServerState::Leader || !server.vote.committed {
@@ -53,19 +55,19 @@ async fn expire<R: AsyncRuntime>(parts: &Arc<Parts<R>>) -> Duration {
     let now = (parts.applied.clock)();
     let (overdue, next) = {
         let mut inner = parts.applied.lock();
-        let super::applied::Inner { state, tenure, .. } = &mut *inner;
-        tenure.begin((term, node_id), now, state, parts.timing());
-        if tenure.office() != (term, node_id) {
+        let super::applied::Inner { state, timers, .. } = &mut *inner;
+        timers.begin((term, node_id), now, state, parts.timing());
+        if timers.leader_term() != (term, node_id) {
             return BUSY;
         }
-        (tenure.overdue(now, state), tenure.next())
+        (timers.overdue(now, state), timers.next())
     };
     for overdue in overdue {
         let command = Command::Expire {
             name: overdue.name,
             touched: overdue.touched,
         };
-        // If this time in office is over, the next leader counts anew.
+        // If this term has ended, the proposal fails and the next leader restarts the timers.
         let proposed = parts
             .group
             .raft
@@ -84,30 +86,33 @@ async fn expire<R: AsyncRuntime>(parts: &Arc<Parts<R>>) -> Duration {
     }
 }
 
-/// Has a voter whose disk hangs neither lead nor stand for election.
+/// Keeps a voter whose disk hangs from leading and from campaigning.
 #[derive(Default)]
 struct DiskWatch {
-    /// Which write is under way, and since when.
+    /// The number of the write in progress, and when it was first seen.
     write: Option<(u64, Duration)>,
     is_off: bool,
 }
 
 impl DiskWatch {
-    fn look<R: AsyncRuntime>(&mut self, parts: &Parts<R>) {
-        let turns = parts.disk.state().turns();
+    fn poll<R: AsyncRuntime>(&mut self, parts: &Parts<R>) {
+        let write_counter = parts.disk.state().write_counter();
         let now = (parts.applied.clock)();
-        let is_under_way = turns % 2 == 1;
+        let is_under_way = write_counter % 2 == 1;
         let since = match self.write {
-            Some((turn, since)) if turn == turns && is_under_way => since,
+            Some((turn, since)) if turn == write_counter && is_under_way => since,
             _ => now,
         };
-        self.write = is_under_way.then_some((turns, since));
+        self.write = is_under_way.then_some((write_counter, since));
         let hangs = now.saturating_sub(since) > parts.timing().election.1;
         if hangs != self.is_off {
             self.is_off = hangs;
             match hangs {
-                true => tracing::warn!("the disk of this voter hangs; others may lead meanwhile"),
-                false => tracing::info!("the disk of this voter writes again"),
+                true => tracing::warn!(
+                    "a write to the disk of this voter hangs; it will not lead until the write \
+                     completes"
+                ),
+                false => tracing::info!("the disk of this voter responds again"),
             }
             parts.group.raft.runtime_config().heartbeat(!hangs);
             parts.group.raft.runtime_config().elect(!hangs);

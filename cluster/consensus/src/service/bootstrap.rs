@@ -1,35 +1,38 @@
-//! Whether a voter has its place in a store, and who begins a new one: [`standing`]. Pure: what everybody said in, what follows out.
+//! Decides whether a voter belongs to a store, and which voter bootstraps a new one (sans-I/O).
 //!
-//! - A store is begun once. The first voter of the list begins it, and only when *all* voters of the list have said that they have nothing, and
-//!   have the same list. A majority isn't enough: two wiped disks of three would found a second store beside the one that the third still has.
-//! - Nor does it when anybody else in the cluster has a store already: a list of other nodes in a file isn't a way to begin anew.
+//! - A store is bootstrapped once, by the first listed voter, and only when *all* listed voters
+//!   report that they are empty and have the same list. A majority is not enough: two wiped disks
+//!   out of three would create a second store beside the one on the third.
+//! - No store is bootstrapped while any other node has one. Listing other voters in the
+//!   configuration does not start over.
 //! - A node whose files are damaged still counts as having a store. Otherwise damage on all voters
 //!   would silently bootstrap an empty one.
-//! - Each data folder has an id of its own. A node that comes back with another folder isn't the voter that it was, because that one has promised
-//!   things which this one doesn't remember.
+//! - Each data directory has its own ID. A node that returns with another directory is a different
+//!   voter, because it does not remember the votes and entries of the old one.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// What a node says of its part.
+/// What a voter reports about itself.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Greeting {
-    /// Of its data folder.
+    /// The ID of its data directory.
     pub(crate) id: u64,
-    /// The voters that its settings name.
+    /// The voters in its configuration.
     pub(crate) list: Vec<String>,
-    /// The store that it has a part of. `None`: its folder is empty.
+    /// The store that it belongs to, or `None` if its directory is empty.
     pub(crate) store: Option<Store>,
 }
 
-/// A store, as one of its voters knows it.
+/// One voter's view of a store.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Store {
-    /// Rises when a store is recovered from one survivor, and with each change of its voters. Of two the higher one is in force.
+    /// The token base, which increases with a recovery, and the applied index. The view with the
+    /// higher version is the current one.
     pub(crate) version: (u64, u64),
-    /// Ids of folders, and the nodes that they are on.
+    /// The ID and the node name of each voter.
     pub(crate) voters: BTreeMap<u64, String>,
 }
 
@@ -48,27 +51,27 @@ impl Greeting {
     }
 }
 
-/// What a voter may do.
+/// The relation of a voter to the store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Standing {
-    /// It belongs to the store.
+    /// The voter belongs to the store.
     Votes,
-    /// It begins a store with these.
-    Begins(BTreeMap<u64, String>),
-    /// Not yet.
+    /// The voter is to bootstrap a store with these voters.
+    Bootstraps(BTreeMap<u64, String>),
+    /// The voter has to wait.
     Waits(Waits),
-    /// A person has to do something.
+    /// An operator has to act.
     Refused(Refused),
 }
 
 /// What a voter waits for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Waits {
-    /// These have not said yet what they have.
+    /// These voters have not reported their state yet.
     For(Vec<String>),
-    /// The first of the list begins the store.
-    Beginning {
-        /// Who.
+    /// The first listed voter is about to bootstrap the store.
+    Bootstrap {
+        /// The name of that voter.
         by: String,
     },
     /// A store has existed, but no reachable node has it.
@@ -84,10 +87,11 @@ impl fmt::Display for Waits {
             Self::For(silent) if silent.is_empty() => f.write_str("it has just started"),
             Self::For(silent) => write!(
                 f,
-                "no store is begun before all voters are there, and {} did not answer yet",
+                "the store is not bootstrapped before all voters are there, and {} did not \
+                 answer yet",
                 silent.join(", ")
             ),
-            Self::Beginning { by } => write!(f, "{by} is about to begin the store"),
+            Self::Bootstrap { by } => write!(f, "{by} is about to bootstrap the store"),
             Self::Survivor { witness } => write!(
                 f,
                 "no new store is bootstrapped, because {witness} has been part of an earlier one; \
@@ -97,34 +101,36 @@ impl fmt::Display for Waits {
     }
 }
 
-/// Why a node that is to vote doesn't.
+/// The reason why a node that is configured as a voter does not vote.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Refused {
-    /// The store has a voter on this node, with another data folder. It has promised things that this one doesn't know of.
+    /// The store has a voter on this node, but with another data directory. This directory lacks
+    /// the votes and entries of that voter.
     LostDisk {
-        /// This node.
+        /// The name of this node.
         node: String,
     },
-    /// There is a store, and this node is none of its voters.
+    /// A store exists, and this node is not one of its voters.
     NotAdded {
-        /// This node.
+        /// The name of this node.
         node: String,
-        /// The voters in force.
+        /// The current voters of the store.
         voters: Vec<String>,
     },
-    /// This node has an older state of the store than that which goes on: its voters were changed, or recovered from another one, without it.
+    /// This node has an outdated state. The voters were changed, or the store was recovered,
+    /// without it.
     Superseded {
-        /// This node.
+        /// The name of this node.
         node: String,
-        /// The voters in force.
+        /// The current voters of the store.
         voters: Vec<String>,
     },
-    /// Nobody has a store yet, and the settings of the voters differ.
+    /// No store exists yet, and the voters are configured with different lists.
     ListsDiffer {
-        /// Another voter.
+        /// The name of another voter.
         node: String,
-        /// Its list.
+        /// The list of that voter.
         theirs: Vec<String>,
         /// The list of this node.
         ours: Vec<String>,
@@ -136,24 +142,28 @@ impl fmt::Display for Refused {
         match self {
             Self::LostDisk { node } => write!(
                 f,
-                "{node} has lost its disk, or has another folder than before, and may not vote in the place of the old one; replace it: \
-                 run `treewarden voters replace {node}` on another voter"
+                "{node} has lost its disk or uses a different directory, so it must not vote as \
+                 the old voter; check the mount, then run `treewarden voters replace {node}` on \
+                 another voter"
             ),
             Self::NotAdded { node, voters } => write!(
                 f,
-                "the voters are {}, and {node} is none of them, whatever its settings say; run `treewarden voters add {node}` on one of them, or \
-                 `treewarden voters replace OLD {node}`",
+                "the voters are {}, and {node} is not one of them although its configuration \
+                 lists it; run `treewarden voters add {node}` or `treewarden voters replace OLD \
+                 {node}` on a voter",
                 voters.join(", ")
             ),
             Self::Superseded { node, voters } => write!(
                 f,
-                "the store has gone on without what {node} has: its voters are {}. Move its folder away, start it again, and run \
-                 `treewarden voters replace {node}` (or `add`) on one of them",
+                "the data of {node} is outdated, because the voters were changed to {} without \
+                 it; move its directory away, restart it, and run `treewarden voters replace \
+                 {node}` (or `add`) on a voter",
                 voters.join(", ")
             ),
             Self::ListsDiffer { node, theirs, ours } => write!(
                 f,
-                "no store is begun: the settings here say voters = [{}], and those of {node} say [{}]; make them the same on all nodes",
+                "the store is not bootstrapped, because the settings of this node say voters = \
+                 [{}], but those of {node} say [{}]; use the same list on all nodes",
                 ours.join(", "),
                 theirs.join(", ")
             ),
@@ -161,14 +171,15 @@ impl fmt::Display for Refused {
     }
 }
 
-/// What follows for `me`, the node with the greeting `own`, from what others have said. `heard` may hold nodes that are on no list.
+/// Returns the standing of the node `me`, whose greeting is `own`. `heard` holds the greetings of
+/// other nodes, which need not be voters.
 pub(crate) fn standing(me: &str, own: &Greeting, heard: &BTreeMap<String, Greeting>) -> Standing {
     let stores = heard
         .values()
         .chain([own])
         .filter_map(Greeting::known_store);
     if let Some(newest) = stores.max_by_key(|store| store.version) {
-        return in_force(me, own, newest);
+        return standing_in_store(me, own, newest);
     }
     let all = heard.iter().map(|(node, one)| (node.as_str(), one));
     if let Some((witness, _)) = all.chain([(me, own)]).find(|(_, one)| one.store.is_some()) {
@@ -196,16 +207,16 @@ pub(crate) fn standing(me: &str, own: &Greeting, heard: &BTreeMap<String, Greeti
     }
     let first = own.list.first().map_or(me, String::as_str);
     if first != me {
-        return Standing::Waits(Waits::Beginning {
+        return Standing::Waits(Waits::Bootstrap {
             by: first.to_owned(),
         });
     }
     let others = others().map(|voter| (heard[voter].id, voter.clone()));
-    Standing::Begins(others.chain([(own.id, me.to_owned())]).collect())
+    Standing::Bootstraps(others.chain([(own.id, me.to_owned())]).collect())
 }
 
-/// There is a store. Does this node belong to it?
-fn in_force(me: &str, own: &Greeting, newest: &Store) -> Standing {
+/// Returns the standing of a node when a store exists.
+fn standing_in_store(me: &str, own: &Greeting, newest: &Store) -> Standing {
     if newest.voters.contains_key(&own.id) {
         return Standing::Votes;
     }
@@ -261,12 +272,12 @@ mod tests {
     fn the_first_of_the_list_begins_when_all_are_empty_and_agree_and_nobody_else_does() {
         let said = heard(&[("b", empty(2)), ("c", empty(3))]);
         let all = ALL.map(|(id, name)| (id, name.to_owned())).into();
-        assert_eq!(standing("a", &empty(1), &said), Standing::Begins(all));
+        assert_eq!(standing("a", &empty(1), &said), Standing::Bootstraps(all));
         let said = heard(&[("a", empty(1)), ("c", empty(3))]);
         let by = "a".to_owned();
         assert_eq!(
             standing("b", &empty(2), &said),
-            Standing::Waits(Waits::Beginning { by })
+            Standing::Waits(Waits::Bootstrap { by })
         );
     }
 
@@ -332,7 +343,10 @@ mod tests {
         let list = ["d", "e", "f"];
         let mut others = heard(&[("e", with_list(5, &list)), ("f", with_list(6, &list))]);
         let new = with_list(4, &list);
-        assert!(matches!(standing("d", &new, &others), Standing::Begins(_)));
+        assert!(matches!(
+            standing("d", &new, &others),
+            Standing::Bootstraps(_)
+        ));
         others.insert("a".into(), with_store(1, (0, 1), &ALL));
         assert!(matches!(
             standing("d", &new, &others),
@@ -351,7 +365,7 @@ mod tests {
             refused.to_string().contains("voters are a, b, d"),
             "{refused}"
         );
-        // What was recovered from one survivor is newer than whatever the others have agreed on before.
+        // A recovered store is newer than any state of the old voters.
         let survivor = heard(&[("a", with_store(1, (1, 2), &[(1, "a")]))]);
         assert!(matches!(
             standing("c", &old, &survivor),

@@ -1,4 +1,4 @@
-//! Metrics: read when somebody asks.
+//! The metrics of a node's volumes, which are computed when they are read.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -9,27 +9,30 @@ use treewarden_runtime::{MetricFamily, System};
 use crate::shared::Shared;
 use crate::table::Stage;
 
-/// Shows them for as long as the part exists.
-pub(crate) fn show(system: &System, shared: &Arc<Shared>) {
+/// Registers the metrics for as long as `shared` exists.
+pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
     let shared = Arc::downgrade(shared);
     system.metrics().add(move || {
         let shared = shared.upgrade()?;
         let labels = || [("volumes", shared.config.name.clone().into())];
-        let (mut copies, mut led, mut degraded) = (0, 0, 0);
+        let (mut replicas, mut led, mut degraded) = (0, 0, 0);
         let (mut damaged, mut unconfirmed) = (0, 0);
-        if let Some(place) = shared.place() {
-            let open = place.copies.locked();
-            copies = open.len();
-            for copy in open.values() {
-                damaged += copy.replica.blocks().damaged() as usize;
-                unconfirmed += copy.replica.blocks().unconfirmed() as usize;
+        if let Some(local) = shared.local() {
+            let open = local.replicas.locked();
+            replicas = open.len();
+            for hosted in open.values() {
+                damaged += hosted.replica.blocks().damaged() as usize;
+                unconfirmed += hosted.replica.blocks().unconfirmed() as usize;
             }
-            led = open.values().filter(|copy| copy.replica.leads()).count();
-            // One that can't be opened is missed by the others.
+            led = open
+                .values()
+                .filter(|hosted| hosted.replica.leads())
+                .count();
+            // A replica that failed to open is counted by the leader of its volume.
             let silent_max = 2 * shared.config.timing.election.1;
             degraded = open
                 .values()
-                .filter(|copy| copy.replica.misses_a_copy(silent_max))
+                .filter(|hosted| hosted.replica.is_degraded(silent_max))
                 .count();
         }
         let changing = {
@@ -48,22 +51,18 @@ pub(crate) fn show(system: &System, shared: &Arc<Shared>) {
         Some(vec![
             gauge(
                 "volumes_copies",
-                "Copies of volumes that this node has open.",
-                copies,
+                "Volume replicas that this node has open.",
+                replicas,
             ),
-            gauge(
-                "volumes_led",
-                "Volumes whose changes go through this node.",
-                led,
-            ),
+            gauge("volumes_led", "Volumes that this node leads.", led),
             gauge(
                 "volumes_degraded",
-                "Volumes that miss a copy or a leader, as the copies of this node see it.",
+                "Volumes that lack a replica or a leader, as the replicas of this node see it.",
                 degraded,
             ),
             gauge(
                 "volumes_changing",
-                "Volumes of which a copy is being made or moved, as this node knows it.",
+                "Volumes with a replica that is being built or moved, as this node knows it.",
                 changing,
             ),
             gauge(

@@ -1,4 +1,4 @@
-//! Metrics of a voter: read when somebody asks.
+//! The metrics of a voter, which are computed when they are read.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,11 +9,12 @@ use treewarden_runtime::MetricFamily;
 use super::handle::Consensus;
 use crate::engine::Role;
 
-/// How long damage is still reported after the recovery, which usually ends before the first scrape.
+/// How long damage is still reported after the recovery, which usually ends before the first
+/// scrape.
 const DAMAGE_REPORTED_FOR: Duration = Duration::from_secs(60 * 60);
 
-/// Shows them for as long as the part exists.
-pub(super) fn show(consensus: &Consensus) {
+/// Registers the metrics for as long as `consensus` exists.
+pub(super) fn register(consensus: &Consensus) {
     let (inner, timeout) = (Arc::downgrade(&consensus.inner), consensus.timeout);
     consensus.inner.node.system().metrics().add(move || {
         let inner = inner.upgrade()?;
@@ -37,7 +38,7 @@ pub(super) fn show(consensus: &Consensus) {
             ),
             gauge(
                 "consensus_leading",
-                "1 while this voter leads.",
+                "1 while this voter is the leader.",
                 role == Some(Role::Leader),
             ),
             gauge(

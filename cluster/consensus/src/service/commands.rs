@@ -1,48 +1,50 @@
-//! What an operator orders: looks at the store, and changes who votes.
+//! Executes an operator's commands, which report on the store or change its voters.
 
 use std::collections::BTreeMap;
 
+use super::bootstrap::Greeting;
 use super::client::locate;
 use super::error::ConsensusError;
-use super::founding::Greeting;
 use super::handle::Consensus;
 use super::message::{Call, NotServed, Served};
 use super::report::{Report, VoterReport, VoterState};
-use super::search::Said;
-use super::voter::{Voter, members, other_list, voter_names};
+use super::search::Rejection;
+use super::voter::{Voter, list_mismatch, members, voter_names};
 use crate::engine::{Status, VoterChange, VoterId};
 
 #[cfg(unix)]
 use super::control::{Order, OrderAnswer};
 
-/// How long a voter waits to hear of a change that it has ordered. One that was removed may never.
+/// How long a voter waits to learn of a change that it has requested. A removed voter may never
+/// learn of it.
 #[cfg(unix)]
-const HEARS_WITHIN: std::time::Duration = std::time::Duration::from_secs(5);
+const CHANGE_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(5);
 
 #[cfg(unix)]
-pub(crate) async fn obey(consensus: &Consensus, order: Order) -> OrderAnswer {
+pub(crate) async fn execute(consensus: &Consensus, order: Order) -> OrderAnswer {
     let voter = consensus
         .voter()
-        .ok_or("the voter is about to stop; try again when it runs")?;
+        .ok_or("the voter is stopping; retry when it is running")?;
     let (remove, add) = match order {
         Order::Status => return Ok(voter.report().await),
         Order::Add { node } => (None, Some(voter.newcomer(&node).await?)),
         Order::Remove { node } => (Some(node), None),
         Order::Replace { old, new } => (Some(old), Some(voter.newcomer(&new).await?)),
     };
-    let within = super::control::ANSWER_WITHIN;
+    let within = super::control::COMMAND_TIMEOUT;
     let (old, new) = (remove.clone(), add.as_ref().map(|(id, _)| VoterId(*id)));
     let changed = consensus.call_within(Call::Voters { remove, add }, within);
     match changed.await {
         Ok(_) => {
-            // The leader and a majority know of it. This voter need not be among them.
+            // A majority has committed the change, but this voter may not be part of that majority.
             let mut status = voter.engine.status_changes();
             let known = status.wait_for(|status| shows_change(status, old.as_deref(), new));
-            let known = tokio::time::timeout(HEARS_WITHIN, known).await;
+            let known = tokio::time::timeout(CHANGE_TIMEOUT, known).await;
             let is_known = known.is_ok_and(|known| known.is_ok());
             let mut report = voter.report().await;
             if !is_known {
-                let late = "the change is made, but this voter has not heard of it: ask another one for the status";
+                let late = "the change was committed, but this voter has not received it; \
+                     ask another voter for the status";
                 report.problems.push(late.into());
             }
             Ok(report)
@@ -52,7 +54,7 @@ pub(crate) async fn obey(consensus: &Consensus, order: Order) -> OrderAnswer {
     }
 }
 
-/// Whether the node `old` has gone and `new` votes. They may have one name.
+/// Returns whether `old` has been removed and `new` votes. Both may be on the same node.
 #[cfg(unix)]
 fn shows_change(status: &Status, old: Option<&str>, new: Option<VoterId>) -> bool {
     let is_old = |(id, name): (&VoterId, &String)| Some(&**name) == old && Some(*id) != new;
@@ -62,25 +64,25 @@ fn shows_change(status: &Status, old: Option<&str>, new: Option<VoterId>) -> boo
 }
 
 impl Voter {
-    /// The folder of a node that is to vote. It has to run, and to have nothing.
+    /// Returns the voter ID of a node that is to be added. The node must be running and empty.
     async fn newcomer(&self, node: &str) -> Result<(u64, String), String> {
         let start = format!(
-            "start {node} with its name in the list of voters, and an empty folder, then try again"
+            "start {node} with its name in the list of voters and an empty directory, then retry"
         );
         if node == self.name() {
             return match self.engine.status().voters.contains_key(&self.id) {
-                true => Err(format!("{node} votes, and has its disk")),
+                true => Err(format!("{node} is a voter and still has its disk")),
                 false => Err(format!(
-                    "run this on a voter that is in force; {node} is none"
+                    "{node} is not a current voter; run this command on one that is"
                 )),
             };
         }
-        if let Err(Said::Unreachable { why, .. }) = locate(&self.node, node) {
+        if let Err(Rejection::Unreachable { why, .. }) = locate(&self.node, node) {
             return Err(format!("{node} can't be reached: {why}; {start}"));
         }
         let Some(greeting) = self.greet(vec![node.to_owned()]).await.remove(node) else {
             return Err(format!(
-                "{node} runs, and is no voter by its settings; {start}"
+                "{node} is running, but is not configured as a voter; {start}"
             ));
         };
         let (status, id) = (self.engine.status(), VoterId(greeting.id));
@@ -89,15 +91,16 @@ impl Voter {
             // An earlier attempt to add it was interrupted.
             Some(_) if status.learners.contains_key(&id) => Ok((greeting.id, node.to_owned())),
             Some(_) if status.voters.contains_key(&id) => {
-                Err(format!("{node} votes already, and has its disk"))
+                Err(format!("{node} votes already, and still has its disk"))
             }
             Some(_) => Err(format!(
-                "{node} has an older state of a store in its folder, which nobody may vote with: move the folder away; {start}"
+                "{node} has outdated data, with which it must not vote; move its directory away, \
+                 {start}"
             )),
         }
     }
 
-    /// Only the leader does it.
+    /// Changes the voters, if this voter is the leader.
     pub(crate) async fn change_voters(
         &self,
         remove: Option<String>,
@@ -128,7 +131,8 @@ impl Voter {
         if let Some((id, name)) = &add {
             if find(name).is_some() && remove.as_ref() != Some(name) {
                 return invalid(format!(
-                    "{name} votes already; if it has lost its disk: `treewarden voters replace {name}`"
+                    "{name} votes already; if it has lost its disk: `treewarden voters replace \
+                     {name}`"
                 ));
             }
             self.peers.introduce(VoterId(*id), name);
@@ -146,7 +150,7 @@ impl Voter {
             .map_err(|refusal| self.not_served(refusal))
     }
 
-    /// The store as this voter sees it, and what the others say of themselves.
+    /// Returns this voter's view of the store, combined with the greetings of the other voters.
     pub(crate) async fn report(&self) -> Report {
         let status = self.engine.status();
         let heard = self.greet(status.voters.values().cloned().collect()).await;
@@ -167,13 +171,13 @@ impl Voter {
             problems.extend(
                 lists
                     .into_iter()
-                    .filter_map(|(node, list)| other_list(node, list, &status)),
+                    .filter_map(|(node, list)| list_mismatch(node, list, &status)),
             );
         }
         problems.extend(status.disk.clone());
         if status.voters.len() == 2 || status.voters.len() == 4 {
             problems.push(format!(
-                "{} voters bear no more losses than {}: add one, or remove one",
+                "{} voters tolerate no more failures than {}; add or remove one",
                 status.voters.len(),
                 status.voters.len() - 1
             ));
@@ -182,7 +186,7 @@ impl Voter {
         voters.sort_by(|a, b| a.node.cmp(&b.node));
         let (leases, entries) = self
             .engine
-            .look(|state| (state.leases().len(), state.items("").count()));
+            .read_stale(|state| (state.leases().len(), state.items("").count()));
         Report {
             node: self.name(),
             leader: status.leader.and_then(name),
@@ -211,8 +215,8 @@ impl Voter {
                 Some(greeting) => greeting,
                 None => {
                     return missing(match locate(&self.node, node) {
-                        Err(Said::Unreachable { why, .. }) => why,
-                        _ => "its node runs, and its voter gives no answer".into(),
+                        Err(Rejection::Unreachable { why, .. }) => why,
+                        _ => "its node is running, but its voter does not respond".into(),
                     });
                 }
             };
@@ -222,7 +226,8 @@ impl Voter {
                     return missing("a new voter on its node is replacing it".into());
                 }
                 return missing(format!(
-                    "it has lost its disk, or has another folder; replace it: `treewarden voters replace {node}`"
+                    "it has lost its disk or uses a different directory; check the mount, then \
+                     run `treewarden voters replace {node}`"
                 ));
             }
             if status.leader != Some(id) {
