@@ -1,7 +1,7 @@
-//! Accounts to play with: each is an entity with a journal, so what is paid in is there again after any crash.
+//! An interactive bank. Each account is a persistent entity, so its balance survives any crash.
 //!
-//! Run `cargo run -p treewarden-entities --features persistence --example accounts`, and type `help`. Kill it with `kill -9`, start it again, and look at the
-//! balances.
+//! Run `cargo run -p treewarden-entities --features persistence --example accounts`, and type
+//! `help`. Kill the process with `kill -9`, start it again, and check the balances.
 
 use std::io::{self, BufRead, Write};
 use std::time::{Duration, Instant};
@@ -66,16 +66,16 @@ impl EventSourced for Account {
         match msg {
             Msg::Pay(cents, reply) => {
                 cx.persist(Paid(cents));
-                cx.reply_with(reply, |balance| *balance); // once it is on the disk
+                cx.reply_with(reply, |balance| *balance); // when the event is durable
             }
             Msg::Balance(reply) => cx.reply(reply, *balance),
-            Msg::Crash => panic!("as you wish"),
+            Msg::Crash => panic!("crash requested"),
         }
         Ok(())
     }
 }
 
-/// Counts its visits, and remembers them as long as it is awake.
+/// Counts its visits in memory, so the count is lost at passivation.
 #[derive(Default)]
 struct Visitor(u64);
 
@@ -118,7 +118,7 @@ async fn main() -> Result<(), Failure> {
             ["figures"] => Ok(figures(&system)),
             ["crowd", count] => match count.parse() {
                 Ok(count) => gather(&visitors, count).await,
-                Err(_) => Ok(format!("{count} is no number")),
+                Err(_) => Ok(format!("{count} is not a number")),
             },
             _ => answer(&accounts, &words).await,
         };
@@ -138,9 +138,7 @@ async fn answer(accounts: &Entities<String, Msg>, words: &[&str]) -> Result<Stri
     Ok(match *words {
         ["pay", name, cents] => {
             let Ok(cents) = cents.parse() else {
-                return Ok(format!(
-                    "CENTS has to be a whole number, and {cents:?} is none"
-                ));
+                return Ok(format!("CENTS must be a whole number, not {cents:?}"));
             };
             let pay = |reply| Msg::Pay(cents, reply);
             let balance = accounts.ask(&name.into(), pay).timeout(limit).await?;
@@ -164,11 +162,11 @@ async fn gather(visitors: &Entities<u64, Reply<u64>>, count: u64) -> Result<Stri
     for number in 0..count {
         visitors.tell(&number, Reply::from_fn(drop)).await?;
     }
-    // Messages of one sender come in order, but each host has its own.
+    // Messages are ordered per key, so other hosts may still be busy.
     let visits = visitors.ask(&0, |reply| reply).await?;
     let time = begun.elapsed();
     Ok(format!(
-        "{count} told in {time:.1?}; the first one was here {visits} times"
+        "sent {count} messages in {time:.1?}; the first visitor has {visits} visits"
     ))
 }
 

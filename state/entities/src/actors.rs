@@ -1,11 +1,11 @@
-//! [`WholeActor`]: actors as entities.
+//! [`WholeActor`]: runs a full actor as an entity.
 //!
-//! The entity is the doorman of an actor that has its own address, task and mailbox: it starts the actor when the first message comes, passes messages on,
-//! and has it stop when nobody needs it. The mailbox outlives a crash of the actor, as in any tree; one that crashes too often is given up, and the entity
-//! with it.
+//! The actor has its own address, task and mailbox. The entity starts it for the first message,
+//! forwards messages to it, and stops it at passivation. The mailbox survives a crash of the actor.
+//! If the actor crashes too often, the entity fails.
 //!
-//! Where shards move, the actor gets one message at a time. The others wait in the queue of the entity, from where they can be handed over whatever the actor
-//! does; nobody could take them out of its mailbox.
+//! If shards can move, the entity forwards one message at a time. The others stay in the entity's
+//! queue, from which they can be handed off even if the actor hangs.
 
 use std::fmt;
 use std::future::Future;
@@ -24,16 +24,16 @@ use treewarden_runtime::{
 use crate::context::EntityContext;
 use crate::cycle::as_entity;
 use crate::entity::{EndReason, Entity};
-use crate::host::{Order, Own};
+use crate::host::{Control, HostMessage};
 use crate::key::{self, Key};
 use crate::kind::Kind;
 use crate::restarter::{Phase, Restarter};
 use crate::watched::{Activity, Watched};
 
-/// An [`Actor`] as an [`Entity`]: see [`Kind::of_actors`].
+/// An [`Entity`] that runs an [`Actor`]. See [`Kind::of_actors`].
 pub struct WholeActor<K: Key, A: Actor> {
     make: Make<K, A>,
-    /// Not those of a persistent actor, which outlive its sleep.
+    /// This is `false` for a persistent actor, whose timers survive passivation.
     timers_keep_awake: bool,
     memory_of: Option<fn(&A) -> usize>,
     running: Option<Running<A::Msg>>,
@@ -41,17 +41,19 @@ pub struct WholeActor<K: Key, A: Actor> {
 
 pub(crate) type Making<A> = Pin<Box<dyn Future<Output = Result<A, <A as Actor>::Error>> + Send>>;
 
-/// Makes an incarnation, by the right of a token.
+/// Creates an incarnation under the fencing token of its shard.
 pub(crate) type Make<K, A> =
     Arc<dyn Fn(K, Token, Init<<A as Actor>::Msg>) -> Making<A> + Send + Sync>;
 
 impl<K: Key, A: Actor> Kind<WholeActor<K, A>> {
-    /// Actors as they are, each found by a key. `factory` makes an incarnation.
+    /// Creates an entity type whose entities are ordinary actors. `factory` creates an incarnation.
     ///
-    /// For actors that exist already, and for those that need a reference of their own, monitors, streams or tasks. Such an entity takes as much as an
-    /// actor while it is awake, so some hundred bytes more than a small one.
+    /// Use this for existing actors, and for entities that need their own reference, monitors,
+    /// streams or tasks. An active entity of this type uses as much memory as an actor, which is
+    /// several hundred bytes more than a plain entity.
     ///
-    /// It does not go to sleep while it is in a handler, has a timer, or has something stashed.
+    /// The entity is not passivated while its actor is in a handler, has a timer or has stashed
+    /// messages. If the actor stops itself, the entity stays passivated until its next message.
     ///
     /// ```
     /// use treewarden_entities::Kind;
@@ -91,8 +93,11 @@ impl<K: Key, A: Actor> Kind<WholeActor<K, A>> {
         Self::made_by(name, Arc::new(make), true)
     }
 
-    /// How many bytes an actor holds on the heap, for figures and for [`memory_max`](Self::memory_max): `|cart| cart.state().len() * 32` for a persistent one. Read after each
-    /// message, so it has to be quick. Without it each counts with some hundred bytes, whatever it holds.
+    /// Sets the function that returns the heap memory of an actor, in bytes.
+    ///
+    /// The result counts in the metrics and for [`memory_max`](Self::memory_max). For a persistent
+    /// actor, it could be `|cart| cart.state().len() * 32`. The function runs after each message,
+    /// so it must be fast. Without it, each actor counts as several hundred bytes.
     pub fn memory_of(self, memory_of: fn(&A) -> usize) -> Self {
         self.adjusted(move |entity| entity.memory_of = Some(memory_of))
     }
@@ -124,9 +129,12 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
         let activity = Arc::new(Activity::new(cx.entities.guest(hash)));
         let (entities, stopped) = (cx.entities.clone(), key.clone());
         let on_self_stop = move || {
-            if let Some(host) = entities.inner.station(hash).host.get() {
+            if let Some(host) = entities.inner.shared_host(hash).host.get() {
                 // If the mailbox is full, the entity is passivated when it has been idle.
-                let _ = host.try_tell(Order::own(Own::ActorStopped(hash, stopped.clone())));
+                let _ = host.try_tell(HostMessage::control(Control::ActorStopped(
+                    hash,
+                    stopped.clone(),
+                )));
             }
         };
         let restarter = Restarter::new(cx.system().clone(), activity.clone(), on_self_stop);
@@ -173,7 +181,7 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
         let running = self.running.as_ref().expect("it has started");
         // The receipt moves with the message, and reports when the actor has handled it.
         let (actor, travelling) = (&running.actor, mem::take(&mut cx.travelling));
-        let can_move = cx.entities.inner.elsewhere.is_some();
+        let can_move = cx.entities.inner.remote.is_some();
         let queued = || running.restarter.message_queued();
         // The host reads the memory use when this returns.
         let told = if can_move || self.memory_of.is_some() {
@@ -239,7 +247,7 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
         })
     }
 
-    /// With about what its task, its address and its mailbox take.
+    /// Includes an estimate for the task, the address and the mailbox.
     fn memory(&self) -> usize {
         let held = self
             .running
@@ -253,7 +261,7 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
     }
 }
 
-/// An actor that was started. It ends when this is dropped.
+/// A started actor. Dropping this value kills it.
 struct Running<M> {
     actor: ActorRef<M>,
     host: HostHandle,

@@ -1,7 +1,7 @@
-//! Request and response: [`Ask`].
+//! [`Ask`]: request and reply.
 //!
-//! Where the host takes messages at once this is an ask of the runtime, with all that comes with it. Else the message goes its way like a tell, and the
-//! answer comes back through a channel.
+//! If the host can accept the message directly, this wraps an ask of the runtime. Otherwise the
+//! message is sent like a tell, and the reply returns through a channel.
 
 use std::fmt;
 use std::future::Future;
@@ -16,33 +16,36 @@ use treewarden_runtime::{AskError, MessageContext, Reply, TellError};
 
 use crate::cycle::{self, Wait};
 use crate::handle::{Entities, Inner};
-use crate::host::Order;
+use crate::host::HostMessage;
 use crate::key::{Key, ShardId};
 use crate::session::ReplyGuard;
 
-/// The future of an answer, created by [`Entities::ask`]. Nothing is sent before it is first polled.
+/// The future of a reply, created by [`Entities::ask`]. The request is sent at the first poll.
 ///
-/// Without a [`timeout`](Self::timeout) or [`deadline`](Self::deadline) it waits until there is an answer, or until there can be none: because the entity
-/// failed while it handled the request, or dropped the reply.
+/// Without a [`timeout`](Self::timeout) or [`deadline`](Self::deadline), it waits until the entity
+/// replies, fails while handling the request, or drops the reply.
 ///
-/// Two entities that ask each other in their handlers wait for each other. The ask that closes such a circle ends with [`AskError::Timeout`] after ten
-/// seconds, if not before, and the log says so.
+/// Entities that ask each other in their handlers would deadlock. One ask of such a cycle fails
+/// with [`AskError::Timeout`] after about ten seconds, and logs a warning. A key that is too long
+/// for a persistent entity type fails with [`AskError::TooLarge`].
 ///
-/// If you drop the future after it has been polled, the request may still be handled.
-#[must_use = "nothing is asked before the future is polled"]
+/// # Cancel safety
+///
+/// If you drop the future after it was polled, the request may still be handled.
+#[must_use = "the request is sent only when the future is polled"]
 pub struct Ask<'a, K: Send + 'static, M: Send + 'static, T: Send + 'static, F> {
-    way: Way<'a, K, M, T, F>,
+    route: Route<'a, K, M, T, F>,
     guard: ReplyGuard,
-    /// Who is asked; 0 once that has been looked at.
+    /// The guest number of the target, or 0 after the first poll.
     guest: usize,
-    /// Who waits, if that is an entity.
+    /// The edge in the wait-for graph, if the caller is an entity.
     wait: Option<Box<Wait>>,
 }
 
-enum Way<'a, K: Send + 'static, M: Send + 'static, T: Send + 'static, F> {
-    /// With the hash of its key.
+enum Route<'a, K: Send + 'static, M: Send + 'static, T: Send + 'static, F> {
+    /// Includes the hash of the key.
     Direct(
-        treewarden_runtime::Ask<'a, Order<K, M>, T, F>,
+        treewarden_runtime::Ask<'a, HostMessage<K, M>, T, F>,
         &'a Inner<K, M>,
         u64,
     ),
@@ -68,7 +71,7 @@ where
     K: Key,
     M: Send + 'static,
     T: Send + 'static,
-    F: FnOnce(Reply<T>) -> Order<K, M>,
+    F: FnOnce(Reply<T>) -> HostMessage<K, M>,
 {
     #[inline]
     pub(crate) fn new(
@@ -78,9 +81,9 @@ where
         question: F,
     ) -> Self {
         let inner = &*entities.inner;
-        let way = match inner.direct(hash) {
-            Some(host) => Way::Direct(host.ask(question), inner, hash),
-            None => Way::Later(Box::new(Later {
+        let route = match inner.direct(hash) {
+            Some(host) => Route::Direct(host.ask(question), inner, hash),
+            None => Route::Later(Box::new(Later {
                 entities: inner,
                 hash,
                 question: Some(question),
@@ -91,7 +94,7 @@ where
         };
         let guest = entities.guest(hash);
         Self {
-            way,
+            route,
             guard,
             guest,
             wait: None,
@@ -103,7 +106,7 @@ where
         let bytes_max = entities.key_max as u32;
         let rejected = std::future::ready(Err(AskError::TooLarge { bytes_max }));
         Self {
-            way: Way::Later(Box::new(Later {
+            route: Route::Later(Box::new(Later {
                 entities,
                 hash: 0,
                 question: None,
@@ -117,37 +120,42 @@ where
         }
     }
 
-    /// Gives up after `timeout` from now. If the request still waits then, it is not handled any more.
+    /// Fails the ask after `timeout` from now. A request that is still queued then is not handled.
     pub fn timeout(self, timeout: Duration) -> Self {
-        // A sum past the end of time is no deadline.
+        // A timeout that overflows the clock is no deadline.
         match Instant::now().checked_add(timeout) {
             Some(deadline) => self.deadline(deadline),
             None => self,
         }
     }
 
-    /// Gives up at `deadline`. If the request still waits then, it is not handled any more.
+    /// Fails the ask at `deadline`. A request that is still queued then is not handled.
     pub fn deadline(mut self, deadline: Instant) -> Self {
-        self.way = match self.way {
-            Way::Direct(ask, entities, hash) => Way::Direct(ask.deadline(deadline), entities, hash),
-            Way::Later(mut later) => {
+        self.route = match self.route {
+            Route::Direct(ask, entities, hash) => {
+                Route::Direct(ask.deadline(deadline), entities, hash)
+            }
+            Route::Later(mut later) => {
                 later.deadline = Some(deadline);
-                Way::Later(later)
+                Route::Later(later)
             }
         };
         self
     }
 
-    /// Sends `context` along. If it has a deadline, that also applies to the ask.
+    /// Sends `context` with the request. Its deadline also applies to the ask.
     ///
-    /// Without this, an ask that is first polled inside a handler inherits the context of the current message, as asks of actors do.
+    /// By default, an ask that is first polled in a handler inherits the context of the current
+    /// message, as the asks of actors do.
     pub fn context(mut self, context: MessageContext) -> Self {
-        self.way = match self.way {
-            Way::Direct(ask, entities, hash) => Way::Direct(ask.context(context), entities, hash),
-            Way::Later(mut later) => {
+        self.route = match self.route {
+            Route::Direct(ask, entities, hash) => {
+                Route::Direct(ask.context(context), entities, hash)
+            }
+            Route::Later(mut later) => {
                 later.deadline = later.deadline.or(context.deadline());
                 later.context = Some(context);
-                Way::Later(later)
+                Route::Later(later)
             }
         };
         self
@@ -159,7 +167,7 @@ where
     K: Key,
     M: Send + 'static,
     T: Send + 'static,
-    F: FnOnce(Reply<T>) -> Order<K, M>,
+    F: FnOnce(Reply<T>) -> HostMessage<K, M>,
 {
     type Output = Result<T, AskError>;
 
@@ -174,15 +182,15 @@ where
                 waiter => this.note_wait(waiter, asked),
             }
         }
-        let polled = match &mut this.way {
-            Way::Direct(ask, entities, hash) => {
+        let polled = match &mut this.route {
+            Route::Direct(ask, entities, hash) => {
                 let polled = Pin::new(ask).poll(cx);
                 if asked != 0 {
-                    entities.look_again(*hash);
+                    entities.check_straggler(*hash);
                 }
                 polled
             }
-            Way::Later(later) => later.poll(cx),
+            Route::Later(later) => later.poll(cx),
         };
         if polled.is_ready() {
             this.wait = None;
@@ -196,9 +204,9 @@ where
 impl<K: Send + 'static, M: Send + 'static, T: Send + 'static, F> Ask<'_, K, M, T, F> {
     /// Returns the entity type and the key hash of the target.
     fn target(&self) -> (&Inner<K, M>, u64) {
-        match &self.way {
-            Way::Direct(_, entities, hash) => (entities, *hash),
-            Way::Later(later) => (later.entities, later.hash),
+        match &self.route {
+            Route::Direct(_, entities, hash) => (entities, *hash),
+            Route::Later(later) => (later.entities, later.hash),
         }
     }
 
@@ -230,7 +238,7 @@ where
     K: Key,
     M: Send + 'static,
     T: Send + 'static,
-    F: FnOnce(Reply<T>) -> Order<K, M>,
+    F: FnOnce(Reply<T>) -> HostMessage<K, M>,
 {
     fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Result<T, AskError>> {
         if let Some(question) = self.question.take() {
@@ -261,19 +269,19 @@ where
         };
         let (answered, mut answer) = oneshot::channel();
         let reply = Reply::from_fn(move |result| {
-            // Whoever asked may have gone.
+            // The caller may have dropped the ask.
             let _ = answered.send(result);
         });
-        let letter = question(reply).into_letter(Travelling::from(context));
+        let envelope = question(reply).into_envelope(Travelling::from(context));
         let (entities, hash) = (self.entities, self.hash);
         self.asking = Some(Box::pin(async move {
             let Some(deadline) = deadline else {
-                entities.send(hash, letter).await.map_err(not_sent)?;
+                entities.send(hash, envelope).await.map_err(not_sent)?;
                 return answer.await.unwrap_or(Err(AskError::NoReply));
             };
-            match timeout_at(deadline, entities.send(hash, letter)).await {
+            match timeout_at(deadline, entities.send(hash, envelope)).await {
                 Ok(sent) => sent.map_err(not_sent)?,
-                // It never got there.
+                // The request was never queued.
                 Err(_) => return Err(AskError::Expired),
             }
             match timeout_at(deadline, &mut answer).await {

@@ -1,19 +1,20 @@
-//! Which keys have most of the messages: a celebrity, or a default value that somebody forgot to replace.
+//! Finds hot keys, such as a very popular account or a default value that was never replaced.
 //!
-//! Each host looks at a part of its messages, and keeps counts for a few keys only. A new key takes the place of the one with the lowest count, and its count,
-//! so that a key with more than its part of all messages is never missed (the "space saving" of Metwally and others, 2005). Counts are halved now and then, so
-//! that they tell of the last minutes and not of last week. Pure.
+//! Each host samples its messages and counts only a few keys, with the Space-Saving algorithm
+//! (Metwally et al., 2005). A new key replaces the key with the lowest count and inherits that
+//! count, so a key with a large share is never missed. Counts are halved periodically, so they
+//! describe recent traffic.
 
-/// So many keys have a count.
+/// The number of keys that are counted.
 const KEYS_MAX: usize = 16;
-/// After so many messages all counts are halved.
+/// All counts are halved after this many messages.
 const HALVED_AFTER: u64 = 1 << 22;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Busiest<K> {
-    /// Keys with their hashes and counts, and how much too high each may be.
+    /// The counted keys.
     counted: Vec<Counted<K>>,
-    /// How many messages were counted.
+    /// The number of messages that were counted.
     messages: u64,
 }
 
@@ -22,8 +23,8 @@ struct Counted<K> {
     hash: u64,
     key: K,
     count: u64,
-    /// What it took over from the key before.
-    too_much: u64,
+    /// The inherited count, which is the largest possible error.
+    error: u64,
 }
 
 impl<K> Default for Busiest<K> {
@@ -36,40 +37,40 @@ impl<K> Default for Busiest<K> {
 }
 
 impl<K: Clone + Eq> Busiest<K> {
-    /// A message for this key was looked at, which stands for so many.
-    pub(crate) fn note(&mut self, hash: u64, key: &K, stands_for: u32) {
-        let stands_for = u64::from(stands_for);
-        self.messages += stands_for;
+    /// Counts a sampled message, which represents `weight` messages.
+    pub(crate) fn note(&mut self, hash: u64, key: &K, weight: u32) {
+        let weight = u64::from(weight);
+        self.messages += weight;
         let is_it = |counted: &&mut Counted<K>| counted.hash == hash && counted.key == *key;
         if let Some(counted) = self.counted.iter_mut().find(is_it) {
-            counted.count += stands_for;
+            counted.count += weight;
         } else {
-            let mut too_much = 0;
+            let mut error = 0;
             if self.counted.len() == KEYS_MAX {
                 let by_count = |at: &usize| self.counted[*at].count;
                 let lowest = (0..KEYS_MAX).min_by_key(by_count);
                 let lowest = self.counted.swap_remove(lowest.expect("there are some"));
-                too_much = lowest.count;
+                error = lowest.count;
             }
             self.counted.push(Counted {
                 hash,
                 key: key.clone(),
-                count: too_much + stands_for,
-                too_much,
+                count: error + weight,
+                error,
             });
         }
         if self.messages >= HALVED_AFTER {
             self.messages /= 2;
             for counted in &mut self.counted {
                 counted.count /= 2;
-                counted.too_much /= 2;
+                counted.error /= 2;
             }
         }
     }
 
-    /// How many messages were counted, and how many of them each key had at least.
+    /// Returns the number of messages, and a lower bound on the count of each key.
     pub(crate) fn counts(&self) -> (u64, Vec<(K, u64)>) {
-        let surely = |counted: &Counted<K>| counted.count - counted.too_much;
+        let surely = |counted: &Counted<K>| counted.count - counted.error;
         let counts = self.counted.iter();
         let counts = counts.map(|counted| (counted.key.clone(), surely(counted)));
         (self.messages, counts.collect())

@@ -1,21 +1,21 @@
-//! How entities of a kind are kept: what [`Kind`](crate::Kind) collects, with its bounds.
+//! The configuration that [`Kind`](crate::Kind) collects, and its bounds.
 
 use std::time::Duration;
 
 use crate::failures::FailureLimit;
 use crate::key::SHARDS;
 
-/// What applies to each host of a kind.
+/// The configuration of an entity type, shared by its hosts.
 #[derive(Clone, Debug)]
 pub(crate) struct Config {
     pub(crate) hosts: usize,
     pub(crate) queue: usize,
     pub(crate) idle_after: Option<Duration>,
-    pub(crate) awake_max: Option<usize>,
+    pub(crate) active_max: Option<usize>,
     pub(crate) memory_max: Option<u64>,
     pub(crate) waiting_max: usize,
     pub(crate) failures: FailureLimit,
-    /// How long entities have to end when the tree stops.
+    /// The time that entities have to finish when the tree stops.
     pub(crate) shutdown: Duration,
     /// The longest key text in bytes.
     pub(crate) key_max: usize,
@@ -28,7 +28,7 @@ impl Default for Config {
             hosts: (2 * cores).next_power_of_two().min(HOSTS_MAX),
             queue: 256,
             idle_after: Some(Duration::from_secs(15 * 60)),
-            awake_max: None,
+            active_max: None,
             memory_max: None,
             waiting_max: 16 << 10,
             failures: FailureLimit {
@@ -41,18 +41,18 @@ impl Default for Config {
     }
 }
 
-/// More hosts than that would have no shards worth the name.
+/// With more hosts, each would have too few shards.
 const HOSTS_MAX: usize = SHARDS / 4;
 
 impl Config {
-    /// Says what is wrong with it, and what to do.
+    /// Returns an error that names the first invalid setting and its bound.
     pub(crate) fn check(&self) -> Result<(), ConfigError> {
         let wrong = |setting, must| Err(ConfigError { setting, must });
         if !self.hosts.is_power_of_two() || self.hosts > HOSTS_MAX {
             return wrong("hosts", "must be a power of two from 1 to 1024");
         }
         if self.queue == 0 {
-            return wrong("queue", "must be at least 1: a message may have to wait");
+            return wrong("queue", "must be at least 1");
         }
         if self
             .idle_after
@@ -60,8 +60,8 @@ impl Config {
         {
             return wrong("idle_after", "must be at least 10 ms");
         }
-        if self.awake_max == Some(0) {
-            return wrong("awake_max", "must be at least 1");
+        if self.active_max == Some(0) {
+            return wrong("active_max", "or awake_max must be at least 1");
         }
         if self.memory_max == Some(0) {
             return wrong("memory_max", "must be at least 1 byte");
@@ -72,13 +72,13 @@ impl Config {
         Ok(())
     }
 
-    /// The part of a limit that one host has.
+    /// Returns one host's share of a limit.
     pub(crate) fn part(&self, limit: u64) -> u64 {
         limit.div_ceil(self.hosts as u64)
     }
 }
 
-/// A setting of a [`Kind`](crate::Kind) makes no sense. Nothing was started.
+/// A setting of a [`Kind`](crate::Kind) is invalid. Nothing was started.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("Kind::{setting} {must}")]
 pub struct ConfigError {

@@ -1,7 +1,8 @@
-//! [`EntityContext`]: what the handler of an entity can use.
+//! [`EntityContext`]: the services available to the handler of an entity.
 //!
-//! What it calls for (timers, the stash, its end) is noted here, and done by the host when the handler has returned. Until then no further message is
-//! handled anyway, so nobody can tell the difference.
+//! The context records requests for timers, stashing and stopping, and the host applies them when
+//! the handler has returned. The entity handles no other message before that, so the delay is not
+//! observable.
 
 use std::fmt;
 use std::sync::Arc;
@@ -15,25 +16,25 @@ use treewarden_runtime::{MessageContext, StashFull, System};
 use crate::entity::Entity;
 use crate::handle::Entities;
 
-/// What a handler can use besides its state: its key, its kind, the system, timers, a stash, and a way to stop.
+/// Gives a handler access to its key, its entity type, the system, timers and a stash.
 pub struct EntityContext<E: Entity> {
     pub(crate) key: E::Key,
     pub(crate) entities: Entities<E::Key, E::Msg>,
-    /// What travelled with the message that is being handled.
+    /// The context of the current message.
     pub(crate) travelling: Travelling,
     pub(crate) token: Token,
-    /// How many messages may still be stashed.
-    pub(crate) stash_room: u32,
-    pub(crate) wishes: Option<Box<Wishes<E::Msg>>>,
+    /// The number of messages that can still be stashed.
+    pub(crate) stash_capacity: u32,
+    pub(crate) requests: Option<Box<Requests<E::Msg>>>,
 }
 
-/// What a handler has called for.
-pub(crate) struct Wishes<M> {
+/// The requests that a handler has made through its context.
+pub(crate) struct Requests<M> {
     pub(crate) stops: bool,
     pub(crate) timers: Vec<NewTimer<M>>,
     pub(crate) cancelled: Vec<EntityTimer>,
     pub(crate) stashed: Vec<(M, Travelling)>,
-    /// What was in the stash is handled next, with so many of the messages that were stashed just now.
+    /// If set, the stash is replayed, including this many messages that this handler has stashed.
     pub(crate) unstash: Option<usize>,
 }
 
@@ -47,11 +48,11 @@ pub(crate) enum Due<M> {
     Every(Duration, Box<dyn FnMut() -> M + Send>),
 }
 
-/// A timer of an entity, to [cancel](EntityContext::cancel_timer) it by.
+/// Identifies a timer of an entity, for [`EntityContext::cancel_timer`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct EntityTimer(pub(crate) u64);
 
-impl<M> Default for Wishes<M> {
+impl<M> Default for Requests<M> {
     fn default() -> Self {
         Self {
             stops: false,
@@ -64,112 +65,124 @@ impl<M> Default for Wishes<M> {
 }
 
 impl<E: Entity> EntityContext<E> {
-    /// Its key.
+    /// Returns the key of this entity.
     #[must_use]
     pub fn key(&self) -> &E::Key {
         &self.key
     }
 
-    /// All entities of its kind, to write to others or to give them to a task.
+    /// Returns the handle of this entity type, to send to other entities or to pass to a task.
     #[must_use]
     pub fn entities(&self) -> &Entities<E::Key, E::Msg> {
         &self.entities
     }
 
-    /// The system in which it runs.
+    /// Returns the system in which this entity runs.
     #[must_use]
     pub fn system(&self) -> &System {
         self.entities.host_system()
     }
 
-    /// Where it lives, for logs: `/app/carts/alice`.
+    /// Returns the path of this entity for logs, such as `/app/carts/alice`.
     #[must_use]
     pub fn path(&self) -> Arc<str> {
         self.entities.path_of(&self.key)
     }
 
-    /// The context that was sent with the current message: deadline, criticality, request id and so on.
+    /// Returns the context of the current message, such as its deadline and request id.
     #[must_use]
     pub fn message(&self) -> Option<&MessageContext> {
         self.travelling.get()
     }
 
-    /// By which right this process has the entity: the token of its shard. Resources that keep the highest one that they have seen refuse an owner
-    /// whose time is over. 0 in a process that shares its entities with nobody.
+    /// Returns the fencing token under which this process owns the entity's shard.
+    ///
+    /// A resource that remembers the highest token it has seen can reject a former owner. The token
+    /// is 0 if the entity type is not sharded.
     #[must_use]
     pub fn token(&self) -> Token {
         self.token
     }
 
-    /// Ends this entity after the current message, with [`EndReason::Stopped`](crate::EndReason::Stopped). The next message starts it anew, also one
-    /// that waits already.
+    /// Stops this entity after the current message, with
+    /// [`EndReason::Stopped`](crate::EndReason::Stopped).
+    ///
+    /// The next message activates it again, even if that message is already queued. If you call
+    /// this in [`Entity::started`], the message that caused the activation becomes a dead letter.
     pub fn stop(&mut self) {
-        self.wishes().stops = true;
+        self.requests().stops = true;
     }
 
     /// Sends a message to this entity after `delay`.
     ///
-    /// Timers end with the entity, and an entity with a timer does not go to sleep. To be woken after days, use a reminder.
+    /// Timers end when the entity stops, and an entity with a timer is not passivated. For a delay
+    /// of hours or days, use a reminder.
     pub fn send_after(&mut self, delay: Duration, message: E::Msg) -> EntityTimer {
-        // An instant cannot hold all times.
+        // `Instant` cannot represent every duration.
         const FAR: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
         self.set_timer(Due::Once(Instant::now() + delay.min(FAR), message))
     }
 
-    /// Sends a message to this entity every `period`, for the first time when one has passed, until it is cancelled. `message` makes it and must not
-    /// block. A tick that comes while the one before still waits is left out.
+    /// Sends a message to this entity every `period`, until the timer is cancelled.
+    ///
+    /// The first tick comes after one period. `message` creates each message and must not block. A
+    /// tick is skipped if the previous one is still in the host's mailbox.
     ///
     /// # Panics
     ///
-    /// If the period is zero.
+    /// Panics if `period` is zero.
     pub fn send_every(
         &mut self,
         period: Duration,
         message: impl FnMut() -> E::Msg + Send + 'static,
     ) -> EntityTimer {
-        assert!(!period.is_zero(), "a period of zero has no ticks");
+        assert!(!period.is_zero(), "the period of a timer must not be zero");
         self.set_timer(Due::Every(period, Box::new(message)))
     }
 
-    /// Cancels a timer. Its message is not handled any more, even if it waits already.
+    /// Cancels a timer.
+    ///
+    /// Its message is discarded if it is still in the host's mailbox. A message that has reached
+    /// the queue of this entity is handled.
     pub fn cancel_timer(&mut self, timer: EntityTimer) {
-        let wishes = self.wishes();
-        wishes.timers.retain(|new| new.timer != timer);
-        wishes.cancelled.push(timer);
+        let requests = self.requests();
+        requests.timers.retain(|new| new.timer != timer);
+        requests.cancelled.push(timer);
     }
 
-    /// Sets the message that is being handled aside, with what travelled with it, until [`unstash`](Self::unstash).
+    /// Sets the current message aside with its context, until [`unstash`](Self::unstash).
     ///
     /// # Errors
     ///
-    /// [`StashFull`] hands it back: the stash holds as many messages as the [queue](crate::Kind::queue).
+    /// Returns the message in [`StashFull`] if the stash is full. The stash has the same capacity
+    /// as the [queue](crate::Kind::queue).
     pub fn stash(&mut self, message: E::Msg) -> Result<(), StashFull<E::Msg>> {
-        let Some(room) = self.stash_room.checked_sub(1) else {
+        let Some(room) = self.stash_capacity.checked_sub(1) else {
             return Err(StashFull {
                 message,
                 capacity: self.entities.queue_capacity(),
             });
         };
-        self.stash_room = room;
+        self.stash_capacity = room;
         let travelling = std::mem::take(&mut self.travelling);
-        self.wishes().stashed.push((message, travelling));
+        self.requests().stashed.push((message, travelling));
         Ok(())
     }
 
-    /// Handles everything that is in the stash, in order, after this message and before any other.
+    /// Replays the stashed messages in order, after the current message and before any other.
     pub fn unstash(&mut self) {
-        let wishes = self.wishes();
-        wishes.unstash = Some(wishes.stashed.len());
+        let requests = self.requests();
+        requests.unstash = Some(requests.stashed.len());
     }
 
     fn set_timer(&mut self, due: Due<E::Msg>) -> EntityTimer {
         let timer = self.entities.next_timer();
-        self.wishes().timers.push(NewTimer { timer, due });
+        self.requests().timers.push(NewTimer { timer, due });
         timer
     }
 
-    fn wishes(&mut self) -> &mut Wishes<E::Msg> {
-        self.wishes.get_or_insert_default()
+    fn requests(&mut self) -> &mut Requests<E::Msg> {
+        self.requests.get_or_insert_default()
     }
 }
 

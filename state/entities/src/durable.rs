@@ -1,4 +1,4 @@
-//! Entities whose state outlives the process: persistent actors, each with a journal of its own.
+//! Persistent entities: persistent actors that each have their own journal.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -16,9 +16,13 @@ use crate::key_type::KeyCheck;
 use crate::kind::Kind;
 
 impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
-    /// [Event-sourced](EventSourced) actors, each found by a key. What one has written is there again when it wakes, in this process or in the next one.
+    /// Creates an entity type of [event-sourced](EventSourced) actors.
     ///
-    /// The journal of the entity `alice` of the kind `carts` is `carts/alice`. `factory` builds an incarnation; the state comes from the journal.
+    /// An entity recovers its state when it is activated, in this process or in a later one.
+    /// `factory` creates an incarnation, and the state comes from the journal.
+    ///
+    /// The journal of the key `alice` of the type `carts` is `carts/alice`. That name is limited to
+    /// 1024 bytes, and messages for a longer key are rejected.
     ///
     /// An entity is not activated if its journal was written with another persistence model, or if
     /// `K` would hide entities that were stored with [another key type](Key::encoding).
@@ -51,7 +55,7 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
     ///     async fn handle(&mut self, msg: Msg, _balance: &u64, cx: &mut Effects<'_, Self>) -> Result<(), Failure> {
     ///         let Msg::Pay(cents, reply) = msg;
     ///         cx.persist(Paid(cents));
-    ///         cx.reply_with(reply, |balance| *balance); // once the event is durable
+    ///         cx.reply_with(reply, |balance| *balance); // when the event is durable
     ///         Ok(())
     ///     }
     /// }
@@ -83,7 +87,7 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
         Self::persistent_with(name, store, PersistentOptions::new(), factory)
     }
 
-    /// The same with options, such as snapshots.
+    /// Like [`persistent`](Self::persistent), with options such as snapshots.
     pub fn persistent_with<F, Fut>(
         name: impl Into<Arc<str>>,
         store: &Store,
@@ -99,8 +103,11 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
         Self::durable(name.into(), stores, false, options, factory)
     }
 
-    /// The same with a store for each shard, opened by the [token](treewarden_persistence::StoreOptions::token) of whoever has it: an owner whose time is over
-    /// can write nothing more. `stores` is asked at each start of an entity, so it keeps what it has opened.
+    /// Like [`persistent_with`](Self::persistent_with), with a store for each shard.
+    ///
+    /// Open each store with the owner's [fencing
+    /// token](treewarden_persistence::StoreOptions::token), so that a former owner cannot write.
+    /// `stores` is called at each activation, so it should cache the stores that it has opened.
     pub fn persistent_in<S, Opening, F, Fut>(
         name: impl Into<Arc<str>>,
         stores: S,
@@ -154,7 +161,9 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
 }
 
 impl<K: Key, A: StateStored> Kind<WholeActor<K, Persistent<Whole<A>>>> {
-    /// Actors that write their [whole state](StateStored), each found by a key. Else as [`persistent`](Self::persistent).
+    /// Creates an entity type of actors that store their [whole state](StateStored).
+    ///
+    /// In all other respects, this is like [`persistent`](Self::persistent).
     pub fn state_stored<F, Fut>(name: impl Into<Arc<str>>, store: &Store, factory: F) -> Self
     where
         F: Fn(K, Init<A::Msg>) -> Fut + Send + Sync + 'static,
@@ -166,7 +175,8 @@ impl<K: Key, A: StateStored> Kind<WholeActor<K, Persistent<Whole<A>>>> {
         })
     }
 
-    /// The same with a store for each shard, as [`persistent_in`](Self::persistent_in).
+    /// Like [`state_stored`](Self::state_stored), with a store for each shard. See
+    /// [`persistent_in`](Self::persistent_in).
     pub fn state_stored_in<S, Opening, F, Fut>(
         name: impl Into<Arc<str>>,
         stores: S,

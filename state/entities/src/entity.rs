@@ -1,4 +1,4 @@
-//! [`Entity`]: what the user implements.
+//! The [`Entity`] trait.
 
 use std::any::type_name;
 use std::fmt;
@@ -9,10 +9,12 @@ use treewarden_runtime::Failure;
 use crate::context::EntityContext;
 use crate::key::Key;
 
-/// State that is found by a key, and the handler for the messages that change it: an [`Actor`](treewarden_runtime::Actor) of which there can be
-/// millions.
+/// A lightweight [`Actor`](treewarden_runtime::Actor) that is addressed by a key.
 ///
-/// It starts when its first message comes, and is dropped when nobody has needed it for a while. What it has not stored is gone then, as after a crash.
+/// An entity is activated by its first message, and dropped when it has been idle for a while.
+/// State that it has not stored is then lost, as after a crash.
+///
+/// # Examples
 ///
 /// ```
 /// use treewarden_entities::{Entity, EntityContext, Kind};
@@ -56,16 +58,17 @@ use crate::key::Key;
 /// # }
 /// ```
 pub trait Entity: Sized + Send + 'static {
-    /// What it is found by.
+    /// The type of the key that addresses an entity.
     type Key: Key;
     /// The message type.
     type Msg: Send + 'static;
     /// The error type of the handlers. [`Failure`] accepts any standard error through `?`.
     type Error: Into<Failure> + Send;
 
-    /// Runs once, before the first message, which waits meanwhile: the place to load what it needs.
+    /// Runs at each activation, before the first message. Use it to load state.
     ///
-    /// After an error it is tried again, a little later each time, as long as the [limit](crate::Kind::failures_max) allows.
+    /// Messages wait until it returns. After an error, the activation is retried with backoff, up
+    /// to the [failure limit](crate::Kind::failures_max).
     fn started(
         &mut self,
         cx: &mut EntityContext<Self>,
@@ -74,18 +77,21 @@ pub trait Entity: Sized + Send + 'static {
         async { Ok(()) }
     }
 
-    /// Handles one message. The next one for this key waits until this returns; other entities go on meanwhile.
+    /// Handles one message.
     ///
-    /// After an error or a panic the entity starts anew with the next message, and this one is gone. Nothing else ends with it.
+    /// The next message for this key waits until this returns, while other entities continue. After
+    /// an error or a panic, the message is lost and the next one activates a new incarnation. Other
+    /// entities are not affected.
     fn handle(
         &mut self,
         msg: Self::Msg,
         cx: &mut EntityContext<Self>,
     ) -> impl Future<Output = Result<(), Self::Error>> + Send;
 
-    /// Runs once, after the last message: for cleanup, and to store what is to be there next time. The entity is not started again before this is done.
+    /// Runs after the last message of an activation. Use it to clean up and to save state.
     ///
-    /// Not after a panic, a kill or a failed start, because the state cannot be trusted then.
+    /// The entity is not activated again until this returns. It does not run after a panic, a kill
+    /// or a failed start, because the state cannot be trusted then.
     fn stopped(
         &mut self,
         reason: &EndReason,
@@ -95,13 +101,16 @@ pub trait Entity: Sized + Send + 'static {
         async {}
     }
 
-    /// How many bytes it takes, for figures and for [`Kind::memory_max`](crate::Kind::memory_max). Read after each message, so it has to be quick. Write it out
-    /// if the entity holds much on the heap.
+    /// Returns the memory that this entity uses, in bytes.
+    ///
+    /// The result counts in the metrics and for [`Kind::memory_max`](crate::Kind::memory_max). This
+    /// runs after each message, so it must be fast. Override it if the entity has much heap memory.
     fn memory(&self) -> usize {
         size_of::<Self>()
     }
 
-    /// Whether it has work of which its host knows nothing, and so must not go to sleep. No part of the interface.
+    /// Returns whether the entity has work that its host cannot see, and so must not be passivated.
+    /// Not part of the public API.
     #[doc(hidden)]
     fn is_busy_by_itself(&self) -> bool {
         false
@@ -117,33 +126,35 @@ pub trait Entity: Sized + Send + 'static {
     #[doc(hidden)]
     const FORWARDS: bool = false;
 
-    /// A name for the message in reports, used if the entity fails while handling it: the name of the enum variant, for example.
+    /// Returns a name for the message in failure reports, such as the name of its enum variant.
     fn label(msg: &Self::Msg) -> &'static str {
         let _ = msg;
         type_name::<Self::Msg>()
     }
 }
 
-/// Why an entity ended.
+/// The reason why an entity stopped.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum EndReason {
-    /// Nobody had needed it for [as long as is allowed](crate::Kind::idle_after).
+    /// It was idle for the [configured time](crate::Kind::idle_after).
     Idle,
-    /// Others needed the room more: [too many](crate::Kind::awake_max) were awake, or took [too much memory](crate::Kind::memory_max).
+    /// It was evicted, because [too many](crate::Kind::active_max) entities were active or they
+    /// used [too much memory](crate::Kind::memory_max).
     Displaced,
-    /// It [said so](EntityContext::stop).
+    /// It [stopped itself](EntityContext::stop).
     Stopped,
-    /// Its shard goes to another node. The next message for it is handled there.
+    /// Its shard is moving to another node, which will handle its next message.
     Moved,
-    /// The tree in which it lives is shutting down.
+    /// Its tree is shutting down.
     Shutdown,
     /// A handler returned an error.
     Failed(Failure),
 }
 
 impl EndReason {
-    /// One word for logs and metric labels: `idle`, `displaced`, `stopped`, `moved`, `shutdown`, `failed`.
+    /// Returns the name for logs and metric labels: `idle`, `displaced`, `stopped`, `moved`,
+    /// `shutdown` or `failed`.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {

@@ -1,73 +1,75 @@
-//! Who goes to sleep when too many are awake: S3-FIFO, which a scan does not spoil.
+//! Chooses the entities to passivate when too many are active, with the scan-resistant S3-FIFO.
 //!
-//! Newcomers stand in a short queue, and most of them go from there, since most keys are needed once. Who was needed again meanwhile moves to the main
-//! queue, and leaves it when it has been passed over as often as it was needed, three times at most. Who comes back soon after it was sent away goes
-//! to the main queue at once. So a pass over all keys, as a report makes it, pushes itself out and not those that are needed all the time.
+//! A new entity enters a small queue, and most are evicted from there, because most keys are used
+//! once. An entity that was used again moves to the main queue, where each use protects it for one
+//! more pass, up to three. An entity that returns soon after its eviction enters the main queue
+//! directly. A scan over all keys therefore evicts only its own entities.
 //!
-//! Pure: it knows entities by the hashes of their keys, and asks for the rest. An entity that ended by itself is found out when its turn comes.
+//! This is a sans-I/O state machine that knows entities by the hashes of their keys. It notices
+//! that an entity has stopped when the entity reaches the front of a queue.
 //!
-//! After "FIFO queues are all you need for cache eviction" (Yang and others, SOSP 2023).
+//! See "FIFO queues are all you need for cache eviction" (Yang et al., SOSP 2023).
 
 use std::collections::VecDeque;
 
-/// What is known of an entity whose turn it is.
+/// The state of an eviction candidate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Seen {
-    /// It is not awake any more.
+pub(crate) enum Candidate {
+    /// It is no longer active.
     Gone,
-    /// It has something to do, or waits for something. Only idle ones are sent to sleep.
+    /// It has work or is waiting. Only idle entities are evicted.
     Busy,
-    /// It was needed so often since its last turn.
+    /// It is idle, and was used this many times since it was last inspected.
     Idle(u8),
 }
 
-/// Those who are awake, as the policy sees them.
-pub(crate) trait Awake {
-    fn see(&self, hash: u64) -> Seen;
+/// The policy's view of the active entities.
+pub(crate) trait ActiveSet {
+    fn see(&self, hash: u64) -> Candidate;
     fn set_uses(&mut self, hash: u64, uses: u8);
 }
 
-/// An entity counts as needed so often at most.
+/// The use count saturates at this value.
 pub(crate) const USES_MAX: u8 = 3;
-/// Needed so often while it was new, an entity stays.
+/// A new entity with this many uses moves to the main queue.
 const USES_TO_STAY: u8 = 2;
-/// So many turns are taken for one newcomer. If all are busy, the next newcomer goes on from there.
+/// The most candidates inspected for one eviction. The next eviction continues from there.
 const TURNS_MAX: usize = 512;
-/// The short queue has this part of all.
+/// The small queue holds one in this many entities.
 const NEW_PART: usize = 10;
 
-/// See the [module](self).
+/// The state of the eviction policy of one host.
 #[derive(Debug, Default)]
 pub(crate) struct Eviction {
     new: VecDeque<u64>,
     main: VecDeque<u64>,
-    /// Who was sent away of late, by hash; a later one takes the place of an earlier one.
-    sent_away: Vec<u32>,
+    /// Fingerprints of recently evicted entities. A later one overwrites an earlier one.
+    evicted: Vec<u32>,
 }
 
 impl Eviction {
-    /// An entity has started.
-    pub(crate) fn admit(&mut self, hash: u64, awake: &impl Awake, count: usize) {
-        match self.take_sent_away(hash) {
+    /// Adds an entity that was activated. `count` is the number of active entities.
+    pub(crate) fn admit(&mut self, hash: u64, awake: &impl ActiveSet, count: usize) {
+        match self.take_evicted(hash) {
             true => self.main.push_back(hash),
             false => self.new.push_back(hash),
         }
-        // Who ended by itself is still in the queues.
+        // Entities that stopped for other reasons are still in the queues.
         if self.new.len() + self.main.len() > 2 * count + 64 {
             for queue in [&mut self.new, &mut self.main] {
-                queue.retain(|hash| awake.see(*hash) != Seen::Gone);
+                queue.retain(|hash| awake.see(*hash) != Candidate::Gone);
             }
         }
     }
 
-    /// Who goes to sleep next; `None`: nobody was found who is idle.
-    pub(crate) fn next(&mut self, awake: &mut impl Awake) -> Option<u64> {
+    /// Returns the next entity to evict, or `None` if no idle one was found.
+    pub(crate) fn next(&mut self, awake: &mut impl ActiveSet) -> Option<u64> {
         let all = self.new.len() + self.main.len();
         let mut has_met_busy = false;
-        // Each turn takes a use away, or finds somebody gone or busy.
+        // Each step removes one use, or finds an entity that is gone or busy.
         for _ in 0..TURNS_MAX.min(all * (1 + usize::from(USES_MAX))) {
             let is_due = self.new.len() * NEW_PART > all;
-            // If those of one queue are busy, somebody in the other one may be idle.
+            // If one queue has busy entities, the other may have an idle one.
             let is_new = match has_met_busy {
                 true => !is_due,
                 false => is_due,
@@ -79,20 +81,20 @@ impl Eviction {
             };
             let hash = queue.pop_front()?;
             match awake.see(hash) {
-                Seen::Gone => {}
-                Seen::Busy => {
+                Candidate::Gone => {}
+                Candidate::Busy => {
                     queue.push_back(hash);
                     has_met_busy = !has_met_busy;
                 }
-                Seen::Idle(uses) if is_new && uses >= USES_TO_STAY => {
+                Candidate::Idle(uses) if is_new && uses >= USES_TO_STAY => {
                     awake.set_uses(hash, 0);
                     self.main.push_back(hash);
                 }
-                Seen::Idle(uses) if !is_new && uses > 0 => {
+                Candidate::Idle(uses) if !is_new && uses > 0 => {
                     awake.set_uses(hash, uses - 1);
                     self.main.push_back(hash);
                 }
-                Seen::Idle(_) => {
+                Candidate::Idle(_) => {
                     if is_new {
                         self.remember(hash, all);
                     }
@@ -105,32 +107,32 @@ impl Eviction {
 
     fn remember(&mut self, hash: u64, all: usize) {
         let places = all.next_power_of_two();
-        if self.sent_away.len() < places {
-            self.sent_away = vec![0; places];
+        if self.evicted.len() < places {
+            self.evicted = vec![0; places];
         }
         let place = self.place_of(hash);
-        self.sent_away[place] = mark_of(hash);
+        self.evicted[place] = mark_of(hash);
     }
 
-    fn take_sent_away(&mut self, hash: u64) -> bool {
-        if self.sent_away.is_empty() {
+    fn take_evicted(&mut self, hash: u64) -> bool {
+        if self.evicted.is_empty() {
             return false;
         }
         let place = self.place_of(hash);
-        let is_known = self.sent_away[place] == mark_of(hash);
+        let is_known = self.evicted[place] == mark_of(hash);
         if is_known {
-            self.sent_away[place] = 0;
+            self.evicted[place] = 0;
         }
         is_known
     }
 
-    /// Among a power of two.
+    /// The length of the table is a power of two.
     fn place_of(&self, hash: u64) -> usize {
-        hash as usize & (self.sent_away.len() - 1)
+        hash as usize & (self.evicted.len() - 1)
     }
 }
 
-/// Never 0.
+/// Returns a fingerprint that is never 0.
 fn mark_of(hash: u64) -> u32 {
     (hash >> 32) as u32 | 1
 }
@@ -143,16 +145,16 @@ mod tests {
 
     use super::*;
 
-    /// Entities, and how often each was needed; `None`: it is busy.
+    /// The use count of each entity, or `None` if it is busy.
     #[derive(Default)]
     struct Entities(HashMap<u64, Option<u8>>);
 
-    impl Awake for Entities {
-        fn see(&self, hash: u64) -> Seen {
+    impl ActiveSet for Entities {
+        fn see(&self, hash: u64) -> Candidate {
             match self.0.get(&hash) {
-                None => Seen::Gone,
-                Some(None) => Seen::Busy,
-                Some(Some(uses)) => Seen::Idle(*uses),
+                None => Candidate::Gone,
+                Some(None) => Candidate::Busy,
+                Some(Some(uses)) => Candidate::Idle(*uses),
             }
         }
 
@@ -161,7 +163,7 @@ mod tests {
         }
     }
 
-    /// A limit, and what becomes of messages under it.
+    /// Active entities under a limit.
     struct Limited {
         max: usize,
         entities: Entities,
@@ -177,7 +179,7 @@ mod tests {
             }
         }
 
-        /// A message comes. `true`: its entity was awake.
+        /// Sends a message, and returns whether its entity was active.
         fn tell(&mut self, key: u64) -> bool {
             let hash = key.wrapping_mul(0x9e37_79b9_7f4a_7c15);
             if let Some(Some(uses)) = self.entities.0.get_mut(&hash) {
@@ -217,7 +219,7 @@ mod tests {
         let mut limited = Limited::to(200);
         let (mut queue, mut found, mut found_by_queue) = (VecDeque::new(), 0, 0);
         for _ in 0..50_000 {
-            // Few keys are needed often, and many seldom.
+            // A few keys are hot, and most are cold.
             let key = (random.unit().powi(4) * 5000.0) as u64;
             found += u32::from(limited.tell(key));
             match queue.contains(&key) {

@@ -1,33 +1,34 @@
-//! How often an entity may fail: pure decisions for one entity that has.
+//! The sans-I/O state machine that decides how an entity recovers from a failure.
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// The pause after the first failed start; it doubles from there on.
+/// The pause after the first failed start. It doubles with each further one.
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
 const LONGEST_PAUSE: Duration = Duration::from_secs(30);
 
-/// So many failures are allowed within this time. One more, and the entity takes nothing for as long.
+/// The number of failures allowed within a period. After one more, the entity is down for that
+/// period.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct FailureLimit {
     pub(crate) failures: u32,
     pub(crate) within: Duration,
 }
 
-/// What follows a failure.
+/// The reaction to a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Recovery {
-    /// It starts anew with its next message.
-    StartAnew,
-    /// It could not start, and tries again after this time. Its messages wait.
-    TryAgainAfter(Duration),
-    /// It takes nothing for this time.
+    /// The next message activates the entity again.
+    Restart,
+    /// The start failed, and is retried after this pause. Messages wait in the meantime.
+    RetryAfter(Duration),
+    /// The entity rejects messages for this time.
     Down(Duration),
 }
 
-/// The failures of one entity that still count.
+/// The recent failures of one entity.
 #[derive(Debug, Default)]
 pub(crate) struct Failures {
     at: VecDeque<Instant>,
@@ -35,7 +36,7 @@ pub(crate) struct Failures {
 }
 
 impl Failures {
-    /// It failed, in its start or later. `is_permanent`: another attempt would meet the same.
+    /// Records a failure. `is_permanent` means that a retry would fail in the same way.
     pub(crate) fn note(
         &mut self,
         now: Instant,
@@ -50,24 +51,24 @@ impl Failures {
             return Recovery::Down(limit.within);
         }
         if !was_starting {
-            return Recovery::StartAnew;
+            return Recovery::Restart;
         }
         let doubled = FIRST_PAUSE.saturating_mul(1 << self.failed_starts.min(16));
         self.failed_starts += 1;
-        Recovery::TryAgainAfter(doubled.min(LONGEST_PAUSE))
+        Recovery::RetryAfter(doubled.min(LONGEST_PAUSE))
     }
 
-    /// It has started.
+    /// Records a successful start.
     pub(crate) fn has_started(&mut self) {
         self.failed_starts = 0;
     }
 
-    /// Whether there is nothing to remember.
+    /// Returns whether there are no recent failures.
     pub(crate) fn is_empty(&self) -> bool {
         self.at.is_empty()
     }
 
-    /// Forgets those that do not count any more.
+    /// Forgets the failures that are older than the period.
     pub(crate) fn forget(&mut self, now: Instant, limit: FailureLimit) {
         while let Some(first) = self.at.front()
             && now.duration_since(*first) >= limit.within
@@ -86,7 +87,7 @@ mod tests {
         within: Duration::from_secs(10),
     };
 
-    /// What follows failures at these seconds.
+    /// Returns the reactions to failures at these times, in seconds.
     fn verdicts(at: &[u64], was_starting: bool) -> Vec<Recovery> {
         let begun = Instant::now();
         let mut failures = Failures::default();
@@ -100,17 +101,17 @@ mod tests {
 
     #[test]
     fn one_failure_too_many_within_the_time_takes_it_down() {
-        use Recovery::{Down, StartAnew};
+        use Recovery::{Down, Restart};
         let down = Down(LIMIT.within);
-        assert_eq!(verdicts(&[0, 1, 9], false), [StartAnew, StartAnew, down]);
-        assert_eq!(verdicts(&[0, 1, 10], false), [StartAnew; 3]);
+        assert_eq!(verdicts(&[0, 1, 9], false), [Restart, Restart, down]);
+        assert_eq!(verdicts(&[0, 1, 10], false), [Restart; 3]);
         let after = verdicts(&[0, 1, 2, 12], false);
-        assert_eq!(after[2..], [down, StartAnew], "it begins anew after that");
+        assert_eq!(after[2..], [down, Restart], "it begins anew after that");
     }
 
     #[test]
     fn failed_starts_are_tried_again_less_and_less_often() {
-        let pause = |millis| Recovery::TryAgainAfter(Duration::from_millis(millis));
+        let pause = |millis| Recovery::RetryAfter(Duration::from_millis(millis));
         assert_eq!(
             verdicts(&[0, 5, 10], true),
             [pause(100), pause(200), pause(400)]

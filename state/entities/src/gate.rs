@@ -1,14 +1,17 @@
-//! Gates: where senders wait whose entity has no room, or are told that it takes nothing.
+//! Backpressure for single entities: gates at which senders wait or are rejected.
 //!
-//! Messages for all entities of a host come through one mailbox, from which the host always takes. What an entity cannot handle yet waits in a queue of
-//! its own. When that is full the host closes a gate, and whoever tells this entity waits there, or is refused, *before* the mailbox. So a flood for one key
-//! takes neither the room nor the time of others.
+//! The messages for all entities of a host pass through one mailbox, which the host always drains.
+//! A message that its entity cannot handle yet waits in the entity's queue. When that queue is
+//! full, the host closes a gate, and senders to this entity wait there, *before* the mailbox. A
+//! flood for one key therefore takes neither capacity nor time from other keys.
 //!
-//! Rules:
+//! Invariants:
 //!
-//! - A sender looks at one number. Only while a gate is closed it takes the lock to see whether that is its own.
-//! - Senders that wait are let in one by one, in order, as messages leave the queue. When the queue is empty the gate is gone and all go on.
-//! - What was let in before the gate closed still comes, so a queue can be longer than its capacity by what was in the mailbox then.
+//! - A sender reads one atomic counter, and takes the lock only while some gate is closed.
+//! - Waiting senders are admitted one by one, in order, as messages leave the queue. When the queue
+//!   is empty, the gate is removed and all senders continue.
+//! - Messages that were in the mailbox when the gate closed still arrive, so a queue can exceed its
+//!   capacity by that many.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -17,18 +20,18 @@ use std::sync::{Arc, Mutex};
 use tokio::sync::Semaphore;
 use treewarden_base::sync::MutexExt;
 
-/// Why nobody gets through.
+/// The reason why a gate is closed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Closed {
-    /// There is no room.
+    /// The queue is full.
     Full,
-    /// The entity failed too often, and takes nothing for a time.
+    /// The entity has failed too often, and rejects messages for a while.
     Down,
 }
 
 #[derive(Clone, Debug)]
 enum Gate {
-    /// With how many messages have left the queue since it was closed.
+    /// Includes the number of messages that have left the queue since the gate closed.
     Full(Arc<Semaphore>, u64),
     Down,
 }
@@ -42,9 +45,9 @@ pub(crate) struct Gates {
 
 #[derive(Debug, Default)]
 struct State {
-    /// By the hash of the key.
+    /// The gates of single entities, by the hash of their key.
     entities: HashMap<u64, Gate>,
-    /// For all entities of the host.
+    /// The gate for all entities of the host.
     host: Option<Arc<Semaphore>>,
 }
 
@@ -58,13 +61,13 @@ impl State {
 }
 
 impl Gates {
-    /// Whether any gate is closed.
+    /// Returns whether any gate is closed.
     #[inline(always)]
     pub(crate) fn any(&self) -> bool {
         self.closed.load(Ordering::Acquire) != 0
     }
 
-    /// Gets through, or is refused.
+    /// Passes the gate if that needs no waiting.
     pub(crate) fn try_pass(&self, hash: u64) -> Result<(), Closed> {
         match self.state.locked().of(hash) {
             None => Ok(()),
@@ -79,7 +82,7 @@ impl Gates {
         }
     }
 
-    /// Gets through when there is room.
+    /// Waits for capacity, and passes the gate.
     pub(crate) async fn pass(&self, hash: u64) -> Result<(), Closed> {
         loop {
             let gate = self.state.locked().of(hash);
@@ -87,7 +90,7 @@ impl Gates {
                 None => return Ok(()),
                 Some(Gate::Down) => return Err(Closed::Down),
                 Some(Gate::Full(room, _)) => {
-                    // An error says that this gate is gone; there may be another.
+                    // An error means that this gate was removed. Another may have replaced it.
                     if let Ok(permit) = room.acquire().await {
                         permit.forget();
                         return Ok(());
@@ -97,27 +100,28 @@ impl Gates {
         }
     }
 
-    /// The queue of an entity is full.
+    /// Closes the gate of an entity whose queue is full.
     pub(crate) fn close(&self, hash: u64) {
-        self.put(hash, Gate::Full(no_room(), 0));
+        self.put(hash, Gate::Full(no_capacity(), 0));
     }
 
-    /// An entity takes nothing for a time. Those who wait for room are told.
+    /// Rejects the senders to an entity that is down, including those that are waiting.
     pub(crate) fn shut(&self, hash: u64) {
         self.put(hash, Gate::Down);
     }
 
-    /// One message has left a queue. If that has room again, one sender is let in.
-    pub(crate) fn note_taken(&self, hash: u64, has_room: bool) {
+    /// Records that a message has left a queue, and admits one sender if there is capacity.
+    pub(crate) fn note_taken(&self, hash: u64, has_capacity: bool) {
         if let Some(Gate::Full(room, taken)) = self.state.locked().entities.get_mut(&hash) {
             *taken += 1;
-            if has_room {
+            if has_capacity {
                 room.add_permits(1);
             }
         }
     }
 
-    /// How many messages have left a full queue since its gate was closed. `None`: that is not what its senders wait for.
+    /// Returns how many messages have left a full queue since its gate closed, or `None` if its
+    /// senders are not waiting for that queue.
     pub(crate) fn taken(&self, hash: u64) -> Option<u64> {
         let state = self.state.locked();
         match state.entities.get(&hash) {
@@ -126,24 +130,24 @@ impl Gates {
         }
     }
 
-    /// The gate of an entity is gone.
+    /// Removes the gate of an entity.
     pub(crate) fn open(&self, hash: u64) {
         let gate = self.state.locked().entities.remove(&hash);
         if let Some(gate) = gate {
             self.closed.fetch_sub(1, Ordering::Release);
-            let_all_in(&gate);
+            wake_senders(&gate);
         }
     }
 
-    /// All entities of the host together have too much to do.
+    /// Closes the gate of the host, whose entities together have too many queued messages.
     pub(crate) fn close_host(&self) {
-        let replaced = self.state.locked().host.replace(no_room());
+        let replaced = self.state.locked().host.replace(no_capacity());
         if replaced.is_none() {
             self.closed.fetch_add(1, Ordering::Release);
         }
     }
 
-    /// They have caught up.
+    /// Removes the gate of the host.
     pub(crate) fn open_host(&self) {
         let host = self.state.locked().host.take();
         if let Some(host) = host {
@@ -152,32 +156,32 @@ impl Gates {
         }
     }
 
-    /// The host has ended, and with it what was behind the gates.
+    /// Removes all gates when the host has stopped.
     pub(crate) fn open_all(&self) {
         self.open_host();
         let entities = std::mem::take(&mut self.state.locked().entities);
         self.closed.fetch_sub(entities.len(), Ordering::Release);
-        entities.values().for_each(let_all_in);
+        entities.values().for_each(wake_senders);
     }
 
     fn put(&self, hash: u64, gate: Gate) {
         let replaced = self.state.locked().entities.insert(hash, gate);
         if let Some(gate) = replaced {
-            let_all_in(&gate);
+            wake_senders(&gate);
         } else {
             self.closed.fetch_add(1, Ordering::Release);
         }
     }
 }
 
-/// Wakes those who wait, to look again.
-fn let_all_in(gate: &Gate) {
+/// Wakes the waiting senders, so that they check the gates again.
+fn wake_senders(gate: &Gate) {
     if let Gate::Full(room, _) = gate {
         room.close();
     }
 }
 
-fn no_room() -> Arc<Semaphore> {
+fn no_capacity() -> Arc<Semaphore> {
     Arc::new(Semaphore::new(0))
 }
 

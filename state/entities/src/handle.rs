@@ -1,7 +1,8 @@
-//! [`Entities`]: what everybody holds who writes to entities.
+//! [`Entities`]: the handle that sends messages to entities.
 //!
-//! The way of a message: the hash of its key names the shard, the shard the host, and the message goes into the mailbox of that actor as any other does.
-//! All else (a gate that is closed, a shard that is not here, a tree that has not started) is looked after in [`send`](Inner::send), behind one box.
+//! On the fast path, the hash of the key selects the shard, the shard selects the host, and the
+//! message goes into that actor's mailbox. All other cases, such as a closed gate, a remote shard
+//! or a tree that has not started, go through [`send`](Inner::send) in a boxed future.
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -15,32 +16,32 @@ use crate::ask::Ask;
 use crate::config::Config;
 use crate::context::EntityTimer;
 use crate::cycle::{self, WaitScope};
-use crate::figures::{Figure, Figures};
 use crate::gate::{Closed, Gates};
-use crate::host::{Order, Own};
+use crate::host::{Control, HostMessage};
+use crate::internal::{Envelope, RemoteShards, ReplyGuard, Undelivered};
 use crate::key::{self, Key, SHARDS, ShardId};
-use crate::plumbing::{Elsewhere, Letter, ReplyGuard, Undelivered};
+use crate::metrics::{HostMetrics, Metric};
 use crate::stragglers::Stragglers;
 use crate::tell::Tell;
 
-/// All entities of one kind, whether they are awake or not. Clones are the same.
+/// A handle to all entities of one type, active or not. Clones refer to the same entities.
 ///
-/// It is the same whether they live in this process alone or on the nodes of a cluster.
+/// The handle is the same for entities in one process and for entities sharded over a cluster.
 pub struct Entities<K, M> {
     pub(crate) inner: Arc<Inner<K, M>>,
 }
 
 pub(crate) struct Inner<K, M> {
     pub(crate) kind: Arc<str>,
-    /// A power of two.
-    pub(crate) stations: Box<[Station<K, M>]>,
+    /// The number of hosts is a power of two.
+    pub(crate) shared_hosts: Box<[SharedHost<K, M>]>,
     /// The highest fencing token that each shard was opened with.
     tokens: Box<[AtomicU64]>,
     /// Whether each shard is open here. It is read only if other processes can own shards.
     open: Box<[AtomicBool]>,
-    /// How many messages each shard has had; empty if nobody balances them.
-    loads: Box<[Figure]>,
-    pub(crate) elsewhere: Option<Arc<dyn Elsewhere<K, M>>>,
+    /// The message count of each shard, for rebalancing. It is empty without sharding.
+    loads: Box<[Metric]>,
+    pub(crate) remote: Option<Arc<dyn RemoteShards<K, M>>>,
     /// Combined with the hash of a key to form the guest number of its entity.
     guests: AtomicU64,
     /// Set if the entity type is sharded.
@@ -53,36 +54,36 @@ pub(crate) struct Inner<K, M> {
     queue_capacity: usize,
 }
 
-/// What senders know of a host.
-pub(crate) struct Station<K, M> {
-    pub(crate) host: OnceLock<ActorRef<Order<K, M>>>,
+/// The state that a host shares with senders.
+pub(crate) struct SharedHost<K, M> {
+    pub(crate) host: OnceLock<ActorRef<HostMessage<K, M>>>,
     pub(crate) gates: Gates,
     pub(crate) stragglers: Stragglers,
-    pub(crate) figures: Figures,
+    pub(crate) metrics: HostMetrics,
 }
 
 impl<K: Key, M: Send + 'static> Entities<K, M> {
     pub(crate) fn new(
         kind: Arc<str>,
         config: &Config,
-        elsewhere: Option<Arc<dyn Elsewhere<K, M>>>,
+        remote: Option<Arc<dyn RemoteShards<K, M>>>,
     ) -> Self {
-        let station = || Station {
+        let shared_host = || SharedHost {
             host: OnceLock::new(),
             gates: Gates::default(),
             stragglers: Stragglers::default(),
-            figures: Figures::default(),
+            metrics: HostMetrics::default(),
         };
-        let balanced = if elsewhere.is_some() { SHARDS } else { 0 };
+        let balanced = if remote.is_some() { SHARDS } else { 0 };
         let inner = Inner {
             #[cfg(feature = "persistence")]
             reminders: Arc::new(crate::reminders::Monitor::new(kind.clone())),
             kind,
-            stations: (0..config.hosts).map(|_| station()).collect(),
-            loads: (0..balanced).map(|_| Figure::default()).collect(),
+            shared_hosts: (0..config.hosts).map(|_| shared_host()).collect(),
+            loads: (0..balanced).map(|_| Metric::default()).collect(),
             tokens: (0..SHARDS).map(|_| AtomicU64::new(0)).collect(),
             open: (0..SHARDS).map(|_| AtomicBool::new(false)).collect(),
-            elsewhere,
+            remote,
             guests: AtomicU64::new(random::fresh_seed()),
             scope: OnceLock::new(),
             key_max: config.key_max,
@@ -94,15 +95,24 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
         }
     }
 
-    /// Tells the entity with this key something. It starts if it is not awake. If its queue is full, the returned future waits for room.
+    /// Sends a message to the entity with this key, and activates the entity if necessary.
     ///
-    /// If there is room, the message is on its way by this call, before any await. An entity handles the messages of one sender in the order in which it
-    /// sent them.
+    /// If the entity's queue has capacity, this call sends the message before the future is
+    /// awaited. Otherwise the future waits for capacity. An entity handles the messages of one
+    /// sender in the order in which they were sent.
     ///
-    /// In the handler of another entity it waits for ten seconds at most, since the two might wait for each other: then the message comes back
-    /// ([`TellError::Full`]).
+    /// # Errors
     ///
-    /// Cancel safety: when you drop the future, the message is either on its way or dropped.
+    /// The error contains the message.
+    ///
+    /// - [`TellError::Full`] if the handler of an entity has waited ten seconds for capacity,
+    ///   because the two entities may be waiting for each other.
+    /// - [`TellError::TooHeavy`] if the key is too long for a persistent entity type.
+    /// - [`TellError::Stopped`] if the entity has failed too often, or its tree is not running.
+    ///
+    /// # Cancel safety
+    ///
+    /// If you drop the future, the message has either been sent or is dropped.
     #[inline]
     pub fn tell(&self, key: &K, message: M) -> Tell<'_, K, M> {
         let Some(hash) = self.inner.checked_hash(key) else {
@@ -110,28 +120,28 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
         };
         match self.inner.direct(hash) {
             Some(host) => {
-                let order = Order::letter(hash, key.clone(), message);
-                Tell::direct(host.tell(order), &self.inner, hash)
+                let command = HostMessage::envelope(hash, key.clone(), message);
+                Tell::direct(host.tell(command), &self.inner, hash)
             }
             None => self.send_later(hash, key, message, None),
         }
     }
 
-    /// [`tell`](Self::tell), with a context sent along.
+    /// Like [`tell`](Self::tell), and sends `context` with the message.
     pub fn tell_with(&self, key: &K, message: M, context: MessageContext) -> Tell<'_, K, M> {
         let Some(hash) = self.inner.checked_hash(key) else {
             return Tell::too_heavy(message);
         };
         match self.inner.direct(hash) {
             Some(host) => {
-                let order = Order::letter(hash, key.clone(), message);
-                Tell::direct(host.tell_with(order, context), &self.inner, hash)
+                let command = HostMessage::envelope(hash, key.clone(), message);
+                Tell::direct(host.tell_with(command, context), &self.inner, hash)
             }
             None => self.send_later(hash, key, message, Some(context)),
         }
     }
 
-    /// Tells the entity with this key something if there is room for it at once. A message that is not accepted is handed back.
+    /// Like [`tell`](Self::tell), but returns the message at once if the queue is full.
     #[inline]
     pub fn try_tell(&self, key: &K, message: M) -> Result<(), TellError<M>> {
         let Some(hash) = self.inner.checked_hash(key) else {
@@ -139,22 +149,24 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
         };
         match self.inner.direct(hash) {
             Some(host) => {
-                let told = host.try_tell(Order::letter(hash, key.clone(), message));
-                self.inner.look_again(hash);
-                told.map_err(|error| error.map(Order::into_message))
+                let told = host.try_tell(HostMessage::envelope(hash, key.clone(), message));
+                self.inner.check_straggler(hash);
+                told.map_err(|error| error.map(HostMessage::into_message))
             }
-            None => self.inner.try_send(hash, letter(key, message, None)),
+            None => self.inner.try_send(hash, envelope(key, message, None)),
         }
     }
 
-    /// Sends a request to the entity with this key and waits for the answer. `question` builds the message from the [`Reply`] that the entity will
-    /// answer, for example `carts.ask(&key, CartMsg::Count)`. See [`Ask`] for timeouts.
+    /// Sends a request to the entity with this key, and waits for the reply.
+    ///
+    /// `question` builds the message from the [`Reply`], as in `carts.ask(&key, CartMsg::Count)`.
+    /// See [`Ask`] for timeouts.
     #[inline]
     pub fn ask<T, F>(
         &self,
         key: &K,
         question: F,
-    ) -> Ask<'_, K, M, T, impl FnOnce(Reply<T>) -> Order<K, M> + use<K, M, T, F>>
+    ) -> Ask<'_, K, M, T, impl FnOnce(Reply<T>) -> HostMessage<K, M> + use<K, M, T, F>>
     where
         T: Send + 'static,
         F: FnOnce(Reply<T>) -> M,
@@ -163,26 +175,32 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
             return Ask::key_too_long(&self.inner);
         };
         let to = key.clone();
-        let guard = match self.inner.elsewhere {
+        let guard = match self.inner.remote {
             Some(_) => ReplyGuard::armed(),
             None => ReplyGuard::default(),
         };
         Ask::new(self, hash, guard.clone(), move |reply| {
-            Order::guarded(hash, to, question(reply), guard)
+            HostMessage::guarded(hash, to, question(reply), guard)
         })
     }
 
-    /// Starts the entity with this key, if it is in this process and asleep. Messages do that by themselves.
-    pub async fn wake(&self, key: &K) {
+    /// Activates the entity with this key without a message, if its shard is in this process.
+    pub async fn activate(&self, key: &K) {
         if let Some(hash) = self.inner.checked_hash(key)
             && let Some(host) = self.inner.host_of(ShardId::of_hash(hash))
         {
             let key = key.clone();
-            // Without a host nothing can be awake.
+            // An error means that the host is not running.
             let _ = host
-                .ask(|reply| Order::own(Own::Wake(hash, key, reply)))
+                .ask(|reply| HostMessage::control(Control::Wake(hash, key, reply)))
                 .await;
         }
+    }
+
+    /// The previous name of [`activate`](Self::activate).
+    #[deprecated(since = "0.1.0", note = "renamed to `activate`")]
+    pub async fn wake(&self, key: &K) {
+        self.activate(key).await;
     }
 
     #[inline(never)]
@@ -193,32 +211,34 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
         message: M,
         context: Option<MessageContext>,
     ) -> Tell<'_, K, M> {
-        let mut letter = letter(key, message, context);
+        let mut envelope = envelope(key, message, context);
         if !self.inner.is_here(hash)
-            && let Some(elsewhere) = &self.inner.elsewhere
-            && self.inner.station(hash).stragglers.pending().is_none()
+            && let Some(remote) = &self.inner.remote
+            && self.inner.shared_host(hash).stragglers.pending().is_none()
         {
-            match elsewhere.tell_at_once(ShardId::of_hash(hash), letter) {
+            match remote.tell_at_once(ShardId::of_hash(hash), envelope) {
                 Ok(()) => return Tell::sent(),
-                Err(back) => letter = back,
+                Err(back) => envelope = back,
             }
         }
-        Tell::later(Box::pin(self.inner.send(hash, letter)))
+        Tell::later(Box::pin(self.inner.send(hash, envelope)))
     }
 
-    /// The name of the kind.
+    /// Returns the name of the entity type.
     #[must_use]
     pub fn kind(&self) -> &Arc<str> {
         &self.inner.kind
     }
 
-    /// The path of the entity with this key, awake or not.
+    /// Returns the path of the entity with this key, whether or not it is active.
+    ///
+    /// A key of more than 128 bytes is abbreviated, and control characters are escaped.
     #[must_use]
     pub fn path_of(&self, key: &K) -> Arc<str> {
         self.inner.path_of(key)
     }
 
-    /// The number of the entity while its handler is polled.
+    /// Returns the number that identifies the entity while its handler is polled.
     #[inline]
     pub(crate) fn guest(&self, hash: u64) -> usize {
         (hash ^ self.inner.guests.load(Ordering::Relaxed)) as usize | 1
@@ -243,9 +263,13 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
         self.inner.queue_capacity
     }
 
-    /// For those who run in a host.
+    /// Returns the system of the hosts. Only code that runs in a host may call this.
     pub(crate) fn host_system(&self) -> &System {
-        let mut hosts = self.inner.stations.iter().map(|station| &station.host);
+        let mut hosts = self
+            .inner
+            .shared_hosts
+            .iter()
+            .map(|shared_host| &shared_host.host);
         let host = hosts.find_map(OnceLock::get);
         host.expect("a host is known before it runs").system()
     }
@@ -253,13 +277,13 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
 
 impl<K, M> Inner<K, M> {
     #[inline]
-    pub(crate) fn station(&self, hash: u64) -> &Station<K, M> {
-        &self.stations[ShardId::of_hash(hash).index() & (self.stations.len() - 1)]
+    pub(crate) fn shared_host(&self, hash: u64) -> &SharedHost<K, M> {
+        &self.shared_hosts[ShardId::of_hash(hash).index() & (self.shared_hosts.len() - 1)]
     }
 
     #[inline]
     pub(crate) fn is_here(&self, hash: u64) -> bool {
-        self.elsewhere.is_none() || self.is_open(ShardId::of_hash(hash))
+        self.remote.is_none() || self.is_open(ShardId::of_hash(hash))
     }
 
     #[inline]
@@ -267,58 +291,58 @@ impl<K, M> Inner<K, M> {
         self.open[shard.index()].load(Ordering::Acquire)
     }
 
-    /// By which right the shard is here, if it is.
+    /// Returns the fencing token of a shard, if the shard is in this process.
     pub(crate) fn token_here(&self, shard: ShardId) -> Option<Token> {
-        match self.elsewhere.is_none() {
+        match self.remote.is_none() {
             true => Some(Token(0)),
             false => self.is_open(shard).then(|| self.token_seen(shard)),
         }
     }
 
-    /// The highest token that this process has had for a shard.
+    /// Returns the highest token that this process has had for a shard.
     pub(crate) fn token_seen(&self, shard: ShardId) -> Token {
         Token(self.tokens[shard.index()].load(Ordering::Acquire))
     }
 
-    /// The counter of its messages, written by its host alone.
+    /// Returns the message counter of a shard, which only its host writes.
     #[inline]
-    pub(crate) fn load_of(&self, shard: ShardId) -> Option<&Figure> {
+    pub(crate) fn load_of(&self, shard: ShardId) -> Option<&Metric> {
         self.loads.get(shard.index())
     }
 
-    pub(crate) fn host_of(&self, shard: ShardId) -> Option<&ActorRef<Order<K, M>>> {
-        self.stations[shard.index() & (self.stations.len() - 1)]
+    pub(crate) fn host_of(&self, shard: ShardId) -> Option<&ActorRef<HostMessage<K, M>>> {
+        self.shared_hosts[shard.index() & (self.shared_hosts.len() - 1)]
             .host
             .get()
     }
 
-    /// The shard is here from now on.
+    /// Marks a shard as open in this process.
     pub(crate) fn set_token(&self, shard: ShardId, token: Token) {
         self.tokens[shard.index()].store(token.0, Ordering::Release);
         self.open[shard.index()].store(true, Ordering::Release);
     }
 
-    /// Senders go elsewhere from now on.
-    pub(crate) fn send_elsewhere(&self, shard: ShardId) {
+    /// Routes further messages for a shard to other nodes.
+    pub(crate) fn mark_closed(&self, shard: ShardId) {
         self.open[shard.index()].swap(false, Ordering::AcqRel);
     }
 
-    /// The host that takes messages for this hash at once.
+    /// Returns the host for this hash, if the fast path applies.
     #[inline]
-    pub(crate) fn direct(&self, hash: u64) -> Option<&ActorRef<Order<K, M>>> {
-        let station = self.station(hash);
-        match station.gates.any() || !self.is_here(hash) {
+    pub(crate) fn direct(&self, hash: u64) -> Option<&ActorRef<HostMessage<K, M>>> {
+        let shared_host = self.shared_host(hash);
+        match shared_host.gates.any() || !self.is_here(hash) {
             true => None,
-            false => station.host.get(),
+            false => shared_host.host.get(),
         }
     }
 }
 
-// What senders do about stragglers.
+// The sender's side of the straggler protocol.
 impl<K: Send + 'static, M: Send + 'static> Inner<K, M> {
-    /// A message for this hash has been given to its host: notes if it is a [straggler](crate::stragglers).
+    /// Records a [straggler](crate::stragglers) if the shard has left since a message was queued.
     #[inline]
-    pub(crate) fn look_again(&self, hash: u64) {
+    pub(crate) fn check_straggler(&self, hash: u64) {
         if !self.is_here(hash) {
             self.note_straggler(hash);
         }
@@ -326,28 +350,31 @@ impl<K: Send + 'static, M: Send + 'static> Inner<K, M> {
 
     #[cold]
     fn note_straggler(&self, hash: u64) {
-        self.station(hash).stragglers.note();
-        // Queues the mark at once, or a `try_tell` that comes hours later would be refused for it.
+        self.shared_host(hash).stragglers.note();
+        // The mark is queued now, or a much later `try_tell` would be rejected because of it.
         self.have_stragglers_passed(hash);
     }
 
-    /// Before a message goes elsewhere. It waits for the mailbox of the host alone.
+    /// Waits until the host has forwarded all stragglers. This waits only for the host's mailbox.
     pub(crate) async fn let_stragglers_pass(&self, hash: u64) {
-        let station = self.station(hash);
-        if let (Some(mark), Some(host)) = (station.stragglers.pending(), station.host.get()) {
-            let asking = host.ask(|reply| Order::own(Own::Mark(hash, mark, Some(reply))));
-            // Not in the time of the message that happens to be handled. A host that is gone passes nothing on.
+        let shared_host = self.shared_host(hash);
+        if let (Some(mark), Some(host)) = (shared_host.stragglers.pending(), shared_host.host.get())
+        {
+            let asking =
+                host.ask(|reply| HostMessage::control(Control::Mark(hash, mark, Some(reply))));
+            // The deadline of the current message must not apply. A stopped host forwards nothing.
             let _ = Box::pin(asking.context(MessageContext::new())).await;
         }
     }
 
-    /// The same without waiting. False: a mark is queued if there was room for it.
+    /// Returns whether no straggler is pending. Otherwise queues a mark if there is capacity.
     fn have_stragglers_passed(&self, hash: u64) -> bool {
-        let station = self.station(hash);
-        let (Some(mark), Some(host)) = (station.stragglers.pending(), station.host.get()) else {
+        let shared_host = self.shared_host(hash);
+        let (Some(mark), Some(host)) = (shared_host.stragglers.pending(), shared_host.host.get())
+        else {
             return true;
         };
-        let told = host.try_tell(Order::own(Own::Mark(hash, mark, None)));
+        let told = host.try_tell(HostMessage::control(Control::Mark(hash, mark, None)));
         matches!(told, Err(TellError::Stopped(_) | TellError::Gone(_)))
     }
 }
@@ -364,41 +391,51 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
             .then_some(hash)
     }
 
-    /// Sends a message on whichever way there is, and waits if need be.
-    pub(crate) async fn send(&self, hash: u64, letter: Letter<K, M>) -> Result<(), TellError<M>> {
-        match (self.send_here(hash, letter).await, &self.elsewhere) {
-            (Ok(()), _) => Ok(()),
-            (Err(Undelivered::Refused(error)), _) => Err(error),
-            (Err(Undelivered::NotHere(letter)), Some(elsewhere)) => elsewhere.tell(letter).await,
-            (Err(Undelivered::NotHere(letter)), None) => Err(TellError::Stopped(letter.message)),
-        }
-    }
-
-    /// The same to the host of this process, if that has the shard.
-    pub(crate) async fn send_here(
+    /// Sends a message to the local host or to another node, and waits if necessary.
+    pub(crate) async fn send(
         &self,
         hash: u64,
-        letter: Letter<K, M>,
-    ) -> Result<(), Undelivered<K, M>> {
-        if self.is_here(hash)
-            && let Err(closed) = self.pass_gates(hash).await
-        {
-            return Err(Undelivered::Refused(closed.hand_back(letter.message)));
-        }
-        // Also after a wait at a gate. If its shard has left meanwhile and is about to return, the host would get this message behind the order to open,
-        // and with that order the next one of the same sender, which was kept elsewhere.
-        match self.is_here(hash) {
-            true => self.post(hash, letter).await.map_err(Undelivered::Refused),
-            false => {
-                self.let_stragglers_pass(hash).await;
-                Err(Undelivered::NotHere(letter))
+        envelope: Envelope<K, M>,
+    ) -> Result<(), TellError<M>> {
+        match (self.send_here(hash, envelope).await, &self.remote) {
+            (Ok(()), _) => Ok(()),
+            (Err(Undelivered::Refused(error)), _) => Err(error),
+            (Err(Undelivered::NotHere(envelope)), Some(remote)) => remote.tell(envelope).await,
+            (Err(Undelivered::NotHere(envelope)), None) => {
+                Err(TellError::Stopped(envelope.message))
             }
         }
     }
 
-    /// Waits until the entity has room.
+    /// Sends a message to the local host, if this process has the shard.
+    pub(crate) async fn send_here(
+        &self,
+        hash: u64,
+        envelope: Envelope<K, M>,
+    ) -> Result<(), Undelivered<K, M>> {
+        if self.is_here(hash)
+            && let Err(closed) = self.pass_gates(hash).await
+        {
+            return Err(Undelivered::Refused(closed.hand_back(envelope.message)));
+        }
+        // The shard may have left during the wait, and may be about to return. The host would then
+        // get this message after the command to open the shard, which brings the same sender's next
+        // message with it.
+        match self.is_here(hash) {
+            true => self
+                .post(hash, envelope)
+                .await
+                .map_err(Undelivered::Refused),
+            false => {
+                self.let_stragglers_pass(hash).await;
+                Err(Undelivered::NotHere(envelope))
+            }
+        }
+    }
+
+    /// Waits until the entity's queue has capacity.
     async fn pass_gates(&self, hash: u64) -> Result<(), Closed> {
-        let gates = &self.station(hash).gates;
+        let gates = &self.shared_host(hash).gates;
         if !gates.any() {
             return Ok(());
         }
@@ -419,67 +456,76 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
         })
     }
 
-    /// Sends to the host, past the gates. It waits for the mailbox of the host alone, which never waits for an entity.
-    pub(crate) async fn post(&self, hash: u64, letter: Letter<K, M>) -> Result<(), TellError<M>> {
-        let Some(host) = self.station(hash).host.get() else {
-            return Err(TellError::Stopped(letter.message));
+    /// Sends a message to the host, ignoring the gates. This waits only for the host's mailbox, and
+    /// the host never waits for an entity.
+    pub(crate) async fn post(
+        &self,
+        hash: u64,
+        envelope: Envelope<K, M>,
+    ) -> Result<(), TellError<M>> {
+        let Some(host) = self.shared_host(hash).host.get() else {
+            return Err(TellError::Stopped(envelope.message));
         };
-        let (order, context) = Order::posted(hash, letter);
+        let (command, context) = HostMessage::posted(hash, envelope);
         let told = match context {
-            Some(context) => host.tell_with(order, context).await,
-            None => host.tell(order).await,
+            Some(context) => host.tell_with(command, context).await,
+            None => host.tell(command).await,
         };
-        self.look_again(hash);
-        told.map_err(|error| error.map(Order::into_message))
+        self.check_straggler(hash);
+        told.map_err(|error| error.map(HostMessage::into_message))
     }
 
-    /// [`send`](Self::send) without waiting.
+    /// Like [`send`](Self::send), without waiting.
     #[cold]
-    pub(crate) fn try_send(&self, hash: u64, letter: Letter<K, M>) -> Result<(), TellError<M>> {
+    pub(crate) fn try_send(&self, hash: u64, envelope: Envelope<K, M>) -> Result<(), TellError<M>> {
         if !self.is_here(hash)
-            && let Some(elsewhere) = &self.elsewhere
+            && let Some(remote) = &self.remote
         {
             return match self.have_stragglers_passed(hash) {
-                true => elsewhere.try_tell(letter),
-                false => Err(TellError::Full(letter.message)),
+                true => remote.try_tell(envelope),
+                false => Err(TellError::Full(envelope.message)),
             };
         }
-        self.try_send_here(hash, letter)
+        self.try_send_here(hash, envelope)
     }
 
     pub(crate) fn try_send_here(
         &self,
         hash: u64,
-        letter: Letter<K, M>,
+        envelope: Envelope<K, M>,
     ) -> Result<(), TellError<M>> {
-        let station = self.station(hash);
-        if station.gates.any()
-            && let Err(closed) = station.gates.try_pass(hash)
+        let shared_host = self.shared_host(hash);
+        if shared_host.gates.any()
+            && let Err(closed) = shared_host.gates.try_pass(hash)
         {
-            return Err(closed.hand_back(letter.message));
+            return Err(closed.hand_back(envelope.message));
         }
-        let Some(host) = station.host.get() else {
-            return Err(TellError::Stopped(letter.message));
+        let Some(host) = shared_host.host.get() else {
+            return Err(TellError::Stopped(envelope.message));
         };
-        let (order, context) = Order::posted(hash, letter);
+        let (command, context) = HostMessage::posted(hash, envelope);
         let told = match context {
-            Some(context) => host.try_tell_with(order, context),
-            None => host.try_tell(order),
+            Some(context) => host.try_tell_with(command, context),
+            None => host.try_tell(command),
         };
-        self.look_again(hash);
-        told.map_err(|error| error.map(Order::into_message))
+        self.check_straggler(hash);
+        told.map_err(|error| error.map(HostMessage::into_message))
     }
 
     pub(crate) fn path_of(&self, key: &K) -> Arc<str> {
-        let host = self.station(key::hash(key)).host.get().map(ActorRef::path);
+        let host = self
+            .shared_host(key::hash(key))
+            .host
+            .get()
+            .map(ActorRef::path);
         let parent = host.as_deref().and_then(|path| path.rsplit_once('/'));
         let parent = parent.map_or(&*self.kind, |(parent, _)| parent);
         format!("{parent}/{}", key::abbreviated(&key.text())).into()
     }
 }
 
-fn letter<K: Key, M>(key: &K, message: M, context: Option<MessageContext>) -> Letter<K, M> {
-    Letter::new(key.clone(), message, context)
+fn envelope<K: Key, M>(key: &K, message: M, context: Option<MessageContext>) -> Envelope<K, M> {
+    Envelope::new(key.clone(), message, context)
 }
 
 impl Closed {

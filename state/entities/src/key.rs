@@ -1,13 +1,14 @@
-//! Keys, and the shard that each belongs to.
+//! Keys, and their mapping to shards.
 //!
-//! Every process of every version has to find the same shard for a key, or an entity would live twice. So the hash is written down here and not left
-//! to a library or to the compiler:
+//! Every process of every version must compute the same shard for a key, or an entity would be
+//! active twice. The hash is therefore fixed:
 //!
-//! - the bytes of the key are those of [`Key::with_bytes`]: of a text its UTF-8, of a number its bytes from the lowest on;
-//! - they are hashed with SipHash-1-3, both halves of whose key are 0;
-//! - the upper 12 bits of the hash are the number of the [shard](ShardId).
+//! - The input is [`Key::with_bytes`]: UTF-8 for a string, and little-endian for an integer.
+//! - The function is SipHash-1-3 with a zero key.
+//! - The upper 12 bits of the hash are the number of the [shard](ShardId).
 //!
-//! Whoever changes any of that raises [`HASH_VERSION`]. With twice as many shards, each one splits into two that follow each other.
+//! Any change to this must increase [`HASH_VERSION`]. If the number of shards is doubled, each
+//! shard splits into two adjacent ones.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -15,17 +16,20 @@ use std::sync::Arc;
 
 use siphasher::sip::SipHasher13;
 
-/// How keys are hashed. Processes that share shards compare it first.
+/// The version of the mapping from keys to shards. Nodes compare it before they share shards.
 pub const HASH_VERSION: u32 = 1;
 
-/// How many shards there are: far more than there will be nodes, since they are what moves between them.
+/// The number of shards. Shards move between nodes, so there are far more of them than nodes.
 pub const SHARDS: usize = 1 << SHARD_BITS;
 
 const SHARD_BITS: u32 = 12;
 
-/// What an entity is found by: a text, a number, some bytes, or a type of yours.
+/// The key of an entity: a string, an integer, a byte array or your own type.
 ///
-/// A message takes its key along, so it should be cheap to clone: `Arc<str>` is, for long texts.
+/// Each message carries a clone of its key, so a key should be cheap to clone. For long strings,
+/// use `Arc<str>`.
+///
+/// # Examples
 ///
 /// ```
 /// use std::borrow::Cow;
@@ -49,13 +53,20 @@ const SHARD_BITS: u32 = 12;
 /// }
 /// ```
 pub trait Key: Clone + Eq + fmt::Debug + Send + Sync + 'static {
-    /// The bytes that decide which shard it belongs to. They must never change, nor differ between machines.
+    /// Passes the bytes that select the key's shard to `read`.
+    ///
+    /// The bytes must never change, and must be the same on all machines.
     fn with_bytes<R>(&self, read: impl FnOnce(&[u8]) -> R) -> R;
 
-    /// The key in names of journals, in paths and in logs. Keys that differ have texts that differ.
+    /// Returns the key as text, for journal names, paths and logs.
+    ///
+    /// Different keys must have different texts.
     fn text(&self) -> Cow<'_, str>;
 
-    /// The key with this [text](Self::text), for people who look for one. `None`: there is none, or keys cannot be read.
+    /// Returns the key with this [text](Self::text), or `None` if there is no such key.
+    ///
+    /// The default always returns `None`. Reminders need this method, and so do operators who
+    /// search for an entity.
     fn parse(text: &str) -> Option<Self> {
         let _ = text;
         None
@@ -90,29 +101,29 @@ fn without_paths(type_name: &str) -> String {
     name
 }
 
-/// One of [`SHARDS`] parts into which all keys fall.
+/// One of the [`SHARDS`] groups into which all keys are hashed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ShardId(u16);
 
 impl ShardId {
-    /// The shard of a key.
+    /// Returns the shard of a key.
     #[must_use]
     pub fn of<K: Key>(key: &K) -> Self {
         Self::of_hash(hash(key))
     }
 
-    /// The shard with this number; `None` from [`SHARDS`] on.
+    /// Returns the shard with this number, or `None` if the number is [`SHARDS`] or more.
     #[must_use]
     pub fn new(number: u16) -> Option<Self> {
         (usize::from(number) < SHARDS).then_some(Self(number))
     }
 
-    /// All of them, in order.
+    /// Returns all shards in order.
     pub fn all() -> impl ExactSizeIterator<Item = Self> + Clone {
         (0..SHARDS as u16).map(Self)
     }
 
-    /// Its number.
+    /// Returns the number of this shard.
     #[must_use]
     pub fn get(self) -> u16 {
         self.0
@@ -238,7 +249,7 @@ macro_rules! numbers {
 
 numbers!(u8, u16, u32, u64, u128, i8, i16, i32, i64, i128);
 
-/// Identifiers of fixed length, such as UUIDs. Their text is hexadecimal.
+/// A fixed-length identifier, such as a UUID. Its text is hexadecimal.
 impl<const N: usize> Key for [u8; N] {
     #[inline]
     fn with_bytes<R>(&self, read: impl FnOnce(&[u8]) -> R) -> R {
@@ -274,7 +285,8 @@ mod tests {
         (hash(&key), ShardId::of(&key).get())
     }
 
-    /// Calculated with another implementation of SipHash. If this fails, entities of running clusters would live twice.
+    /// The values come from another implementation of SipHash. If this test fails, entities would
+    /// be active twice during a rolling upgrade.
     #[test]
     fn keys_are_found_where_every_version_finds_them() {
         assert_eq!(HASH_VERSION, 1);

@@ -1,4 +1,4 @@
-//! [`Kind`]: how entities of one type are made and kept, and how they come into a tree.
+//! [`Kind`]: configures an entity type and creates its child.
 
 use std::fmt;
 use std::sync::Arc;
@@ -13,12 +13,14 @@ use crate::config::Config;
 use crate::entity::Entity;
 use crate::failures::FailureLimit;
 use crate::handle::Entities;
-use crate::host::{Host, Order, run};
+use crate::host::{Host, HostMessage, run};
+use crate::internal::RemoteShards;
 use crate::key::ShardId;
-use crate::plumbing::Elsewhere;
-use crate::seen;
+use crate::monitor;
 
-/// Entities of one type: how one is made, when it sleeps, and how much it may fail.
+/// An entity type: its name, how to create an entity, and its passivation and failure limits.
+///
+/// # Examples
 ///
 /// ```
 /// # use treewarden_entities::{Entity, EntityContext, Kind};
@@ -35,55 +37,57 @@ use crate::seen;
 ///
 /// let (carts, child) = Kind::new("carts", |_key: &String| Cart::default())
 ///     .idle_after(Duration::from_secs(600))
-///     .awake_max(1_000_000)
+///     .active_max(1_000_000)
 ///     .child();
 /// # drop((carts, child));
 /// ```
-#[must_use = "a kind does nothing until its child is in a tree"]
+#[must_use = "an entity type does nothing until its child is in a tree"]
 pub struct Kind<E: Entity> {
     name: Arc<str>,
-    behaviour: Behaviour<E>,
+    callbacks: Callbacks<E>,
     config: Config,
 }
 
 type Factory<E> = Arc<dyn Fn(&<E as Entity>::Key) -> E + Send + Sync>;
 type ShardWatcher = Arc<dyn Fn(ShardChange) + Send + Sync>;
 
-/// What the user's functions do.
-pub(crate) struct Behaviour<E: Entity> {
-    /// Makes an entity when its first message comes.
+/// The user's callbacks.
+pub(crate) struct Callbacks<E: Entity> {
+    /// Creates an entity at its activation.
     pub(crate) factory: Factory<E>,
     pub(crate) watch_shards: Option<ShardWatcher>,
 }
 
-/// A shard has come to this process, or has gone.
+/// A change in the shards that this process owns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ShardChange {
-    /// It is here, and its first message has not been handled yet.
+    /// This process now owns the shard, and has not handled any of its messages yet.
     Opened {
-        /// Which one.
+        /// The shard.
         shard: ShardId,
-        /// By which right.
+        /// The fencing token of the ownership.
         token: Token,
     },
-    /// It has been given up: none of its entities is awake here any more.
+    /// This process has released the shard. None of its entities is active here any more.
     Closed {
-        /// Which one.
+        /// The shard.
         shard: ShardId,
     },
 }
 
 impl<E: Entity> Kind<E> {
-    /// Entities with this name in paths, logs and figures. `factory` makes one when its first message comes: it has to be quick, and what takes time belongs
-    /// into [`Entity::started`].
+    /// Creates an entity type. `name` appears in paths, logs and metrics.
+    ///
+    /// `factory` creates an entity at its activation. It must be fast, so do slow work in
+    /// [`Entity::started`].
     pub fn new(
         name: impl Into<Arc<str>>,
         factory: impl Fn(&E::Key) -> E + Send + Sync + 'static,
     ) -> Self {
         Self {
             name: name.into(),
-            behaviour: Behaviour {
+            callbacks: Callbacks {
                 factory: Arc::new(factory),
                 watch_shards: None,
             },
@@ -91,34 +95,51 @@ impl<E: Entity> Kind<E> {
         }
     }
 
-    /// How long an entity stays awake when nobody needs it; up to a quarter longer, since they are looked at now and then. `None`: for ever. Default: 15
-    /// minutes.
+    /// Sets how long an entity may be idle before it is passivated.
+    ///
+    /// The check is periodic, so it can take up to a quarter longer. `None` disables passivation of
+    /// idle entities. The default is 15 minutes.
     pub fn idle_after(mut self, idle: impl Into<Option<Duration>>) -> Self {
         self.config.idle_after = idle.into();
         self
     }
 
-    /// How many may be awake in this process. Of more, those sleep that are needed least; one that is busy never does, so there may be more for a
-    /// moment. Each host has its part of the number. Default: no limit.
-    pub fn awake_max(mut self, most: usize) -> Self {
-        self.config.awake_max = Some(most);
+    /// Sets how many entities may be active in this process. The default is no limit.
+    ///
+    /// Above the limit, the least used entities are passivated. A busy entity is never passivated,
+    /// so the limit can be exceeded temporarily. Each host has an equal share of the limit.
+    pub fn active_max(mut self, most: usize) -> Self {
+        self.config.active_max = Some(most);
         self
     }
 
-    /// How many bytes they may take together, as [`Entity::memory`] says, or [`memory_of`](Self::memory_of) for actors. Default: no limit.
+    /// The previous name of [`active_max`](Self::active_max).
+    #[deprecated(since = "0.1.0", note = "renamed to `active_max`")]
+    pub fn awake_max(self, most: usize) -> Self {
+        self.active_max(most)
+    }
+
+    /// Sets how many bytes the active entities may use together. The default is no limit.
+    ///
+    /// Entities report their memory through [`Entity::memory`], and actors through
+    /// [`memory_of`](Self::memory_of).
     pub fn memory_max(mut self, bytes: u64) -> Self {
         self.config.memory_max = Some(bytes);
         self
     }
 
-    /// How many messages may wait for one entity. Then its senders wait, and those of others do not. Default: 256.
+    /// Sets how many messages may wait for one entity. The default is 256.
+    ///
+    /// When the queue is full, the senders to that entity wait. Other senders do not.
     pub fn queue(mut self, messages: usize) -> Self {
         self.config.queue = messages;
         self
     }
 
-    /// How often one entity may fail within this time. One more, and its messages are handed back for as long ([`TellError::Stopped`]); others do not
-    /// notice. Default: 5 times in a minute.
+    /// Sets how often one entity may fail within a period. The default is 5 times per minute.
+    ///
+    /// After one more failure, the entity rejects messages with [`TellError::Stopped`] for the
+    /// length of that period. Other entities are not affected. Failures of reminders do not count.
     ///
     /// [`TellError::Stopped`]: treewarden_runtime::TellError::Stopped
     pub fn failures_max(mut self, failures: u32, within: Duration) -> Self {
@@ -126,36 +147,45 @@ impl<E: Entity> Kind<E> {
         self
     }
 
-    /// How many handlers of one host may wait for something at once; further entities wait for their turn. Default: 16384.
+    /// Sets how many handlers of one host may be waiting at once. The default is 16384.
+    ///
+    /// Further entities run when a handler has finished.
     pub fn waiting_max(mut self, handlers: usize) -> Self {
         self.config.waiting_max = handlers;
         self
     }
 
-    /// In how many actors the entities live. It is how many processors they can keep busy, and how many do not feel a handler that blocks its thread. A
-    /// power of two. Default: at least two for each processor.
+    /// Sets the number of actors that run the entities. It must be a power of two.
+    ///
+    /// This is the number of processors that the entities can use. A handler that blocks its thread
+    /// delays only the entities of its own host. The default is at least two per processor.
     pub fn hosts(mut self, hosts: usize) -> Self {
         self.config.hosts = hosts;
         self
     }
 
-    /// How long entities have to finish what they have accepted and to end, when the tree stops. What is left then is cut off, and its messages are dead
-    /// letters. Default: 10 seconds.
+    /// Sets how long entities have to handle their accepted messages and stop when the tree stops.
+    ///
+    /// After this timeout, handlers are cancelled and the remaining messages become dead letters.
+    /// The default is 10 seconds.
     pub fn shutdown_timeout(mut self, timeout: Duration) -> Self {
         self.config.shutdown = timeout;
         self
     }
 
-    /// Calls a function when a shard has come to this process or has gone, for example to open a store by its token. It must not block.
+    /// Sets a function that is called when this process gains or releases a shard.
+    ///
+    /// Use it, for example, to open a store with the shard's fencing token. It must not block.
     pub fn watch_shards(mut self, watch: impl Fn(ShardChange) + Send + Sync + 'static) -> Self {
-        self.behaviour.watch_shards = Some(Arc::new(watch));
+        self.callbacks.watch_shards = Some(Arc::new(watch));
         self
     }
 
-    /// The entities, and the child that runs them, for any supervisor. Messages are handed back until it has started.
+    /// Returns the handle of the entities, and the child that runs them under any supervisor.
     ///
-    /// The child is a supervisor with one actor for each [host](Self::hosts). It belongs into one tree at a time. If a setting makes no sense, its start
-    /// fails and says which.
+    /// The child is a supervisor with one actor per [host](Self::hosts), and can be in one tree at
+    /// a time. Messages are returned to their senders until it has started. If a setting is
+    /// invalid, the start fails with a [`ConfigError`](crate::ConfigError).
     pub fn child(self) -> (Entities<E::Key, E::Msg>, Child) {
         self.build(None)
     }
@@ -167,10 +197,10 @@ impl<E: Entity> Kind<E> {
         self
     }
 
-    /// Has each entity changed when it was made.
+    /// Applies `adjust` to each entity after it is created.
     pub(crate) fn adjusted(mut self, adjust: impl Fn(&mut E) + Send + Sync + 'static) -> Self {
-        let factory = self.behaviour.factory;
-        self.behaviour.factory = Arc::new(move |key| {
+        let factory = self.callbacks.factory;
+        self.callbacks.factory = Arc::new(move |key| {
             let mut entity = factory(key);
             adjust(&mut entity);
             entity
@@ -178,51 +208,51 @@ impl<E: Entity> Kind<E> {
         self
     }
 
-    /// The same for entities that live on several nodes. None of the shards is here before somebody says so.
+    /// Like [`child`](Self::child), for a sharded entity type. All shards are closed at first.
     #[doc(hidden)]
     pub fn child_with(
         self,
-        elsewhere: Arc<dyn Elsewhere<E::Key, E::Msg>>,
+        remote: Arc<dyn RemoteShards<E::Key, E::Msg>>,
     ) -> (Entities<E::Key, E::Msg>, Child) {
-        self.build(Some(elsewhere))
+        self.build(Some(remote))
     }
 
     fn build(
         self,
-        elsewhere: Option<Arc<dyn Elsewhere<E::Key, E::Msg>>>,
+        remote: Option<Arc<dyn RemoteShards<E::Key, E::Msg>>>,
     ) -> (Entities<E::Key, E::Msg>, Child) {
         let Self {
             name,
-            behaviour,
+            callbacks,
             config,
         } = self;
         if let Err(error) = config.check() {
-            let entities = Entities::new(name.clone(), &Config::default(), elsewhere);
+            let entities = Entities::new(name.clone(), &Config::default(), remote);
             let child = Child::custom(name, move |_| Err(Failure::permanent(error)));
             return (entities, child);
         }
-        let entities = Entities::new(name.clone(), &config, elsewhere);
+        let entities = Entities::new(name.clone(), &config, remote);
         let shutdown = config.shutdown;
-        let (config, is_shown) = (Arc::new(config), Arc::new(AtomicBool::new(false)));
+        let (config, is_registered) = (Arc::new(config), Arc::new(AtomicBool::new(false)));
         let (known, count) = (entities.clone(), config.hosts);
         let hosts = PartitionSupervisor::new(name, count, move |number| {
-            let (entities, behaviour) = (known.clone(), behaviour.clone());
-            let (config, is_shown) = (config.clone(), is_shown.clone());
+            let (entities, callbacks) = (known.clone(), callbacks.clone());
+            let (config, is_registered) = (config.clone(), is_registered.clone());
             let host = Child::actor(
                 number.to_string(),
-                move |init: Init<Order<E::Key, E::Msg>>| {
-                    let host = make_known(&entities, number, &init).map(|()| {
+                move |init: Init<HostMessage<E::Key, E::Msg>>| {
+                    let host = publish_host(&entities, number, &init).map(|()| {
                         let (entities, config) = (entities.clone(), config.clone());
                         let place = (entities, number);
-                        Host::new(run::<E>, init.myself(), place, config, behaviour.clone())
+                        Host::new(run::<E>, init.myself(), place, config, callbacks.clone())
                     });
-                    if !is_shown.swap(true, Ordering::Relaxed) {
-                        seen::show(&entities, init.system());
+                    if !is_registered.swap(true, Ordering::Relaxed) {
+                        monitor::register(&entities, init.system());
                     }
                     async move { host }
                 },
             );
-            // Its entities can have answers to wait for from each other.
+            // The host drains, because its entities may be waiting for each other's replies.
             host.drain(true).shutdown(Shutdown::Timeout(shutdown))
         });
         let hosts = hosts.with(|hosts| hosts.intensity(4, Duration::from_secs(10)));
@@ -230,27 +260,27 @@ impl<E: Entity> Kind<E> {
     }
 }
 
-/// Has senders know the host. Its address stays the same when it is started again.
-fn make_known<K, M>(
+/// Publishes the address of a host to senders. The address survives restarts of the host.
+fn publish_host<K, M>(
     entities: &Entities<K, M>,
     number: usize,
-    init: &Init<Order<K, M>>,
+    init: &Init<HostMessage<K, M>>,
 ) -> Result<(), Failure>
 where
     K: crate::Key,
     M: Send + 'static,
 {
-    let known = &entities.inner.stations[number].host;
+    let known = &entities.inner.shared_hosts[number].host;
     match *known.get_or_init(|| init.myself()) == init.myself() {
         true => Ok(()),
         false => Err(Failure::permanent(format!(
-            "the entities {:?} are in another tree already: make a Kind for each tree",
+            "the entity type {:?} is already in another tree; create a Kind for each tree",
             entities.kind()
         ))),
     }
 }
 
-impl<E: Entity> Clone for Behaviour<E> {
+impl<E: Entity> Clone for Callbacks<E> {
     fn clone(&self) -> Self {
         Self {
             factory: self.factory.clone(),

@@ -1,51 +1,32 @@
-//! Entities: small actors that are found by a key, of which a process can have millions.
+//! Entities: lightweight actors that are addressed by key. A process can hold millions of them.
 //!
 //! **Maturity: beta.** It is complete, but still being hardened.
 //!
-//! One for each user, order or device: it starts when its first message comes, handles one message at a time, and sleeps when nobody needs it. Whoever
-//! holds [`Entities`] writes to any of them by its key; the rest is done here.
+//! Use one entity per user, order or device. An entity is activated by its first message, handles
+//! one message at a time, and is passivated (removed from memory) when it is idle. Entities
+//! correspond to virtual actors in Orleans and to sharded entities in Akka.
 //!
-//! What users implement is [`Entity`], which is an [`Actor`](treewarden_runtime::Actor) but for the key. [`Kind`] says how they are made and kept, and
-//! gives the child that runs them.
+//! Implement [`Entity`], which is like an [`Actor`](treewarden_runtime::Actor) with a key. A
+//! [`Kind`] configures an entity type, and returns the child that runs it and the [`Entities`]
+//! handle that sends messages by key.
 //!
-//! # What it promises
+//! # Guarantees
 //!
-//! | | |
-//! |---|---|
-//! | one at a time | an entity handles one message at a time, and is awake once |
-//! | order | the messages of one sender for one key are handled in the order in which they were sent |
-//! | messages | each is handled, handed back, or a dead letter with its reason; none is lost because an entity goes to sleep |
-//! | failures | an entity that fails starts anew alone; one that always fails takes nothing for a time, and nobody else notices |
-//! | floods | what an entity cannot handle yet waits in a bounded queue of its own; only its own senders wait for room |
-//! | waiting | a handler that waits holds up nobody but its own entity |
+//! - At most one entity per key is active, and it handles one message at a time.
+//! - The messages of one sender for one key are handled in the order in which they were sent.
+//! - Each message is handled, returned to its sender, or counted as a dead letter with a reason.
+//!   Passivation loses no message.
+//! - A failed entity restarts alone. An entity that keeps failing rejects messages for a while,
+//!   without affecting others.
+//! - Each entity has a bounded queue. When it is full, only the senders to that entity wait.
+//! - A handler that awaits something delays only its own entity.
 //!
-//! A handler that computes for long, or blocks its thread, holds up the other entities of its host: see [`Kind::hosts`].
+//! A handler that computes for a long time or blocks its thread delays the other entities of its
+//! host. See [`Kind::hosts`].
 //!
-//! # Features
+//! # Cargo features
 //!
-//! | feature | adds |
-//! |---|---|
-//! | `persistence` | entities whose state and reminders outlive the process |
-//!
-//! # Source files
-//!
-//! | where | what |
-//! |---|---|
-//! | `entity`, `context` | what you implement, and what a handler can use |
-//! | `kind`, `config` | how entities are made and kept |
-//! | `actors`, `watched`, `durable` | whole actors as entities, and those whose state outlives the process |
-//! | `handle`, `tell`, `ask`, `recipient` | writing to them |
-//! | `reminders` | messages that come after weeks, and entities that are awake after each start |
-//! | `key` | from a key to its shard |
-//! | `key_type` | the record that detects a change of the key type |
-//! | `session` | the checks against stale reads on a node that has lost its shards |
-//! | `host` | the actors in which they live |
-//! | `gate` | where senders wait whose entity has no room |
-//! | `stragglers` | messages that come just when their shard has left, and must not be overtaken |
-//! | `circle` | entities that ask each other in a circle |
-//! | `failures`, `eviction` | decisions without a clock or a task: what follows a failure, and who goes to sleep |
-//! | `figures`, `busiest`, `seen`, `locate` | what is seen from outside |
-//! | `plumbing` | what entities on several nodes are built from |
+//! `persistence` adds entities with durable state, and reminders.
 
 #![forbid(unsafe_code)]
 
@@ -60,22 +41,22 @@ mod durable;
 mod entity;
 mod eviction;
 mod failures;
-mod figures;
 mod gate;
 mod handle;
 mod host;
+#[doc(hidden)]
+pub mod internal;
 mod key;
 #[cfg(feature = "persistence")]
 mod key_type;
 mod kind;
 mod locate;
-#[doc(hidden)]
-pub mod plumbing;
+mod metrics;
+mod monitor;
 mod recipient;
 #[cfg(feature = "persistence")]
 mod reminders;
 mod restarter;
-mod seen;
 mod session;
 mod stragglers;
 mod tell;
@@ -93,7 +74,20 @@ pub use key::{HASH_VERSION, Key, SHARDS, ShardId};
 #[cfg(feature = "persistence")]
 pub use key_type::{KeyTypeError, accept_key_type};
 pub use kind::{Kind, ShardChange};
-pub use locate::{BusyKey, EntityState, Located};
+pub use locate::{BusyKey, EntityState, Location};
 #[cfg(feature = "persistence")]
 pub use reminders::{Reminder, Reminders};
 pub use tell::Tell;
+
+/// The previous name of [`Location`].
+#[deprecated(since = "0.1.0", note = "renamed to `Location`")]
+pub type Located = Location;
+
+/// The internal API under the names of release 8f7e94e.
+#[doc(hidden)]
+pub mod plumbing {
+    pub use crate::internal::*;
+    pub use crate::internal::{
+        Control as Own, Envelope as Letter, HostMessage as Order, RemoteShards as Elsewhere,
+    };
+}

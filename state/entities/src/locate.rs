@@ -1,4 +1,4 @@
-//! Where an entity lives and how it is, for people: [`Located`].
+//! Reports on the location and state of entities, and on hot keys.
 
 use std::fmt;
 use std::sync::{Arc, Mutex};
@@ -6,35 +6,35 @@ use std::sync::{Arc, Mutex};
 use treewarden_base::sync::MutexExt;
 
 use crate::handle::Entities;
-use crate::host::Own;
+use crate::host::Control;
+use crate::internal::HostMessage;
 use crate::key::{self, Key, SHARDS, ShardId};
-use crate::plumbing::Order;
 
-/// Where the messages for a key go, and how its entity is. Print it.
+/// The location and state of an entity. Its `Display` output is meant for operators.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Located {
+pub struct Location {
     /// The path of the entity.
     pub path: Arc<str>,
     /// The shard of its key.
     pub shard: ShardId,
-    /// The path of the actor in which it lives; `None`: its shard is not in this process.
+    /// The path of the entity's host, or `None` if its shard is not in this process.
     pub host: Option<Arc<str>>,
-    /// How it is; `None`: it is not here, or its host does not answer.
+    /// The state of the entity, or `None` if its shard is not here or its host does not reply.
     pub state: Option<EntityState>,
 }
 
-/// How an entity is.
+/// The state of an entity at one moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct EntityState {
-    /// What it does, in words: `asleep`, `idle`, ...
+    /// A description of its activity, such as `asleep` (passivated) or `idle`.
     pub stage: &'static str,
-    /// How many messages wait for it, beside those that are in the mailbox of its host.
+    /// The number of messages in its queue, not counting those in the mailbox of its host.
     pub queued: usize,
-    /// How many it has stashed.
+    /// The number of its stashed messages.
     pub stashed: usize,
-    /// How many timers it has.
+    /// The number of its timers.
     pub timers: usize,
 }
 
@@ -50,20 +50,21 @@ impl Default for EntityState {
 }
 
 impl<K: Key, M: Send + 'static> Entities<K, M> {
-    /// Says where an entity lives and how it is. It is not woken by that.
-    pub async fn locate(&self, key: &K) -> Located {
+    /// Returns the location and state of an entity, without activating it.
+    pub async fn locate(&self, key: &K) -> Location {
         let shard = ShardId::of(key);
         let is_here = self.inner.token_here(shard).is_some();
         let host = self.inner.host_of(shard).filter(|_| is_here);
         let state = match host {
             Some(host) => {
                 let (hash, key) = (key::hash(key), key.clone());
-                let asking = host.ask(|reply| Order::own(Own::Inspect(hash, key, reply)));
+                let asking =
+                    host.ask(|reply| HostMessage::control(Control::Inspect(hash, key, reply)));
                 asking.await.ok()
             }
             None => None,
         };
-        Located {
+        Location {
             path: self.path_of(key),
             shard,
             host: host.map(|host| host.path()),
@@ -72,29 +73,31 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
     }
 }
 
-/// A key with a large part of the messages.
+/// A hot key, which receives a large share of the messages.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct BusyKey<K> {
-    /// Which.
+    /// The key.
     pub key: K,
-    /// Its share of the latest messages in this process, from 0 to 1.
+    /// Its share of the recent messages in this process, from 0 to 1.
     pub share: f64,
 }
 
-/// With a smaller share a key is not worth a word.
+/// Keys with a smaller share are not reported.
 const SHARE_MIN: f64 = 0.01;
 
 impl<K: Key, M: Send + 'static> Entities<K, M> {
-    /// The keys that have most of the messages in this process, if any have more than a hundredth; the busiest first. They are found by looking at a part of the messages.
+    /// Returns the keys that receive at least 1% of the messages in this process, busiest first.
+    ///
+    /// The shares are estimated from a sample of the messages.
     pub async fn busiest(&self) -> Vec<BusyKey<K>> {
         let (mut all, counted) = (0, Arc::new(Mutex::default()));
-        for station in &self.inner.stations {
-            let Some(host) = station.host.get() else {
+        for shared_host in &self.inner.shared_hosts {
+            let Some(host) = shared_host.host.get() else {
                 continue;
             };
             let counts = counted.clone();
-            let asking = host.ask(|reply| Order::own(Own::Busiest(counts, reply)));
+            let asking = host.ask(|reply| HostMessage::control(Control::Busiest(counts, reply)));
             all += asking.await.unwrap_or(0);
         }
         let counted = std::mem::take(&mut *counted.locked());
@@ -108,12 +111,12 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
     }
 }
 
-impl fmt::Display for Located {
+impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: shard {} of {SHARDS}", self.path, self.shard)?;
         match (&self.host, &self.state) {
             (None, _) => f.write_str(", which is not in this process"),
-            (Some(host), None) => write!(f, ", in {host}, which does not run"),
+            (Some(host), None) => write!(f, ", in {host}, which is not running"),
             (Some(host), Some(state)) => write!(f, ", in {host}; {state}"),
         }
     }

@@ -1,4 +1,4 @@
-//! An entity as a [`Recipient`]: for actors, topics and libraries that tell somebody and need not know whom.
+//! An entity as a [`Recipient`], for actors, topics and libraries that do not know its type.
 
 use std::sync::Arc;
 
@@ -13,7 +13,8 @@ struct One<K, M> {
 }
 
 impl<K: Key, M: Send + 'static> Entities<K, M> {
-    /// The entity with this key as a [`Recipient`] of `T`, for any `T` that converts into its messages.
+    /// Returns the entity with this key as a [`Recipient`] of any `T` that converts into its
+    /// messages.
     #[must_use]
     pub fn recipient<T>(&self, key: &K) -> Recipient<T>
     where

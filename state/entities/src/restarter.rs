@@ -133,7 +133,7 @@ impl Restarter {
         let is_permanent = matches!(&reason, ExitReason::Failed(failure) if failure.is_permanent());
         // A reminder has its own limit, and must not make the entity unavailable.
         let recovery = match self.activity.take_is_in_reminder() {
-            true => Recovery::StartAnew,
+            true => Recovery::Restart,
             false => {
                 let mut failures = self.failures.locked();
                 failures.note(Instant::now(), LIMIT, was_starting, is_permanent)
@@ -141,11 +141,11 @@ impl Restarter {
         };
         tracing::warn!(path = %host.path(), %reason, ?recovery, "the actor of an entity failed");
         match recovery {
-            Recovery::StartAnew => {
+            Recovery::Restart => {
                 host.mark(AddressState::Restarting);
                 host.start();
             }
-            Recovery::TryAgainAfter(pause) => {
+            Recovery::RetryAfter(pause) => {
                 host.mark(AddressState::Restarting);
                 let (host, mut phase) = (host.clone(), self.phase.subscribe());
                 self.system.spawn_task(&Handle::current(), async move {

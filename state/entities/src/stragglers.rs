@@ -1,21 +1,24 @@
-//! Stragglers: messages that got into the mailbox of a host after their shard had left.
+//! Stragglers: messages that entered a host's mailbox after their shard had left.
 //!
-//! A sender looks whether a shard is here and then queues its message. Its thread can be held up in between, for longer than a whole move takes. The
-//! host passes such a message on, but the sender's next one, which goes straight to the new owner, would be there first.
+//! A sender checks that a shard is local, and then queues its message. Its thread can be suspended
+//! between these steps for longer than a whole move takes. The host forwards such a message, but
+//! the sender's next message goes directly to the new owner and could overtake it.
 //!
-//! Rules:
+//! The protocol:
 //!
-//! - A sender looks again when its message is queued or in line. If the shard is still here, the order to close it comes behind that message. If not,
-//!   the sender [notes](Stragglers::note) a straggler.
-//! - While one is [pending](Stragglers::pending), nobody goes past the mailbox. They queue a mark there, and go on when the host has come to it.
+//! - A sender checks again after its message is queued or waiting for the mailbox. If the shard is
+//!   still local, the command to close it is behind that message. Otherwise the sender
+//!   [records](Stragglers::note) a straggler.
+//! - While a straggler is [pending](Stragglers::pending), no sender bypasses the mailbox. Senders
+//!   queue a mark there, and continue when the host has reached it.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Those of one host.
+/// The stragglers of one host.
 #[derive(Debug, Default)]
 pub(crate) struct Stragglers {
     noted: AtomicU64,
-    /// How many of them the host is known to have dealt with.
+    /// The number of stragglers that the host is known to have forwarded.
     passed: AtomicU64,
 }
 
@@ -24,14 +27,14 @@ impl Stragglers {
         self.noted.fetch_add(1, Ordering::Release);
     }
 
-    /// The mark to queue, if one may still be in the mailbox.
+    /// Returns the mark to queue, if a straggler may still be in the mailbox.
     #[inline]
     pub(crate) fn pending(&self) -> Option<u64> {
         let noted = self.noted.load(Ordering::Acquire);
         (self.passed.load(Ordering::Acquire) < noted).then_some(noted)
     }
 
-    /// The host has come to this mark.
+    /// Records that the host has reached this mark.
     pub(crate) fn pass(&self, mark: u64) {
         self.passed.fetch_max(mark, Ordering::Release);
     }

@@ -10,53 +10,55 @@ use tokio::task::coop;
 use treewarden_runtime::TellError;
 
 use crate::handle::Inner;
-use crate::host::Order;
+use crate::host::HostMessage;
 
 /// The future of [`Entities::tell`](crate::Entities::tell).
-#[must_use = "an entity without room makes the sender wait: await it"]
-pub struct Tell<'a, K, M>(Way<'a, K, M>);
+#[must_use = "if the queue is full, the message is sent only when this is awaited"]
+pub struct Tell<'a, K, M>(Route<'a, K, M>);
 
-enum Way<'a, K, M> {
-    /// With the hash of its key.
+enum Route<'a, K, M> {
+    /// Includes the hash of the key.
     Direct(
-        treewarden_runtime::Tell<'a, Order<K, M>>,
+        treewarden_runtime::Tell<'a, HostMessage<K, M>>,
         &'a Inner<K, M>,
         u64,
     ),
     Later(Sending<'a, M>),
-    /// It has gone elsewhere. Whoever never waits has to give others a turn now and then: the writer of the link first.
+    /// The message was sent to another node. A sender that never waits must yield occasionally, so
+    /// that the link's writer can run.
     Sent {
         is_charged: bool,
     },
 }
 
-/// So many messages that go elsewhere cost a task one unit of its budget, as remote tells do. With fewer, each write to the link would have fewer.
+/// This many remote messages cost one unit of the task's budget, as with remote references. A
+/// smaller number would make the link's writes smaller.
 const MESSAGES_A_UNIT: u8 = 8;
 
 thread_local! {
     static SENT: Cell<u8> = const { Cell::new(0) };
 }
 
-/// A message that has to wait, or to go elsewhere.
+/// The future of a message that must wait or go to another node.
 pub(crate) type Sending<'a, M> =
     Pin<Box<dyn Future<Output = Result<(), TellError<M>>> + Send + 'a>>;
 
 impl<'a, K: Send + 'static, M: Send + 'static> Tell<'a, K, M> {
     #[inline(always)]
     pub(crate) fn direct(
-        tell: treewarden_runtime::Tell<'a, Order<K, M>>,
+        tell: treewarden_runtime::Tell<'a, HostMessage<K, M>>,
         entities: &'a Inner<K, M>,
         hash: u64,
     ) -> Self {
-        // It is queued already if there was room.
-        entities.look_again(hash);
-        Self(Way::Direct(tell, entities, hash))
+        // If the mailbox had capacity, the message is already queued.
+        entities.check_straggler(hash);
+        Self(Route::Direct(tell, entities, hash))
     }
 
     pub(crate) fn sent() -> Self {
         let sent = (SENT.get() + 1) % MESSAGES_A_UNIT;
         SENT.set(sent);
-        Self(Way::Sent {
+        Self(Route::Sent {
             is_charged: sent == 0,
         })
     }
@@ -68,7 +70,7 @@ impl<'a, K: Send + 'static, M: Send + 'static> Tell<'a, K, M> {
     }
 
     pub(crate) fn later(sending: Sending<'a, M>) -> Self {
-        Self(Way::Later(sending))
+        Self(Route::Later(sending))
     }
 }
 
@@ -78,13 +80,13 @@ impl<K: Send + 'static, M: Send + 'static> Future for Tell<'_, K, M> {
     #[inline(always)]
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         match &mut self.0 {
-            Way::Direct(tell, entities, hash) => {
+            Route::Direct(tell, entities, hash) => {
                 let polled = Pin::new(tell).poll(cx);
-                entities.look_again(*hash);
-                polled.map_err(|error| error.map(Order::into_message))
+                entities.check_straggler(*hash);
+                polled.map_err(|error| error.map(HostMessage::into_message))
             }
-            Way::Later(sending) => sending.as_mut().poll(cx),
-            Way::Sent { is_charged } => {
+            Route::Later(sending) => sending.as_mut().poll(cx),
+            Route::Sent { is_charged } => {
                 if *is_charged {
                     ready!(coop::poll_proceed(cx)).made_progress();
                 }
@@ -97,8 +99,8 @@ impl<K: Send + 'static, M: Send + 'static> Future for Tell<'_, K, M> {
 impl<K, M> fmt::Debug for Tell<'_, K, M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.0 {
-            Way::Direct(tell, ..) => tell.fmt(f),
-            Way::Later(_) | Way::Sent { .. } => f.write_str("Tell(on its way)"),
+            Route::Direct(tell, ..) => tell.fmt(f),
+            Route::Later(_) | Route::Sent { .. } => f.write_str("Tell(..)"),
         }
     }
 }

@@ -193,7 +193,7 @@ async fn plain_entity_that_stops_in_its_start_stays_passivated() {
     let (accounts, child) = plain(&account);
     let (system, _tree) = start([child]).await;
     let closed = "closed".to_owned();
-    accounts.wake(&closed).await;
+    accounts.activate(&closed).await;
     for starts in 1..4 {
         sleep(SECOND).await;
         assert_eq!(account.starts(), starts);

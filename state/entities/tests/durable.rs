@@ -337,7 +337,7 @@ async fn reminders_come_in_time_and_once_also_in_the_next_process_and_wake_whom_
         };
         let (trials, child) = Kind::new("trials", trial).child();
         let (reminders, keeper) =
-            Reminders::<u32, Over>::new_by(wall_clock, "trials", &store, &trials);
+            Reminders::<u32, Over>::with_clock(wall_clock, "trials", &store, &trials);
         let (_, tree) = start([child, keeper]).await;
         (reminders, tree, store)
     };

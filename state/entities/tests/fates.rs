@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use treewarden_base::lease::Token;
 use treewarden_base::random::Random;
-use treewarden_entities::plumbing::{Elsewhere, Letter, Shards, Telling, Undelivered};
+use treewarden_entities::internal::{Envelope, RemoteShards, Shards, Telling, Undelivered};
 use treewarden_entities::{Entity, EntityContext, Kind, ShardId};
 use treewarden_runtime::{Failure, MessageContext, Receipt, TellError};
 use treewarden_supervisor::Supervisor;
@@ -69,8 +69,8 @@ struct Away {
 /// For a shard that is not here.
 #[derive(Default)]
 struct Kept {
-    handed_over: Vec<Letter<u32, Msg>>,
-    told_since: Vec<Letter<u32, Msg>>,
+    handed_over: Vec<Envelope<u32, Msg>>,
+    told_since: Vec<Envelope<u32, Msg>>,
 }
 
 impl Away {
@@ -79,8 +79,8 @@ impl Away {
     }
 }
 
-impl Elsewhere<u32, Msg> for Away {
-    fn tell(&self, letter: Letter<u32, Msg>) -> Telling<'_, Msg> {
+impl RemoteShards<u32, Msg> for Away {
+    fn tell(&self, letter: Envelope<u32, Msg>) -> Telling<'_, Msg> {
         let shard = ShardId::of(&letter.key);
         match self.kept.lock().unwrap().get_mut(&shard) {
             Some(kept) => {
@@ -98,17 +98,17 @@ impl Elsewhere<u32, Msg> for Away {
         }
     }
 
-    fn try_tell(&self, letter: Letter<u32, Msg>) -> Result<(), TellError<Msg>> {
+    fn try_tell(&self, letter: Envelope<u32, Msg>) -> Result<(), TellError<Msg>> {
         Err(TellError::Full(letter.message))
     }
 
-    fn hand_over(&self, shard: ShardId, letters: Vec<Letter<u32, Msg>>) {
+    fn hand_over(&self, shard: ShardId, letters: Vec<Envelope<u32, Msg>>) {
         let mut kept = self.kept.lock().unwrap();
         let kept = kept.get_mut(&shard).expect("it is given up");
         kept.handed_over.extend(letters);
     }
 
-    fn opened(&self, shard: ShardId) -> Vec<Letter<u32, Msg>> {
+    fn opened(&self, shard: ShardId) -> Vec<Envelope<u32, Msg>> {
         let kept = self.kept.lock().unwrap().remove(&shard).unwrap_or_default();
         kept.handed_over
             .into_iter()
@@ -140,7 +140,7 @@ async fn run(env: Env) {
     .hosts(1 << random.below(3))
     .queue(1 + random.below(10))
     .waiting_max(1 + random.below(4))
-    .awake_max(1 + random.below(8))
+    .active_max(1 + random.below(8))
     .idle_after(Duration::from_millis(20 + random.up_to(100)))
     .failures_max(1_000_000, Duration::from_secs(1))
     .child_with(away.clone());

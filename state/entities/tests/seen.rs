@@ -56,7 +56,7 @@ async fn a_setting_that_makes_no_sense_is_named_when_the_tree_starts() {
     let wrong: [(&str, Set); 3] = [
         ("hosts must be a power of two", |kind| kind.hosts(3)),
         ("queue must be at least 1", |kind| kind.queue(0)),
-        ("awake_max must be at least 1", |kind| kind.awake_max(0)),
+        ("awake_max must be at least 1", |kind| kind.active_max(0)),
     ];
     for (expected, set) in wrong {
         let (_, child) = set(kind(&Log::default(), 0)).child();

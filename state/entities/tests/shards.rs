@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex};
 use futures_util::FutureExt;
 use tokio::time::Instant;
 use treewarden_base::lease::Token;
-use treewarden_entities::plumbing::{
-    Elsewhere, Letter, OpenShardError, Shards, Telling, Undelivered,
+use treewarden_entities::internal::{
+    Envelope, OpenShardError, RemoteShards, Shards, Telling, Undelivered,
 };
 use treewarden_entities::{ShardChange, ShardId};
 use treewarden_runtime::{AskError, TellError};
@@ -14,29 +14,29 @@ use treewarden_runtime::{AskError, TellError};
 use crate::common::{Log, Msg, Puppets, SECOND, kind, start};
 
 /// Keeps what was not for this process.
-pub(crate) struct Others<M = Msg>(Arc<Mutex<Vec<Letter<u32, M>>>>);
+pub(crate) struct Others<M = Msg>(Arc<Mutex<Vec<Envelope<u32, M>>>>);
 
-impl<M: Send + 'static> Elsewhere<u32, M> for Others<M> {
-    fn tell(&self, letter: Letter<u32, M>) -> Telling<'_, M> {
+impl<M: Send + 'static> RemoteShards<u32, M> for Others<M> {
+    fn tell(&self, letter: Envelope<u32, M>) -> Telling<'_, M> {
         let told = self.try_tell(letter);
         Box::pin(async move { told })
     }
 
-    fn try_tell(&self, letter: Letter<u32, M>) -> Result<(), TellError<M>> {
+    fn try_tell(&self, letter: Envelope<u32, M>) -> Result<(), TellError<M>> {
         self.0.lock().unwrap().push(letter);
         Ok(())
     }
 
-    fn hand_over(&self, shard: ShardId, letters: Vec<Letter<u32, M>>) {
+    fn hand_over(&self, shard: ShardId, letters: Vec<Envelope<u32, M>>) {
         for letter in &letters {
             assert_eq!(ShardId::of(&letter.key), shard);
         }
         self.0.lock().unwrap().extend(letters);
     }
 
-    fn opened(&self, shard: ShardId) -> Vec<Letter<u32, M>> {
+    fn opened(&self, shard: ShardId) -> Vec<Envelope<u32, M>> {
         let mut kept = self.0.lock().unwrap();
-        let is_for_it = |letter: &mut Letter<u32, M>| ShardId::of(&letter.key) == shard;
+        let is_for_it = |letter: &mut Envelope<u32, M>| ShardId::of(&letter.key) == shard;
         kept.extract_if(.., is_for_it).collect()
     }
 }
@@ -54,7 +54,7 @@ impl<M> Clone for Others<M> {
 }
 
 impl<M> Others<M> {
-    pub(crate) fn take(&self) -> Vec<Letter<u32, M>> {
+    pub(crate) fn take(&self) -> Vec<Envelope<u32, M>> {
         std::mem::take(&mut self.0.lock().unwrap())
     }
 }
@@ -62,7 +62,7 @@ impl<M> Others<M> {
 impl Others {
     pub(crate) fn notes(&self) -> Vec<u32> {
         let letters = self.take();
-        let note = |letter: Letter<u32, Msg>| match letter.message {
+        let note = |letter: Envelope<u32, Msg>| match letter.message {
             Msg::Note(number) => Some(number),
             _ => None,
         };
@@ -183,7 +183,7 @@ async fn a_shard_that_is_given_up_hands_over_what_waits_and_ends_when_its_handle
     assert_eq!(lines[2..], ["1 goes on", "1 ends: moved"]);
     let closed = ShardChange::Closed { shard };
     assert_eq!(changes.lock().unwrap().last(), Some(&closed));
-    let letter = Letter::new(1, Msg::Note(9), None);
+    let letter = Envelope::new(1, Msg::Note(9), None);
     let delivered = shards.deliver(letter).await;
     assert!(matches!(delivered, Err(Undelivered::NotHere(_))));
 }
@@ -201,7 +201,7 @@ async fn who_waits_for_room_while_the_shard_leaves_keeps_its_message() {
         puppets.note(1, number).await;
     }
     tokio::time::sleep(SECOND).await;
-    let delivering = shards.deliver(Letter::new(1, Msg::Note(2), None));
+    let delivering = shards.deliver(Envelope::new(1, Msg::Note(2), None));
     let closing = async {
         tokio::time::sleep(SECOND).await;
         shards.close(shard, Instant::now() + SECOND).await

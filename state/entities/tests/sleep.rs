@@ -25,7 +25,7 @@ async fn whom_nobody_needs_goes_to_sleep_and_wakes_with_the_next_message() {
 
 #[tokio::test(start_paused = true)]
 async fn who_waits_or_has_a_timer_does_not_go_to_sleep() {
-    let puppets = puppets(|kind| kind.idle_after(SECOND).awake_max(1).hosts(1)).await;
+    let puppets = puppets(|kind| kind.idle_after(SECOND).active_max(1).hosts(1)).await;
     let release = puppets.hold(1).await;
     let timer = Msg::SendAfter(100 * SECOND, 5);
     puppets.entities.tell(&2, timer).await.unwrap();
@@ -83,7 +83,7 @@ async fn a_message_that_comes_while_an_entity_goes_to_sleep_is_handled_by_the_ne
 
 #[tokio::test(start_paused = true)]
 async fn no_more_are_awake_than_may_be_and_those_that_are_needed_stay() {
-    let puppets = puppets(|kind| kind.hosts(1).awake_max(20)).await;
+    let puppets = puppets(|kind| kind.hosts(1).active_max(20)).await;
     for _ in 0..3 {
         for key in 0..10 {
             puppets.note(key, 0).await;
@@ -113,7 +113,7 @@ async fn entities_take_no_more_memory_than_they_may() {
 
 #[tokio::test(start_paused = true)]
 async fn those_that_were_not_needed_again_make_room_and_the_oldest_of_them_first() {
-    let puppets = puppets(|kind| kind.hosts(1).awake_max(10)).await;
+    let puppets = puppets(|kind| kind.hosts(1).active_max(10)).await;
     for key in (0..10).chain([8, 6, 4, 2, 0]).chain(100..105) {
         puppets.count(key).await;
     }

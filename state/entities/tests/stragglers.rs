@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use futures_util::FutureExt;
 use tokio::time::{Instant, sleep};
 use treewarden_base::lease::Token;
-use treewarden_entities::plumbing::{Elsewhere, Letter, NotTaken, Telling};
+use treewarden_entities::internal::{Envelope, NotTaken, RemoteShards, Telling};
 use treewarden_entities::{Entities, Entity, EntityContext, Key, Kind, ShardId};
 use treewarden_runtime::{MessageContext, System, TellError};
 use treewarden_supervisor::{Supervisor, Tree};
@@ -65,26 +65,26 @@ impl Entity for Sink {
 #[derive(Default)]
 struct NextOwner(Mutex<Vec<u32>>);
 
-impl Elsewhere<OnlyKey, u32> for NextOwner {
-    fn tell(&self, letter: Letter<OnlyKey, u32>) -> Telling<'_, u32> {
+impl RemoteShards<OnlyKey, u32> for NextOwner {
+    fn tell(&self, letter: Envelope<OnlyKey, u32>) -> Telling<'_, u32> {
         Box::pin(async move { self.try_tell(letter) })
     }
 
     fn tell_at_once(
         &self,
         shard: ShardId,
-        letter: Letter<OnlyKey, u32>,
-    ) -> Result<(), Letter<OnlyKey, u32>> {
+        letter: Envelope<OnlyKey, u32>,
+    ) -> Result<(), Envelope<OnlyKey, u32>> {
         self.hand_over(shard, vec![letter]);
         Ok(())
     }
 
-    fn try_tell(&self, letter: Letter<OnlyKey, u32>) -> Result<(), TellError<u32>> {
+    fn try_tell(&self, letter: Envelope<OnlyKey, u32>) -> Result<(), TellError<u32>> {
         self.hand_over(ShardId::of(&KEY), vec![letter]);
         Ok(())
     }
 
-    fn hand_over(&self, _: ShardId, letters: Vec<Letter<OnlyKey, u32>>) {
+    fn hand_over(&self, _: ShardId, letters: Vec<Envelope<OnlyKey, u32>>) {
         let numbers = letters.into_iter().map(|letter| letter.message);
         self.0.lock().unwrap().extend(numbers);
     }
@@ -138,7 +138,7 @@ impl Scene {
             }
             How::Ask => drop(entities.ask::<(), _>(key, |_| number).await),
             How::Offer => {
-                let letter = Letter::new(KEY, number, None);
+                let letter = Envelope::new(KEY, number, None);
                 let Err(NotTaken::NotHere(letter)) = entities.shards().offer(letter).await else {
                     panic!("the shard has left");
                 };

@@ -171,7 +171,8 @@ impl Application {
         let (accounts, accounts_child) = kind.child();
         let kind = Kind::state_stored("meters", store, |_: u64, _| async { Ok(Meter) });
         let (meters, meters_child) = kind.child();
-        let (reminders, reminders_child) = Reminders::new_by(clock, "accounts", store, &accounts);
+        let (reminders, reminders_child) =
+            Reminders::with_clock(clock, "accounts", store, &accounts);
         let clerks_store = store.clone();
         let clerk = PersistentOptions::new().child("clerk", &store.journal("clerk"), move |init| {
             let store = clerks_store.clone();

@@ -1,7 +1,8 @@
-//! Handlers at work: polled in place, and set aside only if they have to wait.
+//! Runs handlers. Each is polled in place, and is suspended only if it has to wait.
 //!
-//! The future of a handler is built in a box that stays, so a handler that is ready at once costs no allocation. One that waits keeps its box, is polled
-//! beside the others when it is woken, and the next handler gets another box. The future has the entity in it, and gives it back when it ends.
+//! A handler's future is built in a reused box, so a handler that is ready at once needs no
+//! allocation. A handler that waits keeps its box and is polled when it is woken, and the next
+//! handler gets another box. The future owns the entity, and returns it when it completes.
 
 use std::future::Future;
 use std::mem;
@@ -15,15 +16,15 @@ use tokio::runtime::Handle;
 use treewarden_runtime::plumbing::guest::Guest;
 use treewarden_runtime::{ActorRef, Failure, Panic, TellError};
 
-use super::order::{Order, Own};
+use super::message::{Control, HostMessage};
 use crate::context::EntityContext;
 use crate::entity::{EndReason, Entity};
 use crate::key::{Key, ShardId};
 
-/// So many boxes are kept for handlers that will have to wait.
+/// The number of spare boxes that are kept for handlers that wait.
 const SPARE_MAX: usize = 16;
 
-/// What an entity is to do.
+/// The next thing for an entity to do.
 pub(crate) enum Task<M> {
     Start,
     Handle(M),
@@ -43,15 +44,15 @@ impl<M> Task<M> {
     }
 }
 
-/// What an entity has done.
+/// The result of a task, with the entity and its context.
 pub(crate) struct Done<E: Entity> {
     pub(super) entity: E,
     pub(super) cx: EntityContext<E>,
     pub(super) task: DoneTask,
 }
 
-/// One that has ended, and how.
-pub(super) type Outcome<E> = (Whose<<E as Entity>::Key>, Result<Done<E>, Panic>);
+/// A completed handler and its result.
+pub(super) type Outcome<E> = (HandlerId<<E as Entity>::Key>, Result<Done<E>, Panic>);
 
 pub(super) enum DoneTask {
     Started(Result<(), Failure>),
@@ -59,7 +60,7 @@ pub(super) enum DoneTask {
     Ended(EndReason),
 }
 
-/// The future of one task of an entity. A function that is `async` itself would keep its arguments twice.
+/// Returns the future of one task. An `async fn` would store its arguments twice.
 #[expect(clippy::manual_async_fn, reason = "the future would be larger")]
 pub(crate) fn run<E: Entity>(
     mut entity: E,
@@ -84,28 +85,28 @@ pub(crate) fn run<E: Entity>(
 
 type FutureBox<F> = Pin<Box<Option<F>>>;
 
-/// The handlers of one host. `F` is the future that `R` ([`run`]) makes.
+/// The handlers of one host. `F` is the future that `R`, which is [`run`], returns.
 pub(super) struct Handlers<E: Entity, F, R> {
     run: R,
-    /// Where the next handler is built.
+    /// The box in which the next handler is built.
     place: FutureBox<F>,
     spare: Vec<FutureBox<F>>,
     waiting: FuturesUnordered<Waiting<E::Key, F>>,
-    /// How many these are.
+    /// The number of suspended handlers.
     count: usize,
     alarm: Arc<Alarm<E::Key, E::Msg>>,
     waker: Waker,
 }
 
-/// Whose handler it is.
+/// Identifies a suspended handler.
 #[derive(Debug)]
-pub(super) struct Whose<K> {
+pub(super) struct HandlerId<K> {
     pub(super) hash: u64,
     pub(super) key: K,
     pub(super) work: Work,
 }
 
-/// What an entity was doing, for reports.
+/// The kind of task that an entity was running, for failure reports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Work {
     Starting,
@@ -116,17 +117,17 @@ pub(super) enum Work {
     Ending,
 }
 
-/// A handler that was set aside.
+/// A suspended handler.
 struct Waiting<K, F> {
     place: Option<FutureBox<F>>,
     guest: Guest,
-    whose: Option<Whose<K>>,
+    handler: Option<HandlerId<K>>,
 }
 
-/// One that was set aside, and has ended.
+/// A suspended handler that has completed.
 struct Finished<K, F, D> {
     place: FutureBox<F>,
-    whose: Whose<K>,
+    handler: HandlerId<K>,
     done: Result<D, Panic>,
 }
 
@@ -136,7 +137,7 @@ where
     F: Future<Output = Done<E>>,
     R: Fn(E, EntityContext<E>, Task<E::Msg>) -> F,
 {
-    pub(super) fn new(run: R, host: ActorRef<Order<E::Key, E::Msg>>) -> Self {
+    pub(super) fn new(run: R, host: ActorRef<HostMessage<E::Key, E::Msg>>) -> Self {
         let alarm = Arc::new(Alarm {
             is_raised: AtomicBool::new(false),
             is_queued: AtomicBool::new(false),
@@ -154,13 +155,14 @@ where
         }
     }
 
-    /// How many were set aside.
+    /// Returns the number of suspended handlers.
     #[inline]
     pub(super) fn waiting(&self) -> usize {
         self.count
     }
 
-    /// Has the entity with this key do something. `None`: it has to wait, and [`next`](Self::next) says when it is done.
+    /// Starts a task. Returns `None` if it is suspended; [`next`](Self::next) then returns its
+    /// result.
     #[inline]
     pub(super) fn begin(
         &mut self,
@@ -172,61 +174,61 @@ where
     ) -> Option<Result<Done<E>, Panic>> {
         let work = task.work::<E>();
         self.place.set(Some((self.run)(entity, cx, task)));
-        // One that waits is polled again at once, with a waker that leads here.
+        // A suspended handler is polled again at once, with a waker that notifies the host.
         let mut once = Context::from_waker(Waker::noop());
         match guest.poll(self.place.as_mut(), &mut once, has_failed) {
             Poll::Ready(done) => Some(done),
             Poll::Pending => {
-                let whose = Whose {
+                let handler = HandlerId {
                     hash,
                     key: key.clone(),
                     work,
                 };
-                self.set_aside(guest, whose);
+                self.set_aside(guest, handler);
                 None
             }
         }
     }
 
     #[cold]
-    fn set_aside(&mut self, guest: Guest, whose: Whose<E::Key>) {
+    fn set_aside(&mut self, guest: Guest, handler: HandlerId<E::Key>) {
         let next = self.spare.pop().unwrap_or_else(|| Box::pin(None));
         self.waiting.push(Waiting {
             place: Some(mem::replace(&mut self.place, next)),
             guest,
-            whose: Some(whose),
+            handler: Some(handler),
         });
         self.count += 1;
         self.alarm.is_raised.store(true, Ordering::SeqCst);
     }
 
-    /// Whether one that was set aside may be able to go on.
+    /// Returns whether a suspended handler may be able to continue.
     #[inline]
     pub(super) fn is_woken(&self) -> bool {
         self.alarm.is_raised.load(Ordering::Relaxed)
     }
 
-    /// From here on the host is told again when one can go on.
+    /// Rearms the alarm, so that the next wake notifies the host.
     pub(super) fn lower_alarm(&self) {
         self.alarm.is_raised.store(false, Ordering::SeqCst);
     }
 
-    /// The message came that says that the alarm is raised.
+    /// Records that the host has received the alarm's message.
     pub(super) fn note_woken(&self) {
         self.alarm.is_queued.store(false, Ordering::SeqCst);
     }
 
-    /// Leaves the alarm as it is, and has the host look again when it has been through its mailbox.
-    pub(super) fn look_later(&self) {
+    /// Keeps the alarm raised, and queues its message behind the current mailbox contents.
+    pub(super) fn poll_later(&self) {
         self.alarm.tell_host();
     }
 
-    /// Has the host look again, after others have had their turn.
+    /// Makes the host poll again after the messages in its mailbox.
     pub(super) fn raise_alarm(&self) {
         self.waker.wake_by_ref();
     }
 
-    /// Polls those that can go on. Returns the next one that has ended; `None`: none can.
+    /// Polls the woken handlers, and returns the next one that has completed.
     pub(super) fn next(&mut self) -> Option<Outcome<E>> {
         let mut cx = Context::from_waker(&self.waker);
         match Pin::new(&mut self.waiting).poll_next(&mut cx) {
@@ -235,7 +237,7 @@ where
         }
     }
 
-    /// The next one that has ended, for those who have nothing else to do. `None`: none waits.
+    /// Waits for the next handler to complete. Returns `None` if none is suspended.
     pub(super) async fn finish_one(&mut self) -> Option<Outcome<E>> {
         let finished = self.waiting.next().await?;
         Some(self.take(finished))
@@ -244,21 +246,22 @@ where
     fn take(
         &mut self,
         finished: Finished<E::Key, F, Done<E>>,
-    ) -> (Whose<E::Key>, Result<Done<E>, Panic>) {
+    ) -> (HandlerId<E::Key>, Result<Done<E>, Panic>) {
         self.count -= 1;
         if self.spare.len() < SPARE_MAX {
             self.spare.push(finished.place);
         }
-        (finished.whose, finished.done)
+        (finished.handler, finished.done)
     }
 
-    /// Drops those of one shard where they wait, and says whose they were.
-    pub(super) fn cut_off(&mut self, shard: ShardId) -> Vec<Whose<E::Key>> {
+    /// Cancels the suspended handlers of one shard, and returns them.
+    pub(super) fn cut_off(&mut self, shard: ShardId) -> Vec<HandlerId<E::Key>> {
         let mut cut_off = Vec::new();
         for mut waiting in mem::take(&mut self.waiting) {
-            let is_meant = |whose: &mut Whose<E::Key>| ShardId::of_hash(whose.hash) == shard;
-            match waiting.whose.take_if(is_meant) {
-                Some(whose) => cut_off.push(whose),
+            let is_meant =
+                |handler: &mut HandlerId<E::Key>| ShardId::of_hash(handler.hash) == shard;
+            match waiting.handler.take_if(is_meant) {
+                Some(handler) => cut_off.push(handler),
                 None => self.waiting.push(waiting),
             }
         }
@@ -291,14 +294,14 @@ where
         let future = place.as_mut().expect(ENDED).as_mut();
         guest.poll(future, cx, has_failed).map(|done| Finished {
             place: self.place.take().expect(ENDED),
-            whose: self.whose.take().expect(ENDED),
+            handler: self.handler.take().expect(ENDED),
             done,
         })
     }
 }
 
 impl<K, F> Drop for Waiting<K, F> {
-    /// Its host has ended, or its shard is needed elsewhere.
+    /// Cancels the handler, because its host has stopped or its shard must move.
     fn drop(&mut self) {
         if let Some(place) = &mut self.place {
             self.guest.cut_off(place.as_mut());
@@ -306,13 +309,13 @@ impl<K, F> Drop for Waiting<K, F> {
     }
 }
 
-/// Tells the host that a handler can go on.
+/// Notifies the host that a handler can continue.
 struct Alarm<K, M> {
-    /// The host has been told, or looks anyway.
+    /// Whether the host has been notified, or will poll anyway.
     is_raised: AtomicBool,
-    /// A message that says so is in its mailbox.
+    /// Whether the notification is in the host's mailbox.
     is_queued: AtomicBool,
-    host: ActorRef<Order<K, M>>,
+    host: ActorRef<HostMessage<K, M>>,
     runtime: Handle,
 }
 
@@ -333,8 +336,11 @@ impl<K: Key, M: Send + 'static> Alarm<K, M> {
         if self.is_queued.swap(true, Ordering::SeqCst) {
             return;
         }
-        if let Err(TellError::Full(woken)) = self.host.try_tell(Order::own(Own::Woken)) {
-            // The host looks at the alarm after each message that it handles, but all that fill its mailbox may have expired.
+        if let Err(TellError::Full(woken)) =
+            self.host.try_tell(HostMessage::control(Control::Woken))
+        {
+            // The host checks the alarm after each message that it handles, but all messages in the
+            // full mailbox may have expired.
             let host = self.host.clone();
             self.runtime
                 .spawn(async move { host.tell(woken).await.is_ok() });

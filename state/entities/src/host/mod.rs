@@ -1,33 +1,28 @@
-//! The host: an ordinary actor in which many entities live.
+//! The host: an ordinary actor that runs many entities.
 //!
-//! A kind has some hosts, each with its part of the [shards](crate::ShardId). A message for an entity comes through the mailbox of its host, and is handled
-//! there and then if the entity is free. A handler that has to wait is set aside, and the others go on.
+//! An entity type has several hosts, each with a subset of the [shards](crate::ShardId). A message
+//! arrives in the mailbox of its entity's host, and is handled at once if the entity is idle. A
+//! handler that has to wait is suspended, and other entities continue.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `mod` | the actor: what it does with each of its messages |
-//! | `order` | what these messages are |
-//! | `shards` | which entities there are |
-//! | `resident` | what is kept of one |
-//! | `lifecycle` | the life of one: its start, its messages, its end, its failures |
-//! | `handlers` | handlers at work, and those that wait |
-//! | `pace` | whether entities take turns, because their handlers take long |
-//! | `passivation` | who goes to sleep |
-//! | `moving` | shards that come and go |
+//! Invariants:
 //!
-//! Rules:
-//!
-//! - An entity is in one of two places: in the table, or in the future of its handler. So it does one thing at a time, and nobody sees it half done.
-//! - The host never waits for an entity, and takes from its mailbox whatever happens. So entities of one host can write to each other.
-//! - A message that was accepted is handled, handed over to the next owner of its shard, or a dead letter with a reason.
-//! - All code of users runs as a [guest](treewarden_runtime::plumbing::guest), where a panic is caught.
+//! - An entity is either in the table or in the future of its handler. So it runs one task at a
+//!   time, and no other code sees its state during a task.
+//! - The host never waits for an entity, and always drains its mailbox. So the entities of one host
+//!   can send to each other.
+//! - An accepted message is handled, handed off to the next owner of its shard, or counted as a
+//!   dead letter with a reason.
+//! - All user code runs as a [guest](treewarden_runtime::plumbing::guest), which catches panics.
 
+mod failure;
 mod handlers;
+mod handoff;
 mod lifecycle;
-mod moving;
-mod order;
+mod message;
 mod pace;
 mod passivation;
+mod queue;
+mod requests;
 mod resident;
 mod shards;
 
@@ -43,10 +38,11 @@ use treewarden_runtime::{
     Actor, ActorRef, Context, DeadLetterReason, ExitReason, Failure, MissedTicks, Panic,
 };
 
-use self::handlers::{Done, Task, Whose, Work};
-use self::lifecycle::{Deferred, Lifecycle, take_timer};
+use self::handlers::{Done, HandlerId, Task, Work};
+use self::lifecycle::{Deferred, Lifecycle};
 use self::pace::Pace;
 use self::passivation::Sweep;
+use self::requests::take_timer;
 use self::resident::Stage;
 use self::shards::Shards;
 use crate::busiest::Busiest;
@@ -55,20 +51,20 @@ use crate::context::{Due, EntityContext, EntityTimer, NewTimer};
 use crate::entity::{EndReason, Entity};
 use crate::eviction::Eviction;
 use crate::handle::Entities;
+use crate::internal::{Envelope, ReplyGuard};
 use crate::key::ShardId;
-use crate::kind::Behaviour;
+use crate::kind::Callbacks;
 use crate::locate::EntityState;
-use crate::plumbing::{Letter, ReplyGuard};
 
 pub(crate) use self::handlers::run;
-pub use self::order::{Order, Own};
+pub use self::message::{Control, HostMessage};
 
-/// So many handlers that waited go on at a time; then messages have their turn.
-const GO_ON_MAX: usize = 64;
-/// So many messages are put into the queues of entities before one has its turn, while entities take turns.
+/// This many suspended handlers are resumed before the host returns to its mailbox.
+const RESUME_MAX: usize = 64;
+/// While entities take turns, this many messages are queued between two turns.
 const MESSAGES_PER_TURN: u32 = 16;
 
-/// See the [module](self). `F` is the future that `R` ([`run`]) makes.
+/// The host actor. `F` is the future that `R`, which is [`run`], returns.
 pub(crate) struct Host<E: Entity, F, R> {
     shards: Shards<E>,
     lifecycle: Lifecycle<E, F, R>,
@@ -76,7 +72,7 @@ pub(crate) struct Host<E: Entity, F, R> {
     sweep: Sweep,
     busiest: Busiest<E::Key>,
     pace: Pace,
-    /// How many messages came since an entity had its turn.
+    /// The number of messages since an entity last had its turn.
     since_turn: u32,
 }
 
@@ -86,13 +82,13 @@ where
     F: Future<Output = Done<E>> + Send + 'static,
     R: Fn(E, EntityContext<E>, Task<E::Msg>) -> F + Send + 'static,
 {
-    /// The host with the number `host` of its kind.
+    /// Creates the host with the index `host` in its entity type.
     pub(crate) fn new(
         run: R,
-        myself: ActorRef<Order<E::Key, E::Msg>>,
+        myself: ActorRef<HostMessage<E::Key, E::Msg>>,
         (entities, host): (Entities<E::Key, E::Msg>, usize),
         config: Arc<Config>,
-        behaviour: Behaviour<E>,
+        callbacks: Callbacks<E>,
     ) -> Self {
         let system = myself.system();
         let seed = match system.has_task_scheduler() {
@@ -103,7 +99,7 @@ where
         let shards = Shards::new(host, config.hosts, seed, token_of);
         Self {
             shards,
-            lifecycle: Lifecycle::new(run, myself, (entities, host), config, behaviour),
+            lifecycle: Lifecycle::new(run, myself, (entities, host), config, callbacks),
             eviction: Eviction::default(),
             sweep: Sweep::default(),
             busiest: Busiest::default(),
@@ -112,9 +108,9 @@ where
         }
     }
 
-    /// A message for an entity has come.
+    /// Delivers a message to an entity.
     #[inline]
-    fn receive(&mut self, hash: u64, letter: Letter<E::Key, E::Msg>) {
+    fn receive(&mut self, hash: u64, envelope: Envelope<E::Key, E::Msg>) {
         if let Some(load) = self
             .lifecycle
             .entities()
@@ -124,42 +120,42 @@ where
             load.add(1);
         }
         if !self.shards.of(hash).is_open() {
-            return self.pass_on(hash, letter);
+            return self.pass_on(hash, envelope);
         }
-        let stands_for = self.pace.look();
-        if stands_for.is_some() || self.pace.is_slow() {
-            return self.receive_with_care(hash, letter, stands_for);
+        let weight = self.pace.sample();
+        if weight.is_some() || self.pace.is_slow() {
+            return self.receive_sampled(hash, envelope, weight);
         }
-        let (resident, token) = self.shards.resident(hash, &letter.key);
-        self.lifecycle.serve(resident, token, Some(letter));
+        let (resident, token) = self.shards.resident(hash, &envelope.key);
+        self.lifecycle.serve(resident, token, Some(envelope));
         if resident.is_gone() {
             self.shards.remove_gone(hash);
         }
     }
 
-    /// Looks who it is for and how long it takes; if handlers take long, it waits for its turn.
+    /// Delivers a sampled message and measures its handler. If handlers are slow, only queues it.
     #[cold]
-    fn receive_with_care(
+    fn receive_sampled(
         &mut self,
         hash: u64,
-        letter: Letter<E::Key, E::Msg>,
-        stands_for: Option<u32>,
+        envelope: Envelope<E::Key, E::Msg>,
+        weight: Option<u32>,
     ) {
-        if let Some(stands_for) = stands_for {
-            self.busiest.note(hash, &letter.key, stands_for);
+        if let Some(weight) = weight {
+            self.busiest.note(hash, &envelope.key, weight);
         }
-        let (resident, token) = self.shards.resident(hash, &letter.key);
+        let (resident, token) = self.shards.resident(hash, &envelope.key);
         if self.pace.is_slow() {
-            return self.lifecycle.defer(resident, letter);
+            return self.lifecycle.defer(resident, envelope);
         }
         let begun = Instant::now();
-        self.lifecycle.serve(resident, token, Some(letter));
+        self.lifecycle.serve(resident, token, Some(envelope));
         self.note_pace(begun);
         self.shards.remove_gone(hash);
     }
 
     fn note_pace(&mut self, begun: Instant) {
-        // A schedule that is replayed knows no real time.
+        // A replayed schedule must not depend on real time.
         if !self.lifecycle.system.has_task_scheduler() {
             self.pace.note(begun.elapsed());
             self.lifecycle.takes_turns = self.pace.is_slow();
@@ -167,9 +163,9 @@ where
     }
 
     #[cold]
-    fn receive_own(&mut self, own: Own<E::Key, E::Msg>, cx: &mut Context<Self>) {
-        match own {
-            Own::Guarded {
+    fn receive_control(&mut self, control: Control<E::Key, E::Msg>, cx: &mut Context<Self>) {
+        match control {
+            Control::Guarded {
                 hash,
                 key,
                 message,
@@ -178,7 +174,7 @@ where
                 let travelling = Travelling::take(cx);
                 self.receive(
                     hash,
-                    Letter {
+                    Envelope {
                         key,
                         message,
                         travelling,
@@ -186,22 +182,22 @@ where
                     },
                 );
             }
-            Own::Woken => {
+            Control::Woken => {
                 self.lifecycle.handlers.note_woken();
                 self.since_turn = MESSAGES_PER_TURN;
             }
-            Own::Tick => self.tick(cx),
-            Own::Sweep => self.sweep_on(cx),
-            Own::Timer {
+            Control::Tick => self.tick(cx),
+            Control::Sweep => self.sweep_on(cx),
+            Control::Timer {
                 timer,
                 is_last,
                 hash,
                 key,
                 message,
             } => {
-                self.ring(timer, is_last, hash, Letter::new(key, message, None));
+                self.fire_timer(timer, is_last, hash, Envelope::new(key, message, None));
             }
-            Own::Wake(hash, key, reply) => {
+            Control::Wake(hash, key, reply) => {
                 if self.shards.of(hash).is_open() {
                     let (resident, token) = self.shards.resident(hash, &key);
                     self.lifecycle.wake(resident, token);
@@ -209,7 +205,7 @@ where
                 }
                 reply.send(());
             }
-            Own::ActorStopped(hash, key) => {
+            Control::ActorStopped(hash, key) => {
                 if let Some((resident, token)) = self.shards.find(hash, &key)
                     && resident.is_at_rest()
                     && matches!(&resident.stage, Stage::Idle(entity) if entity.has_stopped())
@@ -218,24 +214,24 @@ where
                     self.after(hash);
                 }
             }
-            Own::Look(hash, key) => {
+            Control::RestOver(hash, key) => {
                 if let Some((resident, token)) = self.shards.find(hash, &key) {
-                    self.lifecycle.look_at(resident, token);
+                    self.lifecycle.end_rest(resident, token);
                     self.after(hash);
                 }
             }
-            Own::Busiest(counted, reply) => {
+            Control::Busiest(counted, reply) => {
                 let (messages, counts) = self.busiest.counts();
                 counted.locked().extend(counts);
                 reply.send(messages);
             }
-            Own::Inspect(hash, key, reply) => reply.send(self.inspect(hash, &key)),
-            Own::Open(shard, token, reply) => reply.send(self.open(shard, token)),
-            Own::Close(shard, deadline, reply) => self.close(shard, deadline, reply, cx),
-            Own::CutOff(shard) => self.cut_off(shard),
-            Own::Mark(hash, mark, reply) => {
-                let station = self.lifecycle.entities().inner.station(hash);
-                station.stragglers.pass(mark);
+            Control::Inspect(hash, key, reply) => reply.send(self.inspect(hash, &key)),
+            Control::Open(shard, token, reply) => reply.send(self.open(shard, token)),
+            Control::Close(shard, deadline, reply) => self.close(shard, deadline, reply, cx),
+            Control::CutOff(shard) => self.cut_off(shard),
+            Control::Mark(hash, mark, reply) => {
+                let shared_host = self.lifecycle.entities().inner.shared_host(hash);
+                shared_host.stragglers.pass(mark);
                 if let Some(reply) = reply {
                     reply.send(());
                 }
@@ -243,16 +239,16 @@ where
         }
     }
 
-    /// The timer of an entity is due.
-    fn ring(
+    /// Delivers the message of an entity's timer.
+    fn fire_timer(
         &mut self,
         timer: EntityTimer,
         is_last: bool,
         hash: u64,
-        letter: Letter<E::Key, E::Msg>,
+        envelope: Envelope<E::Key, E::Msg>,
     ) {
-        let Some((resident, token)) = self.shards.find(hash, &letter.key) else {
-            return self.lifecycle.discard(letter, DeadLetterReason::Stale);
+        let Some((resident, token)) = self.shards.find(hash, &envelope.key) else {
+            return self.lifecycle.discard(envelope, DeadLetterReason::Stale);
         };
         let timers = resident.extra.as_mut().map(|extra| &mut extra.timers);
         let is_set = timers.is_some_and(|timers| match is_last {
@@ -260,9 +256,9 @@ where
             false => timers.iter().any(|(set, _)| *set == timer),
         });
         if !is_set {
-            return self.lifecycle.discard(letter, DeadLetterReason::Stale);
+            return self.lifecycle.discard(envelope, DeadLetterReason::Stale);
         }
-        self.lifecycle.serve(resident, token, Some(letter));
+        self.lifecycle.serve(resident, token, Some(envelope));
         self.after(hash);
     }
 
@@ -273,7 +269,7 @@ where
         let extra = resident.extra.as_deref();
         EntityState {
             stage: match resident.stage {
-                Stage::Asleep => "asleep",
+                Stage::Passivated => "asleep",
                 Stage::Idle(_) => "idle",
                 Stage::Waiting => "waiting in a handler",
                 Stage::Retrying => "retrying its start",
@@ -285,80 +281,81 @@ where
         }
     }
 
-    /// Does what a message has left to do.
+    /// Does the work that is left from the current message.
     #[cold]
     fn catch_up(&mut self, cx: &mut Context<Self>) {
         if self.lifecycle.handlers.is_woken() {
-            self.go_on();
+            self.resume_handlers();
         }
-        if self.lifecycle.needs_room() {
-            self.make_room();
+        if self.lifecycle.needs_limit_check() {
+            self.evict();
         }
-        if !self.lifecycle.agenda.is_empty() {
-            self.carry_out(cx);
+        if !self.lifecycle.deferred.is_empty() {
+            self.run_deferred(cx);
         }
         if self.lifecycle.handlers.is_woken() {
-            // There is more, but others have their turn first.
-            self.lifecycle.handlers.look_later();
+            // The remaining handlers run after the messages in the mailbox.
+            self.lifecycle.handlers.poll_later();
         }
     }
 
-    /// Handlers that waited go on.
+    /// Resumes the handlers that were woken.
     #[cold]
-    fn go_on(&mut self) {
-        // While entities take turns, messages go to their queues first, but not for ever. The alarm stays raised.
+    fn resume_handlers(&mut self) {
+        // While entities take turns, a bounded number of messages is queued first. The alarm stays
+        // raised in the meantime.
         self.since_turn += 1;
         if self.pace.is_slow() && self.since_turn < MESSAGES_PER_TURN {
             return;
         }
         self.since_turn = 0;
         self.lifecycle.handlers.lower_alarm();
-        let mut left = GO_ON_MAX;
+        let mut left = RESUME_MAX;
         while left > 0
-            && let Some((whose, done)) = self.lifecycle.handlers.next()
+            && let Some((handler, done)) = self.lifecycle.handlers.next()
         {
-            self.resume(whose, done);
+            self.resume(handler, done);
             left -= 1;
         }
-        self.serve_line();
-        if left == 0 || (!self.lifecycle.line.is_empty() && !self.lifecycle.is_crowded()) {
+        self.serve_run_queue();
+        if left == 0 || (!self.lifecycle.run_queue.is_empty() && !self.lifecycle.is_crowded()) {
             self.lifecycle.handlers.raise_alarm();
         }
     }
 
-    /// A handler that had been set aside has ended.
-    fn resume(&mut self, whose: Whose<E::Key>, done: Result<Done<E>, Panic>) {
-        let figures = self.lifecycle.figures();
-        figures
+    /// Applies the result of a suspended handler that has completed.
+    fn resume(&mut self, handler: HandlerId<E::Key>, done: Result<Done<E>, Panic>) {
+        let metrics = self.lifecycle.metrics();
+        metrics
             .waiting
             .set(self.lifecycle.handlers.waiting() as u64);
-        if whose.work == Work::Ending {
+        if handler.work == Work::Ending {
             self.lifecycle.leaving = self.lifecycle.leaving.saturating_sub(1);
         }
-        let is_closing = self.shards.of(whose.hash).closing.is_some();
-        let found = self.shards.find(whose.hash, &whose.key);
+        let is_closing = self.shards.of(handler.hash).closing.is_some();
+        let found = self.shards.find(handler.hash, &handler.key);
         let (resident, token) = found.expect("an entity stays in its table while it waits");
-        self.lifecycle.settle(resident, whose.work, done);
+        self.lifecycle.settle(resident, handler.work, done);
         self.lifecycle.serve(resident, token, None);
         if is_closing && !resident.has_queue() {
             self.lifecycle.forget_failures(resident);
         }
-        self.after(whose.hash);
+        self.after(handler.hash);
     }
 
-    /// Serves those who have had to wait for their turn: each once, or one if handlers take long.
-    fn serve_line(&mut self) {
+    /// Serves each entity in the run queue once, or only the first if handlers are slow.
+    fn serve_run_queue(&mut self) {
         let most = if self.pace.is_slow() { 1 } else { usize::MAX };
-        for _ in 0..self.lifecycle.line.len().min(most) {
+        for _ in 0..self.lifecycle.run_queue.len().min(most) {
             if self.lifecycle.is_crowded() {
                 return;
             }
-            let Some((hash, key)) = self.lifecycle.line.pop_front() else {
+            let Some((hash, key)) = self.lifecycle.run_queue.pop_front() else {
                 return;
             };
             if let Some((resident, token)) = self.shards.find(hash, &key) {
                 let begun = Instant::now();
-                resident.extra().is_lined_up = false;
+                resident.extra().is_scheduled = false;
                 self.lifecycle.serve(resident, token, None);
                 self.note_pace(begun);
                 self.after(hash);
@@ -366,22 +363,24 @@ where
         }
     }
 
-    /// An entity was served: forgets it if nothing is left of it, and with the last one of a shard that is given up, the shard.
+    /// Removes an entity that has no state left, and closes a closing shard that has become empty.
     fn after(&mut self, hash: u64) {
         self.shards.remove_gone(hash);
         self.finish_closing(ShardId::of_hash(hash));
     }
 
-    /// Does what only the host can.
+    /// Does the work that needs the host's context.
     #[cold]
-    fn carry_out(&mut self, cx: &mut Context<Self>) {
-        for deed in mem::take(&mut self.lifecycle.agenda) {
-            match deed {
+    fn run_deferred(&mut self, cx: &mut Context<Self>) {
+        for work in mem::take(&mut self.lifecycle.deferred) {
+            match work {
                 Deferred::SetTimer(hash, key, new) => self.set_timer(hash, key, new, cx),
-                Deferred::LookAfter(time, hash, key) => {
+                Deferred::RestFor(time, hash, key) => {
                     if let Some((resident, _)) = self.shards.find(hash, &key) {
-                        let look = Order::own(Own::Look(hash, key));
-                        resident.extra().set_look(cx.send_after(time, look));
+                        let rest_timer = HostMessage::control(Control::RestOver(hash, key));
+                        resident
+                            .extra()
+                            .set_rest_timer(cx.send_after(time, rest_timer));
                     }
                 }
                 Deferred::Tick => self.start_ticking(cx),
@@ -395,24 +394,24 @@ where
         };
         let wanted = new.timer;
         let timers = resident.extra.as_mut().map(|extra| &mut extra.timers);
-        // It may have ended since.
+        // The entity may have stopped in the meantime.
         let place = timers.and_then(|timers| timers.iter_mut().find(|(set, _)| *set == wanted));
         let Some((_, place)) = place else {
             return;
         };
         *place = Some(match new.due {
             Due::Once(at, message) => {
-                let due = Own::Timer {
+                let due = Control::Timer {
                     timer: wanted,
                     is_last: true,
                     hash,
                     key,
                     message,
                 };
-                cx.send_at(at, Order::own(due))
+                cx.send_at(at, HostMessage::control(due))
             }
             Due::Every(period, mut make) => cx.send_every(period, MissedTicks::Skip, move || {
-                Order::own(Own::Timer {
+                HostMessage::control(Control::Timer {
                     timer: wanted,
                     is_last: false,
                     hash,
@@ -423,7 +422,7 @@ where
         });
     }
 
-    /// Finishes what entities have in hand and in their queues, and ends them.
+    /// Lets all entities finish their handlers and queues, and stops them.
     async fn end_all(&mut self) {
         loop {
             for place in 0..self.shards.len() {
@@ -431,9 +430,9 @@ where
                 let token = shard.token.unwrap_or_default();
                 for resident in shard.table.iter_mut() {
                     if let Some(extra) = &mut resident.extra {
-                        extra.stop_looking();
+                        extra.cancel_rest_timer();
                     }
-                    while self.lifecycle.can_go_on(resident) && !self.lifecycle.is_crowded() {
+                    while self.lifecycle.is_runnable(resident) && !self.lifecycle.is_crowded() {
                         self.lifecycle.serve(resident, token, None);
                     }
                     if matches!(resident.stage, Stage::Idle(_)) && !resident.has_queue() {
@@ -441,13 +440,13 @@ where
                     }
                 }
                 shard.table.retain(|resident| !resident.is_gone());
-                // Others have their turn.
+                // Lets other tasks run.
                 tokio::task::yield_now().await;
             }
             let mut has_waited = false;
-            while let Some((whose, done)) = self.lifecycle.handlers.finish_one().await {
+            while let Some((handler, done)) = self.lifecycle.handlers.finish_one().await {
                 has_waited = true;
-                self.resume(whose, done);
+                self.resume(handler, done);
             }
             if !has_waited {
                 return;
@@ -462,23 +461,23 @@ where
     F: Future<Output = Done<E>> + Send + 'static,
     R: Fn(E, EntityContext<E>, Task<E::Msg>) -> F + Send + 'static,
 {
-    type Msg = Order<E::Key, E::Msg>;
+    type Msg = HostMessage<E::Key, E::Msg>;
     type Error = Failure;
 
-    async fn handle(&mut self, order: Self::Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
-        match order {
-            Order::Message { hash, key, message } => {
+    async fn handle(&mut self, command: Self::Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
+        match command {
+            HostMessage::Message { hash, key, message } => {
                 let travelling = Travelling::take(cx);
-                let letter = Letter {
+                let envelope = Envelope {
                     key,
                     message,
                     travelling,
                     guard: ReplyGuard::default(),
                 };
-                self.receive(hash, letter);
+                self.receive(hash, envelope);
             }
-            Order::Own(own) => {
-                self.receive_own(*own, cx);
+            HostMessage::Control(control) => {
+                self.receive_control(*control, cx);
             }
         }
         if self.lifecycle.has_more() {
@@ -492,31 +491,31 @@ where
         self.end_all().await;
     }
 
-    fn label(order: &Self::Msg) -> &'static str {
-        match order {
-            Order::Message { message, .. } => E::label(message),
-            Order::Own(own) => match &**own {
-                Own::Guarded { message, .. } => E::label(message),
-                _ => "the host's own",
+    fn label(command: &Self::Msg) -> &'static str {
+        match command {
+            HostMessage::Message { message, .. } => E::label(message),
+            HostMessage::Control(control) => match &**control {
+                Control::Guarded { message, .. } => E::label(message),
+                _ => "host command",
             },
         }
     }
 }
 
 impl<E: Entity, F, R> Drop for Host<E, F, R> {
-    /// It may have been killed. What waits for its entities is lost then, and counted.
+    /// If the host was killed, the queued messages of its entities become dead letters.
     fn drop(&mut self) {
-        let station = self.lifecycle.station();
-        station.gates.open_all();
-        station.figures.clear();
+        let shared_host = self.lifecycle.shared_host();
+        shared_host.gates.open_all();
+        shared_host.metrics.clear();
         for shard in self.shards.iter_mut() {
             for resident in shard.table.iter_mut() {
                 let Some(mut extra) = resident.extra.take() else {
                     continue;
                 };
                 let (stash, queue) = (mem::take(&mut extra.stash), mem::take(&mut extra.queue));
-                for letter in stash.into_iter().chain(queue) {
-                    self.lifecycle.discard(letter, DeadLetterReason::Stopped);
+                for envelope in stash.into_iter().chain(queue) {
+                    self.lifecycle.discard(envelope, DeadLetterReason::Stopped);
                 }
             }
         }

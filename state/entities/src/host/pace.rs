@@ -1,26 +1,28 @@
-//! Whether handlers take so long that entities have to take turns.
+//! Decides whether handlers are so slow that entities must take turns.
 //!
-//! Messages for all entities of a host come through one mailbox. While handlers are quick, each is handled when it comes, and whoever stands behind a thousand
-//! messages for another key waits for less than a millisecond. If they compute for long, that would be seconds. Then messages go to the queues of their
-//! entities first, and entities have their turns one message at a time; so a key that floods the host fills its own queue, and waits at its own gate.
+//! The messages for all entities of a host pass through one mailbox. While handlers are fast, each
+//! message is handled on arrival, and a message behind a thousand others waits less than a
+//! millisecond. With slow handlers, that would be seconds. The host then moves messages to the
+//! queues of their entities, and serves the entities one message at a time. A key that floods the
+//! host fills its own queue, and its senders wait at its own gate.
 //!
-//! A quick host pays for two looks at the clock in [`LOOK_MAX`] messages. It looks after each message when it is new or was slow, and half as often after
-//! each look that found it quick.
+//! A new or slow host measures every message. Each fast measurement doubles the sampling interval,
+//! so a fast host reads the clock only twice in [`SAMPLE_INTERVAL_MAX`] messages.
 
 use std::time::Duration;
 
-/// Above that on average, entities take turns; below half of it, they don't any more.
+/// Entities take turns above this average, and stop doing so below half of it.
 const LONG: Duration = Duration::from_micros(50);
-/// So many messages lie between two looks at a host that is known to be quick.
-pub(super) const LOOK_MAX: u32 = 64;
-/// A measurement counts for one part in so many.
+/// The longest sampling interval, in messages.
+pub(super) const SAMPLE_INTERVAL_MAX: u32 = 64;
+/// The inverse weight of one measurement in the moving average.
 const WEIGHT: u32 = 4;
 
 #[derive(Debug)]
 pub(super) struct Pace {
     average: Duration,
     is_slow: bool,
-    /// How many messages lie between two looks, and how many are left.
+    /// The sampling interval, and the messages left in it.
     every: u32,
     left: u32,
 }
@@ -37,9 +39,9 @@ impl Default for Pace {
 }
 
 impl Pace {
-    /// Counts a message. Some: it is to be looked at, and stands for so many.
+    /// Counts a message. If it is to be sampled, returns how many messages it represents.
     #[inline]
-    pub(super) fn look(&mut self) -> Option<u32> {
+    pub(super) fn sample(&mut self) -> Option<u32> {
         self.left -= 1;
         if self.left > 0 {
             return None;
@@ -48,20 +50,20 @@ impl Pace {
         Some(self.every)
     }
 
-    /// Whether entities take turns.
+    /// Returns whether entities take turns.
     #[inline]
     pub(super) fn is_slow(&self) -> bool {
         self.is_slow
     }
 
-    /// A message took so long, without what its handler waited.
+    /// Records the time of a handler, without its waits.
     pub(super) fn note(&mut self, took: Duration) {
         self.every = match took > LONG {
             true => 1,
-            false => (2 * self.every).min(LOOK_MAX),
+            false => (2 * self.every).min(SAMPLE_INTERVAL_MAX),
         };
         self.left = self.left.min(self.every);
-        // One that was interrupted by the machine says little.
+        // Limits the effect of a handler that the operating system has preempted.
         let took = took.min(64 * LONG);
         self.average = (self.average * (WEIGHT - 1) + took) / WEIGHT;
         let limit = if self.is_slow { LONG / 2 } else { LONG };
@@ -92,16 +94,16 @@ mod tests {
     #[test]
     fn a_quick_host_is_looked_at_seldom_and_a_slow_one_after_each_message() {
         let mut pace = Pace::default();
-        let mut looks = Vec::new();
+        let mut samples = Vec::new();
         for message in 0..300 {
-            if let Some(stands_for) = pace.look() {
-                looks.push((message, stands_for));
+            if let Some(weight) = pace.sample() {
+                samples.push((message, weight));
                 pace.note(Duration::from_micros(1));
             }
         }
-        assert_eq!(looks[..4], [(0, 1), (1, 2), (3, 4), (7, 8)]);
-        assert_eq!(looks.last(), Some(&(255, 64)));
+        assert_eq!(samples[..4], [(0, 1), (1, 2), (3, 4), (7, 8)]);
+        assert_eq!(samples.last(), Some(&(255, 64)));
         pace.note(Duration::from_micros(100));
-        assert!(pace.look().is_some() && pace.look().is_some());
+        assert!(pace.sample().is_some() && pace.sample().is_some());
     }
 }

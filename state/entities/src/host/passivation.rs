@@ -1,7 +1,8 @@
-//! Who goes to sleep: those whom nobody has needed for a while, and others if there are too many.
+//! Passivates entities that are idle, and evicts entities when there are too many.
 //!
-//! Time is counted in ticks, of which the longest allowed idleness has four. Each entity notes the tick at which it was needed, so a message pays for a
-//! store and not for a look at the clock. At each tick all are looked at, some thousands at a time. There are ticks only while somebody is awake.
+//! Time is counted in ticks, with four ticks per idle timeout. Each entity records the tick of its
+//! last use, so a message costs one store and no clock read. At each tick, all entities are
+//! checked, a few thousand at a time. Ticks run only while some entity is active.
 
 use std::future::Future;
 use std::mem;
@@ -11,23 +12,23 @@ use treewarden_runtime::{Context, Timer};
 
 use super::Host;
 use super::handlers::{Done, Task};
-use super::order::{Order, Own};
+use super::message::{Control, HostMessage};
 use crate::context::EntityContext;
 use crate::entity::{EndReason, Entity};
 
-/// So many ticks after the one at which it was needed, an entity has been idle for long enough.
+/// The number of ticks in the idle timeout.
 const TICKS: u16 = 4;
-/// So many entities are looked at before messages have their turn.
-const LOOKS_MAX: usize = 8 << 10;
+/// This many entities are checked before the host returns to its mailbox.
+const CHECKS_MAX: usize = 8 << 10;
 
-/// How far the host is in looking for idle entities.
+/// The progress of the check for idle entities.
 #[derive(Debug, Default)]
 pub(super) struct Sweep {
-    /// The next tick, while there are ticks.
+    /// The timer of the next tick, while ticks are running.
     tick: Option<Timer>,
-    /// The place of the shard that is next.
+    /// The index of the next shard to check.
     next: Option<usize>,
-    /// Whether it was said that all are busy.
+    /// Whether the warning that all entities are busy has been logged.
     is_crowded: bool,
 }
 
@@ -45,11 +46,14 @@ where
 
     fn tick_later(&mut self, cx: &mut Context<Self>) {
         let idle_after = self.lifecycle.config.idle_after.unwrap_or(Duration::MAX);
-        let tick = cx.send_after(idle_after / u32::from(TICKS), Order::own(Own::Tick));
+        let tick = cx.send_after(
+            idle_after / u32::from(TICKS),
+            HostMessage::control(Control::Tick),
+        );
         self.sweep.tick = Some(tick);
     }
 
-    /// The host ends.
+    /// Cancels the ticks when the host stops.
     pub(super) fn stop_ticking(&mut self) {
         if let Some(tick) = self.sweep.tick.take() {
             tick.cancel();
@@ -58,7 +62,7 @@ where
 
     pub(super) fn tick(&mut self, cx: &mut Context<Self>) {
         self.lifecycle.now = self.lifecycle.now.wrapping_add(1);
-        if self.lifecycle.figures().awake.get() == 0 {
+        if self.lifecycle.metrics().awake.get() == 0 {
             self.sweep.tick = None;
             return;
         }
@@ -67,18 +71,18 @@ where
         self.sweep_on(cx);
     }
 
-    /// Looks at some more of the entities.
+    /// Checks the next batch of entities.
     pub(super) fn sweep_on(&mut self, cx: &mut Context<Self>) {
-        let mut looks = 0;
+        let mut checks = 0;
         while let Some(place) = self.sweep.next.take() {
             if place == self.shards.len() {
                 return;
             }
             self.sweep.next = Some(place + 1);
-            looks += 1 + self.sweep_shard(place);
-            if looks > LOOKS_MAX {
-                // Without room for it, the next tick goes on.
-                let _ = cx.myself().try_tell(Order::own(Own::Sweep));
+            checks += 1 + self.sweep_shard(place);
+            if checks > CHECKS_MAX {
+                // If the mailbox is full, the next tick continues the check.
+                let _ = cx.myself().try_tell(HostMessage::control(Control::Sweep));
                 return;
             }
         }
@@ -101,11 +105,11 @@ where
         count
     }
 
-    /// Sends idle entities to sleep until no more are awake than may be.
+    /// Evicts idle entities until the limits are met.
     #[cold]
-    pub(super) fn make_room(&mut self) {
-        let awake = self.lifecycle.figures().awake.get() as usize;
-        for hash in mem::take(&mut self.lifecycle.newcomers) {
+    pub(super) fn evict(&mut self) {
+        let awake = self.lifecycle.metrics().awake.get() as usize;
+        for hash in mem::take(&mut self.lifecycle.activated) {
             self.eviction.admit(hash, &self.shards, awake);
         }
         self.lifecycle.has_grown = false;
@@ -113,12 +117,13 @@ where
             let Some(hash) = self.eviction.next(&mut self.shards) else {
                 if !mem::replace(&mut self.sweep.is_crowded, true) {
                     let kind = self.lifecycle.entities().kind();
-                    tracing::warn!(%kind, "more entities are busy than may be awake: the limit is exceeded until some of them are done");
+                    tracing::warn!(%kind, "the limit on active entities is exceeded until some of the busy ones finish");
                 }
                 return;
             };
             self.sweep.is_crowded = false;
-            // The policy has forgotten it, so it goes also if its actor has just begun something: that is finished first.
+            // The policy has already removed the entity, so it stops even if its actor has just
+            // started a handler. That handler finishes first.
             let found = self.shards.find_by(hash, |resident| resident.is_at_rest());
             if let Some((resident, token)) = found {
                 let has_ended = self.lifecycle.end(resident, token, EndReason::Displaced);

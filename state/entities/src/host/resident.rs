@@ -1,7 +1,7 @@
-//! What a host keeps of an entity.
+//! A host's entry for one entity.
 //!
-//! An idle one is its key and its state, and some bytes. What few of them need at a time (a queue, a stash, timers, failures) is in a box that is there
-//! while it is needed.
+//! An idle entity takes its key, its state and a few bytes. Rarely needed data, such as a queue, a
+//! stash, timers and failures, is in a box that exists only while it is needed.
 
 use std::collections::VecDeque;
 
@@ -13,45 +13,45 @@ use crate::context::EntityTimer;
 use crate::entity::{EndReason, Entity};
 use crate::eviction::USES_MAX;
 use crate::failures::Failures;
-use crate::plumbing::Letter;
+use crate::internal::Envelope;
 
 pub(super) struct Resident<E: Entity> {
     pub(super) hash: u64,
     pub(super) key: E::Key,
     pub(super) stage: Stage<E>,
     pub(super) extra: Option<Box<Extra<E>>>,
-    /// What it said that it takes.
+    /// The memory that the entity last reported.
     pub(super) memory_bytes: u32,
-    /// The tick at which it was needed last.
+    /// The tick of its last use.
     pub(super) used_at: u16,
-    /// How often it was needed since the policy looked at it.
+    /// The number of its uses since the eviction policy last inspected it.
     pub(super) uses: u8,
 }
 
 pub(super) enum Stage<E> {
-    /// It has no state: it starts when there is something for it.
-    Asleep,
+    /// The entity has no state, and is activated when it has work.
+    Passivated,
     Idle(E),
-    /// Its handler waits for something, and has the state meanwhile.
+    /// Its handler is suspended, and owns the state.
     Waiting,
-    /// It could not start, and tries again later.
+    /// Its start has failed, and will be retried.
     Retrying,
-    /// It failed too often, and takes nothing for a time.
+    /// It has failed too often, and rejects messages for a while.
     Down,
 }
 
-/// See the [module](self).
+/// The rarely needed data of an entity.
 pub(super) struct Extra<E: Entity> {
-    pub(super) queue: VecDeque<Letter<E::Key, E::Msg>>,
-    pub(super) stash: VecDeque<Letter<E::Key, E::Msg>>,
-    /// The second is there a moment later.
+    pub(super) queue: VecDeque<Envelope<E::Key, E::Msg>>,
+    pub(super) stash: VecDeque<Envelope<E::Key, E::Msg>>,
+    /// The host's timer is added after the handler has returned.
     pub(super) timers: Vec<(EntityTimer, Option<Timer>)>,
     pub(super) failures: Failures,
-    /// When it may start again, after a failure.
+    /// The earliest time of its next start after a failure.
     pub(super) rests_until: Option<Instant>,
-    /// When the host looks at it, after a failure.
-    look: Option<Timer>,
-    /// Why it ends after the current message, if it does.
+    /// The timer that ends its pause or downtime.
+    rest_timer: Option<Timer>,
+    /// The reason, if it must stop after the current message.
     pub(super) ends: Option<EndReason>,
     /// The work that failed, until the entity has stopped.
     pub(super) failed_at: Option<Work>,
@@ -59,16 +59,16 @@ pub(super) struct Extra<E: Entity> {
     pub(super) stopped_at_start: bool,
     /// Whether its gate is closed.
     pub(super) is_full: bool,
-    /// Whether it waits for its turn, because too many handlers wait.
-    pub(super) is_lined_up: bool,
+    /// Whether it is in the run queue.
+    pub(super) is_scheduled: bool,
 }
 
 impl<E: Entity> Resident<E> {
-    pub(super) fn asleep(hash: u64, key: E::Key) -> Self {
+    pub(super) fn passivated(hash: u64, key: E::Key) -> Self {
         Self {
             hash,
             key,
-            stage: Stage::Asleep,
+            stage: Stage::Passivated,
             extra: None,
             memory_bytes: 0,
             used_at: 0,
@@ -76,20 +76,20 @@ impl<E: Entity> Resident<E> {
         }
     }
 
-    /// Whether nothing is left to keep.
+    /// Returns whether the entry can be removed.
     #[inline]
     pub(super) fn is_gone(&self) -> bool {
-        matches!(self.stage, Stage::Asleep) && self.extra.is_none()
+        matches!(self.stage, Stage::Passivated) && self.extra.is_none()
     }
 
-    /// Whether it can be sent to sleep without anybody noticing.
+    /// Returns whether it can be passivated without losing work.
     #[inline]
     pub(super) fn is_idle(&self) -> bool {
         self.is_at_rest()
             && matches!(&self.stage, Stage::Idle(entity) if !entity.is_busy_by_itself())
     }
 
-    /// The same as far as the host knows, which nobody else can change.
+    /// Like [`is_idle`](Self::is_idle), but considers only the state that the host controls.
     #[inline]
     pub(super) fn is_at_rest(&self) -> bool {
         let is_needed = |extra: &Extra<E>| {
@@ -114,7 +114,7 @@ impl<E: Entity> Resident<E> {
     }
 
     /// Returns whether the entity can handle a queued message or run a requested stop now.
-    pub(super) fn can_go_on(&self) -> bool {
+    pub(super) fn is_runnable(&self) -> bool {
         let must_stop = || {
             self.extra
                 .as_ref()
@@ -122,26 +122,26 @@ impl<E: Entity> Resident<E> {
         };
         match self.stage {
             Stage::Idle(_) => self.has_queue() || must_stop(),
-            Stage::Asleep => self.has_queue(),
+            Stage::Passivated => self.has_queue(),
             Stage::Waiting | Stage::Retrying | Stage::Down => false,
         }
     }
 
-    /// Lets go of the box if there is nothing in it.
+    /// Releases the box if it is empty.
     pub(super) fn tidy(&mut self) {
         self.extra.take_if(|extra| extra.is_empty());
     }
 }
 
 impl<E: Entity> Extra<E> {
-    pub(super) fn set_look(&mut self, look: Timer) {
-        self.stop_looking();
-        self.look = Some(look);
+    pub(super) fn set_rest_timer(&mut self, rest_timer: Timer) {
+        self.cancel_rest_timer();
+        self.rest_timer = Some(rest_timer);
     }
 
-    pub(super) fn stop_looking(&mut self) {
-        if let Some(look) = self.look.take() {
-            look.cancel();
+    pub(super) fn cancel_rest_timer(&mut self) {
+        if let Some(rest_timer) = self.rest_timer.take() {
+            rest_timer.cancel();
         }
     }
 
@@ -153,7 +153,7 @@ impl<E: Entity> Extra<E> {
             && self.rests_until.is_none()
             && self.ends.is_none()
             && !self.is_full
-            && !self.is_lined_up
+            && !self.is_scheduled
     }
 }
 
@@ -165,18 +165,18 @@ impl<E: Entity> Default for Extra<E> {
             timers: Vec::new(),
             failures: Failures::default(),
             rests_until: None,
-            look: None,
+            rest_timer: None,
             ends: None,
             failed_at: None,
             stopped_at_start: false,
             is_full: false,
-            is_lined_up: false,
+            is_scheduled: false,
         }
     }
 }
 
 impl<E: Entity> Drop for Extra<E> {
     fn drop(&mut self) {
-        self.stop_looking();
+        self.cancel_rest_timer();
     }
 }

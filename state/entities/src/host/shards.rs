@@ -4,31 +4,31 @@ use hashbrown::HashTable;
 use treewarden_base::lease::Token;
 use treewarden_base::random;
 
-use super::moving::Closing;
+use super::handoff::Closing;
 use super::resident::{Resident, Stage};
 use crate::entity::Entity;
-use crate::eviction::{Awake, Seen};
+use crate::eviction::{ActiveSet, Candidate};
 use crate::key::{SHARDS, ShardId};
 
-/// A table of its own for each shard: it can be given away as a whole, and none is so large that others would wait while it grows.
+/// Each shard has its own table, so that it can be released as a whole and no resize takes long.
 pub(super) struct Shards<E: Entity> {
     shards: Vec<Shard<E>>,
-    /// Which of the hosts this is, and the logarithm of their number.
+    /// The index of this host, and the base-2 logarithm of the number of hosts.
     host: usize,
     host_bits: u32,
-    /// Keys come from outside, and nobody is to know which of them meet in a table.
+    /// Keys come from clients, who must not be able to predict collisions.
     seed: u64,
 }
 
 pub(super) struct Shard<E: Entity> {
-    /// `None`: it is not here.
+    /// The fencing token, or `None` if the shard is not in this process.
     pub(super) token: Option<Token>,
     pub(super) closing: Option<Closing>,
     pub(super) table: HashTable<Resident<E>>,
 }
 
 impl<E: Entity> Shards<E> {
-    /// `token_of` says which shards are here.
+    /// `token_of` returns the token of each shard that is open.
     pub(super) fn new(
         host: usize,
         hosts: usize,
@@ -59,12 +59,12 @@ impl<E: Entity> Shards<E> {
         &mut self.shards[id.index() >> self.host_bits]
     }
 
-    /// How many there are.
+    /// Returns the number of shards of this host.
     pub(super) fn len(&self) -> usize {
         self.shards.len()
     }
 
-    /// The one at this place, and which it is.
+    /// Returns the shard at this index, and its id.
     pub(super) fn at(&mut self, place: usize) -> (ShardId, &mut Shard<E>) {
         let number = (place << self.host_bits) + self.host;
         debug_assert!(number < SHARDS);
@@ -72,13 +72,13 @@ impl<E: Entity> Shards<E> {
         (id, &mut self.shards[place])
     }
 
-    /// Where an entity is in the table of its shard.
+    /// Returns the hash under which an entity is stored in its shard's table.
     #[inline]
     pub(super) fn place_of(&self, hash: u64) -> u64 {
         random::mix(hash ^ self.seed)
     }
 
-    /// The entity with this key, awake or not.
+    /// Returns the entry for this key, and creates it if necessary.
     #[inline]
     pub(super) fn resident(&mut self, hash: u64, key: &E::Key) -> (&mut Resident<E>, Token) {
         let (place, seed) = (self.place_of(hash), self.seed);
@@ -92,14 +92,14 @@ impl<E: Entity> Shards<E> {
         let resident = match entry {
             hashbrown::hash_table::Entry::Occupied(found) => found.into_mut(),
             hashbrown::hash_table::Entry::Vacant(free) => {
-                let resident = Resident::asleep(hash, key.clone());
+                let resident = Resident::passivated(hash, key.clone());
                 free.insert(resident).into_mut()
             }
         };
         (resident, token)
     }
 
-    /// The same if there is anything of it here.
+    /// Returns the entry for this key, if there is one.
     pub(super) fn find(&mut self, hash: u64, key: &E::Key) -> Option<(&mut Resident<E>, Token)> {
         self.find_by(hash, |resident| resident.key == *key)
     }
@@ -116,7 +116,7 @@ impl<E: Entity> Shards<E> {
         Some((shard.table.find_mut(place, is_it)?, token))
     }
 
-    /// Forgets those with this hash of whom nothing is left.
+    /// Removes the entry with this hash if it has no state left.
     pub(super) fn remove_gone(&mut self, hash: u64) {
         let place = self.place_of(hash);
         let shard = self.of(hash);
@@ -130,7 +130,7 @@ impl<E: Entity> Shards<E> {
         self.shards.iter_mut()
     }
 
-    /// Gives memory back that is not needed any more.
+    /// Releases the unused capacity of a shard's table.
     pub(super) fn shrink(&mut self, place: usize) {
         let seed = self.seed;
         let table = &mut self.shards[place].table;
@@ -142,20 +142,20 @@ impl<E: Entity> Shards<E> {
     }
 }
 
-impl<E: Entity> Awake for Shards<E> {
-    fn see(&self, hash: u64) -> Seen {
+impl<E: Entity> ActiveSet for Shards<E> {
+    fn see(&self, hash: u64) -> Candidate {
         let shard = &self.shards[ShardId::of_hash(hash).index() >> self.host_bits];
         let found = shard
             .table
             .find(self.place_of(hash), |resident| resident.hash == hash);
         match found {
-            Some(resident) if resident.is_idle() => Seen::Idle(resident.uses),
+            Some(resident) if resident.is_idle() => Candidate::Idle(resident.uses),
             Some(Resident {
-                stage: Stage::Asleep,
+                stage: Stage::Passivated,
                 ..
             })
-            | None => Seen::Gone,
-            Some(_) => Seen::Busy,
+            | None => Candidate::Gone,
+            Some(_) => Candidate::Busy,
         }
     }
 

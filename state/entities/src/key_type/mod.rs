@@ -2,12 +2,6 @@
 //!
 //! The text of a key selects the journal, and with a store per range its bytes select the store. If
 //! either changes, an entity finds no journal and would start empty.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `record` | what each store records about the key type |
-//! | `check` | the check of one store, before its first entity is activated |
-//! | `evidence` | the check across the stores of a sharded entity type |
 
 mod check;
 mod evidence;

@@ -139,13 +139,13 @@ impl<K: Key, R: Stored + Send + 'static> Reminders<K, R> {
     where
         M: From<R> + Send + 'static,
     {
-        Self::new_by(clock::now, name, store, entities)
+        Self::with_clock(clock::now, name, store, entities)
     }
 
     /// Like [`new`](Self::new), with another wall clock, for simulations.
     ///
     /// The wall clock determines how much time has passed while the process was not running.
-    pub fn new_by<M>(
+    pub fn with_clock<M>(
         wall_clock: fn() -> SystemTime,
         name: &str,
         store: &Store,
@@ -164,6 +164,20 @@ impl<K: Key, R: Stored + Send + 'static> Reminders<K, R> {
             )))
         });
         (reminders, child)
+    }
+
+    /// The previous name of [`with_clock`](Self::with_clock).
+    #[deprecated(since = "0.1.0", note = "renamed to `with_clock`")]
+    pub fn new_by<M>(
+        wall_clock: fn() -> SystemTime,
+        name: &str,
+        store: &Store,
+        entities: &Entities<K, M>,
+    ) -> (Self, Child)
+    where
+        M: From<R> + Send + 'static,
+    {
+        Self::with_clock(wall_clock, name, store, entities)
     }
 
     /// Runs the scheduler outside a tree, for the store of a range.

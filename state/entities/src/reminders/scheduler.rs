@@ -23,8 +23,8 @@ use super::outcomes::Outcomes;
 use super::record::Record;
 use super::{Reminder, journal};
 use crate::handle::Entities;
+use crate::internal::{Envelope, Undelivered};
 use crate::key::{Key, abbreviated};
-use crate::plumbing::{Letter, Undelivered};
 
 /// The longest time that a command waits for others to share its append.
 const BATCH_DELAY: Duration = Duration::from_millis(1);
@@ -165,11 +165,11 @@ where
             Err(error) => return Err(error.into()),
         }
         let now = self.now();
-        while let Some(letter) = self.next_delivery(now) {
+        while let Some(envelope) = self.next_delivery(now) {
             // A rejected message drops its receipt, which reports the failure.
-            let sent = self.entities.shards().deliver_accepted(letter).await;
-            if let Err(Undelivered::NotHere(letter)) = sent {
-                letter.withdraw();
+            let sent = self.entities.shards().deliver_accepted(envelope).await;
+            if let Err(Undelivered::NotHere(envelope)) = sent {
+                envelope.withdraw();
             }
         }
         if self.machine.log.is_compacting() {
@@ -181,7 +181,7 @@ where
     }
 
     /// Returns the message of the next due reminder that can be decoded.
-    fn next_delivery(&mut self, now: Now) -> Option<Letter<K, M>> {
+    fn next_delivery(&mut self, now: Now) -> Option<Envelope<K, M>> {
         loop {
             let (record, ticket) = self.machine.dispatch(now)?;
             let (id, outcomes, tag) = (record.id, self.outcomes.clone(), ticket.clone());
@@ -198,7 +198,7 @@ where
                 .with_receipt(receipt.tagged(tag));
             let decoded = catch_unwind(AssertUnwindSafe(|| decode::<K, M, R>(record)));
             match decoded.unwrap_or_else(|_| Err("the decoder panicked".into())) {
-                Ok((key, message)) => return Some(Letter::new(key, message, Some(context))),
+                Ok((key, message)) => return Some(Envelope::new(key, message, Some(context))),
                 Err(error) => tracing::warn!(
                     kind = %self.entities.kind(), key = %abbreviated(record.key()),
                     name = %abbreviated(record.name()), %error,
@@ -232,7 +232,7 @@ where
         if !keys.is_empty() {
             let activating = async move {
                 for key in keys.into_iter().flatten() {
-                    entities.wake(&key).await;
+                    entities.activate(&key).await;
                 }
             };
             cx.spawn(activating).await;

@@ -1,53 +1,59 @@
-//! What is seen of entities from outside: figures, and where a key lives.
+//! The metrics and operator actions of an entity type.
 
 use std::borrow::Cow;
 use std::sync::{Arc, Weak};
 
 use treewarden_runtime::{Action, ActionOrder, Failure, MetricFamily, System};
 
-use crate::figures::Figures;
 use crate::handle::{Entities, Inner};
 use crate::key::{Key, SHARDS, ShardId, abbreviated};
+use crate::metrics::HostMetrics;
 
-/// Shows them for as long as somebody holds them.
-pub(crate) fn show<K: Key, M: Send + 'static>(entities: &Entities<K, M>, system: &System) {
-    let shown = Arc::downgrade(&entities.inner);
+/// Registers the metrics and actions. They exist as long as a handle to the entities does.
+pub(crate) fn register<K: Key, M: Send + 'static>(entities: &Entities<K, M>, system: &System) {
+    let weak = Arc::downgrade(&entities.inner);
     system.metrics().add(move || {
-        let inner = shown.upgrade()?;
+        let inner = weak.upgrade()?;
         Some(read(&inner))
     });
-    let shown = Arc::downgrade(&entities.inner);
+    let weak = Arc::downgrade(&entities.inner);
     let actions = system.actions();
     actions.add(move || {
-        let inner = shown.upgrade()?;
-        Some(offered(&inner))
+        let inner = weak.upgrade()?;
+        Some(list_actions(&inner))
     });
 }
 
 fn read<K, M>(inner: &Inner<K, M>) -> Vec<MetricFamily> {
     let kind = || ("kind", Cow::from(inner.kind.to_string()));
-    let sum = |of: fn(&Figures) -> u64| {
-        let figures = inner.stations.iter().map(|station| of(&station.figures));
-        figures.sum::<u64>() as f64
+    let sum = |of: fn(&HostMetrics) -> u64| {
+        let metrics = inner
+            .shared_hosts
+            .iter()
+            .map(|shared_host| of(&shared_host.metrics));
+        metrics.sum::<u64>() as f64
     };
-    let gauge = |name: &'static str, help, of: fn(&Figures) -> u64| {
+    let gauge = |name: &'static str, help, of: fn(&HostMetrics) -> u64| {
         MetricFamily::gauge(name, help).sample([kind()], sum(of))
     };
-    let counter = |name: &'static str, help, of: fn(&Figures) -> u64| {
+    let counter = |name: &'static str, help, of: fn(&HostMetrics) -> u64| {
         MetricFamily::counter(name, help).sample([kind()], sum(of))
     };
     let shards = ShardId::all().filter(|shard| inner.token_here(*shard).is_some());
-    let mut ended = MetricFamily::counter("entities_ended_total", "Entities that ended.");
-    for (at, reason) in Figures::REASONS.into_iter().enumerate() {
-        let stations = inner.stations.iter();
-        let count: u64 = stations.map(|station| station.figures.ended(at)).sum();
+    let mut ended =
+        MetricFamily::counter("entities_ended_total", "Entities that stopped, by reason.");
+    for (at, reason) in HostMetrics::REASONS.into_iter().enumerate() {
+        let shared_hosts = inner.shared_hosts.iter();
+        let count: u64 = shared_hosts
+            .map(|shared_host| shared_host.metrics.ended(at))
+            .sum();
         ended.push([kind(), ("reason", reason.into())], count as f64);
     }
     vec![
-        gauge("entities_awake", "Entities in memory.", |f| f.awake.get()),
+        gauge("entities_awake", "Active entities.", |f| f.awake.get()),
         gauge(
             "entities_waiting",
-            "Entities whose handler waits for something.",
+            "Entities whose handler is waiting.",
             |f| f.waiting.get(),
         ),
         gauge(
@@ -57,12 +63,12 @@ fn read<K, M>(inner: &Inner<K, M>) -> Vec<MetricFamily> {
         ),
         gauge(
             "entities_down",
-            "Entities that take nothing for a time, because they failed too often.",
+            "Entities that reject messages because they failed too often.",
             |f| f.down.get(),
         ),
         gauge(
             "entities_memory_bytes",
-            "What the entities that are awake say that they take.",
+            "Memory that the active entities report.",
             |f| f.memory_bytes.get(),
         ),
         MetricFamily::gauge("entities_shards", "Shards in this process.")
@@ -72,7 +78,7 @@ fn read<K, M>(inner: &Inner<K, M>) -> Vec<MetricFamily> {
             "Messages that entities have handled.",
             |f| f.handled.get(),
         ),
-        counter("entities_started_total", "Entities that started.", |f| {
+        counter("entities_started_total", "Activations of entities.", |f| {
             f.started.get()
         }),
         counter("entities_failed_total", "Failures of entities.", |f| {
@@ -82,27 +88,27 @@ fn read<K, M>(inner: &Inner<K, M>) -> Vec<MetricFamily> {
     ]
 }
 
-/// What people can ask: how the kind is, and where a key lives. Neither changes anything.
-fn offered<K: Key, M: Send + 'static>(inner: &Arc<Inner<K, M>>) -> Vec<Action> {
+/// Returns the read-only actions that summarize the entity type and locate a key.
+fn list_actions<K: Key, M: Send + 'static>(inner: &Arc<Inner<K, M>>) -> Vec<Action> {
     let path = format!("entities/{}", inner.kind);
     let weak: Weak<Inner<K, M>> = Arc::downgrade(inner);
     let known = move || {
         let inner = weak.upgrade();
-        inner.ok_or_else(|| Failure::msg("the entities are gone"))
+        inner.ok_or_else(|| Failure::msg("the entity type no longer exists"))
     };
-    let shown = known.clone();
+    let weak = known.clone();
     let show = move |_| {
-        let inner = shown();
+        let inner = weak();
         async move {
             let inner = inner?;
-            let mut said = summary(&inner);
+            let mut text = summary(&inner);
             let busiest = Entities { inner }.busiest().await;
             for (at, busy) in busiest.iter().take(5).enumerate() {
                 let before = if at == 0 { "; busiest: " } else { ", " };
                 let percent = (100.0 * busy.share).round();
-                said += &format!("{before}{} ({percent} %)", abbreviated(&busy.key.text()));
+                text += &format!("{before}{} ({percent} %)", abbreviated(&busy.key.text()));
             }
-            Ok(said)
+            Ok(text)
         }
     };
     let find = move |order: ActionOrder| {
@@ -116,29 +122,32 @@ fn offered<K: Key, M: Send + 'static>(inner: &Arc<Inner<K, M>>) -> Vec<Action> {
             Ok(Entities { inner }.locate(&key).await.to_string())
         }
     };
-    let says = "Says how many are awake, and what they do; changes nothing.";
-    let finds = "Says where the entity with a key lives and how it is; changes nothing.";
+    let shows = "Shows the number and state of the active entities. Changes nothing.";
+    let finds = "Shows the location and state of the entity with a key. Changes nothing.";
     vec![
-        Action::new(&*path, "show", says, show),
+        Action::new(&*path, "show", shows, show),
         Action::new(&*path, "find", finds, find).input("its key", ""),
     ]
 }
 
 fn summary<K, M>(inner: &Inner<K, M>) -> String {
-    let sum = |of: fn(&Figures) -> u64| {
-        let figures = inner.stations.iter().map(|station| of(&station.figures));
-        figures.sum::<u64>()
+    let sum = |of: fn(&HostMetrics) -> u64| {
+        let metrics = inner
+            .shared_hosts
+            .iter()
+            .map(|shared_host| of(&shared_host.metrics));
+        metrics.sum::<u64>()
     };
     let shards = ShardId::all().filter(|shard| inner.token_here(*shard).is_some());
     format!(
-        "{} awake, {} of them wait in a handler; {:.1} MB; {} messages queued, {} handled; {} failures, {} take nothing for a time; {} of {SHARDS} shards are here",
-        sum(|figures| figures.awake.get()),
-        sum(|figures| figures.waiting.get()),
-        sum(|figures| figures.memory_bytes.get()) as f64 / 1e6,
-        sum(|figures| figures.queued.get()),
-        sum(|figures| figures.handled.get()),
-        sum(|figures| figures.failed.get()),
-        sum(|figures| figures.down.get()),
+        "{} awake, {} of them wait in a handler; {:.1} MB; {} messages queued, {} handled; {} failures, {} down after failures; {} of {SHARDS} shards are here",
+        sum(|metrics| metrics.awake.get()),
+        sum(|metrics| metrics.waiting.get()),
+        sum(|metrics| metrics.memory_bytes.get()) as f64 / 1e6,
+        sum(|metrics| metrics.queued.get()),
+        sum(|metrics| metrics.handled.get()),
+        sum(|metrics| metrics.failed.get()),
+        sum(|metrics| metrics.down.get()),
         shards.count(),
     )
 }

@@ -1,14 +1,14 @@
-//! Figures of a host, written by it alone and read by whoever looks.
+//! The metrics of a host. Only that host writes them.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use crate::entity::EndReason;
 
-/// A number with one writer, so it needs no read-modify-write.
+/// A value with a single writer, which therefore needs no read-modify-write.
 #[derive(Debug, Default)]
-pub(crate) struct Figure(AtomicU64);
+pub(crate) struct Metric(AtomicU64);
 
-impl Figure {
+impl Metric {
     #[inline]
     pub(crate) fn get(&self) -> u64 {
         self.0.load(Ordering::Relaxed)
@@ -30,27 +30,27 @@ impl Figure {
     }
 }
 
-/// See the [module](self).
+/// The counters and gauges of one host.
 #[derive(Debug, Default)]
-pub(crate) struct Figures {
-    /// Entities in memory.
-    pub(crate) awake: Figure,
-    /// Those whose handler waits for something.
-    pub(crate) waiting: Figure,
+pub(crate) struct HostMetrics {
+    /// Active entities.
+    pub(crate) awake: Metric,
+    /// Entities whose handler is waiting.
+    pub(crate) waiting: Metric,
     /// Messages in the queues of entities.
-    pub(crate) queued: Figure,
-    /// What the entities say that they take.
-    pub(crate) memory_bytes: Figure,
-    pub(crate) handled: Figure,
-    pub(crate) started: Figure,
-    pub(crate) failed: Figure,
-    /// Entities that take nothing for a time, because they failed too often.
-    pub(crate) down: Figure,
-    ended: [Figure; 5],
+    pub(crate) queued: Metric,
+    /// The memory that the entities report.
+    pub(crate) memory_bytes: Metric,
+    pub(crate) handled: Metric,
+    pub(crate) started: Metric,
+    pub(crate) failed: Metric,
+    /// Entities that reject messages because they failed too often.
+    pub(crate) down: Metric,
+    ended: [Metric; 5],
 }
 
-impl Figures {
-    /// The reasons in the order of the counters. A failure has one of its own.
+impl HostMetrics {
+    /// The reasons in the order of their counters. Failures are counted separately.
     pub(crate) const REASONS: [&str; 5] = ["idle", "displaced", "stopped", "moved", "shutdown"];
 
     pub(crate) fn note_end(&self, reason: &EndReason) {
@@ -60,12 +60,12 @@ impl Figures {
         }
     }
 
-    /// How many ended for the reason at this place.
+    /// Returns the number of stops for the reason with this index.
     pub(crate) fn ended(&self, at: usize) -> u64 {
         self.ended[at].get()
     }
 
-    /// The host has ended, and everything in it.
+    /// Resets the gauges when the host has stopped.
     pub(crate) fn clear(&self) {
         for gauge in [
             &self.awake,

@@ -1,8 +1,9 @@
-//! Shards that come and go.
+//! Opens and closes shards.
 //!
-//! Whoever assigns shards to processes says here which of them this one has, and by which right. A shard is given up in this order: senders are sent
-//! elsewhere; what waits for its entities is handed over; those that are idle end, and those at work when they are done, or are cut off at the deadline.
-//! Then it is closed, and nothing of it runs here any more.
+//! Sharding decides which shards this process owns, and under which fencing tokens. To close a
+//! shard, senders are first routed to other nodes, and the queued messages are handed off. Idle
+//! entities stop at once. Busy entities stop after their handlers, or are cancelled at the
+//! deadline. The shard is closed when none of its entities remains.
 
 use std::future::Future;
 
@@ -12,15 +13,15 @@ use treewarden_runtime::{Context, DeadLetterReason, Reply};
 
 use super::Host;
 use super::handlers::{Done, Task, Work};
-use super::order::{Order, Own};
+use super::message::{Control, HostMessage};
 use super::shards::Shard;
 use crate::context::EntityContext;
 use crate::entity::{EndReason, Entity};
+use crate::internal::{Envelope, OpenShardError, ShardClosed};
 use crate::key::{self, ShardId};
 use crate::kind::ShardChange;
-use crate::plumbing::{Letter, OpenShardError, ShardClosed};
 
-/// A shard that is being given up.
+/// The progress of a shard that is closing.
 pub(super) struct Closing {
     deadline: Instant,
     reply: Reply<ShardClosed>,
@@ -28,7 +29,7 @@ pub(super) struct Closing {
 }
 
 impl<E: Entity> Shard<E> {
-    /// Whether messages for it are taken.
+    /// Returns whether the shard accepts messages.
     #[inline]
     pub(super) fn is_open(&self) -> bool {
         self.token.is_some() && self.closing.is_none()
@@ -55,23 +56,23 @@ where
         shard.token = Some(token);
         if is_new {
             self.lifecycle
-                .tell_of_shard(ShardChange::Opened { shard: id, token });
+                .report_shard(ShardChange::Opened { shard: id, token });
         }
-        // From here on senders of this process come through the mailbox, and so after this.
+        // From now on, local senders use the mailbox, so their messages come after this command.
         entities.set_token(id, token);
-        if let Some(elsewhere) = &entities.elsewhere {
-            self.lifecycle.session = elsewhere.session();
-            self.receive_first(elsewhere.opened(id));
+        if let Some(remote) = &entities.remote {
+            self.lifecycle.session = remote.session();
+            self.receive_first(remote.opened(id));
         }
         Ok(())
     }
 
-    /// Messages that had been accepted once. They may exceed the bounds.
-    fn receive_first(&mut self, letters: Vec<Letter<E::Key, E::Msg>>) {
-        for letter in letters {
-            let hash = key::hash(&letter.key);
-            let (resident, token) = self.shards.resident(hash, &letter.key);
-            self.lifecycle.serve(resident, token, Some(letter));
+    /// Delivers messages that were accepted earlier. They may exceed the queue limits.
+    fn receive_first(&mut self, envelopes: Vec<Envelope<E::Key, E::Msg>>) {
+        for envelope in envelopes {
+            let hash = key::hash(&envelope.key);
+            let (resident, token) = self.shards.resident(hash, &envelope.key);
+            self.lifecycle.serve(resident, token, Some(envelope));
             self.shards.remove_gone(hash);
         }
     }
@@ -87,14 +88,14 @@ where
         let Some(token) = shard.token.filter(|_| shard.is_open()) else {
             return reply.send(ShardClosed::default());
         };
-        let mut letters = Vec::new();
+        let mut envelopes = Vec::new();
         for resident in shard.table.iter_mut() {
             if let Some(extra) = &mut resident.extra {
                 let queue = std::mem::take(&mut extra.queue);
                 let queued = queue.len();
-                // What was stashed had come before.
-                letters.extend(std::mem::take(&mut extra.stash));
-                letters.extend(queue);
+                // The stashed messages arrived before the queued ones.
+                envelopes.extend(std::mem::take(&mut extra.stash));
+                envelopes.extend(queue);
                 extra.is_full = false;
                 self.lifecycle.note_dequeued(queued);
                 self.lifecycle.gates().open(resident.hash);
@@ -109,32 +110,32 @@ where
             reply,
             so_far: ShardClosed {
                 entities,
-                handed_over: letters.len(),
+                handed_over: envelopes.len(),
                 cut_off: 0,
             },
         });
-        self.hand_over(id, letters);
+        self.hand_over(id, envelopes);
         self.finish_closing(id);
         if self.shards.get_mut(id).closing.is_some() {
-            cx.send_at(deadline, Order::own(Own::CutOff(id)));
+            cx.send_at(deadline, HostMessage::control(Control::CutOff(id)));
         }
     }
 
-    /// The time is over for what has not ended.
+    /// Cancels the handlers of a closing shard at its deadline.
     pub(super) fn cut_off(&mut self, id: ShardId) {
         let shard = self.shards.get_mut(id);
         let Some(closing) = &mut shard.closing else {
             return;
         };
         if Instant::now() < closing.deadline {
-            return; // it was opened and closed again since
+            return; // The shard was opened and closed again in the meantime.
         }
         let cut_off = self.lifecycle.handlers.cut_off(id);
         closing.so_far.cut_off = cut_off.len();
-        for whose in cut_off {
-            let found = self.shards.find(whose.hash, &whose.key);
+        for handler in cut_off {
+            let found = self.shards.find(handler.hash, &handler.key);
             if let Some((resident, _)) = found
-                && whose.work != Work::Starting
+                && handler.work != Work::Starting
             {
                 self.lifecycle.forget_state(resident);
             }
@@ -143,42 +144,42 @@ where
         self.finish_closing(id);
     }
 
-    /// If nothing is left of a shard that is being given up, it is closed.
+    /// Completes the closing of a shard if it has no entities left.
     pub(super) fn finish_closing(&mut self, id: ShardId) {
         let shard = self.shards.get_mut(id);
         if shard.table.is_empty()
             && let Some(closing) = shard.closing.take()
         {
             shard.token = None;
-            // Gives its memory back.
+            // Releases the memory of the table.
             shard.table = Default::default();
             self.lifecycle
-                .tell_of_shard(ShardChange::Closed { shard: id });
+                .report_shard(ShardChange::Closed { shard: id });
             closing.reply.send(closing.so_far);
         }
     }
 
-    /// A message came for a shard that is not here any more.
+    /// Forwards a message whose shard has left.
     #[cold]
-    pub(super) fn pass_on(&mut self, hash: u64, letter: Letter<E::Key, E::Msg>) {
-        self.hand_over(ShardId::of_hash(hash), vec![letter]);
+    pub(super) fn pass_on(&mut self, hash: u64, envelope: Envelope<E::Key, E::Msg>) {
+        self.hand_over(ShardId::of_hash(hash), vec![envelope]);
     }
 
-    fn hand_over(&self, id: ShardId, letters: Vec<Letter<E::Key, E::Msg>>) {
+    fn hand_over(&self, id: ShardId, envelopes: Vec<Envelope<E::Key, E::Msg>>) {
         // The next owner finds the reminders in the store, and would get them twice.
-        let (reminders, letters): (Vec<_>, Vec<_>) =
-            letters.into_iter().partition(Letter::withdraw);
+        let (reminders, envelopes): (Vec<_>, Vec<_>) =
+            envelopes.into_iter().partition(Envelope::withdraw);
         for reminder in reminders {
             self.lifecycle.discard(reminder, DeadLetterReason::Stale);
         }
-        if letters.is_empty() {
+        if envelopes.is_empty() {
             return;
         }
-        match &self.lifecycle.entities().inner.elsewhere {
-            Some(elsewhere) => elsewhere.hand_over(id, letters),
-            None => letters
+        match &self.lifecycle.entities().inner.remote {
+            Some(remote) => remote.hand_over(id, envelopes),
+            None => envelopes
                 .into_iter()
-                .for_each(|letter| self.lifecycle.discard(letter, DeadLetterReason::Gone)),
+                .for_each(|envelope| self.lifecycle.discard(envelope, DeadLetterReason::Gone)),
         }
     }
 }

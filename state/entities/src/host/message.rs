@@ -1,4 +1,4 @@
-//! What the mailbox of a host takes: messages for entities, and what the host tells itself.
+//! The messages in a host's mailbox.
 
 use std::sync::{Arc, Mutex};
 
@@ -8,27 +8,28 @@ use treewarden_runtime::plumbing::guest::Travelling;
 use treewarden_runtime::{MessageContext, Reply};
 
 use crate::context::EntityTimer;
+use crate::internal::{Envelope, OpenShardError, ReplyGuard, ShardClosed};
 use crate::key::ShardId;
 use crate::locate::EntityState;
-use crate::plumbing::{Letter, OpenShardError, ReplyGuard, ShardClosed};
 
-/// No part of the interface, though it is in the type of an ask.
-pub enum Order<K, M> {
+/// A message to a host. It is not part of the public API, although it appears in the type of an
+/// ask.
+pub enum HostMessage<K, M> {
     /// A message for an entity.
     Message {
-        /// Of its key.
+        /// The hash of the key.
         hash: u64,
-        /// Which entity.
+        /// The key of the target entity.
         key: K,
-        /// The message.
+        /// The message to deliver.
         message: M,
     },
-    /// All else.
-    Own(Box<Own<K, M>>),
+    /// Any other message.
+    Control(Box<Control<K, M>>),
 }
 
-/// What a host is told that is for no entity, or from its own timers.
-pub enum Own<K, M> {
+/// A command to a host, or a message that is too large for the fast path.
+pub enum Control<K, M> {
     /// A message with an armed guard. It is boxed here so that other messages stay small.
     Guarded {
         /// The hash of the key.
@@ -40,56 +41,57 @@ pub enum Own<K, M> {
         /// The guard of its replies.
         guard: ReplyGuard,
     },
-    /// A handler that waits can go on.
+    /// A suspended handler can continue.
     Woken,
-    /// It is time to look for those who are idle.
+    /// Starts a check for idle entities.
     Tick,
-    /// There are more of them to look at.
+    /// Continues a check for idle entities.
     Sweep,
-    /// The timer of an entity is due.
+    /// A timer of an entity is due.
     Timer {
-        /// Which one.
+        /// The timer.
         timer: EntityTimer,
-        /// Whether it does not come again.
+        /// Whether the timer fires only once.
         is_last: bool,
-        /// Of the key.
+        /// The hash of the key.
         hash: u64,
-        /// Whose it is.
+        /// The key of the timer's entity.
         key: K,
-        /// What the entity gets.
+        /// The message to deliver.
         message: M,
     },
-    /// Starts an entity if it is asleep.
+    /// Activates an entity if it is passivated.
     Wake(u64, K, Reply<()>),
     /// Passivates an entity if its actor has stopped itself.
     ActorStopped(u64, K),
-    /// It is time to look at an entity that failed.
-    Look(u64, K),
-    /// Says how an entity is.
+    /// The pause or the downtime of a failed entity is over.
+    RestOver(u64, K),
+    /// Requests the state of an entity.
     Inspect(u64, K, Reply<EntityState>),
-    /// Adds the keys that have most messages, and how many each had; answers with how many there were.
+    /// Adds the hot keys with their counts to the list, and replies with the total count.
     Busiest(Arc<Mutex<Vec<(K, u64)>>>, Reply<u64>),
-    /// Takes a shard over.
+    /// Opens a shard.
     Open(ShardId, Token, Reply<Result<(), OpenShardError>>),
-    /// Gives a shard up.
+    /// Closes a shard.
     Close(ShardId, Instant, Reply<ShardClosed>),
-    /// What has not ended of a shard is to end now.
+    /// Cancels the remaining handlers of a closing shard.
     CutOff(ShardId),
-    /// So many stragglers are in front of this, at the host of this hash. Whoever waits for that is told.
+    /// Holds a key hash, the number of stragglers before this mark, and a reply for a waiting
+    /// sender.
     Mark(u64, u64, Option<Reply<()>>),
 }
 
-impl<K, M> Order<K, M> {
+impl<K, M> HostMessage<K, M> {
     #[inline(always)]
-    pub(crate) fn letter(hash: u64, key: K, message: M) -> Self {
+    pub(crate) fn envelope(hash: u64, key: K, message: M) -> Self {
         Self::Message { hash, key, message }
     }
 
     #[inline(always)]
     pub(crate) fn guarded(hash: u64, key: K, message: M, guard: ReplyGuard) -> Self {
         match guard.is_armed() {
-            false => Self::letter(hash, key, message),
-            true => Self::own(Own::Guarded {
+            false => Self::envelope(hash, key, message),
+            true => Self::control(Control::Guarded {
                 hash,
                 key,
                 message,
@@ -98,38 +100,38 @@ impl<K, M> Order<K, M> {
         }
     }
 
-    pub(crate) fn own(own: Own<K, M>) -> Self {
-        Self::Own(Box::new(own))
+    pub(crate) fn control(control: Control<K, M>) -> Self {
+        Self::Control(Box::new(control))
     }
 
-    /// With the context, which travels beside it.
-    pub(crate) fn posted(hash: u64, letter: Letter<K, M>) -> (Self, Option<MessageContext>) {
-        let Letter {
+    /// Splits an envelope into a host message and the context that is sent with it.
+    pub(crate) fn posted(hash: u64, envelope: Envelope<K, M>) -> (Self, Option<MessageContext>) {
+        let Envelope {
             key,
             message,
             travelling,
             guard,
-        } = letter;
+        } = envelope;
         (
             Self::guarded(hash, key, message, guard),
             travelling.into_context(),
         )
     }
 
-    /// Of an order that was made by [`letter`](Self::letter).
+    /// Returns the message of an entity. This must not be called for a command.
     #[inline]
     pub(crate) fn into_message(self) -> M {
         match self {
             Self::Message { message, .. } => message,
-            guarded => guarded.into_letter(Travelling::default()).message,
+            guarded => guarded.into_envelope(Travelling::default()).message,
         }
     }
 
-    pub(crate) fn into_letter(self, travelling: Travelling) -> Letter<K, M> {
+    pub(crate) fn into_envelope(self, travelling: Travelling) -> Envelope<K, M> {
         let (key, message, guard) = match self {
             Self::Message { key, message, .. } => (key, message, ReplyGuard::default()),
-            Self::Own(own) => match *own {
-                Own::Guarded {
+            Self::Control(control) => match *control {
+                Control::Guarded {
                     key,
                     message,
                     guard,
@@ -138,7 +140,7 @@ impl<K, M> Order<K, M> {
                 _ => unreachable!("only messages are sent from outside"),
             },
         };
-        Letter {
+        Envelope {
             key,
             message,
             travelling,

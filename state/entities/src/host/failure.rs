@@ -1,0 +1,129 @@
+//! Applies the failure policy to an entity, and reports its failures.
+
+use std::mem;
+
+use tokio::time::Instant;
+use treewarden_base::lease::Token;
+use treewarden_runtime::{DeadLetterReason, ExitReason, Occurrence, Severity};
+
+use super::handlers::{Done, Task, Work};
+use super::lifecycle::{Deferred, Lifecycle};
+use super::resident::{Resident, Stage};
+use crate::context::EntityContext;
+use crate::entity::Entity;
+use crate::failures::Recovery;
+
+impl<E, F, R> Lifecycle<E, F, R>
+where
+    E: Entity,
+    F: Future<Output = Done<E>>,
+    R: Fn(E, EntityContext<E>, Task<E::Msg>) -> F,
+{
+    /// Handles the failure of an entity whose state is already dropped.
+    #[cold]
+    pub(super) fn failed(&mut self, resident: &mut Resident<E>, work: Work, reason: ExitReason) {
+        let limit = self.config.failures;
+        let is_permanent = matches!(&reason, ExitReason::Failed(failure) if failure.is_permanent());
+        let (now, was_starting) = (Instant::now(), work == Work::Starting);
+        let extra = resident.extra();
+        let verdict = match work {
+            // A reminder has its own limit, and must not make the entity unavailable.
+            Work::Reminding(_) => Recovery::Restart,
+            _ => extra.failures.note(now, limit, was_starting, is_permanent),
+        };
+        self.metrics().failed.add(1);
+        let rest = match verdict {
+            Recovery::Restart => {
+                resident.stage = Stage::Passivated;
+                limit.within
+            }
+            Recovery::RetryAfter(pause) => {
+                extra.rests_until = Some(now + pause);
+                resident.stage = Stage::Retrying;
+                pause
+            }
+            Recovery::Down(time) => {
+                extra.rests_until = Some(now + time);
+                resident.stage = Stage::Down;
+                self.take_down(resident);
+                time
+            }
+        };
+        self.report_failure(&resident.key, work, &reason, verdict);
+        let rest_timer = Deferred::RestFor(rest, resident.hash, resident.key.clone());
+        self.deferred.push(rest_timer);
+    }
+
+    /// Rejects the queued and further messages of an entity that has failed too often.
+    fn take_down(&mut self, resident: &mut Resident<E>) {
+        self.gates().shut(resident.hash);
+        self.metrics().down.add(1);
+        let queue = mem::take(&mut resident.extra().queue);
+        resident.extra().is_full = false;
+        self.note_dequeued(queue.len());
+        for envelope in queue {
+            self.discard(envelope, DeadLetterReason::Stopped);
+        }
+    }
+
+    /// Forgets the failures of an inactive entity whose shard is closing. They would keep its entry
+    /// in the table, and so the shard open, until the deadline.
+    pub(super) fn forget_failures(&mut self, resident: &mut Resident<E>) {
+        match resident.stage {
+            Stage::Idle(_) | Stage::Waiting => return,
+            Stage::Down => {
+                self.gates().open(resident.hash);
+                self.metrics().down.subtract(1);
+            }
+            Stage::Passivated | Stage::Retrying => {}
+        }
+        (resident.stage, resident.extra) = (Stage::Passivated, None);
+    }
+
+    /// Ends the pause or the downtime of a failed entity, if it is over.
+    pub(super) fn end_rest(&mut self, resident: &mut Resident<E>, token: Token) {
+        let (now, limit) = (Instant::now(), self.config.failures);
+        let extra = resident.extra();
+        // It has failed again since then, and a later timer is set.
+        if extra.rests_until.is_some_and(|until| now < until) {
+            return;
+        }
+        extra.rests_until = None;
+        extra.failures.forget(now, limit);
+        match resident.stage {
+            Stage::Down => {
+                self.gates().open(resident.hash);
+                self.metrics().down.subtract(1);
+                resident.stage = Stage::Passivated;
+            }
+            Stage::Retrying => resident.stage = Stage::Passivated,
+            Stage::Passivated | Stage::Idle(_) | Stage::Waiting => {}
+        }
+        self.serve(resident, token, None);
+    }
+
+    fn report_failure(&self, key: &E::Key, work: Work, reason: &ExitReason, verdict: Recovery) {
+        let path = self.entities().path_of(key);
+        let (while_, label) = match work {
+            Work::Starting => ("while it started", None),
+            Work::Handling(label) | Work::Reminding(label) => ("in a handler", Some(label)),
+            Work::Ending => ("while it stopped", None),
+        };
+        let follows = match verdict {
+            Recovery::Restart => "its next message restarts it".into(),
+            Recovery::RetryAfter(pause) => format!("it is retried in {pause:?}"),
+            Recovery::Down(time) => {
+                format!("it failed too often and rejects messages for {time:?}")
+            }
+        };
+        tracing::warn!(%path, %reason, handling = label, "an entity failed {while_}; {follows}");
+        self.system.tell_event(|| {
+            let text = format!("{reason}; {follows}");
+            let mut occurrence = Occurrence::new(path, "entity.failed", text)
+                .severity(Severity::Warn)
+                .reason(reason.kind());
+            occurrence.handling = label;
+            occurrence
+        });
+    }
+}
