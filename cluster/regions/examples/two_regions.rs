@@ -1,8 +1,9 @@
-//! One cart in two regions. Both change it while the cable between them is cut, and agree when it is mended.
+//! One cart in two regions. Both change it during a partition, and converge when it heals.
 //!
 //! `cargo run -p treewarden-regions --example two_regions`
 //!
-//! Here they share a process and have simulated disks. A real one has `Files::at(..)`, certificates and `Preset::Wan`.
+//! The regions share one process and use simulated disks. In production, use `Files::at(..)`,
+//! certificates and `Preset::Wan`.
 
 use std::net::SocketAddr;
 use std::time::Duration;

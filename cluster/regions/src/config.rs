@@ -1,11 +1,11 @@
-//! Settings: [`RegionsConfig`].
+//! The configuration of a region.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use treewarden_cluster::NodeError;
 
-/// Which regions there are, and in which one this process is.
+/// Names all regions, and the region of this process.
 #[derive(Clone, Debug)]
 #[must_use]
 pub struct RegionsConfig {
@@ -16,7 +16,9 @@ pub struct RegionsConfig {
 }
 
 impl RegionsConfig {
-    /// This process is in `region`, which is one of `all`. A region that is added later gets everything.
+    /// Creates the configuration of a process in `region`, which must be one of `all`.
+    ///
+    /// A region that is added later receives all states.
     pub fn new(
         region: impl Into<String>,
         all: impl IntoIterator<Item = impl Into<String>>,
@@ -29,13 +31,16 @@ impl RegionsConfig {
         }
     }
 
-    /// How often each store looks whether other regions still have what they were sent, and writes down how far they are. Default: 10 s; at least 100 ms.
+    /// Sets how often each store verifies that the other regions still have what it sent, and saves
+    /// their progress. The default is 10 seconds, and the minimum is 100 ms.
     pub fn check_every(mut self, time: Duration) -> Self {
         self.check_every = time.clamp(Duration::from_millis(100), Duration::from_secs(86_400));
         self
     }
 
-    /// How many bytes of each store's log are kept for a region that is behind. Beyond that it gets all states when it is back. Default: 1 GiB.
+    /// Sets how many bytes of each store's log are retained for a region that lags.
+    ///
+    /// A region that lags further receives all states again. The default is 1 GiB.
     pub fn keep(mut self, bytes: u64) -> Self {
         self.keep = bytes;
         self
@@ -54,13 +59,14 @@ impl RegionsConfig {
         };
         if let Some(name) = self.all.iter().find(|name| !is_good(name)) {
             return Err(JoinError::Setting(format!(
-                "the name of a region has 1 to 64 letters, digits, dots, dashes and underscores, and this is {name:?}"
+                "invalid region name {name:?}: use 1 to 64 letters, digits, dots, dashes and underscores"
             )));
         }
         match self.all.contains(&self.region) {
             true => Ok(()),
             false => Err(JoinError::Setting(format!(
-                "this process is in the region {:?}, which is none of {:?}: correct it, or add it everywhere",
+                "the region {:?} of this process is none of the configured regions {:?}; correct the \
+                 name, or add the region on all nodes",
                 self.region, self.all
             ))),
         }

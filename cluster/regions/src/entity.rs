@@ -1,7 +1,8 @@
-//! The entity around a replicated state: the one writer of that state in its region.
+//! The entity that owns a replicated state, and is its only writer in a region.
 //!
-//! A change is durable before anybody sees it, other regions included. So a replica never forgets what others know of it, unless its store goes back in time; and
-//! then the store has another history, which is another replica.
+//! A change is durable before any caller or region sees it. So a replica never forgets a change
+//! that others know, unless its store is restored. A restored store has a new history id, which
+//! makes it a new replica.
 
 use std::fmt;
 use std::sync::Arc;
@@ -18,34 +19,35 @@ use crate::crdt::Replica;
 use crate::record::Record;
 use crate::replicated::{Change, Replicated, STATE_BYTES_MAX};
 
-/// What a replicated entity gets: a message of the application, or a state of another region.
+/// The message of a replicated entity: a message of the application, or another region's state.
 #[derive(Serialize, Deserialize)]
 pub struct Input<M>(pub(crate) Source<M>);
 
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Source<M> {
     Application(M),
-    /// Answered with who has it durably, or why it can't be read.
+    /// The reply is the replica that has stored the state, or the reason why it is unreadable.
     Region(Record, Reply<Result<Replica, String>>),
 }
 
 impl<M: RemoteMessage> RemoteMessage for Input<M> {
     const NAME: &'static str = M::NAME;
-    /// Not to be taken for the bare message.
+    /// The bit distinguishes this type from the application's message.
     const VERSION: u32 = M::VERSION | 1 << 30;
 }
 
-/// Where the journals of a kind are.
+/// The location of an entity type's journals.
 pub(crate) enum Home {
     Process(Store),
     Cluster(Stores),
 }
 
-/// A [`Replicated`] state as an [`Entity`].
+/// The [`Entity`] that runs a [`Replicated`] state.
 pub struct ReplicatedEntity<S> {
     home: Arc<Home>,
     journal: Option<Journal>,
-    /// Of the event that `state` is. An append of an incarnation that was cut off may still arrive, and must not be written over.
+    /// The sequence of the event that holds `state`. An append of a cancelled incarnation may still
+    /// arrive, and must not be overwritten.
     sequence: u64,
     state: S,
     bytes: usize,
@@ -71,7 +73,8 @@ impl<S: Replicated> ReplicatedEntity<S> {
         let last = self.sequence;
         let appending = journal.append(Expected::At(last), &[record.event()]);
         if last > 1 {
-            // Not the last one, because the append may fail. Only room depends on it, and the next change deletes what is left.
+            // The last event stays, because the append may fail. A failed deletion only wastes
+            // space until the next change.
             drop(journal.delete_to(last - 1));
         }
         self.sequence = appending.await?.sequence;
@@ -79,14 +82,16 @@ impl<S: Replicated> ReplicatedEntity<S> {
         Ok(())
     }
 
-    /// Refuses a change that other regions could not follow.
+    /// Rejects a change that other regions could not reproduce by merging.
     fn check(&self, key: &S::Key, next: &S, record: &Record) -> Result<(), Failure> {
         let mut merged = self.state.clone();
         merged.merge(next);
         match Record::new(key, &merged)? == *record {
             true => Ok(()),
             false => Err(Failure::msg(
-                "other regions would not get the same state from this change: change fields by their methods (`clear`, not `= Default::default()`), and merge each of them in Convergent::merge",
+                "rejected a change that other regions could not reproduce by merging; change fields \
+                 through their methods (`clear`, not `= Default::default()`), and merge every field \
+                 in Convergent::merge",
             )),
         }
     }
@@ -126,7 +131,7 @@ impl<S: Replicated> Entity for ReplicatedEntity<S> {
         let is_local = matches!(input, Source::Application(_));
         match input {
             Source::Application(message) => next.handle(message, &mut change)?,
-            // What can't be read is no failure of this entity, which goes on for its own region.
+            // An unreadable state does not fail the entity, which keeps serving its own region.
             Source::Region(record, reply) => {
                 let merged = record.state().map(|theirs| next.merge(&theirs));
                 change.reply(
@@ -156,7 +161,7 @@ impl<S: Replicated> Entity for ReplicatedEntity<S> {
         Ok(())
     }
 
-    /// A guess: trees in memory take some times as much as their bytes.
+    /// This is an estimate: trees in memory take several times the size of their encoding.
     fn memory(&self) -> usize {
         size_of::<Self>() + 4 * self.bytes
     }

@@ -1,39 +1,41 @@
-//! [`ReplicatedEntities`]: the way to the entities of a kind in this region.
+//! [`ReplicatedEntities`]: the handle that sends messages to replicated entities.
 
 use std::fmt;
 
-use treewarden_entities::plumbing::Order;
+use treewarden_entities::internal::HostMessage;
 use treewarden_entities::{Ask, Entities};
 use treewarden_runtime::{Reply, TellError};
 
 use crate::entity::{Input, Source};
 use crate::replicated::Replicated;
 
-/// The entities of a replicated kind. Messages are handled in this region, and never wait for another one. Clones are the same.
+/// A handle to the entities of a replicated type. Clones refer to the same entities.
+///
+/// Messages are handled in this region, and never wait for another region.
 pub struct ReplicatedEntities<S: Replicated>(pub(crate) Entities<S::Key, Input<S::Msg>>);
 
 impl<S: Replicated> ReplicatedEntities<S> {
-    /// As [`Entities::tell`].
+    /// Sends a message, like [`Entities::tell`].
     ///
     /// # Errors
     ///
-    /// The message was not accepted, and is handed back.
+    /// Returns the message if it was not accepted.
     pub async fn tell(&self, key: &S::Key, message: S::Msg) -> Result<(), TellError<S::Msg>> {
         let told = self.0.tell(key, Input(Source::Application(message))).await;
         told.map_err(handed_back)
     }
 
-    /// As [`Entities::try_tell`].
+    /// Sends a message without waiting, like [`Entities::try_tell`].
     ///
     /// # Errors
     ///
-    /// The message was not accepted, and is handed back.
+    /// Returns the message if it was not accepted.
     pub fn try_tell(&self, key: &S::Key, message: S::Msg) -> Result<(), TellError<S::Msg>> {
         let told = self.0.try_tell(key, Input(Source::Application(message)));
         told.map_err(handed_back)
     }
 
-    /// As [`Entities::ask`].
+    /// Sends a request and waits for the reply, like [`Entities::ask`].
     #[expect(clippy::type_complexity, reason = "a closure has no shorter name")]
     pub fn ask<T, F>(
         &self,
@@ -44,7 +46,7 @@ impl<S: Replicated> ReplicatedEntities<S> {
         S::Key,
         Input<S::Msg>,
         T,
-        impl FnOnce(Reply<T>) -> Order<S::Key, Input<S::Msg>> + use<S, T, F>,
+        impl FnOnce(Reply<T>) -> HostMessage<S::Key, Input<S::Msg>> + use<S, T, F>,
     >
     where
         T: Send + 'static,
@@ -58,7 +60,7 @@ impl<S: Replicated> ReplicatedEntities<S> {
 fn handed_back<M>(error: TellError<Input<M>>) -> TellError<M> {
     error.map(|Input(input)| match input {
         Source::Application(message) => message,
-        Source::Region(..) => unreachable!("what comes back is what was sent"),
+        Source::Region(..) => unreachable!("only messages of the application are sent here"),
     })
 }
 

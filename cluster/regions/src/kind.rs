@@ -1,4 +1,4 @@
-//! [`ReplicatedKind`]: the name and the settings of replicated entities.
+//! [`ReplicatedKind`]: the name and configuration of a replicated entity type.
 
 use std::fmt;
 use std::sync::Arc;
@@ -10,15 +10,17 @@ use crate::replicated::Replicated;
 
 type Plain<S> = Kind<ReplicatedEntity<S>>;
 
-/// Entities of one type that all regions have, under the same name.
-#[must_use = "a kind does nothing until it is given to the regions"]
+/// An entity type that exists in all regions under the same name.
+#[must_use = "an entity type does nothing until it is added to `Regions`"]
 pub struct ReplicatedKind<S: Replicated> {
     name: Arc<str>,
     settings: Box<dyn FnOnce(Plain<S>) -> Plain<S> + Send>,
 }
 
 impl<S: Replicated> ReplicatedKind<S> {
-    /// Their journals are `NAME/KEY`. Nothing else in the store may have a name that begins so.
+    /// Creates an entity type whose journals are `NAME/KEY`.
+    ///
+    /// No other journal in the store may have a name with that prefix.
     pub fn new(name: impl Into<Arc<str>>) -> Self {
         Self {
             name: name.into(),
@@ -26,7 +28,7 @@ impl<S: Replicated> ReplicatedKind<S> {
         }
     }
 
-    /// The settings that all entities have: `.with(|kind| kind.awake_max(100_000))`.
+    /// Changes the configuration of the entities, as in `.with(|kind| kind.active_max(100_000))`.
     pub fn with(self, settings: impl FnOnce(Plain<S>) -> Plain<S> + Send + 'static) -> Self {
         let before = self.settings;
         Self {

@@ -1,5 +1,8 @@
-//! [Entities](treewarden_entities) that live in several regions at once (*active-active*). Each region answers from its own disks, also while it is cut off, and
-//! their states are merged when they meet.
+//! Active-active replication of [entities](treewarden_entities) across regions, with CRDTs.
+//!
+//! Each region serves requests from its own disks, even during a partition, and the states are
+//! merged when the regions reconnect. Build a state from the types in [`crdt`], and implement
+//! [`Replicated`] for it.
 //!
 //! **Maturity: experimental.** It is maintained, but not being extended.
 //!
@@ -31,7 +34,7 @@
 //!
 //!     fn handle(&mut self, Add(item, reply): Add, cx: &mut Change<'_, Self>) -> Result<(), Failure> {
 //!         self.items.insert(cx.replica(), item);
-//!         cx.reply(reply, self.items.len()); // once it is durable in this region
+//!         cx.reply(reply, self.items.len()); // when it is durable in this region
 //!         Ok(())
 //!     }
 //! }
@@ -46,22 +49,15 @@
 //! # }
 //! ```
 //!
-//! # What it promises
+//! # Guarantees
 //!
-//! | what happens | what follows |
-//! |---|---|
-//! | regions can't reach each other | each goes on; when they meet, all get the same state, in which every change counts once |
-//! | a process ends | what it had answered is on its region's disks, and is sent when the store is open again |
-//! | a region loses its store, or gets it back from a backup | the others notice, and send everything again |
-//! | a region is lost for good | so are its changes that no other region had yet |
-//!
-//! | module | subject |
-//! |---|---|
-//! | [`crdt`] | the convergent types (pure) |
-//! | `replicated`, `entity`, `record` | what users implement; the entity around it; its state as it is written and sent |
-//! | `progress` | what another region has of a store (pure) |
-//! | `sender`, `receiver` | the way there, and in |
-//! | `regions`, `config`, `kind`, `handle`, `report` | what users hold, set and see |
+//! - Regions keep serving during a partition. When they reconnect, all converge to the same state,
+//!   in which every change counts once.
+//! - An acknowledged change is on the disks of its region. If the process exits, the change is sent
+//!   when the store is opened again.
+//! - If a region loses its store or restores it from a backup, the other regions notice and send
+//!   all states again.
+//! - If a region is lost permanently, so are its changes that no other region had received.
 #![forbid(unsafe_code)]
 
 mod config;

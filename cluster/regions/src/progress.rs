@@ -1,8 +1,10 @@
-//! What another region has of one store (pure).
+//! Tracks how much of one store another region has received (sans-I/O).
 //!
-//! A cursor says how far the store's log was sent. That holds only as long as the other region keeps what it got. So for each replica there that has taken
-//! something, one entity is remembered as a *witness*, and sent again now and then. If another replica answers for it, a store there was lost or restored, and
-//! everything is sent again. It doesn't matter how the other region divides its keys among stores.
+//! A cursor records how far the store's log was sent. It is valid only while the other region keeps
+//! its data. So for each remote replica that has accepted a state, one entity is remembered as a
+//! *witness* and is sent again periodically. If a different replica acknowledges it, a remote store
+//! was lost or restored, and all states are sent again. This works however the other region divides
+//! its keys among stores.
 
 use std::collections::BTreeMap;
 
@@ -10,17 +12,17 @@ use serde::{Deserialize, Serialize};
 
 use crate::crdt::Replica;
 
-/// Written to the journal `$regions/KIND/REGION`. Losing it costs a repetition and nothing else.
+/// This is stored in the journal `$regions/KIND/REGION`. Losing it only causes a resync.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Progress {
-    /// `None`: before the first state.
+    /// This is `None` before the first state is sent.
     pub(crate) cursor: Option<String>,
-    /// The names of their journals.
+    /// The journal name of each replica's witness.
     witnesses: BTreeMap<Replica, String>,
 }
 
 impl Progress {
-    /// This replica has the state of this journal.
+    /// Records that a replica has stored the state of this journal.
     pub(crate) fn taken(&mut self, journal: &str, by: Replica) {
         self.witnesses
             .entry(by)
@@ -31,7 +33,8 @@ impl Progress {
         self.witnesses.values().map(String::as_str)
     }
 
-    /// Whether all that was sent is still there, if these replicas have answered for the witnesses, in their order.
+    /// Returns whether the region still has all it was sent. `by` lists the replicas that
+    /// acknowledged the witnesses, in order.
     pub(crate) fn is_confirmed(&self, by: &[Replica]) -> bool {
         self.witnesses.keys().eq(by)
     }

@@ -1,4 +1,4 @@
-//! Takes the states of other regions, and has their entities merge them, wherever those are in this region.
+//! Receives states from other regions, and passes each to its entity on any node of this region.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,10 +15,10 @@ use crate::record::Record;
 use crate::regions::Shared;
 use crate::replicated::Replicated;
 
-/// Shorter than its sender waits, who hears then which entity it was.
+/// This is shorter than the sender's timeout, so that the sender learns which entity is slow.
 const MERGE_MAX: Duration = Duration::from_secs(20);
 
-/// What regions say to each other. It is answered when all states are durable, with who has each.
+/// The message between regions. When all states are durable, the reply names the replica of each.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Merge {
     pub(crate) records: Vec<Record>,
@@ -81,9 +81,9 @@ async fn merge<S: Replicated>(
     entities: &Entities<S::Key, Input<S::Msg>>,
     record: Record,
 ) -> Result<Replica, String> {
-    let key = record
-        .key::<S>()
-        .map_err(|why| format!("its keys have another type: {why}"))?;
+    let key = record.key::<S>().map_err(|why| {
+        format!("failed to decode a key; the regions may use different key types: {why}")
+    })?;
     let ask = entities.ask(&key, |reply| Input(Source::Region(record, reply)));
     let merged = ask
         .timeout(MERGE_MAX)

@@ -1,4 +1,5 @@
-//! A state as it is written and sent: its key, then its fields, with postcard. It is the last event of the entity's journal, `KIND/KEY`.
+//! The stored and transmitted form of a state: its key and then its fields, in postcard. The last
+//! event of the journal `KIND/KEY` holds the current state.
 
 use std::cmp::Ordering;
 
@@ -9,7 +10,7 @@ use treewarden_runtime::{Failure, wire::codec};
 
 use crate::replicated::Replicated;
 
-/// Of the events. Another format gets another name; their version is the user's.
+/// The event name. A new format needs a new name, because the version belongs to the user.
 const NAME: &str = "replicated-1";
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,7 +31,8 @@ impl Record {
     pub(crate) fn of(event: &Event<'_>) -> Result<Self, Failure> {
         if event.name != NAME {
             return Err(Failure::msg(format!(
-                "the journal has an event {:?}, which is no replicated state: give this kind a name that no other one has had",
+                "the journal has an event {:?}, which is not a replicated state; give this entity \
+                 type a name that no other type has used",
                 event.name
             )));
         }
@@ -40,13 +42,13 @@ impl Record {
         })
     }
 
-    /// The newest one of a journal.
+    /// Returns the newest record of a journal.
     pub(crate) async fn last(journal: &Journal) -> Result<Option<Self>, Failure> {
         loop {
             let sequence = journal.last_sequence();
             let mut replay = journal.replay(sequence..);
             let events = match replay.next().await {
-                // Its entity has written newer ones meanwhile.
+                // The entity has written newer records in the meantime.
                 Err(ReadError::Gone { .. }) if journal.last_sequence() > sequence => continue,
                 events => events?,
             };
@@ -76,11 +78,12 @@ impl Record {
                 Ok((state, [])) => Ok(state),
                 Err(error @ codec::Error::TooDeep) => Err(error.into()),
                 _ => Err(Failure::msg(format!(
-                    "a state of version {version} has other fields than this program's: raise Replicated::VERSION when they change"
+                    "failed to decode a state of version {version}, because its fields differ from \
+                     this program's; increase Replicated::VERSION when they change"
                 ))),
             },
             Ordering::Greater => Err(Failure::msg(format!(
-                "a state has version {version}, and this program reads up to {known}: update it"
+                "a state has version {version}, and this program reads up to {known}; update it"
             ))),
         }
     }

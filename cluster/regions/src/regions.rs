@@ -1,7 +1,7 @@
-//! [`Regions`]: a process's part in all regions.
+//! [`Regions`]: connects a process to the other regions.
 //!
-//! Regions meet in a cluster of their own, beside the cluster that each of them may be. It brings addresses, failure detection, TLS and backpressure, and
-//! decides nothing: no side of a partition yields.
+//! The regions form a separate cluster, in addition to any cluster within a region. It provides
+//! addresses, failure detection, TLS and backpressure. It never downs either side of a partition.
 
 use std::fmt;
 use std::sync::Arc;
@@ -26,10 +26,10 @@ use crate::replicated::Replicated;
 use crate::report::{self, Report, Statuses};
 use crate::sender::Sender;
 
-/// The key among the values of a member that says in which region it is.
+/// The key of the member value that holds the name of its region.
 const REGION: &str = "region";
 
-/// A process's part in entities that all regions have. Clones are the same.
+/// The connection of this process to the other regions. Clones share it.
 #[derive(Clone)]
 pub struct Regions(Arc<Shared>);
 
@@ -39,7 +39,7 @@ pub(crate) struct Shared {
     pub(crate) statuses: Statuses,
 }
 
-/// Whoever is unreachable stays so until it is back, or an operator declares it down.
+/// Keeps an unreachable member until it returns or an operator declares it down.
 #[derive(Debug)]
 struct KeepAll;
 
@@ -50,11 +50,13 @@ impl PartitionPolicy for KeepAll {
 }
 
 impl Regions {
-    /// Starts this process's node in the cluster in which the regions meet, with the settings of `node` but for its partition policy. It does not wait for others.
+    /// Starts this process's node in the cluster of all regions, without waiting for other nodes.
+    ///
+    /// The node uses the configuration `node`, except for its partition policy.
     ///
     /// # Errors
     ///
-    /// See [`JoinError`].
+    /// Returns an error if the configuration is invalid or the node does not start.
     pub async fn join(
         system: &System,
         node: NodeConfig,
@@ -72,11 +74,13 @@ impl Regions {
             config,
             statuses,
         });
-        report::show(system, &shared);
+        report::register(system, &shared);
         Ok(Self(shared))
     }
 
-    /// Entities of a region that is this process alone, and the child that runs them and keeps other regions up to date.
+    /// Adds an entity type in a region that consists of this process alone.
+    ///
+    /// Returns the handle of the entities, and the child that runs and replicates them.
     pub fn kind<S: Replicated>(
         &self,
         kind: ReplicatedKind<S>,
@@ -105,12 +109,15 @@ impl Regions {
         (entities, all.into())
     }
 
-    /// The same for a region that is a cluster: whoever has a range sends what changes in it. The child takes the states of other regions; put it behind that of
-    /// `sharding`.
+    /// Adds an entity type in a region that is a cluster. The owner of each range sends its
+    /// changes.
+    ///
+    /// The returned child receives the states of other regions. Add it to the tree after the child
+    /// of `sharding`.
     ///
     /// # Errors
     ///
-    /// As [`Sharding::kind`].
+    /// Returns the errors of [`Sharding::kind`].
     pub fn sharded_kind<S: Replicated<Msg: RemoteMessage>>(
         &self,
         kind: ReplicatedKind<S>,
@@ -141,13 +148,13 @@ impl Regions {
         })
     }
 
-    /// How far other regions are behind this process, and why.
+    /// Returns the replication lag from this process to each other region, and its cause.
     #[must_use]
     pub fn report(&self) -> Report {
         report::report(&self.0)
     }
 
-    /// The node through which it meets them. Have it [leave](Node::leave) when the tree has ended.
+    /// Returns the node that connects to other regions. Call [`Node::leave`] after the tree stops.
     #[must_use]
     pub fn node(&self) -> &Node {
         &self.0.node
@@ -155,7 +162,7 @@ impl Regions {
 }
 
 impl Shared {
-    /// The nodes of a region that can be reached.
+    /// Returns the reachable nodes of a region.
     pub(crate) fn nodes(&self, region: &str) -> Vec<NodeId> {
         let mut members = self.node.members();
         members.retain(|member| {
@@ -166,7 +173,7 @@ impl Shared {
         members.into_iter().map(|member| member.id).collect()
     }
 
-    /// Any of them.
+    /// Returns a random reachable node of a region.
     pub(crate) fn pick(&self, region: &str) -> Option<NodeId> {
         let mut nodes = self.nodes(region);
         (!nodes.is_empty()).then(|| nodes.swap_remove(below(fresh_seed(), nodes.len())))

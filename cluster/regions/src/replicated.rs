@@ -1,4 +1,4 @@
-//! [`Replicated`]: what users implement.
+//! The [`Replicated`] trait.
 
 use std::fmt;
 
@@ -9,44 +9,57 @@ use treewarden_sharding::RemoteKey;
 
 use crate::crdt::{Convergent, Replica};
 
-/// A handler can't make a state longer than this, as it is written. A merge can; then handlers may still make it shorter.
+/// The largest encoded size, in bytes, to which a handler can grow a state.
+///
+/// A merge can exceed this limit. Handlers can then still shrink the state.
 pub const STATE_BYTES_MAX: usize = 1 << 20;
 
-/// The state of an entity that all regions change, and what its messages do with it.
+/// The state of an entity that all regions can change, and the handler of its messages.
 ///
-/// It is written and sent as a whole, with postcard. Equal states have to give equal bytes: use `BTreeMap`, and not `HashMap`.
+/// The whole state is stored and sent with postcard. Equal states must encode to equal bytes, so
+/// use `BTreeMap` instead of `HashMap`.
 pub trait Replicated: Convergent + Serialize + DeserializeOwned + Send + Sync + 'static {
-    /// What it is found by.
+    /// The type of the key that addresses an entity.
     type Key: RemoteKey;
     /// The message type.
     type Msg: Send + 'static;
 
-    /// Of its fields. Raise it when they change, and [`upgrade`](Self::upgrade) what was written before. States wait for a region that has a lower one.
+    /// The version of the state's fields.
+    ///
+    /// Increase it when the fields change, and implement [`upgrade`](Self::upgrade) for older data.
+    /// Replication to a region with a lower version waits until that region is updated.
     const VERSION: u32 = 1;
 
-    /// Handles one message in this region. If that changes the state, it is made durable here before the next message, and sent to the others afterwards.
+    /// Handles one message in this region.
+    ///
+    /// A changed state is made durable here before the next message, and then sent to the other
+    /// regions. A change that would exceed [`STATE_BYTES_MAX`] is discarded, and its caller gets
+    /// [`AskError::TooLarge`](treewarden_runtime::AskError::TooLarge).
     ///
     /// # Errors
     ///
-    /// Nothing is changed then, and the entity starts anew. The same follows if the state has forgotten something, because a field was replaced and not changed by
-    /// its methods, or has grown beyond [`STATE_BYTES_MAX`].
+    /// After an error, the state is unchanged and the entity restarts. The same happens if the
+    /// state has lost CRDT metadata, because a field was replaced instead of changed through its
+    /// methods.
     fn handle(&mut self, msg: Self::Msg, cx: &mut Change<'_, Self>) -> Result<(), Failure>;
 
-    /// Reads the bytes of a lower [`VERSION`](Self::VERSION), from this region's store or from another region.
+    /// Decodes a state of a lower [`VERSION`](Self::VERSION), from the local store or another
+    /// region.
     ///
     /// # Errors
     ///
-    /// The entity does not start, or the other region's states wait. None is passed over.
+    /// After an error, the entity does not start, or the other region's states wait. No state is
+    /// skipped.
     fn upgrade(version: u32, bytes: &[u8]) -> Result<Self, Failure> {
         let _ = bytes;
         Err(Failure::msg(format!(
-            "a state has version {version}, and this program {}: implement Replicated::upgrade",
+            "failed to read a state of version {version} as version {}; implement Replicated::upgrade",
             Self::VERSION
         )))
     }
 }
 
-/// What a handler can use besides its state.
+/// The context of a handler: its key, its replica id and its replies.
 pub struct Change<'c, S: Replicated> {
     pub(crate) key: &'c S::Key,
     pub(crate) replica: Replica,
@@ -54,19 +67,20 @@ pub struct Change<'c, S: Replicated> {
 }
 
 impl<S: Replicated> Change<'_, S> {
-    /// The key of the entity.
+    /// Returns the key of the entity.
     #[must_use]
     pub fn key(&self) -> &S::Key {
         self.key
     }
 
-    /// Who makes this change.
+    /// Returns the replica that makes this change.
     #[must_use]
     pub fn replica(&self) -> Replica {
         self.replica
     }
 
-    /// Answers once the state is durable in this region. If that fails, the asker gets an error.
+    /// Replies when the state is durable in this region. If the write fails, the caller gets an
+    /// error.
     pub fn reply<T: Send + 'static>(&mut self, reply: Reply<T>, answer: T) {
         self.replies.push(Box::new(move || reply.send(answer)));
     }

@@ -1,4 +1,4 @@
-//! How far other regions are behind: for people, and as metrics.
+//! The replication status of the other regions, as a report and as metrics.
 
 use std::collections::{BTreeMap, HashMap};
 use std::fmt;
@@ -12,31 +12,31 @@ use treewarden_runtime::{Action, Failure, MetricFamily, System};
 
 use crate::regions::Shared;
 
-/// The other regions, as this process sees them.
+/// The replication status of the other regions, as this process sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Report {
-    /// By name.
+    /// The status of each region, by name.
     pub regions: BTreeMap<String, RegionReport>,
 }
 
-/// One other region.
+/// The replication status of one other region.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RegionReport {
-    /// How many of its nodes can be reached.
+    /// The number of its reachable nodes.
     pub nodes: usize,
-    /// How old the oldest state is that is on its way there: what happened here since may be nowhere else.
+    /// The age of the oldest state that it has not acknowledged. Later changes may exist only here.
     pub lag: Duration,
-    /// Why the last attempt to send that state failed.
+    /// The error of the last attempt to send that state.
     pub trouble: Option<String>,
-    /// States that it has taken since this process began.
+    /// The number of states that it has acknowledged since this process started.
     pub sent: u64,
-    /// How often all states of a store had to be sent again.
+    /// The number of times that all states of a store had to be sent again.
     pub resyncs: u64,
 }
 
-/// What the senders to each region have to say.
+/// The status of the senders to each region.
 pub(crate) struct Statuses(BTreeMap<String, Arc<Mutex<Senders>>>);
 
 #[derive(Default)]
@@ -49,12 +49,12 @@ struct Senders {
 
 struct Waiting {
     since: Instant,
-    /// How old its states were by then.
+    /// The age of the states at `since`.
     age: Duration,
     trouble: Option<String>,
 }
 
-/// Where one sender says it.
+/// The handle through which one sender reports its status.
 pub(crate) struct Status {
     region: String,
     senders: Arc<Mutex<Senders>>,
@@ -88,7 +88,7 @@ impl Senders {
 }
 
 impl Status {
-    /// States are on their way, of which the first was written at this time.
+    /// Records that states are being sent. `written` is the time of the oldest one.
     pub(crate) fn is_behind(&self, written: Option<SystemTime>) {
         let age = written.and_then(|written| clock::now().duration_since(written).ok());
         let waiting = Waiting {
@@ -99,7 +99,7 @@ impl Status {
         self.senders.locked().waiting.insert(self.id, waiting);
     }
 
-    /// The log hears of it once for a region, however many stores there are.
+    /// Records an error. It is logged once per region, however many stores there are.
     pub(crate) fn failed(&self, why: String) {
         let mut senders = self.senders.locked();
         let is_news = !senders.have_trouble();
@@ -108,7 +108,11 @@ impl Status {
         }
         drop(senders);
         if is_news {
-            tracing::warn!(region = self.region, why, "changes wait for another region");
+            tracing::warn!(
+                region = self.region,
+                why,
+                "replication to another region is failing"
+            );
         }
     }
 
@@ -119,11 +123,14 @@ impl Status {
         let is_news = trouble.is_some() && !senders.have_trouble();
         drop(senders);
         if is_news {
-            tracing::info!(region = self.region, "another region takes changes again");
+            tracing::info!(
+                region = self.region,
+                "replication to another region has resumed"
+            );
         }
     }
 
-    pub(crate) fn began_anew(&self) {
+    pub(crate) fn count_resync(&self) {
         self.senders.locked().resyncs += 1;
     }
 }
@@ -174,18 +181,18 @@ impl fmt::Display for Report {
     }
 }
 
-/// Shows metrics and offers the report, for as long as the part exists.
-pub(crate) fn show(system: &System, shared: &Arc<Shared>) {
+/// Registers the metrics and the report action. They exist as long as `shared` does.
+pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
     let weak = Arc::downgrade(shared);
     system.metrics().add(move || {
         let mut families = [
             MetricFamily::gauge(
                 "regions_lag_seconds",
-                "Age of the oldest state that is on its way to another region.",
+                "Age of the oldest state that another region has not acknowledged.",
             ),
             MetricFamily::counter(
                 "regions_sent_total",
-                "States that another region has taken.",
+                "States that another region has acknowledged.",
             ),
             MetricFamily::counter(
                 "regions_resyncs_total",
@@ -207,11 +214,12 @@ pub(crate) fn show(system: &System, shared: &Arc<Shared>) {
     let weak = Arc::downgrade(shared);
     system.actions().add(move || {
         let path = format!("regions/{}", weak.upgrade()?.config.region);
-        let effect = "Says how far other regions are behind, and why. Nothing changes.";
+        let effect =
+            "Shows the replication lag of the other regions, and its cause. Changes nothing.";
         let weak = weak.clone();
         Some(vec![Action::new(path, "report", effect, move |_| {
-            let said = weak.upgrade().map(|shared| report(&shared).to_string());
-            async move { said.ok_or_else(|| Failure::msg("this process has no part in it any more")) }
+            let text = weak.upgrade().map(|shared| report(&shared).to_string());
+            async move { text.ok_or_else(|| Failure::msg("this process has left the regions")) }
         })])
     });
 }

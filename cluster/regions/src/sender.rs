@@ -1,7 +1,8 @@
-//! Sends what changes in one store to one other region.
+//! Sends the changes of one store to one other region.
 //!
-//! The store's log is the queue: a region that is away costs no memory, and holds up no other. What was merged is sent on like any change, so regions that
-//! can't reach each other meet through a third. That ends where a state changes nothing.
+//! The store's log is the queue, so an unreachable region costs no memory and delays no other
+//! region. Merged states are sent on like local changes, so two regions that cannot reach each
+//! other converge through a third. The forwarding ends when a merge changes nothing.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -21,11 +22,11 @@ use crate::record::Record;
 use crate::regions::Shared;
 use crate::report::Status;
 
-/// So many states are in one request at most, and about so many bytes.
+/// The most states in one request, and their approximate total size.
 const STATES_MAX: usize = 1024;
 const BYTES_MAX: usize = 512 << 10;
 const ANSWER_MAX: Duration = Duration::from_secs(30);
-/// Between two attempts, at first and at most.
+/// The first and the longest pause between attempts.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 const PROGRESS: (&str, u32) = ("progress", 1);
 
@@ -36,9 +37,9 @@ pub(crate) struct Sender {
     status: Status,
 }
 
-/// Why sending ends.
+/// The reason why sending has stopped.
 enum Ended {
-    /// Everything has to be sent again.
+    /// All states must be sent again.
     Outdated(&'static str),
     Failed(Failure),
 }
@@ -52,8 +53,8 @@ impl From<Failure> for Ended {
 impl From<FollowError> for Ended {
     fn from(error: FollowError) -> Self {
         match error {
-            FollowError::Gone { .. } => Self::Outdated("the log does not reach back that far"),
-            FollowError::OtherHistory { .. } => Self::Outdated("the store here was restored"),
+            FollowError::Gone { .. } => Self::Outdated("the log no longer has the unsent changes"),
+            FollowError::OtherHistory { .. } => Self::Outdated("the local store was restored"),
             error => Self::Failed(error.into()),
         }
     }
@@ -69,7 +70,7 @@ impl Sender {
         }
     }
 
-    /// Until the store fails, or is closed.
+    /// Sends until the store fails or is closed.
     pub(crate) async fn run(self, store: Store) -> Result<(), Failure> {
         let journal = store.journal(format!("$regions/{}/{}", self.kind, self.region));
         let saved = journal.snapshot(u64::MAX).await?;
@@ -82,8 +83,8 @@ impl Sender {
             match ended {
                 Ended::Failed(failure) => return Err(failure),
                 Ended::Outdated(why) => {
-                    tracing::warn!(kind = %self.kind, region = self.region, "all states of a store are sent again: {why}");
-                    self.status.began_anew();
+                    tracing::warn!(kind = %self.kind, region = self.region, "sending all states of a store again, because {why}");
+                    self.status.count_resync();
                 }
             }
         }
@@ -117,7 +118,7 @@ impl Sender {
     }
 
     async fn send_batch(&self, batch: &Batch, progress: &mut Progress) -> Result<(), Failure> {
-        // A state has all that the ones before it had.
+        // A state includes all earlier states of its entity.
         let newest: BTreeMap<_, _> = batch.iter().collect();
         let records: Vec<_> = newest.values().map(Record::of).collect::<Result<_, _>>()?;
         self.status.is_behind(batch.written());
@@ -130,14 +131,14 @@ impl Sender {
         Ok(())
     }
 
-    /// Whether the other region still has what it was sent.
+    /// Verifies that the other region still has what it was sent.
     async fn check(&self, store: &Store, progress: &Progress) -> Result<(), Ended> {
         let mut records = Vec::new();
         for witness in progress.witnesses() {
             let journal = store.journal(witness);
             records.extend(Record::last(&journal).await?);
         }
-        // Nothing else is sent meanwhile.
+        // Nothing else is sent during the check.
         self.status.is_behind(None);
         let replicas = self.send(&records).await;
         self.status.sent(0);
@@ -149,7 +150,7 @@ impl Sender {
         }
     }
 
-    /// Returns who has each of them, however long that takes.
+    /// Retries until all records are stored, and returns the replica of each.
     async fn send(&self, records: &[Record]) -> Vec<Replica> {
         let (mut replicas, mut failures) = (Vec::new(), 0);
         while replicas.len() < records.len() {
@@ -180,7 +181,7 @@ impl Sender {
         let to = self
             .shared
             .pick(&self.region)
-            .ok_or("no node of it can be reached")?;
+            .ok_or("no node of the region is reachable")?;
         let remote = self.shared.node.remote::<Merge>(&to, &target(&self.kind));
         let count = records.len();
         let answer = remote
@@ -189,13 +190,16 @@ impl Sender {
             .await;
         match answer.unwrap_or_else(|error| Err(error.to_string())) {
             Ok(replicas) if replicas.len() == count => Ok(replicas),
-            Ok(_) => Err(format!("{} answers for other states than it got", to.name)),
+            Ok(_) => Err(format!(
+                "{} acknowledged the wrong number of states",
+                to.name
+            )),
             Err(why) => Err(format!("{}: {why}", to.name)),
         }
     }
 }
 
-/// False: the disk is full, which is no reason to stop sending.
+/// Returns `false` if the disk is full, which does not stop the sending.
 async fn save(journal: &Journal, progress: &Progress) -> Result<bool, Failure> {
     let bytes = postcard::to_allocvec(progress)?;
     let state = NewEvent::new(PROGRESS.0, PROGRESS.1, &bytes);

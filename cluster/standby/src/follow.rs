@@ -1,4 +1,4 @@
-//! Follows whoever writes, as long as this node does not.
+//! Replicates the log of the primary while this node is a standby.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -12,11 +12,11 @@ use treewarden_runtime::Failure;
 use treewarden_supervisor::TaskContext;
 
 use crate::message::Message;
-use crate::replica::{PATIENCE, Replica, State};
+use crate::replica::{LONG_POLL, Replica, State};
 
-/// Between looks for a writer, or for the files while somebody else has them.
+/// The pause between searches for a primary, and between attempts to open locked files.
 const PAUSE: Duration = Duration::from_millis(200);
-/// An answer may take so much longer than the source waits for news.
+/// The time that a reply may take beyond the long poll.
 const ANSWER_MAX: Duration = Duration::from_secs(10);
 
 pub(crate) async fn run(cx: TaskContext, replica: Replica) -> Result<(), Failure> {
@@ -28,7 +28,7 @@ pub(crate) async fn run(cx: TaskContext, replica: Replica) -> Result<(), Failure
     }
 }
 
-/// Ends with an error of the files alone.
+/// Returns only if the local files fail.
 async fn follow(replica: &Replica) -> Result<(), Failure> {
     loop {
         let is_copy = is_open(replica, &mut *replica.state().await).await?;
@@ -43,7 +43,7 @@ async fn follow(replica: &Replica) -> Result<(), Failure> {
     }
 }
 
-/// Opens the copy, unless this node writes. False: not now.
+/// Opens the standby's files. Returns `false` if this node is the primary or they are locked.
 pub(crate) async fn is_open(replica: &Replica, state: &mut State) -> Result<bool, Failure> {
     match &*state {
         State::Copies(_) => return Ok(true),
@@ -56,7 +56,7 @@ pub(crate) async fn is_open(replica: &Replica, state: &mut State) -> Result<bool
         Ok(copy) => State::Copies(Box::new(copy)),
         // The store that was open here is being closed.
         Err(StandbyError::Storage(error)) if error.kind == StorageErrorKind::InUse => {
-            tracing::debug!(%error, "the copy waits for its files");
+            tracing::debug!(%error, "the files of the standby are still locked");
             return Ok(false);
         }
         Err(error) => return Err(Failure::from(error)),
@@ -64,7 +64,7 @@ pub(crate) async fn is_open(replica: &Replica, state: &mut State) -> Result<bool
     Ok(true)
 }
 
-/// Who writes, and in which term. Writers of terms that are over hear of that here.
+/// Returns the primary and its epoch. The greeting also fences the primaries of earlier epochs.
 async fn writer(replica: &Replica) -> Option<(ClusterRef<Message>, u64)> {
     let mut found: Option<(ClusterRef<Message>, u64)> = None;
     for other in replica.others() {
@@ -73,8 +73,8 @@ async fn writer(replica: &Replica) -> Option<(ClusterRef<Message>, u64)> {
         let Ok(greeting) = other.request(greet).timeout(ANSWER_MAX).await else {
             continue;
         };
-        // This process may be younger than that news.
-        replica.hear_of(&*replica.state().await, greeting.heard_of);
+        // This process may have started after that epoch began.
+        replica.observe_epoch(&*replica.state().await, greeting.heard_of);
         let newest = found.as_ref().map(|(_, epoch)| *epoch);
         if let Some(epoch) = greeting.writes_in.filter(|epoch| newest < Some(*epoch)) {
             found = Some((other, epoch));
@@ -83,7 +83,7 @@ async fn writer(replica: &Replica) -> Option<(ClusterRef<Message>, u64)> {
     found.filter(|(_, epoch)| *epoch >= replica.epoch())
 }
 
-/// Until it answers no more, this node begins to write, or it hears of a later writer.
+/// Replicates until the primary stops replying, this node takes over, or a later epoch is seen.
 async fn copy_from(
     replica: &Replica,
     writer: &ClusterRef<Message>,
@@ -91,21 +91,21 @@ async fn copy_from(
 ) -> Result<(), Failure> {
     loop {
         let state = replica.state().await;
-        replica.hear_of(&state, epoch);
+        replica.observe_epoch(&state, epoch);
         let ask = match &*state {
             State::Copies(copy) if epoch == replica.epoch() => SharedBytes(copy.ask().into()),
             _ => return Ok(()),
         };
         drop(state);
         let next = |reply| Message::Next { epoch, ask, reply };
-        let answer = match writer.request(next).timeout(PATIENCE + ANSWER_MAX).await {
+        let answer = match writer.request(next).timeout(LONG_POLL + ANSWER_MAX).await {
             Ok(Ok(answer)) => answer,
             Ok(Err(error)) => {
-                tracing::debug!(error, "the writer has nothing for this copy");
+                tracing::debug!(error, "the primary cannot serve this standby");
                 return Ok(());
             }
             Err(error) => {
-                tracing::debug!(%error, "the writer does not answer this copy");
+                tracing::debug!(%error, "the primary did not reply to this standby");
                 return Ok(());
             }
         };
@@ -113,7 +113,7 @@ async fn copy_from(
             Ok(()) => {}
             Err(StandbyError::Diverged { position }) => {
                 let mut state = replica.state().await;
-                // Otherwise it has begun to write meanwhile.
+                // Otherwise this node has taken over in the meantime.
                 if matches!(*state, State::Copies(_)) && epoch == replica.epoch() {
                     *state = State::Idle;
                     put_aside(replica, position).await?;
@@ -124,7 +124,7 @@ async fn copy_from(
     }
 }
 
-/// Writes an answer of the writer of this epoch, where it may block.
+/// Writes a reply of this epoch's primary to the files, on a blocking thread.
 pub(crate) async fn take(
     replica: &Replica,
     epoch: u64,
@@ -133,7 +133,7 @@ pub(crate) async fn take(
     let mut state = replica.state().await;
     let mut copy = match std::mem::replace(&mut *state, State::Idle) {
         State::Copies(copy) if epoch == replica.epoch() => copy,
-        // This node writes by now, or another one that does not have this.
+        // This node has taken over, or another one has that lacks this data.
         other => {
             *state = other;
             return Ok(Ok(()));
@@ -150,8 +150,8 @@ pub(crate) async fn take(
     Ok(taken)
 }
 
-/// This node has events that a later writer does not have. They are kept for people, and a new copy begins. The caller has the state locked, and the
-/// files closed.
+/// Renames the directory of a node that has events which a later primary lacks. The files are kept
+/// for the operator. The caller must hold the state's lock, and the files must be closed.
 pub(crate) async fn put_aside(replica: &Replica, position: u64) -> Result<(), StandbyError> {
     let directory = replica.inner.directory.clone();
     let renamed = tokio::task::spawn_blocking(move || rename(&directory)).await;
@@ -160,14 +160,15 @@ pub(crate) async fn put_aside(replica: &Replica, position: u64) -> Result<(), St
         store = replica.inner.name,
         position,
         kept_in = %aside.display(),
-        "this node had written what no other has; it was put aside, and a new copy begins. Look at it with `treewarden store dump`"
+        "this node has events that no other replica has; its files were renamed, and replication \
+         starts again; inspect them with `treewarden store dump`"
     );
     Ok(())
 }
 
 fn rename(directory: &Path) -> Result<PathBuf, StorageError> {
     let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH);
-    // Without a separator at its end, or the new name would be inside of it.
+    // A trailing separator would put the new name inside the directory.
     let mut name = directory.components().as_path().as_os_str().to_owned();
     name.push(format!(
         ".aside-{}",

@@ -1,4 +1,7 @@
-//! A store on several nodes of a cluster: one of them writes it, the others follow within moments, and one of those takes over when it is lost.
+//! Primary-backup replication for one store, also called hot standby.
+//!
+//! One node, the primary, writes the store. The other nodes replicate its log, and one of them
+//! takes over when the primary is lost.
 //!
 //! **Maturity: experimental.** It is maintained, but not being extended.
 //!
@@ -10,7 +13,7 @@
 //! use treewarden_supervisor::Supervisor;
 //!
 //! # async fn run(system: System, node: Arc<Node>) -> Result<(), Failure> {
-//! // The same on each node. What belongs to the store runs where the store is written.
+//! // Every node runs this code. The inner tree runs only on the primary.
 //! let orders = Replica::new(node, "orders", "data/orders");
 //! let service = orders.child(SingletonConfig::new(Duration::from_secs(3)), |store, _term| {
 //!     let journal = store.journal("orders");
@@ -21,23 +24,20 @@
 //! # }
 //! ```
 //!
-//! # What it is worth
+//! # Guarantees
 //!
-//! Who writes is decided by a [singleton](treewarden_cluster::singleton), with its promises. A writer that hears of a later one ends at once, and
-//! so does one whose answers wait for a copy, because no copy follows it any more.
+//! A cluster [singleton](treewarden_cluster::singleton) chooses the primary, and its guarantees
+//! apply. A primary that learns of a later one stops at once. So does a primary with synchronous
+//! replication whose standbys have left it for a later one.
 //!
-//! By default a copy is some milliseconds behind, and what it lacks is lost with the writer's machine. With
-//! [`StoreOptions::standby`](treewarden_persistence::StoreOptions::standby) an append is answered when a copy has it, and nothing that was answered is lost as long as that copy, or
-//! the writer's disk, can be reached when another node takes over.
+//! By default, a standby lags by a few milliseconds, and the writes that it lacks are lost with the
+//! primary's machine. With
+//! [`StoreOptions::standby`](treewarden_persistence::StoreOptions::standby), an append is
+//! acknowledged only when a standby has it. No acknowledged write is then lost, provided that this
+//! standby or the primary's disk is reachable at the failover.
 //!
-//! A node that comes back with events that nobody else has puts its files aside, says so, and begins a new copy.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `replica` | a node's part, and who writes |
-//! | `follow` | follows whoever writes |
-//! | `take_over` | begins to write |
-//! | `message` | what replicas say to each other |
+//! A node that returns with events that no other node has renames its directory, logs an error, and
+//! replicates the store again.
 
 #![forbid(unsafe_code)]
 

@@ -1,4 +1,4 @@
-//! What replicas of a store say to each other.
+//! The messages between the replicas of a store.
 
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::remote::{RemoteMessage, SharedBytes};
@@ -7,9 +7,10 @@ use treewarden_runtime::Reply;
 
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Message {
-    /// Who are you? Whoever asks knows of a writer with this epoch, or is about to be one.
+    /// Requests a replica's status. The sender knows of a primary with this epoch, or is becoming
+    /// it.
     Greet { epoch: u64, reply: Reply<Greeting> },
-    /// What comes next for a copy?
+    /// Requests the next part of the log.
     Next {
         epoch: u64,
         ask: SharedBytes,
@@ -22,23 +23,25 @@ impl RemoteMessage for Message {
     const VERSION: u32 = 1;
 }
 
-/// One replica, as it is now.
+/// The status of one replica.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct Greeting {
-    /// Of the term in which it writes, if it does.
+    /// The epoch in which it is the primary, if it is.
     pub(crate) writes_in: Option<u64>,
-    /// The highest epoch that it has heard of.
+    /// The highest epoch that it has seen.
     pub(crate) heard_of: u64,
-    /// `None`: its files do not open, so it cannot say.
+    /// The end of its log, or `None` if its files do not open.
     pub(crate) end: Option<LogEnd>,
 }
 
-/// How a log ends. The greater one takes over: a longer log of an earlier writer has only what that writer went on with alone.
+/// The end of a log. The greater one wins a failover, because the extra entries of an earlier
+/// primary's longer log were never replicated.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct LogEnd {
-    /// Of the store that wrote the last frame. It rises with the epochs of terms, and is not the same number.
+    /// The epoch of the store that wrote the last frame. It increases with the epochs of terms, but
+    /// is a different number.
     pub(crate) epoch: u64,
-    /// Behind the last entry.
+    /// The position after the last entry.
     pub(crate) position: u64,
 }
 

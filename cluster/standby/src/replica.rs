@@ -1,4 +1,4 @@
-//! [`Replica`]: a node's part in a store that several have.
+//! [`Replica`]: one node's replica of a store.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -21,10 +21,10 @@ use treewarden_supervisor::{Child, Shutdown, Supervisor};
 use crate::message::{Greeting, LogEnd, Message};
 use crate::{follow, take_over};
 
-/// How long a source waits for something new before it says that there is nothing.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(2);
+/// How long the primary waits for new entries before it sends an empty reply.
+pub(crate) const LONG_POLL: Duration = Duration::from_secs(2);
 
-/// A node's part in a store that several nodes have: a directory that follows the writer, or the writer itself. Clones are the same part.
+/// One node's replica of a store, which is either the primary or a standby. Clones share it.
 #[derive(Clone)]
 pub struct Replica {
     pub(crate) inner: Arc<Inner>,
@@ -36,13 +36,13 @@ pub(crate) struct Inner {
     pub(crate) directory: PathBuf,
     pub(crate) options: StoreOptions,
     state: Mutex<State>,
-    /// The highest epoch that it has heard of. It rises only while `state` is locked.
+    /// The highest epoch that it has seen. It increases only while `state` is locked.
     epoch: AtomicU64,
 }
 
-/// What the directory is used for now.
+/// The current use of the directory.
 pub(crate) enum State {
-    /// Nothing yet, or the store was closed.
+    /// The files are not open yet, or the store was closed.
     Idle,
     Copies(Box<StoreReplica>),
     Writes {
@@ -51,37 +51,39 @@ pub(crate) enum State {
     },
 }
 
-/// What a replica does.
+/// The role of a replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Role {
     /// It has just started, or the store was closed.
     Idle,
-    /// It follows the writer.
+    /// It is a standby, which replicates the primary.
     Copy,
-    /// It writes.
+    /// It is the primary.
     Writer,
 }
 
-/// A replica as it is now.
+/// The status of a replica at one moment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Status {
-    /// What it does.
+    /// Its role.
     pub role: Role,
-    /// Behind the last entry of the log that it has.
+    /// The log position after its last entry.
     pub position: u64,
-    /// For a copy that has heard from the writer: how far it is behind.
+    /// Its replication lag, if it is a standby that has reached the primary.
     pub lag: Option<Lag>,
 }
 
 impl Replica {
-    /// The part of this node in the store `name`, with its files in `directory`, which belongs to it alone.
+    /// Creates this node's replica of the store `name`. Nothing else may use `directory`.
     pub fn new(node: Arc<Node>, name: &str, directory: impl Into<PathBuf>) -> Self {
         Self::with(node, name, directory, StoreOptions::new())
     }
 
-    /// The same with settings for the store, for as long as this node writes it. With [`StoreOptions::standby`] answers wait for a copy.
+    /// Like [`new`](Self::new), with the options that apply while this node is the primary.
+    ///
+    /// [`StoreOptions::standby`] makes replication synchronous.
     pub fn with(
         node: Arc<Node>,
         name: &str,
@@ -101,11 +103,15 @@ impl Replica {
         }
     }
 
-    /// The child that every node has: it follows the writer, and when this node is to write, opens the store and runs the tree that `make` makes
-    /// with it. Before the work moves to another node, the tree is shut down and the store closed.
+    /// Returns the child that runs this replica with automatic failover. Add it on every node.
     ///
-    /// With an [exclusive](treewarden_cluster::singleton::SingletonConfig::exclusive) singleton no two nodes write at the same time, and the store is opened
-    /// [by the token](StoreOptions::token) of the lease.
+    /// The child follows the primary. When this node becomes the primary, the child opens the store
+    /// and runs the tree that `make` returns. Before the role moves to another node, the tree is
+    /// shut down and the store is closed.
+    ///
+    /// With an [exclusive](treewarden_cluster::singleton::SingletonConfig::exclusive) singleton, no
+    /// two nodes write at the same time, and the store is opened with the lease's [fencing
+    /// token](StoreOptions::token).
     pub fn child(
         &self,
         config: impl Into<SingletonOptions>,
@@ -124,7 +130,7 @@ impl Replica {
                 let serve = Child::task("store", move |cx| {
                     take_over::serve(cx, replica.clone(), (term, is_exclusive), make.clone())
                 });
-                // As long as its own children need.
+                // The children of the tree have their own shutdown timeouts.
                 let serve = serve.shutdown(Shutdown::Infinity);
                 Supervisor::one_for_one(format!("{root}-store")).child(serve)
             },
@@ -135,13 +141,14 @@ impl Replica {
             .into()
     }
 
-    /// The child that follows whoever writes, for those who [open](Self::open) the store by themselves.
+    /// Returns a child that only follows the primary, for manual failover with
+    /// [`open`](Self::open).
     pub fn follower(&self) -> Child {
         let replica = self.clone();
         Child::task("follower", move |cx| follow::run(cx, replica.clone()))
     }
 
-    /// What it does, and how far it is.
+    /// Returns the role and the log position of this replica.
     pub async fn status(&self) -> Status {
         let state = self.state().await;
         let (role, lag) = match &*state {
@@ -160,14 +167,15 @@ impl Replica {
         self.inner.state.lock().await
     }
 
-    /// The highest epoch that it has heard of.
+    /// Returns the highest epoch that this replica has seen.
     pub(crate) fn epoch(&self) -> u64 {
         self.inner.epoch.load(Ordering::Relaxed)
     }
 
-    /// Somebody writes in this term, or is about to. Whoever writes in an earlier one ends, and no copy follows such a writer any more: so a copy
-    /// never confirms more to it than the position in its greeting.
-    pub(crate) fn hear_of(&self, state: &State, other: u64) {
+    /// Records that a primary of epoch `other` exists or is about to. A primary of an earlier epoch
+    /// is fenced, and a standby stops following it. So a standby never confirms more to it than the
+    /// position in its greeting.
+    pub(crate) fn observe_epoch(&self, state: &State, other: u64) {
         self.inner.epoch.fetch_max(other, Ordering::Relaxed);
         if let State::Writes { source, epoch } = state
             && other > *epoch
@@ -184,19 +192,19 @@ impl Replica {
         format!("treewarden/standby/{}", self.inner.name)
     }
 
-    /// The other replicas that can be reached.
+    /// Returns the other reachable replicas.
     pub(crate) fn others(&self) -> Vec<ClusterRef<Message>> {
         let mut all = self.inner.node.groups().members(&self.group());
         all.retain(|one: &ClusterRef<Message>| !one.is_local());
         all
     }
 
-    /// Answers the others, until it is dropped.
-    pub(crate) fn answer(&self) -> Result<Answering, Failure> {
-        let actor = self.inner.node.system().spawn(Answerer(self.clone()));
+    /// Serves the requests of other replicas until the result is dropped.
+    pub(crate) fn answer(&self) -> Result<ResponderGuard, Failure> {
+        let actor = self.inner.node.system().spawn(Responder(self.clone()));
         let groups = self.inner.node.groups();
         groups.join(&self.group(), &actor)?;
-        Ok(Answering(actor))
+        Ok(ResponderGuard(actor))
     }
 }
 
@@ -205,7 +213,7 @@ impl State {
         self.end().unwrap_or_default().position
     }
 
-    /// `None`: the files are not open.
+    /// Returns the end of the log, or `None` if the files are not open.
     fn end(&self) -> Option<LogEnd> {
         match self {
             Self::Idle => None,
@@ -218,19 +226,19 @@ impl State {
     }
 }
 
-/// Stops the actor that answers when nobody follows any more.
-pub(crate) struct Answering(ActorRef<Message>);
+/// Stops the responder when the follower stops.
+pub(crate) struct ResponderGuard(ActorRef<Message>);
 
-impl Drop for Answering {
+impl Drop for ResponderGuard {
     fn drop(&mut self) {
         self.0.stop();
     }
 }
 
-/// Answers other replicas.
-struct Answerer(Replica);
+/// Serves the requests of other replicas.
+struct Responder(Replica);
 
-impl Actor for Answerer {
+impl Actor for Responder {
     type Msg = Message;
     type Error = Failure;
 
@@ -238,10 +246,10 @@ impl Actor for Answerer {
         match message {
             Message::Greet { epoch, reply } => {
                 let mut state = self.0.state().await;
-                self.0.hear_of(&state, epoch);
-                // Files that are not open just now may have what nobody else has.
+                self.0.observe_epoch(&state, epoch);
+                // Files that are not open right now may hold data that no other replica has.
                 if let Err(error) = follow::is_open(&self.0, &mut state).await {
-                    tracing::debug!(%error, "this replica cannot say what it has");
+                    tracing::debug!(%error, "this replica failed to open its files");
                 }
                 reply.send(Greeting {
                     writes_in: match &*state {
@@ -254,9 +262,9 @@ impl Actor for Answerer {
             }
             Message::Next { epoch, ask, reply } => {
                 let mut state = self.0.state().await;
-                self.0.hear_of(&state, epoch);
+                self.0.observe_epoch(&state, epoch);
                 match &mut *state {
-                    State::Idle => reply.send(Err("it has nothing open".into())),
+                    State::Idle => reply.send(Err("the files of the replica are not open".into())),
                     State::Copies(copy) => {
                         let answer = copy.answer(&ask).map_err(|error| error.to_string());
                         reply.send(answer.map(|answer| SharedBytes(answer.into())));
@@ -269,10 +277,11 @@ impl Actor for Answerer {
     }
 }
 
-/// In a task of its own: it may wait, and others ask meanwhile. Each copy asks one thing at a time.
+/// Replies from a separate task, because the long poll must not delay other requests. Each standby
+/// has one request at a time.
 fn next(source: Source, ask: SharedBytes, reply: Reply<Result<SharedBytes, String>>) {
     tokio::spawn(async move {
-        let answer = source.answer(&ask, PATIENCE).await;
+        let answer = source.answer(&ask, LONG_POLL).await;
         let answer = answer.map_err(|error| error.to_string());
         reply.send(answer.map(|answer| SharedBytes(answer.into())));
     });

@@ -1,4 +1,4 @@
-//! Begins to write: with everything that any replica has, and after whoever wrote before.
+//! Failover: fences the previous primary, fetches missing entries, and opens the store.
 
 use std::cmp::Reverse;
 use std::path::PathBuf;
@@ -19,9 +19,9 @@ use crate::follow::put_aside;
 use crate::message::{LogEnd, Message};
 use crate::replica::{Replica, State};
 
-/// Whoever does not answer for so long is not waited for.
+/// A replica that does not reply within this time is ignored.
 const GREET_MAX: Duration = Duration::from_secs(1);
-/// What another replica has and this one lacks comes in pieces; each may take so long.
+/// The timeout for each part of a log that is fetched.
 const PIECE_MAX: Duration = Duration::from_secs(10);
 
 /// The reason why this node did not become the primary.
@@ -66,11 +66,14 @@ pub enum TakeOverError {
 }
 
 impl Replica {
-    /// Begins to write, in a term whose `epoch` is higher than all before. Whoever wrote before and can be reached ends, and what other replicas have
-    /// and this one lacks is fetched first: the log of the latest writer counts, and files that contradict it are put aside.
-    /// When the store is closed, this node follows the next writer.
+    /// Makes this node the primary. `epoch` must be higher than all earlier epochs.
     ///
-    /// By hand: choose the replica that followed the last writer farthest, if not all can be reached.
+    /// A reachable previous primary is fenced, and entries that this replica lacks are fetched
+    /// first. The log of the latest primary wins, and local files that contradict it are renamed
+    /// and kept. When the store is closed, this node follows the next primary.
+    ///
+    /// If some replicas are unreachable in a manual failover, choose the one that has replicated
+    /// the most from the last primary.
     ///
     /// # Errors
     ///
@@ -91,20 +94,20 @@ impl Replica {
             let epoch = self.epoch();
             return Err(TakeOverError::Late { epoch });
         }
-        self.hear_of(&state, epoch);
+        self.observe_epoch(&state, epoch);
         let copy = match std::mem::replace(&mut *state, State::Idle) {
             State::Copies(copy) => *copy,
             _ => self.open_copy().await?,
         };
         let copy = self.fetch(copy, epoch).await?;
-        on_files(move || copy.hand_over(epoch)).await?;
+        blocking(move || copy.hand_over(epoch)).await?;
         let opened = options.open(self.files()).await;
         let store = opened.map_err(TakeOverError::Open)?;
         tracing::info!(
             store = self.inner.name,
             epoch,
             position = store.position(),
-            "this node writes the store now"
+            "this node is now the primary of the store"
         );
         *state = State::Writes {
             source: Source::new(&store),
@@ -115,10 +118,10 @@ impl Replica {
 
     async fn open_copy(&self) -> Result<StoreReplica, TakeOverError> {
         let files = self.files();
-        on_files(move || StoreReplica::open(files)).await
+        blocking(move || StoreReplica::open(files)).await
     }
 
-    /// Where a log is fetched that contradicts the files of this replica.
+    /// Returns the directory for a fetched log that contradicts the local files.
     fn beside(&self) -> PathBuf {
         let mut name = self
             .inner
@@ -131,7 +134,8 @@ impl Replica {
         name.into()
     }
 
-    /// Fetches all that another replica has into a new directory. False: it could not be fetched.
+    /// Fetches the whole log of another replica into a new directory, and returns whether that
+    /// worked.
     async fn fetch_beside(
         &self,
         other: &ClusterRef<Message>,
@@ -139,7 +143,7 @@ impl Replica {
         epoch: u64,
     ) -> Result<bool, TakeOverError> {
         let beside = self.beside();
-        let mut copy = on_files(move || {
+        let mut copy = blocking(move || {
             if beside.exists() {
                 let failed =
                     |error| StorageError::io(format!("remove {}", beside.display()), error);
@@ -155,7 +159,7 @@ impl Replica {
                 Piece::Taken => {}
                 Piece::Nothing | Piece::Diverged(_) => return Ok(false),
                 Piece::Failed(error) => {
-                    tracing::warn!(%error, "the log of a later writer could not be fetched");
+                    tracing::warn!(%error, "failed to fetch the log of a later primary");
                     return Ok(false);
                 }
             }
@@ -163,16 +167,16 @@ impl Replica {
         Ok(true)
     }
 
-    /// Puts the files aside, which differ from this position on, and goes on with those that were fetched beside them.
+    /// Replaces the local files, which diverge at `position`, with the fetched ones.
     async fn replace_files(&self, position: u64) -> Result<StoreReplica, TakeOverError> {
         put_aside(self, position)
             .await
             .map_err(TakeOverError::Copy)?;
         let (beside, directory) = (self.beside(), self.inner.directory.clone());
-        on_files(move || {
+        blocking(move || {
             let failed = |error| StorageError::io(format!("rename {}", beside.display()), error);
             std::fs::rename(&beside, &directory).map_err(failed)?;
-            // Before anything is answered from there.
+            // The rename must be durable before any write is acknowledged.
             #[cfg(unix)]
             {
                 let parent = std::fs::File::open(directory.join(".."));
@@ -185,7 +189,8 @@ impl Replica {
         .await
     }
 
-    /// Ends the writer before, has its copies leave it, and takes what others have.
+    /// Fences the previous primary, detaches its standbys, and fetches the entries that others
+    /// have.
     async fn fetch(
         &self,
         mut copy: StoreReplica,
@@ -202,13 +207,13 @@ impl Replica {
             }
             if greeting.heard_of > epoch {
                 let epoch = greeting.heard_of;
-                self.hear_of(&State::Idle, epoch);
+                self.observe_epoch(&State::Idle, epoch);
                 return Err(TakeOverError::Late { epoch });
             }
             greeted.push((other, greeting.end.ok_or(TakeOverError::Unopened)?));
         }
         greeted.sort_by_key(|(_, end)| Reverse(*end));
-        // The latest of those that failed. Another one may have as much.
+        // The latest log that could not be fetched. Another replica may have the same entries.
         let mut ahead = LogEnd::default();
         for (other, end) in greeted {
             let position = end.position;
@@ -219,13 +224,15 @@ impl Replica {
                 let is_later = end.epoch > copy.epoch().0;
                 match piece {
                     Piece::Taken => {}
-                    // It may be in the middle of files that only the lost writer had. Opened again, it goes on behind what is whole.
+                    // It may be in the middle of files that only the lost primary had. After
+                    // reopening, it continues from its last complete entry.
                     Piece::Nothing if !was_opened_again => {
                         drop(copy);
                         (copy, was_opened_again) = (self.open_copy().await?, true);
                     }
                     Piece::Diverged(from) if is_later => {
-                        // Its own files stay until the others are whole: they are the best there is should that replica be lost now.
+                        // The local files stay until the fetch is complete, because they are the
+                        // best remaining data if the other replica is lost now.
                         if self.fetch_beside(&other, end, epoch).await? {
                             drop(copy);
                             copy = self.replace_files(from).await?;
@@ -241,12 +248,12 @@ impl Replica {
                     Piece::Nothing | Piece::Diverged(_) => {
                         tracing::warn!(
                             position,
-                            "another replica has entries that do not follow those of this one; they are left there"
+                            "ignoring entries of another replica that do not continue the local log"
                         );
                         break;
                     }
                     Piece::Failed(error) => {
-                        tracing::warn!(%error, position, "another replica has more than this one, and it could not be fetched");
+                        tracing::warn!(%error, position, "failed to fetch the missing entries from another replica");
                         ahead = end;
                         break;
                     }
@@ -263,8 +270,8 @@ impl Replica {
     }
 }
 
-/// Does something where it may block.
-async fn on_files<T: Send + 'static>(
+/// Runs `work` on a blocking thread.
+async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, StandbyError> + Send + 'static,
 ) -> Result<T, TakeOverError> {
     let done = tokio::task::spawn_blocking(work).await;
@@ -272,11 +279,11 @@ async fn on_files<T: Send + 'static>(
         .map_err(TakeOverError::Copy)
 }
 
-/// What came of asking another replica for what comes next.
+/// The result of requesting the next part of another replica's log.
 enum Piece {
     Taken,
     Nothing,
-    /// From this position on.
+    /// The logs differ from this position on.
     Diverged(u64),
     Failed(Failure),
 }
@@ -310,7 +317,7 @@ async fn fetch_piece(
     (copy, piece)
 }
 
-/// What a node does while it writes: the store, and the tree that works with it.
+/// Runs the store and its tree while this node is the primary.
 pub(crate) async fn serve(
     cx: TaskContext,
     replica: Replica,
@@ -320,7 +327,7 @@ pub(crate) async fn serve(
     let options = replica.inner.options.clone();
     let options = match is_exclusive {
         true => options.token(term.token()),
-        // Such an epoch may fall, and the store would refuse it for ever.
+        // Without a lease the epoch may decrease, and the store would then reject it permanently.
         false => options,
     };
     let store = tokio::select! {
@@ -330,7 +337,7 @@ pub(crate) async fn serve(
     let mut tree = TreeGuard::new(make(&store, term).launch(cx.system())?);
     cx.ready();
     let ended = tokio::select! {
-        reason = tree.ended() => Err(Failure::msg(format!("the tree beside the store ended: {reason}"))),
+        reason = tree.ended() => Err(Failure::msg(format!("the tree of the store has stopped: {reason}"))),
         () = cx.cancelled() => Ok(()),
     };
     tree.close().await;

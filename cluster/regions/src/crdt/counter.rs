@@ -4,7 +4,9 @@ use serde::{Deserialize, Serialize};
 
 use super::{Convergent, Replica, VersionVector};
 
-/// A number to which all replicas add. It can't keep a bound: two of them may each take the last item.
+/// A counter that all replicas can increase and decrease.
+///
+/// It cannot enforce a bound: two replicas can each take the last item.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Counter {
     added: VersionVector,
@@ -12,11 +14,11 @@ pub struct Counter {
 }
 
 impl Counter {
-    /// Adds to it, or subtracts.
+    /// Adds `amount`, which may be negative.
     ///
     /// # Panics
     ///
-    /// If one replica has added more than `u64::MAX` in all, or subtracted that much.
+    /// Panics if the total that one replica has added, or has subtracted, exceeds `u64::MAX`.
     pub fn add(&mut self, by: Replica, amount: i64) {
         let side = match amount < 0 {
             true => &mut self.subtracted,
@@ -26,7 +28,7 @@ impl Counter {
         side.raise(by, sum.expect("a replica counts up to u64::MAX"));
     }
 
-    /// The sum of all that is known here.
+    /// Returns the sum of all changes that this replica has seen.
     #[must_use]
     pub fn value(&self) -> i128 {
         let sum = |side: &VersionVector| side.0.values().copied().map(i128::from).sum::<i128>();

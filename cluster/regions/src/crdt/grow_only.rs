@@ -1,4 +1,4 @@
-//! [`GrowOnlyMap`]: convergent values by key.
+//! [`GrowOnlyMap`]: a map of CRDTs.
 
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
@@ -7,17 +7,17 @@ use serde::{Deserialize, Serialize};
 
 use super::Convergent;
 
-/// Values that are convergent themselves, such as a counter for each article. Keys are never removed.
+/// A map whose values are CRDTs, such as a counter for each product. Keys are never removed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GrowOnlyMap<K: Ord, C>(BTreeMap<K, C>);
 
 impl<K: Ord, C: Convergent> GrowOnlyMap<K, C> {
-    /// The value of a key, to be changed. A new one begins as the default.
+    /// Returns the value of a key for changing, and inserts the default if the key is new.
     pub fn entry(&mut self, key: K) -> &mut C {
         self.0.entry(key).or_default()
     }
 
-    /// The value of a key.
+    /// Returns the value of a key.
     pub fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&C>
     where
         K: Borrow<Q>,
@@ -25,7 +25,7 @@ impl<K: Ord, C: Convergent> GrowOnlyMap<K, C> {
         self.0.get(key)
     }
 
-    /// All keys in order, with their values.
+    /// Returns all keys in order, with their values.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = (&K, &C)> {
         self.0.iter()
     }

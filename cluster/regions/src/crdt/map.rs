@@ -1,7 +1,7 @@
-//! [`Map`]: an observed-remove map without tombstones. Sets and registers are made of it.
+//! [`Map`]: an observed-remove map without tombstones. Sets and registers are built on it.
 //!
-//! Each write has a *dot*, which no other one has. A dot that one side has seen and no longer holds was removed or written over there, so the other side drops it
-//! too.
+//! Each write has a unique *dot*. If one side has seen a dot and no longer holds it, that write was
+//! removed or overwritten there, so a merge drops it on the other side too.
 
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Convergent, Replica, VersionVector};
 
-/// Values by key. A removal or a write replaces what its replica had seen of that key, and nothing else.
+/// An observed-remove map. A write or a removal replaces only the values that its replica has seen.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Map<K: Ord, V> {
     /// At least one write for each key, in the order of their dots.
@@ -20,7 +20,7 @@ pub struct Map<K: Ord, V> {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 struct Dot {
-    /// Lamport's: higher than all that its replica had seen.
+    /// A Lamport timestamp, higher than all that its replica had seen.
     time: u64,
     replica: Replica,
 }
@@ -32,7 +32,7 @@ impl Dot {
 }
 
 impl<K: Ord, V> Map<K, V> {
-    /// Writes a value, in the place of all that are known here for its key.
+    /// Writes a value, and replaces all values of its key that this replica has seen.
     pub fn insert(&mut self, by: Replica, key: K, value: V) {
         let time = self.seen.0.values().max().map_or(1, |latest| latest + 1);
         self.seen.raise(by, time);
@@ -40,7 +40,7 @@ impl<K: Ord, V> Map<K, V> {
             .insert(key, vec![(Dot { time, replica: by }, value)]);
     }
 
-    /// Removes a key, and says whether it was there. It comes back if another replica has written to it meanwhile.
+    /// Removes a key, and returns whether it existed. A concurrent write to the key restores it.
     pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> bool
     where
         K: Borrow<Q>,
@@ -48,12 +48,15 @@ impl<K: Ord, V> Map<K, V> {
         self.entries.remove(key).is_some()
     }
 
-    /// Removes all keys that are known here.
+    /// Removes all keys that this replica has seen.
     pub fn clear(&mut self) {
         self.entries.clear();
     }
 
-    /// The value of a key. Of [several](Self::get_all), every replica picks the same one, which need not be the latest by the time of day.
+    /// Returns the value of a key.
+    ///
+    /// If there are [several](Self::get_all), every replica picks the same one, which may not be
+    /// the latest by wall-clock time.
     pub fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&V>
     where
         K: Borrow<Q>,
@@ -61,7 +64,7 @@ impl<K: Ord, V> Map<K, V> {
         self.get_all(key).last()
     }
 
-    /// All values of a key: more than one after writes that knew nothing of each other.
+    /// Returns all values of a key. There are several after concurrent writes.
     pub fn get_all<'m, Q: Ord + ?Sized>(
         &'m self,
         key: &Q,
@@ -73,19 +76,19 @@ impl<K: Ord, V> Map<K, V> {
         writes.map(|(_, value)| value)
     }
 
-    /// All keys in order, each with what [`get`](Self::get) returns.
+    /// Returns all keys in order, each with the value that [`get`](Self::get) returns.
     pub fn iter(&self) -> impl Iterator<Item = (&K, &V)> {
         let entries = self.entries.iter();
         entries.filter_map(|(key, writes)| Some((key, &writes.last()?.1)))
     }
 
-    /// How many keys there are.
+    /// Returns the number of keys.
     #[must_use]
     pub fn len(&self) -> usize {
         self.entries.len()
     }
 
-    /// Whether there is no key.
+    /// Returns whether there are no keys.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()

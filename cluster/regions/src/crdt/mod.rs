@@ -1,16 +1,19 @@
-//! Convergent replicated data types: values that several replicas change without asking each other, and that are the same everywhere once all were merged.
+//! Conflict-free replicated data types (CRDTs).
 //!
-//! | type | of changes that knew nothing of each other |
+//! Replicas change these values without coordination, and agree once all changes are merged.
+//!
+//! | Type | Result of concurrent changes |
 //! |---|---|
-//! | [`Counter`] | all count |
-//! | [`Register`] | all are kept until the next write; the same one is shown everywhere |
-//! | [`Set`] | an insertion wins over a removal |
-//! | [`Map`] | the same for keys, and each value is a register |
-//! | [`GrowOnlyMap`] of convergent values | values are merged; keys can't be removed |
+//! | [`Counter`] | All of them count. |
+//! | [`Register`] | All values are kept until the next write. Every replica shows the same one. |
+//! | [`Set`] | An insertion wins over a removal. |
+//! | [`Map`] | Keys behave as in a set, and each value as a register. |
+//! | [`GrowOnlyMap`] | The values, which are CRDTs, are merged. Keys cannot be removed. |
 //!
-//! No clock orders anything. What was removed takes no room: a version vector says that it was seen.
+//! No wall clock is used for ordering. Removed items leave no tombstones, because a version vector
+//! records that they were seen.
 //!
-//! Their fields are written to disks and sent to other versions, so they stay as they are.
+//! The fields of these types are stored and sent to other versions, so their encoding is stable.
 
 mod counter;
 mod grow_only;
@@ -30,17 +33,20 @@ pub use self::map::Map;
 pub use self::register::Register;
 pub use self::set::Set;
 
-/// A value that can be merged with another one. For a struct of convergent fields: merge each field.
+/// A CRDT: a value that can be merged with another. For a struct of CRDTs, merge each field.
 pub trait Convergent: Clone + Default {
-    /// Takes over what `other` knows. The result must depend neither on the order of merges, nor on how often one is made.
+    /// Merges `other` into this value. The merge must be commutative, associative and idempotent.
     fn merge(&mut self, other: &Self);
 }
 
-/// Who makes a change. Each has to make its changes one after the other, and never forget one; whoever may have forgotten some goes on as another replica.
+/// The id of a replica that makes changes.
+///
+/// A replica must make its changes sequentially and never forget one. A replica that may have lost
+/// changes must continue with a new id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Replica(pub u64);
 
-/// A number for each replica that only rises.
+/// A version vector: an increasing number for each replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct VersionVector(BTreeMap<Replica, u64>);
 

@@ -4,28 +4,34 @@ use serde::{Deserialize, Serialize};
 
 use super::{Convergent, Map, Replica};
 
-/// One value that is written over. A write replaces what its replica had seen; writes that knew nothing of each other are [all kept](Self::get_all).
+/// A multi-value register.
+///
+/// A write replaces the values that its replica has seen. Concurrent writes are [all
+/// kept](Self::get_all).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Register<T>(Map<(), T>);
 
 impl<T> Register<T> {
-    /// Writes a value, in the place of all that are known here.
+    /// Writes a value, and replaces all values that this replica has seen.
     pub fn set(&mut self, by: Replica, value: T) {
         self.0.insert(by, (), value);
     }
 
-    /// Removes the values that are known here.
+    /// Removes the values that this replica has seen.
     pub fn clear(&mut self) {
         self.0.clear();
     }
 
-    /// The value. Of several, every replica picks the same one, which need not be the latest by the time of day.
+    /// Returns the value.
+    ///
+    /// If there are several, every replica picks the same one, which may not be the latest by
+    /// wall-clock time.
     #[must_use]
     pub fn get(&self) -> Option<&T> {
         self.0.get(&())
     }
 
-    /// All values, for whoever wants to choose.
+    /// Returns all concurrent values, so that the caller can choose one.
     pub fn get_all(&self) -> impl Iterator<Item = &T> {
         self.0.get_all(&())
     }

@@ -6,7 +6,9 @@ use serde::{Deserialize, Serialize};
 
 use super::{Convergent, Map, Replica};
 
-/// Items that are inserted and removed, any number of times. A removal undoes the insertions that its replica had seen, and no others.
+/// An add-wins set, whose items can be inserted and removed any number of times.
+///
+/// A removal undoes only the insertions that its replica has seen.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Set<T: Ord>(Map<T, ()>);
 
@@ -16,7 +18,7 @@ impl<T: Ord> Set<T> {
         self.0.insert(by, item, ());
     }
 
-    /// Removes an item, and says whether it was there.
+    /// Removes an item, and returns whether it existed.
     pub fn remove<Q: Ord + ?Sized>(&mut self, item: &Q) -> bool
     where
         T: Borrow<Q>,
@@ -24,12 +26,12 @@ impl<T: Ord> Set<T> {
         self.0.remove(item)
     }
 
-    /// Removes all items that are known here.
+    /// Removes all items that this replica has seen.
     pub fn clear(&mut self) {
         self.0.clear();
     }
 
-    /// Whether it has this item.
+    /// Returns whether the set contains an item.
     pub fn contains<Q: Ord + ?Sized>(&self, item: &Q) -> bool
     where
         T: Borrow<Q>,
@@ -37,18 +39,18 @@ impl<T: Ord> Set<T> {
         self.0.get(item).is_some()
     }
 
-    /// All items, in order.
+    /// Returns all items in order.
     pub fn iter(&self) -> impl Iterator<Item = &T> {
         self.0.iter().map(|(item, ())| item)
     }
 
-    /// How many items there are.
+    /// Returns the number of items.
     #[must_use]
     pub fn len(&self) -> usize {
         self.0.len()
     }
 
-    /// Whether there is none.
+    /// Returns whether there are no items.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()

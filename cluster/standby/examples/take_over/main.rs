@@ -1,17 +1,18 @@
-//! How long a store cannot be written when the machine of its writer fails, and which answered events are lost with it.
+//! Measures the downtime and the lost writes of a failover.
 //!
 //! `cargo run --release -p treewarden-standby --example take_over -- [--runs N] [--dir DIR]`
 //!
-//! Three nodes, each a process with the library's default settings, on loopback. One writes an event after the other, the others follow. It is killed
-//! (SIGKILL), and its files are not used again.
+//! Three nodes run as processes on loopback, with the default configuration. The primary writes
+//! events one at a time. It is then killed with SIGKILL, and its files are not used again.
 //!
-//! | series | who takes over |
-//! |---|---|
-//! | `by hand` | a copy that is told to at once: what taking over itself costs |
-//! | `by itself` | whichever the singleton chooses: after the nodes have found out, and its margin of 2 s |
+//! - In the series `by hand`, a standby is told to take over at once. This measures the failover
+//!   itself.
+//! - In the series `by itself`, the singleton chooses a standby after the failure is detected and
+//!   its margin of 2 s has passed.
 //!
-//! Both without waiting for copies, and with answers that wait for one. The time ends with the first answered event of the next writer. An event is
-//! lost if it was answered, and the next writer does not have it.
+//! Each series runs with asynchronous and with synchronous replication. The downtime ends when the
+//! new primary acknowledges its first event. An event is lost if it was acknowledged and the new
+//! primary does not have it.
 
 mod node;
 mod series;

@@ -1,4 +1,4 @@
-//! One node: it follows the store, or writes it, and says so.
+//! One node, which runs as a standby or as the primary and prints its progress.
 
 use std::io::BufRead;
 use std::net::SocketAddr;
@@ -17,15 +17,15 @@ use treewarden_supervisor::{Child, Supervisor};
 
 use crate::Outcome;
 
-/// What its process is started with.
+/// The arguments of a node's process.
 pub(crate) struct Settings {
     pub(crate) name: String,
     pub(crate) directory: PathBuf,
-    /// Whether answers wait for a copy.
+    /// Whether replication is synchronous.
     pub(crate) waits: bool,
-    /// Whether a singleton decides who writes.
+    /// Whether a singleton chooses the primary.
     pub(crate) by_itself: bool,
-    /// Another node. The first has none.
+    /// The address of another node. The first node has none.
     pub(crate) seed: Option<SocketAddr>,
 }
 
@@ -57,7 +57,7 @@ impl Settings {
     }
 }
 
-/// Runs until its input ends, which it does with the process that started it.
+/// Runs until its input is closed, which happens when the parent process exits.
 pub(crate) fn run(settings: Settings) -> Outcome {
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
     runtime.enable_all().build()?.block_on(serve(settings))
@@ -110,7 +110,7 @@ async fn serve(settings: Settings) -> Outcome {
     Ok(())
 }
 
-/// The epochs in which this node is told to write.
+/// Reads the epochs in which this node must take over.
 fn orders() -> mpsc::UnboundedReceiver<u64> {
     let (order, orders) = mpsc::unbounded_channel();
     std::thread::spawn(move || {
@@ -122,7 +122,7 @@ fn orders() -> mpsc::UnboundedReceiver<u64> {
     orders
 }
 
-/// Writes one event after the other, and says which are answered.
+/// Writes events one at a time, and prints those that are acknowledged.
 async fn write(store: &Store) -> Result<(), Failure> {
     let journal = store.journal("orders");
     println!("has {}", journal.last_sequence());

@@ -1,4 +1,4 @@
-//! One run after the other: three nodes, a kill, and what the others say.
+//! Runs the measurements. Each run starts three nodes, kills the primary and reads their output.
 
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
@@ -10,12 +10,12 @@ use crate::Outcome;
 use crate::node::Settings;
 
 const NODES: usize = 3;
-/// How long anything is waited for.
-const PATIENCE: Duration = Duration::from_secs(60);
-/// How long all is left alone before the kill.
+/// The timeout of each step.
+const TIMEOUT: Duration = Duration::from_secs(60);
+/// How long the cluster runs before the kill.
 const CALM: Duration = Duration::from_secs(2);
 
-/// What one kill did.
+/// The result of one failover.
 struct Run {
     took: Duration,
     answered: u64,
@@ -71,7 +71,7 @@ fn take_over(parent: &Path, by_itself: bool, waits: bool) -> Outcome<Run> {
         let copy = nodes.copies(writer).next().ok_or("nobody follows")?;
         nodes.open(copy, 2)?;
     }
-    // What it had said before it was killed may still be on its way.
+    // Output of the killed node may still arrive.
     let mut answered = at_last;
     let (next, has) = loop {
         let heard = nodes.next("has or answered")?;
@@ -89,7 +89,7 @@ fn take_over(parent: &Path, by_itself: bool, waits: bool) -> Outcome<Run> {
     })
 }
 
-/// Something that a node has said.
+/// A line of a node's output.
 struct Heard {
     node: usize,
     at: Instant,
@@ -144,7 +144,7 @@ impl Nodes {
         Ok(nodes)
     }
 
-    /// Tells a node to write.
+    /// Makes a node the primary.
     fn open(&mut self, node: usize, epoch: u64) -> Outcome {
         let orders = self.children[node].stdin.as_mut().ok_or("no input")?;
         Ok(writeln!(orders, "{epoch}")?)
@@ -157,8 +157,8 @@ impl Nodes {
     }
 
     fn next(&mut self, what: &str) -> Outcome<Heard> {
-        let heard = self.heard.recv_timeout(PATIENCE);
-        let heard = heard.map_err(|_| format!("no node says {what:?} within {PATIENCE:?}"))?;
+        let heard = self.heard.recv_timeout(TIMEOUT);
+        let heard = heard.map_err(|_| format!("no node printed {what:?} within {TIMEOUT:?}"))?;
         self.heard_at = heard.at;
         self.following
             .extend((heard.what == "follows").then_some(heard.node));
@@ -167,13 +167,13 @@ impl Nodes {
 
     fn find(&mut self, what: &str, is_wanted: impl Fn(usize) -> bool) -> Outcome<Heard> {
         let begun = Instant::now();
-        while begun.elapsed() < PATIENCE {
+        while begun.elapsed() < TIMEOUT {
             let heard = self.next(what)?;
             if heard.what == what && is_wanted(heard.node) {
                 return Ok(heard);
             }
         }
-        Err(format!("no node says {what:?} within {PATIENCE:?}").into())
+        Err(format!("no node printed {what:?} within {TIMEOUT:?}").into())
     }
 
     fn wait(&mut self, what: &str, is_wanted: impl Fn(usize) -> bool) -> Outcome<(usize, u64)> {
@@ -181,7 +181,7 @@ impl Nodes {
         Ok((found.node, found.number))
     }
 
-    /// The last event that this node has answered after so long.
+    /// Returns the last event that this node has acknowledged after this time.
     fn last_answered(&mut self, writer: usize, after: Duration) -> Outcome<u64> {
         let until = Instant::now() + after;
         loop {
@@ -200,7 +200,7 @@ impl Drop for Nodes {
             let _ = child.wait();
         }
         if let Err(error) = std::fs::remove_dir_all(&self.directory) {
-            eprintln!("{} stays: {error}", self.directory.display());
+            eprintln!("failed to remove {}: {error}", self.directory.display());
         }
     }
 }
