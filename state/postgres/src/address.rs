@@ -78,7 +78,16 @@ impl Address {
     ) -> Result<Self, AddressError> {
         let mut parameters = Parameters::parse(url)?;
         parameters.add_defaults(environment);
-        let (config, servers) = (config(&parameters)?, servers(&parameters)?);
+        let address = Self::new(&parameters, environment, home);
+        address.map_err(|error| error.with_variables(&parameters.variables))
+    }
+
+    fn new(
+        parameters: &Parameters,
+        environment: Environment<'_>,
+        home: Option<PathBuf>,
+    ) -> Result<Self, AddressError> {
+        let (config, servers) = (config(parameters)?, servers(parameters)?);
         if !matches!(
             parameters.get("gssencmode"),
             None | Some("disable" | "prefer")
@@ -115,7 +124,7 @@ impl Address {
         let database = config.get_dbname().or(config.get_user());
         let place = format!("postgres://{}/{}", hosts.join(","), database.unwrap_or(""));
         Ok(Self {
-            tls: Tls::new(&parameters, directory)?,
+            tls: Tls::new(parameters, directory)?,
             passfile: passfile.or(default_passfile),
             default_connect_timeout: CONNECT_TIMEOUT,
             config,

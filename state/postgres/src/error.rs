@@ -1,9 +1,12 @@
 //! Errors, their classification and their remedies.
 
+use std::collections::BTreeSet;
 use std::error::Error as _;
+use std::sync::Mutex;
 
 use tokio_postgres::Error;
 use tokio_postgres::error::SqlState;
+use treewarden_base::sync::MutexExt;
 
 /// An invalid address, or an unusable file that it names. The message never contains the password.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -13,6 +16,18 @@ pub struct AddressError(String);
 impl AddressError {
     pub(crate) fn new(text: impl Into<String>) -> Self {
         Self(text.into())
+    }
+
+    /// Names the environment variables that contributed to the address, as the cause may be there.
+    pub(crate) fn with_variables(self, variables: &[&str]) -> Self {
+        match variables {
+            [] => self,
+            _ => Self(format!(
+                "{} (the environment sets {})",
+                self.0,
+                variables.join(", ")
+            )),
+        }
     }
 }
 
@@ -43,6 +58,15 @@ pub enum ConnectErrorKind {
     Denied,
     /// The server reported another error.
     Other,
+}
+
+/// Logs a warning about the configuration once, although hundreds of stores may share it.
+pub(crate) fn warn_once(message: String) {
+    static LOGGED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+    let is_new = LOGGED.locked().insert(message.clone());
+    if is_new {
+        tracing::warn!("{message}");
+    }
 }
 
 /// Returns the server's message with its SQLSTATE, or else the error with all its causes.

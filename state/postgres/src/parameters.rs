@@ -3,10 +3,12 @@
 //! Errors never quote a value, because a mistyped URL can put the password anywhere.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use percent_encoding::percent_decode_str;
 
 use crate::AddressError;
+use crate::error::warn_once;
 
 /// The supported parameters, each with the environment variable that provides its default.
 const PARAMETERS: &[(&str, Option<&str>)] = &[
@@ -57,6 +59,8 @@ pub(crate) struct Parameters {
     values: BTreeMap<&'static str, String>,
     /// A password need not be UTF-8.
     pub(crate) password: Option<Vec<u8>>,
+    /// The environment variables that have provided a value.
+    pub(crate) variables: Vec<&'static str>,
 }
 
 impl Parameters {
@@ -145,28 +149,39 @@ impl Parameters {
             let Some((source, value)) = source.zip(source.and_then(variable)) else {
                 continue;
             };
-            match name {
-                "password" => drop(self.password.get_or_insert(value.into_bytes())),
-                _ if self.get(name).is_some() => {}
-                "user" if names_database => drop(self.values.insert(name, value)),
-                "host" | "hostaddr" | "port" | "dbname" | "user" if names_host => tracing::warn!(
-                    "ignoring {source} because the PostgreSQL address names a host; to use the \
-                     value, add it to the address"
-                ),
-                _ => {
-                    if name == "sslmode" && matches!(&*value, "disable" | "allow") {
-                        tracing::warn!(
-                            "{source}={value} turns off the verification of the PostgreSQL \
-                             server; set sslmode in the address to confirm or override this"
-                        );
-                    }
-                    self.values.insert(name, value);
-                }
+            if name == "password" {
+                self.password.get_or_insert(value.into_bytes());
+                continue;
             }
+            let is_verified = matches!(self.get("sslmode"), Some("verify-ca" | "verify-full"));
+            let is_missing = || !Path::new(&value).exists();
+            let ignored = match name {
+                _ if self.get(name).is_some() => continue,
+                "user" if names_database => None,
+                "host" | "hostaddr" | "port" | "dbname" | "user" if names_host => {
+                    Some("the PostgreSQL address names a host; add the value to the address")
+                }
+                "sslrootcert" if is_verified || value == "system" => None,
+                // libpq ignores these too, and some environments rely on that.
+                "sslcert" | "sslrootcert" if is_missing() => Some("its file does not exist"),
+                _ => None,
+            };
+            if let Some(reason) = ignored {
+                warn_once(format!("ignoring {source} because {reason}"));
+                continue;
+            }
+            if name == "sslmode" && matches!(&*value, "disable" | "allow") {
+                warn_once(format!(
+                    "{source}={value} turns off the verification of the PostgreSQL server; set \
+                     sslmode in the address to confirm or override this"
+                ));
+            }
+            self.values.insert(name, value);
+            self.variables.push(source);
         }
         for name in UNSUPPORTED_VARIABLES {
             if variable(name).is_some() {
-                tracing::warn!("ignoring {name}, which is not supported");
+                warn_once(format!("ignoring {name} because it is not supported"));
             }
         }
     }

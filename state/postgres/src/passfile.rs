@@ -7,6 +7,7 @@ use tokio_postgres::Config;
 use treewarden_base::text;
 
 use crate::address::Server;
+use crate::error::warn_once;
 
 /// Returns the password of the first line that matches the connection.
 pub(crate) fn password(file: &Path, server: &Server, config: &Config) -> Option<String> {
@@ -15,7 +16,7 @@ pub(crate) fn password(file: &Path, server: &Server, config: &Config) -> Option<
         Err(error) if error.kind() == ErrorKind::NotFound => return None,
         Err(error) => {
             let file = file.display();
-            tracing::warn!(%file, %error, "failed to read the PostgreSQL password file");
+            warn_once(format!("failed to read the password file {file}: {error}"));
             return None;
         }
     };
@@ -28,7 +29,7 @@ pub(crate) fn password(file: &Path, server: &Server, config: &Config) -> Option<
     let alias = server.is_socket().then_some("localhost");
     let password = find(&server.host).or_else(|| find(alias?))?;
     if text::is_open_to_all(file) {
-        tracing::warn!(file = %file.display(), "{}", text::SECRET_IS_OPEN);
+        warn_once(format!("{}: {}", file.display(), text::SECRET_IS_OPEN));
     }
     Some(password)
 }

@@ -9,6 +9,7 @@ use tokio_rustls::rustls::client::ResolvesClientCert;
 use treewarden_base::tls::{self, Identity};
 
 use crate::AddressError;
+use crate::error::warn_once;
 use crate::parameters::Parameters;
 use crate::verifier::{Check, SystemRoots, Verifier};
 
@@ -138,7 +139,14 @@ impl Tls {
             (_, None) => Check::Nothing,
         };
         let trusted = file.as_deref().map(tls::certificates).transpose();
-        let trusted = trusted.map_err(failed)?.unwrap_or_default();
+        let trusted = match trusted.map_err(failed) {
+            // The system's trust store still verifies the server.
+            Err(error) if check == Check::ChainAndName && matches!(self.roots, Roots::Default) => {
+                warn_once(format!("ignoring a default file: {error}"));
+                Vec::new()
+            }
+            trusted => trusted?.unwrap_or_default(),
+        };
         let uses_system = check == Check::ChainAndName && !matches!(self.roots, Roots::File(_));
         let system = uses_system.then(|| self.system_roots.clone());
         Ok(Verifier::new(check, trusted, system))
@@ -160,8 +168,7 @@ impl Tls {
         }
         // The default certificate may be meant for another server, so this one may not need it.
         let default = self.default_file("postgresql.crt");
-        let warn =
-            |error: &String| tracing::warn!(error, "ignoring the default client certificate");
+        let warn = |error: &String| warn_once(format!("ignoring a default file: {error}"));
         Ok(default.and_then(|certificate| load(&certificate).inspect_err(warn).ok()))
     }
 

@@ -74,7 +74,7 @@ async fn run(bench: &Bench<'_>, seed: u64) -> Result<(), TooSlow> {
         match random.next_u64() % 10 {
             0 if ends_left > 0 => {
                 ends_left -= 1;
-                // Whoever waits for a lease keeps asking. Some servers leave it to him to see that nobody renews it.
+                // Waiting owners keep polling, because some providers count the TTL from a poll.
                 for (lease, name) in names.iter().enumerate() {
                     if let Some(&(holder, _)) = expected.last.get(&lease) {
                         for waiting in (0..OWNERS.len()).filter(|&owner| owner != holder) {

@@ -117,3 +117,9 @@ fn invalid_url_is_explained_without_its_password() {
         );
     }
 }
+
+#[test]
+fn error_names_the_variables_that_may_have_caused_it() {
+    let error = parse("postgres://db/shop", &[("PGSSLMODE", "on")]).expect_err("it is invalid");
+    assert!(error.to_string().contains("sets PGSSLMODE"), "{error}");
+}

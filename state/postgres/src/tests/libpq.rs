@@ -260,6 +260,21 @@ async fn credentials_come_from_the_url_the_environment_or_default_files() {
     );
     f.same(&format!("PGPASSFILE=~/passwords {password}"), Encrypted)
         .await;
+    let missing = "PGSSLCERT=~/missing PGSSLROOTCERT=~/missing";
+    let socket = f.server.url().replace("postgres://", "");
+    f.same(&format!("{missing} {socket}"), Plain).await;
+    f.stricter(
+        &format!("{missing} {NAMED}/postgres?sslmode=require"),
+        Encrypted,
+    )
+    .await;
+    let error = f
+        .same(
+            &format!("{missing} {NAMED}/postgres?sslmode=verify-full"),
+            Refused,
+        )
+        .await;
+    assert!(error.contains("/missing"), "{error}");
     let located = "PGHOST=localhost PGPORT=$PORT PGUSER=app PGDATABASE=postgres";
     f.same(&format!("{verified} {located} "), Encrypted).await;
     f.same(&format!("PGSSLMODE=disable {NAMED}/postgres"), Plain)
