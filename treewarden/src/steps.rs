@@ -91,9 +91,6 @@ where
             Err(AskError::TooLarge { .. } | AskError::TooMany { .. } | AskError::NotEncoded) => {
                 return answer;
             }
-            Err(AskError::TooLarge { .. } | AskError::TooMany { .. } | AskError::NotEncoded) => {
-                return answer;
-            }
             Err(_) if crashes == CRASHES_MAX => return answer,
             Err(_) => {}
         }
