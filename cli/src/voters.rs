@@ -127,7 +127,7 @@ impl VotersError {
         match self {
             Self::Usage(_) | Self::File(_) | Self::NoSection(_) => 2,
             Self::Control(ControlError::NoVoter { .. }) => 2,
-            Self::Recover(error) if error.is_of_input() => 2,
+            Self::Recover(error) if error.is_usage_error() => 2,
             Self::Control(_) | Self::Refused(_) | Self::Recover(_) | Self::Output(_) => 1,
         }
     }
@@ -203,7 +203,7 @@ fn directory(args: &Args) -> Result<PathBuf, VotersError> {
 }
 
 fn tell(report: &Report, as_json: bool, out: &mut dyn Write) -> Result<Ended, VotersError> {
-    let is_well = report.is_well();
+    let is_well = report.is_healthy();
     let text = match as_json {
         true => {
             let mut all = serde_json::to_value(report).unwrap_or_default();

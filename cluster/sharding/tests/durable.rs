@@ -164,7 +164,7 @@ async fn stores_in_volumes_go_from_node_to_node() {
     let voters = ConsensusConfig::new(["keeper"], dir.path().join("voter"));
     let consensus = Consensus::new(node.clone(), voters).unwrap();
     let config = VolumesConfig::new("ledgers", &consensus, dir.path().join("volumes"));
-    let volumes = Volumes::new(node, config.copies(1).volumes(2));
+    let volumes = Volumes::new(node, config.replicas(1).volumes(2));
     let tree = Supervisor::one_for_one("app").children([consensus.child(), volumes.child()]);
     let tree = tree.start(&system).await.unwrap();
     writes_across_a_move(move |range| volumes.storage(format!("ledgers/{range}"))).await;

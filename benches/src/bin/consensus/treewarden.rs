@@ -88,7 +88,7 @@ impl Treewarden {
             .consensus
             .report()
             .await
-            .is_ok_and(|report| report.is_well() && !report.voters.iter().any(is_late))
+            .is_ok_and(|report| report.is_healthy() && !report.voters.iter().any(is_late))
         {
             if begun.elapsed() > READY_WITHIN {
                 return Err("the old leader did not come back".into());

@@ -136,7 +136,7 @@ impl Service {
     async fn problems(&self, nodes: usize) -> Vec<String> {
         let mut problems = Vec::new();
         match self.consensus.report().await {
-            Ok(voters) if voters.is_well() => {}
+            Ok(voters) if voters.is_healthy() => {}
             Ok(voters) => problems.push(format!("voters: {voters}")),
             Err(error) => problems.push(format!("voters: {error}")),
         }
