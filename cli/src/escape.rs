@@ -22,7 +22,7 @@ pub(crate) fn line(text: &str) -> String {
     shown
 }
 
-/// Returns the other text that [`line`] prints as `printed`, if there is one.
+/// Returns the other text that [`line()`] prints as `printed`, if there is one.
 ///
 /// Callers use it only if nothing has the literal name `printed`.
 pub(crate) fn original(printed: &str) -> Option<String> {

@@ -148,12 +148,15 @@ impl Act {
 ///
 /// Lists the findings for running services, worst first, each with its consequence
 /// and remedy. The exit code is 1 if any finding is not accepted.
+///
+/// In the file of --accepted, each `[[accepted]]` table has the fields finding, path,
+/// reason and until.
 #[derive(Args)]
 #[command(verbatim_doc_comment, after_help = ADDRESS_HELP)]
 pub(crate) struct Audit {
     #[command(flatten)]
     nodes: Nodes,
-    /// A TOML file of [[accepted]] tables with finding, path, reason and until
+    /// A TOML file of accepted findings, each with a reason and an end date
     #[arg(long, value_name = "FILE")]
     accepted: Option<PathBuf>,
     /// Also check the probes and grace period in this Kubernetes manifest

@@ -126,7 +126,8 @@ impl fmt::Debug for StoreLocation {
     }
 }
 
-/// Whether somebody means a server with this, also if it is written wrongly. It may have a password then.
+/// Returns whether an argument looks like a server address, even a malformed one. It may contain a
+/// password.
 pub(super) fn is_address(argument: &OsStr) -> bool {
     let text = argument.to_string_lossy();
     let begins = |scheme| text.starts_with(scheme);

@@ -1,4 +1,4 @@
-//! How far a command has come, for a person who waits at a terminal.
+//! Shows the progress of a command in a terminal.
 
 use std::io::{self, IsTerminal, Write};
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use treewarden_persistence::backup::Progress;
 
 use super::text;
 
-/// A line of standard error that is written again and again; none if nobody would see it.
+/// A progress line on the standard error. It is only shown in a terminal.
 pub(super) struct Shown {
     what: &'static str,
     is_used: Arc<AtomicBool>,
@@ -26,7 +26,7 @@ impl Shown {
         }
     }
 
-    /// Call it with what there is to tell.
+    /// Returns the callback that updates the line.
     pub(super) fn teller(&self) -> impl FnMut(Progress) + Send + 'static {
         let (what, is_used) = (self.what, self.is_used.clone());
         let is_seen = io::stderr().is_terminal();
@@ -38,7 +38,7 @@ impl Shown {
             last = Instant::now();
             is_used.store(true, Ordering::Relaxed);
             let bytes = text::size(progress.bytes);
-            // Whoever cannot read it misses nothing.
+            // A failed write only loses the progress line.
             let _ = write!(
                 io::stderr(),
                 "\r\x1b[K{what} {bytes}, up to {}",

@@ -1,9 +1,11 @@
-//! Who keeps the faults of a process, and ends them: [`Shared`].
+//! The table of a system's active faults, and the thread that ends them.
 //!
-//! A thread of its own waits for the next end. It needs neither the runtime nor the one who ordered the fault, and is there only while there is one.
+//! A dedicated thread waits for the next expiry. It does not depend on the runtime, and exists only
+//! while a fault is active.
 //!
-//! An entry is in the table before its fault begins and until it has ended. While its effect is at work elsewhere (it begins, or has a turn), the
-//! entry has none; whoever brings it back looks whether it is still wanted.
+//! An entry is in the table from before its fault starts until it has ended. While its effect runs
+//! outside the lock, the entry has none. The caller that returns the effect checks whether the
+//! fault was ended in the meantime.
 
 use std::{
     collections::BTreeMap,
@@ -24,7 +26,7 @@ use crate::{
     settings::Settings,
 };
 
-/// When the thread looks again at a fault that somebody else is about to end.
+/// How often the thread polls a fault that another thread is about to end.
 const LOOK_AGAIN: Duration = Duration::from_millis(100);
 
 /// What stays with the system. It doesn't hold the system, which holds it.
@@ -245,7 +247,7 @@ impl Shared {
         is_there && self.end([(id, End::Ordered)]) > 0
     }
 
-    /// Whoever drives a run is still there. Returns how many faults of it there are.
+    /// Renews the faults of a run, and returns their number.
     pub(crate) fn renew(&self, run: &str) -> usize {
         self.state.locked().leases.renew(run, Instant::now())
     }

@@ -35,7 +35,7 @@ pub(crate) struct Wanted {
     pub(crate) seed: u64,
 }
 
-/// Why nobody is hit.
+/// The reason why no child was selected.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum NoTargets {
     /// No path fits.

@@ -9,7 +9,7 @@ use std::{fmt, time::Duration};
 const SECOND: u128 = 1_000_000_000;
 const DAY: u128 = 24 * 3600 * SECOND;
 
-/// The length of each unit in nanoseconds, and its names. [`print`] uses the first name.
+/// The length of each unit in nanoseconds, and its names. [`print()`] uses the first name.
 const UNITS: [(u128, &[&str]); 10] = [
     (DAY * 36525 / 100, &["y", "yr", "yrs", "year", "years"]),
     (DAY * 3044 / 100, &["month", "months"]),

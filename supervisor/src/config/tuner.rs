@@ -31,7 +31,7 @@ pub(super) struct Tuner {
     seen: Mutex<Option<Seen>>,
     /// Rules of which the log has heard that they do not fit a child that came later.
     told: Mutex<BTreeSet<usize>>,
-    /// The tree that was made last from this configuration, for whoever wants to show it.
+    /// The most recent tree that was built from this configuration, for `Config::show`.
     latest: Arc<Mutex<Vec<Node>>>,
 }
 

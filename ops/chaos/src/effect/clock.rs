@@ -9,7 +9,7 @@ use treewarden_base::clock::{self, Off};
 use super::{Effect, Felt, Plan};
 use crate::fields::in_words;
 
-/// How often it is looked whether somebody has read the time.
+/// How often to check whether the clock was read.
 const LOOK: Duration = Duration::from_millis(100);
 
 struct Wrong {

@@ -56,7 +56,7 @@ struct Done;
 
 impl Effect for Done {}
 
-/// How often a fault was felt: nobody learns from one that was not.
+/// Counts how often a fault had an effect. An experiment without effects is inconclusive.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Felt {
     own: Arc<AtomicU64>,

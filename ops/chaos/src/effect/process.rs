@@ -1,7 +1,7 @@
 //! A process that stands still, or is gone.
 //!
-//! Whoever stands still can't wake itself, nor hear that nobody wants it any more. So a helper, a shell in a group of its own, stops the process and
-//! lets it go on when the time is over, whatever has become of everybody else. If the process is gone by then, the helper signals nobody.
+//! A stopped process cannot resume itself. So a helper shell in its own process group stops it, and
+//! resumes it when the time is over. If the process has exited by then, the helper sends no signal.
 
 use std::{
     process::{Child, Command, Stdio},
@@ -13,7 +13,7 @@ use treewarden_runtime::System;
 use super::{Effect, Plan};
 use crate::order::Order;
 
-/// Nobody can call it off, so it is short.
+/// A pause cannot be ended early, so it is short.
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 
 /// Whoever has ordered it is told before that it begins: so the helper waits for a second. `$1`: the process, `$2`: the signal, `$3`: for how many

@@ -25,7 +25,7 @@ pub(super) enum Bound {
 /// What was measured. Of several series, the one that is furthest beyond the bound.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Measured {
-    /// There is no such figure, or it can't be told: nobody has sent a request, for example.
+    /// The metric does not exist or has no value, such as an error ratio without requests.
     Nothing,
     Within(f64),
     Beyond(f64),

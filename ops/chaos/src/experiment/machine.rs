@@ -97,7 +97,7 @@ impl Machine {
         }
     }
 
-    /// Somebody has looked.
+    /// Handles the result of polling the nodes.
     pub(super) fn look(&mut self, now: Duration, seen: &Seen) -> Vec<Command> {
         self.note(now, seen);
         match self.phase {
@@ -108,7 +108,7 @@ impl Machine {
         }
     }
 
-    /// A fault could not begin: without it, nobody learns what was to be learnt.
+    /// Handles a fault that failed to start, which makes the experiment inconclusive.
     pub(super) fn refuse(&mut self, fault: usize, why: &str) -> Vec<Command> {
         let name = &self.terms.faults[fault].0;
         self.end(Conclusion::Inconclusive(format!(

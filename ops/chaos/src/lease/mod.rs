@@ -1,10 +1,10 @@
-//! How long faults may last. Pure: orders, signs of life and `now` in; what has ended out.
+//! The sans-I/O state machine that decides when faults expire.
 //!
 //! Rules.
 //! - Every fault has a latest end, which nothing moves.
-//! - A fault of a run (an experiment that somebody else drives) also ends when nobody has renewed it for [`RENEWED_WITHIN`].
-//! - One run at a time, and nobody else beside it: otherwise neither would know what it sees.
-//! - So many at a time, and no more.
+//! - A fault of a run (an experiment) also ends if it is not renewed for [`RENEWED_WITHIN`].
+//! - A run excludes all other faults, because they would distort its result.
+//! - The number of active faults is limited.
 //!
 //! Nothing here is ever written to a disk: a new process has no faults.
 
@@ -18,7 +18,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Whoever drives a run has to say within this time that it is still there. It does so each second.
+/// The time within which a run must renew its faults. It does so every second.
 pub(crate) const RENEWED_WITHIN: Duration = Duration::from_secs(5);
 
 /// The ID of a fault, unique within its system.
@@ -36,9 +36,9 @@ impl fmt::Display for FaultId {
 pub(crate) enum End {
     /// Its time was over.
     Over,
-    /// Nobody has renewed it.
+    /// Its run did not renew it.
     Abandoned,
-    /// Somebody has ended it.
+    /// An operator or its run ended it.
     Ordered,
 }
 
@@ -135,7 +135,7 @@ impl Leases {
         Ok(FaultId(self.last))
     }
 
-    /// Whoever drives this run is still there. Returns how many faults of it there are.
+    /// Renews the faults of a run, and returns their number.
     pub(crate) fn renew(&mut self, run: &str, now: Instant) -> usize {
         let mut count = 0;
         for lease in self.active.values_mut() {

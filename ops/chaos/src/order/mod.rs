@@ -58,7 +58,7 @@ pub(crate) enum Fault {
     Clock { by: Duration, is_ahead: bool },
     /// Threads that only take processor time.
     Cpu { threads: u64 },
-    /// Memory that nobody else can have.
+    /// Allocated and touched memory.
     Memory { mebibytes: u64 },
     /// Worker threads of the runtime that do nothing else.
     Workers { threads: u64 },
