@@ -1,4 +1,4 @@
-//! Settings: [`ShardingConfig`].
+//! [`ShardingConfig`], and the rules for names.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -6,127 +6,154 @@ use std::time::Duration;
 use treewarden_base::lease::Lease;
 use treewarden_consensus::Consensus;
 
-use crate::board::Board;
-use crate::planner::Pace;
+use crate::allocator::Limits;
+use crate::raft_key::RaftKey;
 
-/// Shorter sessions would end whenever a machine is busy.
-const SESSION_LEAST: Duration = Duration::from_millis(500);
+/// Shorter sessions would expire whenever a machine is busy.
+const SESSION_MIN: Duration = Duration::from_millis(500);
 
-/// Who grants sessions, and how fast ranges move. The same on all nodes.
+/// The configuration of a [`Sharding`](crate::Sharding): its lease provider and its timeouts. Use
+/// the same configuration on all nodes.
 #[derive(Clone, Debug)]
 pub struct ShardingConfig {
     pub(crate) name: String,
-    /// `None`: the nodes keep the assignment themselves.
-    pub(crate) board: Option<Board>,
+    /// The key of the assignment. If it is `None`, the nodes keep the assignment in memory.
+    pub(crate) raft_key: Option<RaftKey>,
     pub(crate) leases: Arc<dyn Lease>,
     pub(crate) session: Duration,
     pub(crate) hand_over: Duration,
-    pub(crate) patience: Duration,
+    pub(crate) delivery_timeout: Duration,
     pub(crate) moves_max: usize,
     pub(crate) calm: Duration,
     pub(crate) version: String,
 }
 
 impl ShardingConfig {
-    /// With the cluster's replicated store, which has the assignment too.
+    /// Creates a configuration that keeps the sessions and the assignment in the cluster's Raft
+    /// store.
     ///
-    /// `name` stands for all kinds that live together. Kinds that are to live on other nodes get a name of their own.
+    /// `name` identifies a set of entity types that run on the same nodes. Use a separate sharding
+    /// with another name for entity types that run on other nodes.
     pub fn new(name: impl Into<String>, consensus: &Consensus) -> Self {
         let name = name.into();
-        let board = Board {
+        let raft_key = RaftKey {
             consensus: consensus.clone(),
             key: format!("sharding/{name}"),
         };
         Self {
-            board: Some(board),
+            raft_key: Some(raft_key),
             ..Self::by_leases(name, consensus.leases())
         }
     }
 
-    /// With leases of your own, such as those of `treewarden-leases` from PostgreSQL or etcd. The nodes keep the assignment in memory. If all of them end at
-    /// once, ranges are given away anew.
+    /// Creates a configuration that takes sessions from another lease provider, such as the
+    /// PostgreSQL or etcd provider of `treewarden-leases`.
     ///
-    /// The names of the leases begin with `sharding/NAME/`, so `name` has to be another one for each cluster that shares them.
+    /// The nodes keep the assignment in memory. If all of them stop at the same time, the ranges
+    /// are assigned again from scratch. The names of the leases start with `sharding/NAME/`, so
+    /// clusters that share a provider need different names.
     pub fn by_leases(name: impl Into<String>, leases: Arc<dyn Lease>) -> Self {
         Self {
             name: name.into(),
-            board: None,
+            raft_key: None,
             leases,
             session: Duration::from_millis(2800),
             hand_over: Duration::from_secs(2),
-            patience: Duration::from_secs(10),
+            delivery_timeout: Duration::from_secs(10),
             moves_max: 32,
             calm: Duration::from_secs(2),
             version: String::new(),
         }
     }
 
-    /// How long a node keeps what it has without being able to renew its session, and so how long its keys don't answer after it was killed. 2.8 s if nothing
-    /// else is said, and at least 0.5 s.
+    /// Sets how long a node keeps its ranges without renewing its session. This is also how long
+    /// the keys of a lost node are unavailable. The default is 2.8 seconds, and the minimum is 0.5
+    /// seconds.
     ///
-    /// Choose it longer than whoever grants leases can be away: the default bears an election of the replicated store with its usual
-    /// [`Timing`](treewarden_consensus::Timing). Consul grants no less than 10 s.
+    /// Choose a time that is longer than the outages of the lease provider. The default outlasts an
+    /// election of the Raft store with its default [`Timing`](treewarden_consensus::Timing). Consul
+    /// grants no less than 10 seconds.
     #[must_use]
     pub fn session(mut self, ttl: Duration) -> Self {
-        self.session = ttl.max(SESSION_LEAST);
+        self.session = ttl.max(SESSION_MIN);
         self
     }
 
-    /// How long handlers that run may take when their range moves. Those that take longer are dropped. 2 s if nothing else is said.
+    /// Sets how long running handlers may take when their range moves. Slower handlers are
+    /// cancelled. The default is 2 seconds.
     ///
-    /// A flooded entity that takes nothing for so long, and at least 1 s, has stalled: messages of other nodes for which there is no room are refused.
+    /// An entity with a full queue counts as stalled if it makes no progress for this time, or for
+    /// 1 second if that is longer. Messages from other nodes that exceed its buffer are then
+    /// refused.
     #[must_use]
     pub fn hand_over_within(mut self, limit: Duration) -> Self {
         self.hand_over = limit;
         self
     }
 
-    /// How long a message waits for an owner of its key before it is handed back, and one of another node for an entity with a full queue that takes nothing.
-    /// 10 s if nothing else is said.
+    /// Sets how long a message waits for its range to become available before it is returned to the
+    /// sender. The default is 10 seconds.
+    ///
+    /// It is also how long messages from other nodes are buffered for an entity that has a full
+    /// queue and makes no progress.
     #[must_use]
-    pub fn patience(mut self, patience: Duration) -> Self {
-        self.patience = patience;
+    pub fn delivery_timeout(mut self, timeout: Duration) -> Self {
+        self.delivery_timeout = timeout;
         self
     }
 
-    /// How many of the 256 ranges move at a time when a node is drained, or the load is balanced. 32 if nothing else is said, and at least 1.
-    /// It begins with two, which callers hardly notice, and doubles with each second that it takes.
+    /// The former name of [`delivery_timeout`](Self::delivery_timeout).
+    #[deprecated(since = "0.1.0", note = "renamed to `delivery_timeout`")]
+    #[must_use]
+    pub fn patience(self, patience: Duration) -> Self {
+        self.delivery_timeout(patience)
+    }
+
+    /// Sets how many of the 256 ranges can move at a time during a drain or rebalancing. The
+    /// default is 32, and the minimum is 1.
+    ///
+    /// Moves start two at a time, which callers hardly notice. The number doubles every second
+    /// until it reaches this limit.
     #[must_use]
     pub fn moves_max(mut self, moves: usize) -> Self {
         self.moves_max = moves.max(1);
         self
     }
 
-    /// How long the same nodes have to be there before the load is balanced between them. 2 s if nothing else is said.
+    /// Sets how long the membership must be stable before ranges are rebalanced. The default is 2
+    /// seconds.
+    ///
+    /// A node that gave up its ranges because of a broken link gets none for ten times as long
+    /// after the link has healed.
     #[must_use]
     pub fn balance_after(mut self, calm: Duration) -> Self {
         self.calm = calm;
         self
     }
 
-    /// The version of your application. While nodes have different ones, ranges that have to move go to those with the version that came last, and nothing is
-    /// balanced.
+    /// Sets the version of the application. While nodes have different versions, nothing is
+    /// rebalanced, and ranges that must move go to the version that was started last.
     #[must_use]
     pub fn version(mut self, version: impl Into<String>) -> Self {
         self.version = version.into();
         self
     }
 
-    pub(crate) fn pace(&self) -> Pace {
-        Pace {
+    pub(crate) fn limits(&self) -> Limits {
+        Limits {
             moves_max: self.moves_max,
             step_max: 2 * self.hand_over + Duration::from_secs(1),
             calm: self.calm,
         }
     }
 
-    /// Names of leases and keys are made of it, and of targets on links.
+    /// Checks the name, which becomes part of the names of leases, keys and exposed actors.
     pub(crate) fn check(&self) -> Result<(), NameError> {
         check_name("sharding", &self.name)
     }
 }
 
-/// Longest name of a sharding, and of a kind in it, in bytes.
+/// The longest name of a sharding or an entity type, in bytes.
 pub(crate) const NAME_BYTES_MAX: usize = 64;
 
 pub(crate) fn check_name(what: &'static str, name: &str) -> Result<(), NameError> {

@@ -1,36 +1,38 @@
-//! What nodes tell each other beside messages for entities: how they are, and the newest assignment.
+//! The control messages between nodes: status requests and the assignment.
 
 use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::sync::Arc;
 
 use serde::{Deserialize, Deserializer, Serialize};
-use treewarden_cluster::membership::NodeId;
+use treewarden_cluster::Node;
+use treewarden_cluster::membership::{NodeId, NodeName};
 use treewarden_cluster::remote::{RemoteMessage, SharedBytes};
-use treewarden_runtime::{Actor, Context, Reply};
+use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply};
 
-use crate::planner::Member;
+use crate::allocator::Member;
 use crate::shared::Shared;
 use crate::table::{Range, Table};
 
-/// New variants go to the end.
+/// The order of the variants is the wire format.
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Control {
-    /// How are you? From whoever plans.
+    /// Requests the receiver's status, and names the coordinator.
     Status {
-        planner: NodeId,
+        coordinator: NodeId,
         reply: Reply<Status>,
     },
-    /// Something has changed at a node. To whoever plans.
+    /// Tells the coordinator that the sender's status has changed.
     Nudge,
-    /// This was written.
+    /// Delivers a committed assignment.
     Table(SharedBytes),
-    /// Which assignment do you know, if it is newer than that?
+    /// Requests the receiver's assignment, if its version is above `than`.
     Newer {
         than: u64,
         reply: Reply<Option<SharedBytes>>,
     },
-    /// This node is about to leave. Answer when nothing of yours is on its way to it.
+    /// Announces that `node` is leaving. The receiver replies when none of its messages is in
+    /// flight to that node.
     Farewell { node: String, reply: Reply<()> },
 }
 
@@ -39,60 +41,100 @@ impl RemoteMessage for Control {
     const VERSION: u32 = 2;
 }
 
-/// A node as it is now.
+/// The current state of a node. Earlier releases neither send nor read the trailing fields.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Status {
-    /// `None`: it has no session, and so it has nothing.
+    /// `None` if the node has no session, and therefore no ranges.
     pub(crate) member: Option<Member>,
-    /// Which assignment it knows.
+    /// The version of its assignment.
     pub(crate) version: u64,
-    /// See [`Member::refused`]. Earlier releases do not send this field, and ignore it.
+    /// See [`Member::refused`].
     #[serde(deserialize_with = "if_present")]
     pub(crate) refused: Option<BTreeSet<Range>>,
+    #[serde(deserialize_with = "if_present")]
+    pub(crate) progress: Option<Progress>,
+}
+
+/// The other nodes that hold a node up.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Progress {
+    /// The [peers](crate::peers) that it cannot reach.
+    pub(crate) unreachable: BTreeSet<NodeName>,
+    /// See [`Member::awaited`].
+    pub(crate) awaited: BTreeSet<Range>,
 }
 
 impl Status {
     pub(crate) fn into_member(self) -> Option<Member> {
-        let refused = self.refused;
-        self.member.map(|member| Member { refused, ..member })
+        Some(Member {
+            refused: self.refused,
+            awaited: self.progress.unwrap_or_default().awaited,
+            ..self.member?
+        })
     }
 }
 
-/// Reads an optional last field. The encoding has no field tags, so its absence is an early end.
-fn if_present<'de, D: Deserializer<'de>>(bytes: D) -> Result<Option<BTreeSet<Range>>, D::Error> {
+/// Reads an optional trailing field. The encoding has no field tags, so its absence is an early end.
+fn if_present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
+    bytes: D,
+) -> Result<Option<T>, D::Error> {
     Ok(Option::deserialize(bytes).unwrap_or(None))
 }
 
-/// Answers for this node.
-pub(crate) struct Answerer(pub(crate) Arc<Shared>);
+/// An actor that other nodes can reach. Dropping this withdraws and kills the actor.
+pub(crate) struct Exposed(Box<dyn Fn() + Send + Sync>);
 
-impl Actor for Answerer {
+impl Exposed {
+    pub(crate) fn new<M: RemoteMessage>(
+        node: &Arc<Node>,
+        name: String,
+        actor: ActorRef<M>,
+    ) -> Result<Self, Failure> {
+        node.expose(&name, &actor).inspect_err(|_| actor.kill())?;
+        let node = node.clone();
+        Ok(Self(Box::new(move || {
+            node.withdraw(&name);
+            actor.kill();
+        })))
+    }
+}
+
+impl Drop for Exposed {
+    fn drop(&mut self) {
+        (self.0)();
+    }
+}
+
+/// Handles the control messages of other nodes.
+pub(crate) struct Server(pub(crate) Arc<Shared>);
+
+impl Actor for Server {
     type Msg = Control;
     type Error = Infallible;
 
     async fn handle(&mut self, message: Control, _: &mut Context<Self>) -> Result<(), Infallible> {
-        let space = &self.0.space;
+        let state = &self.0.state;
         match message {
-            Control::Status { planner, reply } => {
-                space.hear_planner(planner);
+            Control::Status { coordinator, reply } => {
+                state.set_coordinator(coordinator);
                 reply.send(self.0.status());
             }
-            Control::Nudge => space.nudged.notify_one(),
+            Control::Nudge => state.nudged.notify_one(),
             Control::Table(bytes) => match Table::decode(&bytes) {
                 Ok(table) => self.0.adopt(table),
-                Err(error) => tracing::warn!(%error, "another node told its assignment"),
+                Err(error) => tracing::warn!(%error, "ignored the assignment of another node"),
             },
             Control::Newer { than, reply } => {
-                let table = space.table();
+                let table = state.table();
                 let newer = (table.version() > than).then(|| SharedBytes(table.encode().into()));
                 reply.send(newer);
             }
             Control::Farewell { node, reply } => {
                 let shared = self.0.clone();
-                // Others are answered meanwhile.
+                // A task, so that this actor keeps responding.
                 tokio::spawn(async move {
                     for kind in shared.kinds() {
-                        kind.settle_all(&node).await;
+                        kind.flush_node(&node).await;
                     }
                     reply.send(());
                 });
@@ -104,26 +146,35 @@ impl Actor for Answerer {
 
 #[cfg(test)]
 mod tests {
+    use treewarden_runtime::wire::codec::take_from_bytes;
+
     use super::*;
+    use crate::table::tests::owner;
 
     #[test]
     fn a_status_is_compatible_with_earlier_releases() {
         type Released = (Option<Member>, u64);
-        let released: Released = (None, 7);
-        let read: Status =
-            postcard::from_bytes(&postcard::to_allocvec(&released).unwrap()).unwrap();
-        assert_eq!((read.version, &read.refused), (7, &None));
+        let member = Member {
+            refused: None,
+            ..Member::active(owner("a", 1))
+        };
+        let released: Released = (Some(member), 7);
+        let bytes = postcard::to_allocvec(&released).unwrap();
+        let (mut status, _) = take_from_bytes::<Status>(&bytes).unwrap();
+        assert_eq!(status.version, 7);
+        assert!(status.refused.is_none() && status.progress.is_none());
 
-        let refused = Some(BTreeSet::from([Range(3)]));
-        let bytes = postcard::to_allocvec(&Status {
-            refused: refused.clone(),
-            ..read
-        })
-        .unwrap();
+        status.refused = Some(BTreeSet::from([Range(3)]));
+        status.progress = Some(Progress {
+            unreachable: BTreeSet::from([owner("b", 1).node.name]),
+            awaited: BTreeSet::from([Range(4)]),
+        });
+        let bytes = postcard::to_allocvec(&status).unwrap();
         assert_eq!(postcard::from_bytes::<Released>(&bytes).unwrap(), released);
+        let (read, _) = take_from_bytes::<Status>(&bytes).unwrap();
         assert_eq!(
-            postcard::from_bytes::<Status>(&bytes).unwrap().refused,
-            refused
+            (read.refused, read.progress),
+            (status.refused, status.progress)
         );
     }
 }

@@ -1,4 +1,4 @@
-//! [`Sharding`]: what users hold.
+//! [`Sharding`]: the public handle.
 
 use std::fmt;
 use std::sync::{Arc, Mutex};
@@ -13,17 +13,19 @@ use treewarden_runtime::Failure;
 use treewarden_supervisor::{Child, Shutdown, Supervisor};
 
 use crate::config::{NameError, ShardingConfig, check_name};
-use crate::kind::{Part, RemoteKey, Way};
+use crate::kind::{RemoteKey, Router, ShardedKind};
 use crate::reminders::ShardedReminders;
-use crate::report::{self, Report, Whereabouts};
+use crate::report::{self, EntityLocation, Report};
 use crate::shared::Shared;
-use crate::space::Space;
+use crate::state::NodeState;
 use crate::stores::Stores;
-use crate::{figures, health, offers, service};
+use crate::{actions, health, metrics, service};
 
-/// A node's share of entities that live on all nodes of a cluster. Clones are the same share.
+/// One node's handle to a set of entity types that are sharded over a cluster. Clones share the
+/// same state.
 ///
-/// The same on each node: [kinds](Self::kind) first, then the [child](Self::child).
+/// Every node runs the same setup: it adds all [entity types](Self::kind), and then starts the
+/// [child](Self::child) in its supervision tree.
 #[derive(Clone)]
 pub struct Sharding {
     shared: Arc<Shared>,
@@ -31,29 +33,30 @@ pub struct Sharding {
 }
 
 impl Sharding {
-    /// The share of `node`. Nothing is started: that is what the [child](Self::child) does.
+    /// Creates a sharding on `node`. Nothing runs until its [child](Self::child) is started.
     ///
     /// # Errors
     ///
-    /// The name of the sharding can't be one.
+    /// Returns an error if the name in `config` is empty, longer than 64 bytes, or contains a slash
+    /// or a control character.
     pub fn new(node: Arc<Node>, config: ShardingConfig) -> Result<Self, NameError> {
         config.check()?;
         let system = node.system().clone();
-        let shared = Arc::new(Shared::new(Arc::new(Space::new(node, config))));
-        figures::show(&system, &shared);
+        let shared = Arc::new(Shared::new(Arc::new(NodeState::new(node, config))));
+        metrics::register(&system, &shared);
         health::register(&system, &shared);
-        offers::offer(&system, &shared);
+        actions::register(&system, &shared);
         Ok(Self {
             shared,
             children: Arc::default(),
         })
     }
 
-    /// Entities of this kind, wherever they are: the handle works as in one process.
+    /// Adds an entity type, and returns a handle that reaches its entities on any node.
     ///
     /// # Errors
     ///
-    /// The name of the kind can't be one, or there is a kind with this name already.
+    /// Returns an error if the type's name is taken, or breaks the rules for [names](Self::new).
     pub fn kind<E>(&self, kind: Kind<E>) -> Result<Entities<E::Key, E::Msg>, NameError>
     where
         E: Entity,
@@ -63,11 +66,12 @@ impl Sharding {
         self.add(kind, None)
     }
 
-    /// The same for entities that have their journals in `stores`: those are closed before a range goes to another node.
+    /// Adds an entity type whose journals are in `stores`. The store of a range is closed before
+    /// the range moves.
     ///
     /// # Errors
     ///
-    /// As [`kind`](Self::kind).
+    /// See [`kind`](Self::kind).
     pub fn kind_with_stores<E>(
         &self,
         kind: Kind<E>,
@@ -81,7 +85,8 @@ impl Sharding {
         self.add(kind, Some(stores.clone()))
     }
 
-    /// Reminders for a kind that was made [with these stores](Self::kind_with_stores). Ask for them once, before the [child](Self::child).
+    /// Creates the reminders of an entity type that was added [with these
+    /// stores](Self::kind_with_stores). Call it once for the type, before [`child`](Self::child).
     pub fn reminders<K, M, R>(
         &self,
         entities: &Entities<K, M>,
@@ -92,7 +97,7 @@ impl Sharding {
         M: From<R> + Send + 'static,
         R: Stored + Send + 'static,
     {
-        let (reminders, child) = ShardedReminders::new(self.shared.space.clone(), entities, stores);
+        let (reminders, child) = ShardedReminders::new(self.shared.state.clone(), entities, stores);
         self.children.locked().push(child);
         reminders
     }
@@ -107,11 +112,11 @@ impl Sharding {
         E::Key: RemoteKey,
         E::Msg: RemoteMessage,
     {
-        let part = Part::new(self.shared.space.clone(), stores.clone());
-        let (entities, child) = kind.child_with(Arc::new(Way(Arc::downgrade(&part))));
-        part.attach(&entities);
+        let sharded = ShardedKind::new(self.shared.state.clone(), stores.clone());
+        let (entities, child) = kind.child_with(Arc::new(Router(Arc::downgrade(&sharded))));
+        sharded.attach(&entities);
         check_name("entity type", entities.kind())?;
-        if !self.shared.add(part) {
+        if !self.shared.add(sharded) {
             return Err(NameError::taken(entities.kind().to_string()));
         }
         if let Some(stores) = stores {
@@ -121,17 +126,21 @@ impl Sharding {
         Ok(entities)
     }
 
-    /// The child that runs it all, for the tree of the node. Ask for it once, when all kinds are there; put it behind the child of the replicated store.
+    /// Returns the child that runs this sharding. Call it once, after adding all entity types, and
+    /// place it after the child of the Raft store.
     ///
-    /// When it is stopped, other nodes take over first, for as long as [hand-overs](ShardingConfig::hand_over_within) may take. Then it ends.
+    /// When the child is stopped, it first hands its ranges to other nodes, for at most twice
+    /// [`hand_over_within`](ShardingConfig::hand_over_within) plus one second. When it is killed,
+    /// it closes its ranges and stores and releases its leases in the background.
     pub fn child(&self) -> Child {
         let shared = self.shared.clone();
-        // To leave, to end what still runs, and to give things back.
+        // The time to hand off the ranges, to stop the remaining entities, and to release the
+        // leases.
         let limit =
-            service::leave_max(&shared) + shared.space.config.hand_over + Duration::from_secs(4);
+            service::leave_max(&shared) + shared.state.config.hand_over + Duration::from_secs(4);
         let service = Child::task("service", move |cx| service::run(cx, shared.clone()));
         let kinds = std::mem::take(&mut *self.children.locked());
-        let name = format!("sharding-{}", self.shared.space.config.name);
+        let name = format!("sharding-{}", self.shared.state.config.name);
         Supervisor::one_for_one(name)
             .intensity(4, Duration::from_secs(10))
             .children(kinds)
@@ -139,9 +148,11 @@ impl Sharding {
             .into()
     }
 
-    /// Has other nodes take over all that is here, and returns how many of the 256 ranges found nobody within `limit`. Messages are handled meanwhile.
+    /// Moves all ranges to other nodes, and returns how many this node still owns after `limit`.
+    /// The entities keep handling messages in the meantime.
     ///
-    /// The node gets nothing any more until its [child](Self::child) starts anew. Stopping the child does this too.
+    /// The node gets no ranges until its [child](Self::child) restarts. Stopping the child also
+    /// drains the node.
     pub async fn drain(&self, limit: Duration) -> usize {
         service::leave(&self.shared, limit).await
     }
@@ -163,12 +174,12 @@ impl Sharding {
             .map(drop)
     }
 
-    /// Where an entity lives, and why, as far as this node knows.
-    pub fn locate(&self, key: &impl Key) -> Whereabouts {
-        report::locate(&self.shared.space, ShardId::of(key))
+    /// Returns the owner of a key, according to the latest assignment that this node knows.
+    pub fn locate(&self, key: &impl Key) -> EntityLocation {
+        report::locate(&self.shared.state, ShardId::of(key))
     }
 
-    /// Who has what, and what this node has to do with it.
+    /// Returns the assignment and the state of this node.
     pub fn report(&self) -> Report {
         report::report(&self.shared)
     }
@@ -177,8 +188,8 @@ impl Sharding {
 impl fmt::Debug for Sharding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Sharding")
-            .field("name", &self.shared.space.config.name)
-            .field("node", &self.shared.space.name)
+            .field("name", &self.shared.state.config.name)
+            .field("node", &self.shared.state.name)
             .finish_non_exhaustive()
     }
 }

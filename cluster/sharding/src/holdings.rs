@@ -1,18 +1,20 @@
-//! What this node has of one kind of entity: which ranges it takes, has and gives back. Pure.
+//! Tracks which ranges of one entity type this node is taking over, serving and closing. Sans-I/O.
 //!
-//! | a range is | it becomes | when |
+//! | From | To | When |
 //! |---|---|---|
-//! | away | taken | the table gives it to this node's session |
-//! | taken | open | those who had it have handed it over, and its shards are open |
-//! | open | closing | its next owner asks for it; or this node was written off; or its session is over |
-//! | closing | away | nothing of it runs here any more |
+//! | away | taken | The assignment gives the range to this node's session. |
+//! | taken | open | All previous owners have handed it off, and its shards are open. |
+//! | open | closing | The next owner requests it, or this node's session has ended. |
+//! | closing | away | None of its entities runs here any more. |
 //!
-//! - An open range that goes to somebody else stays open until that one asks for it. So the next owner is there before the old one stops.
-//! - Whoever was asked with a token never takes the range with a lower one, whatever an old table says.
+//! - A reassigned range stays open until its next owner requests it, so the next owner is known to
+//!   be running before the previous one stops.
+//! - After a handoff request, this node never takes the range with a lower fencing token, whatever
+//!   a stale assignment says.
 
 use crate::table::{Owner, Ownership, RANGES, Range, Table};
 
-/// Where a range is in its life on this node, with the token by which it is here.
+/// The stage of a range on this node, with its fencing token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Stage {
     Away,
@@ -21,32 +23,32 @@ pub(crate) enum Stage {
     Closing(u64),
 }
 
-/// What the shell is to do.
+/// A command for the driver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Order {
-    /// Have it handed over by those who may have it, and open it.
+    /// Request the range from its previous owners, and open it.
     Take { range: Range, token: u64 },
-    /// Stop whatever takes it or runs in it.
+    /// Stop the task that takes the range over, and all its entities.
     Close { range: Range },
 }
 
-/// What somebody hears who asks for a range as its next owner.
+/// The decision about a handoff request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Asked {
-    /// It isn't here.
+    /// The range is not on this node.
     Free,
-    /// It has to be closed first: by whoever asked.
+    /// The caller must close the range first.
     Close,
-    /// It's being closed for another reason. Ask again.
+    /// The range is already being closed. The request must be repeated.
     Busy,
-    /// Somebody with a later token has asked before, or it is here by one.
+    /// The range is here, or was requested, with a higher fencing token.
     TooLate,
 }
 
 #[derive(Debug)]
 pub(crate) struct Holdings {
     stages: Vec<Stage>,
-    /// The highest token with which somebody asked for a range.
+    /// The highest fencing token of any handoff request for each range.
     asked: Vec<u64>,
 }
 
@@ -64,7 +66,7 @@ impl Holdings {
         self.stages[range.index()]
     }
 
-    /// The table is this, and the session that; or one of them was before, and something has changed here.
+    /// Compares the stages with the assignment and the session, and returns the necessary commands.
     pub(crate) fn follow(&mut self, table: &Table, me: Option<&Owner>) -> Vec<Order> {
         let orders = table.places().filter_map(|(range, place)| {
             let order = self.follow_one(range, place, me)?;
@@ -87,7 +89,7 @@ impl Holdings {
             Stage::Away => is_mine.then_some(Order::Take { range, token }),
             Stage::Taken(has) | Stage::Open(has) if is_mine => match has == token {
                 true => None,
-                // It was given to others meanwhile, and comes back by another right.
+                // It had other owners in the meantime, and returns with a new token.
                 false => close,
             },
             Stage::Taken(_) => close,
@@ -105,7 +107,7 @@ impl Holdings {
         }
     }
 
-    /// Its next owner asks for a range.
+    /// Handles the handoff request of a range's next owner.
     pub(crate) fn ask(&mut self, range: Range, token: u64) -> Asked {
         let asked = &mut self.asked[range.index()];
         if token < *asked {
@@ -130,7 +132,8 @@ impl Holdings {
         }
     }
 
-    /// A range that was [taken](Order::Take) is open. False: it isn't wanted any more, and is being closed.
+    /// Records that a [taken](Order::Take) range is open. Returns `false` if it is already being
+    /// closed.
     pub(crate) fn opened(&mut self, range: Range, token: u64) -> bool {
         let is_wanted = self.stage(range) == Stage::Taken(token);
         if is_wanted {
@@ -139,12 +142,13 @@ impl Holdings {
         is_wanted
     }
 
-    /// Nothing of a range runs here any more. [Follow](Self::follow) the table again: it may be this node's anew.
+    /// Records that a range is closed. Call [`follow`](Self::follow) next, because it may be
+    /// assigned to this node again.
     pub(crate) fn closed(&mut self, range: Range) {
         self.stages[range.index()] = Stage::Away;
     }
 
-    /// What is open, by its token.
+    /// Returns the open ranges with their fencing tokens.
     pub(crate) fn open(&self) -> impl Iterator<Item = (Range, u64)> {
         Range::all().filter_map(|range| match self.stage(range) {
             Stage::Open(token) => Some((range, token)),
@@ -152,7 +156,7 @@ impl Holdings {
         })
     }
 
-    /// Whether nothing is here, nor about to be.
+    /// Returns whether no range is open, opening or closing.
     pub(crate) fn is_empty(&self) -> bool {
         self.stages.iter().all(|stage| *stage == Stage::Away)
     }

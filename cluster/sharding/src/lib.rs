@@ -1,4 +1,7 @@
-//! [Entities](treewarden_entities) spread over the nodes of a cluster: found by key from any node, and taken over by others when theirs is lost, drained or busy.
+//! Cluster sharding: distributes [entities](treewarden_entities) over the nodes of a cluster.
+//!
+//! Any node can send to an entity by its key. Other nodes take over when a node is lost, drained or
+//! overloaded. Start with [`Sharding`], and add [`Stores`] for persistent entities.
 //!
 //! **Maturity: beta.** It is complete, but still being hardened.
 //!
@@ -44,7 +47,7 @@
 //! }
 //!
 //! # async fn run(system: System, node: Arc<Node>) -> Result<(), Failure> {
-//! // The same on each node.
+//! // Every node runs the same code.
 //! let consensus = Consensus::new(node.clone(), ConsensusConfig::new(["a", "b", "c"], "data/consensus"))?;
 //! let sharding = Sharding::new(node, ShardingConfig::new("shop", &consensus))?;
 //! let carts = sharding.kind(Kind::new("carts", |_key: &String| Cart::default()))?;
@@ -52,54 +55,45 @@
 //! let tree = app.start(&system).await?;
 //!
 //! let alice = "alice".to_owned();
-//! carts.tell(&alice, CartMsg::Add("apples".into())).await?; // wherever she is
+//! carts.tell(&alice, CartMsg::Add("apples".into())).await?; // reaches the owner from any node
 //! let count = carts.ask(&alice, CartMsg::Count).await?;
 //! # Ok(())
 //! # }
 //! ```
 //!
-//! # What it is worth
+//! # Guarantees
 //!
-//! Each key has one owner at a time, with a token that only rises; it is the entity's [`token`](treewarden_entities::EntityContext::token). What an entity
-//! writes to a resource that refuses lower ones, such as its journal in [`Stores`], is one line, whatever happens to nodes and networks. Two are awake for
-//! one key only if a process is stopped past the end of its session, or clocks run at rates that differ by more than some percent.
+//! Keys hash to 256 *ranges*. Each range has one owner at a time, and each owner has a higher
+//! [fencing token](treewarden_entities::EntityContext::token) than the previous one. If a resource
+//! rejects stale tokens, as the journals in [`Stores`] do, an entity's writes form a single linear
+//! history despite any failure of nodes or the network.
 //!
-//! Reads are linearizable as long as clock rates differ by at most 2%: a node checks its session
-//! before an entity receives a message, and again when the reply is released.
+//! A node owns ranges only while it holds a lease, its *session*. An entity is active on two nodes
+//! only if a process is paused past the end of its session, or if clock rates differ by more than
+//! 2%. Within that clock limit, reads are linearizable: a node checks its session before an entity
+//! receives a message, and again when the reply is released.
 //!
-//! A planned move (a node joins, drains, or has too much to do) loses no message, and keeps the order of each sender unless an old owner takes seconds to answer. When a node is lost, so is what was on
-//! its way to it.
-//!
-//! | module | subject |
-//! |---|---|
-//! | `table` | who has which range of shards; pure |
-//! | `planner` | who should have it; pure |
-//! | `holdings`, `route` | what a node has, and where its messages go; pure |
-//! | `simulation` | these four, with nodes that crash, pause and lose messages |
-//! | `session`, `board` | by which right a node owns something; the table in the replicated store |
-//! | `planning`, `service` | the node that plans, and every node's share |
-//! | `kind` | the entities of one kind: doors for other nodes, the way there, hand-overs |
-//! | `stores`, `reminders` | durable state and reminders that move with their entities |
-//! | `catalog`, `health` | which ranges have had a store, and the report of missing stores |
-//! | `fencing` | fencing tokens for ranges; sans-I/O |
-//! | `handle`, `config`, `report`, `figures`, `offers` | what users hold, set, see and do |
-//! | `shared`, `space`, `control` | what these have in common, and what nodes say to each other |
+//! A planned move, which happens when a node joins, is drained or is overloaded, loses no message
+//! and keeps the order of each sender. The order can break if the move is redirected to another
+//! node, or if the previous owner stops responding. If a node or a connection is lost, the messages
+//! in flight to it are lost too.
 
 #![forbid(unsafe_code)]
 
-mod board;
+mod actions;
+mod allocator;
 mod catalog;
 mod config;
 mod control;
+mod coordinator;
 mod fencing;
-mod figures;
 mod handle;
 mod health;
 mod holdings;
 mod kind;
-mod offers;
-mod planner;
-mod planning;
+mod metrics;
+mod peers;
+mod raft_key;
 mod reminders;
 mod report;
 mod route;
@@ -109,7 +103,7 @@ mod shared;
 #[cfg(any(test, feature = "simulation"))]
 #[doc(hidden)]
 pub mod simulation;
-mod space;
+mod state;
 mod stores;
 mod table;
 
@@ -117,6 +111,8 @@ pub use config::{NameError, ShardingConfig};
 pub use handle::Sharding;
 pub use kind::RemoteKey;
 pub use reminders::ShardedReminders;
-pub use report::{KindReport, NodeReport, Report, Whereabouts};
+#[allow(deprecated, reason = "released programs use this name")]
+pub use report::Whereabouts;
+pub use report::{EntityLocation, KindReport, NodeReport, Report};
 pub use stores::Stores;
 pub use table::Why;

@@ -1,9 +1,11 @@
-//! [`ShardedReminders`]: reminders that lie in the store of their entity's range, and move with it.
+//! [`ShardedReminders`]: reminders that are kept in the store of their entity's range.
 //!
-//! Each range has a keeper of its own, on the node that has the range. An order goes there, and is repeated while the range moves: twice does no harm.
+//! Each range has its own scheduler on its owner. Commands are idempotent, so they are retried
+//! while the range moves.
 
 use std::collections::HashMap;
 use std::fmt;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -11,37 +13,41 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{sleep, timeout};
 use treewarden_base::backoff::grown;
 use treewarden_base::sync::MutexExt;
-use treewarden_cluster::remote::RemoteMessage;
-use treewarden_entities::plumbing::Session;
+use treewarden_cluster::remote::{RemoteAskError, RemoteMessage};
+use treewarden_entities::plumbing::{ReminderCheck, Session};
 use treewarden_entities::{Entities, Reminders, ShardId};
 use treewarden_persistence::actor::Stored;
 use treewarden_runtime::{Actor, Context, Failure, Reply};
 use treewarden_supervisor::Child;
 
 use crate::kind::RemoteKey;
-use crate::space::Space;
+use crate::state::NodeState;
 use crate::stores::Stores;
 use crate::table::Range;
 
-/// Between two attempts, at first and at most.
-const PAUSE: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(100));
+/// The first and the longest pause between two attempts.
+const BACKOFF: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(100));
 
-/// [`Reminders`] for entities on all nodes, set from any node. Made by [`Sharding::reminders`](crate::Sharding::reminders). Clones are the same.
+/// [`Reminders`] for sharded entities, which can be set from any node. Create them with
+/// [`Sharding::reminders`](crate::Sharding::reminders). Clones share the same reminders.
 ///
-/// Each call returns when it is durable. It fails if no owner has confirmed that within the [patience](crate::ShardingConfig::patience), and may have taken effect
-/// all the same.
-pub struct ShardedReminders<K, R>(Arc<Keepers<K, R>>);
+/// Each call returns when its change is durable. It fails if no owner has confirmed the change
+/// within the [delivery timeout](crate::ShardingConfig::delivery_timeout). The change may then have
+/// taken effect, and a retry is safe.
+pub struct ShardedReminders<K, R>(Arc<Schedulers<K, R>>);
 
-struct Keepers<K, R> {
-    space: Arc<Space>,
+struct Schedulers<K, R> {
+    state: Arc<NodeState>,
     target: String,
-    /// The last one that each range has had here. Those of ranges that are gone have ended, and refuse.
+    check: ReminderCheck,
+    /// The latest scheduler of each range on this node. That of a range that has moved rejects
+    /// commands.
     here: Mutex<HashMap<Range, Reminders<K, R>>>,
 }
 
 /// New variants go to the end.
 #[derive(Clone, Serialize, Deserialize)]
-enum Order {
+enum Command {
     Set {
         name: String,
         delay: Duration,
@@ -53,8 +59,14 @@ enum Order {
     Forget,
 }
 
+/// The failure of one attempt to execute a command.
+enum Failed {
+    ForNow(String),
+    Permanently(Failure),
+}
+
 #[derive(Serialize, Deserialize)]
-struct Request<K>(K, Order, Reply<Result<bool, String>>);
+struct Request<K>(K, Command, Reply<Result<bool, String>>);
 
 impl<K: RemoteKey> RemoteMessage for Request<K> {
     const NAME: &'static str = "treewarden/reminders";
@@ -63,7 +75,7 @@ impl<K: RemoteKey> RemoteMessage for Request<K> {
 
 impl<K: RemoteKey, R: Stored + Send + 'static> ShardedReminders<K, R> {
     pub(crate) fn new<M>(
-        space: Arc<Space>,
+        state: Arc<NodeState>,
         entities: &Entities<K, M>,
         stores: &Stores,
     ) -> (Self, Child)
@@ -71,35 +83,39 @@ impl<K: RemoteKey, R: Stored + Send + 'static> ShardedReminders<K, R> {
         M: From<R> + Send + 'static,
     {
         let kind = entities.kind();
-        let keepers = Arc::new(Keepers {
-            target: format!("sharding/{}/{kind}/reminders", space.config.name),
-            space,
+        let schedulers = Arc::new(Schedulers {
+            target: format!("sharding/{}/{kind}/reminders", state.config.name),
+            state,
+            check: ReminderCheck::new(entities),
             here: Mutex::default(),
         });
-        let (all, entities) = (keepers.clone(), entities.clone());
+        let (all, entities) = (schedulers.clone(), entities.clone());
         stores.for_each_range(format!("the reminders of {kind}"), move |range, store| {
-            let (keeper, running) =
-                Reminders::spawn(entities.kind(), &store, &entities, all.space.node.system());
-            all.here.locked().insert(Range(range), keeper);
+            let (scheduler, running) =
+                Reminders::spawn(entities.kind(), &store, &entities, all.state.node.system());
+            all.here.locked().insert(Range(range), scheduler);
             async move {
                 running.await;
-                Err(Failure::msg("their keeper has ended"))
+                Err(Failure::msg("the scheduler has stopped"))
             }
         });
-        let all = keepers.clone();
+        let all = schedulers.clone();
         let child = Child::actor(format!("{kind}-reminders"), move |init| {
-            let exposed = all.space.node.expose(&all.target, &init.myself());
-            let answerer = exposed.map(|()| Answerer(all.clone()));
-            async move { Ok(answerer?) }
+            let exposed = all.state.node.expose(&all.target, &init.myself());
+            let server = exposed.map(|()| Server(all.clone()));
+            async move { Ok(server?) }
         });
-        (Self(keepers), child)
+        (Self(schedulers), child)
     }
 
-    /// Has the entity with this key told `message` after `delay`, at least once. One with the same name for the same key is replaced.
+    /// Sends `message` to the entity after `delay`, at least once. It replaces a reminder with the
+    /// same key and name.
     ///
     /// # Errors
     ///
-    /// The message can't be encoded, or it is not known to be durable.
+    /// Returns an error at once if the key or the message is too large or cannot be encoded, as
+    /// [`Reminders::set`] does. Also returns an error if the
+    /// change was not confirmed in time.
     pub async fn set(
         &self,
         key: &K,
@@ -107,137 +123,162 @@ impl<K: RemoteKey, R: Stored + Send + 'static> ShardedReminders<K, R> {
         delay: Duration,
         message: R,
     ) -> Result<(), Failure> {
-        let mut bytes = Vec::new();
-        message.encode(&mut bytes).map_err(Failure::boxed)?;
+        let (name, check) = (name.into(), &self.0.check);
+        let bytes = check.message(&check.key(key)?, &name, &message)?;
         let (format, version) = message.format();
-        let order = Order::Set {
-            name: name.into(),
+        let command = Command::Set {
+            name,
             delay,
             format: (format.into(), version),
             message: bytes,
         };
-        self.0.order(key, order).await.map(drop)
+        self.0.command(key, command).await.map(drop)
     }
 
-    /// Cancels a reminder. `false`: there was none with this name, or an attempt whose answer was lost had cancelled it.
+    /// Cancels a reminder. Returns `false` if there was none with this name, which includes the
+    /// case that an attempt whose reply was lost has cancelled it.
     ///
     /// # Errors
     ///
-    /// If that is not known to be durable.
+    /// Returns an error if the change was not confirmed in time.
     pub async fn cancel(&self, key: &K, name: impl Into<String>) -> Result<bool, Failure> {
-        self.0.order(key, Order::Cancel(name.into())).await
+        self.0.command(key, Command::Cancel(name.into())).await
     }
 
-    /// Has the entity with this key woken whenever its range comes to a node, also after a failure of the whole cluster.
+    /// Activates the entity whenever a node opens its range, even after a restart of the whole
+    /// cluster.
     ///
     /// # Errors
     ///
-    /// If that is not known to be durable.
+    /// Returns an error if the change was not confirmed in time.
     pub async fn remember(&self, key: &K) -> Result<(), Failure> {
-        self.0.order(key, Order::Remember).await.map(drop)
+        self.0.check.key(key)?;
+        self.0.command(key, Command::Remember).await.map(drop)
     }
 
-    /// The opposite of [`remember`](Self::remember).
+    /// Undoes [`remember`](Self::remember).
     ///
     /// # Errors
     ///
-    /// If that is not known to be durable.
+    /// Returns an error if the change was not confirmed in time.
     pub async fn forget(&self, key: &K) -> Result<(), Failure> {
-        self.0.order(key, Order::Forget).await.map(drop)
+        self.0.command(key, Command::Forget).await.map(drop)
     }
 }
 
-impl<K: RemoteKey, R: Stored + Send + 'static> Keepers<K, R> {
-    async fn order(&self, key: &K, order: Order) -> Result<bool, Failure> {
-        let mut trouble = String::from("its owner does not answer");
+impl<K: RemoteKey, R: Stored + Send + 'static> Schedulers<K, R> {
+    async fn command(&self, key: &K, command: Command) -> Result<bool, Failure> {
+        let mut last_error = String::from("the owner does not respond");
         let attempts = async {
             let mut failures = 0;
             loop {
-                match self.attempt(key, &order).await {
-                    Ok(done) => return done,
-                    Err(why) => trouble = why,
+                match self.attempt(key, &command).await {
+                    Ok(done) => return Ok(done),
+                    Err(Failed::Permanently(error)) => return Err(error),
+                    Err(Failed::ForNow(error)) => last_error = error,
                 }
                 failures += 1;
-                sleep(grown(PAUSE.0, PAUSE.1, 2.0, failures)).await;
+                sleep(grown(BACKOFF.0, BACKOFF.1, 2.0, failures)).await;
             }
         };
-        let done = timeout(self.space.config.patience, attempts).await;
-        done.map_err(|_| Failure::msg(format!("the reminders of {key:?} may or may not have been changed, and it can be tried again: {trouble}")))
+        let done = timeout(self.state.config.delivery_timeout, attempts).await;
+        done.unwrap_or_else(|_| {
+            let range = Range::of(ShardId::of(key));
+            Err(Failure::msg(format!(
+                "failed to change a reminder in range {range}: {last_error}; the change may have \
+                 taken effect, and a retry is safe"
+            )))
+        })
     }
 
-    async fn attempt(&self, key: &K, order: &Order) -> Result<bool, String> {
-        // Here first, whatever the table says: a next owner waits for the handler that may be asking.
-        let trouble = match self.carry_out(key, order.clone()).await {
+    async fn attempt(&self, key: &K, command: &Command) -> Result<bool, Failed> {
+        // Try this node first, whatever the assignment says, because the next owner waits for the
+        // handler that may be calling.
+        let last_error = match self.execute(key, command.clone()).await {
             Ok(done) => return Ok(done),
             Err(why) => why,
         };
         let range = Range::of(ShardId::of(key));
-        let owner = self.space.table().place(range).owner.clone();
+        let owner = self.state.table().place(range).owner.clone();
         let owner = owner
-            .filter(|owner| owner.node.name != self.space.name)
-            .ok_or(trouble)?;
-        let remote = self.space.node.remote(&owner.node, &self.target);
-        let ask = remote.ask(|reply| Request(key.clone(), order.clone(), reply));
-        tokio::select! {
-            answer = ask.into_future() => answer.map_err(|error| format!("{owner}: {error}"))?,
-            () = self.space.until_elsewhere(range, &owner) => Err("its range moves".into()),
+            .filter(|owner| owner.node.name != self.state.name)
+            .ok_or(Failed::ForNow(last_error))?;
+        let remote = self.state.node.remote(&owner.node, &self.target);
+        let ask = remote.ask(|reply| Request(key.clone(), command.clone(), reply));
+        let reply = tokio::select! {
+            reply = ask.into_future() => reply,
+            () = self.state.until_elsewhere(range, &owner) => Ok(Err("the range has moved".into())),
+        };
+        match reply {
+            Ok(result) => result.map_err(Failed::ForNow),
+            Err(
+                error @ (RemoteAskError::TooLarge { .. }
+                | RemoteAskError::Unencodable { .. }
+                | RemoteAskError::Undecodable),
+            ) => Err(Failed::Permanently(error.into())),
+            Err(error) => Err(Failed::ForNow(format!("node {owner}: {error}"))),
         }
     }
 
-    async fn carry_out(&self, key: &K, order: Order) -> Result<bool, String> {
-        let expiry = self.space.expiry.locked().clone();
-        let keeper = self
+    async fn execute(&self, key: &K, command: Command) -> Result<bool, String> {
+        let expiry = self.state.expiry.locked().clone();
+        let scheduler = self
             .here
             .locked()
             .get(&Range::of(ShardId::of(key)))
             .cloned();
-        let keeper = keeper.ok_or("the store of its range is not open yet")?;
-        let done = match order {
-            Order::Set {
+        let scheduler = scheduler.ok_or("the store of the range is not open yet")?;
+        let done = match command {
+            Command::Set {
                 name,
                 delay,
                 format,
                 message,
             } => {
-                let message = R::decode(&format.0, format.1, &message)
-                    .map_err(|error| format!("its owner can't read it: {error}"))?;
-                keeper.set(key, name, delay, message).await.map(|()| true)
+                let decode = || R::decode(&format.0, format.1, &message);
+                let message = catch_unwind(AssertUnwindSafe(decode))
+                    .unwrap_or_else(|_| Err("its decoder panicked".into()))
+                    .map_err(|error| format!("the owner cannot decode the message: {error}"))?;
+                scheduler
+                    .set(key, name, delay, message)
+                    .await
+                    .map(|()| true)
             }
-            Order::Cancel(name) => keeper.cancel(key, name).await,
-            Order::Remember => keeper.remember(key).await.map(|()| true),
-            Order::Forget => keeper.forget(key).await.map(|()| true),
+            Command::Cancel(name) => scheduler.cancel(key, name).await,
+            Command::Remember => scheduler.remember(key).await.map(|()| true),
+            Command::Forget => scheduler.forget(key).await.map(|()| true),
         };
         let done = done.map_err(|error| error.to_string())?;
         // A command that changes nothing is not fenced by the store, so its result may be stale.
         match expiry.is_valid() {
             true => Ok(done),
-            false => Err("the session of its owner has expired".into()),
+            false => Err("the session of the owner has expired".into()),
         }
     }
 }
 
-/// Takes the orders of other nodes.
-struct Answerer<K, R>(Arc<Keepers<K, R>>);
+/// Executes the commands of other nodes.
+struct Server<K, R>(Arc<Schedulers<K, R>>);
 
-impl<K: RemoteKey, R: Stored + Send + 'static> Actor for Answerer<K, R> {
+impl<K: RemoteKey, R: Stored + Send + 'static> Actor for Server<K, R> {
     type Msg = Request<K>;
     type Error = Failure;
 
     async fn handle(
         &mut self,
-        Request(key, order, reply): Request<K>,
+        Request(key, command, reply): Request<K>,
         cx: &mut Context<Self>,
     ) -> Result<(), Failure> {
-        let keepers = self.0.clone();
-        cx.spawn(async move { reply.send(keepers.carry_out(&key, order).await) })
+        let schedulers = self.0.clone();
+        cx.spawn(async move { reply.send(schedulers.execute(&key, command).await) })
             .await;
         Ok(())
     }
 }
 
-impl<K, R> Drop for Answerer<K, R> {
+impl<K, R> Drop for Server<K, R> {
     fn drop(&mut self) {
-        self.0.space.node.withdraw(&self.0.target);
+        self.0.state.node.withdraw(&self.0.target);
     }
 }
 

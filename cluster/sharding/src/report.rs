@@ -1,4 +1,4 @@
-//! What people see: [`Report`] and [`Whereabouts`].
+//! [`Report`] and [`EntityLocation`].
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -7,28 +7,33 @@ use serde::{Deserialize, Serialize};
 use treewarden_entities::ShardId;
 
 use crate::shared::Shared;
-use crate::space::Space;
+use crate::state::NodeState;
 use crate::table::{Ownership, Range, Why};
 
-/// Where an entity lives.
+/// The location of an entity: its shard, its range and the owner of that range.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
-pub struct Whereabouts {
-    /// Its shard, of 4096.
+pub struct EntityLocation {
+    /// The entity's shard, from 0 to 4095.
     pub shard: u16,
-    /// The range that the shard moves with, of 256.
+    /// The shard's range, from 0 to 255.
     pub range: u16,
-    /// The node that has it, or is about to. `None`: nobody could be given it yet.
+    /// The name of the owner, which may not have opened the range yet. `None` if no node could be
+    /// assigned.
     pub owner: Option<String>,
-    /// By which token.
+    /// The owner's fencing token.
     pub token: u64,
-    /// Nodes that may have it until they hand it over.
+    /// The previous owners that have not finished the handoff yet.
     pub from: Vec<String>,
-    /// Why it went there.
+    /// The reason why the range was assigned to its owner.
     pub why: Why,
 }
 
-impl Whereabouts {
+/// The former name of [`EntityLocation`].
+#[deprecated(since = "0.1.0", note = "renamed to `EntityLocation`")]
+pub type Whereabouts = EntityLocation;
+
+impl EntityLocation {
     fn new(shard: ShardId, place: &Ownership) -> Self {
         Self {
             shard: shard.get(),
@@ -41,26 +46,26 @@ impl Whereabouts {
     }
 }
 
-impl fmt::Display for Whereabouts {
+impl fmt::Display for EntityLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { shard, range, .. } = self;
         let Some(owner) = &self.owner else {
             return write!(
                 f,
-                "nowhere yet: no node takes range {range}, in which shard {shard} is"
+                "no owner yet: shard {shard} is in range {range}, which no node accepts"
             );
         };
-        write!(f, "on {owner}: shard {shard} is in range {range}, which ")?;
+        write!(f, "on {owner}: shard {shard} is in range {range}, ")?;
         f.write_str(match self.why {
-            Why::Free => "it got when nobody had it",
-            Why::Lost => "it got when its owner before was lost",
-            Why::Drain => "it got from a node that was drained",
-            Why::Balance => "it got from a node that had more to do",
-            Why::Overdue => "it got when another node didn't take it in time",
-            Why::Done => "it has",
+            Why::Free => "assigned when it had no owner",
+            Why::Lost => "taken over from a lost node",
+            Why::Drain => "moved from a drained node",
+            Why::Balance => "moved to balance the load",
+            Why::Overdue => "reassigned because another node did not open it",
+            Why::Done => "assigned to it",
         })?;
         if !self.from.is_empty() {
-            write!(f, ", and still moves there from {}", self.from.join(", "))?;
+            write!(f, ", still moving from {}", self.from.join(", "))?;
         }
         write!(f, " (token {})", self.token)
     }
@@ -70,45 +75,45 @@ impl fmt::Display for Whereabouts {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct NodeReport {
-    /// Ranges that it has, or is about to.
+    /// The number of ranges that are assigned to the node.
     pub ranges: usize,
-    /// Of these, those that still move to it.
+    /// The number of those ranges that are still moving to it.
     pub arriving: usize,
 }
 
-/// One kind in a [`Report`], on the node that was asked.
+/// One entity type in a [`Report`], on the reporting node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct KindReport {
-    /// Its ranges that are open here.
+    /// The number of ranges that are open on this node.
     pub ranges: usize,
-    /// Messages that its entities have had here.
+    /// The number of messages that the entities of those ranges have received on this node.
     pub messages: u64,
 }
 
-/// A sharding as one node sees it.
+/// The state of a sharding, as one node sees it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Report {
-    /// Its name.
+    /// The name of the sharding.
     pub name: String,
-    /// The node that was asked.
+    /// The name of the reporting node.
     pub node: String,
-    /// Whether it can own anything now.
+    /// Whether that node has a session, and so can own ranges.
     pub has_session: bool,
-    /// The version of the assignment that it knows.
+    /// The version of the latest assignment that it knows.
     pub version: u64,
-    /// Nodes by name.
+    /// The nodes that own ranges, by name.
     pub nodes: BTreeMap<String, NodeReport>,
-    /// Ranges that nobody could be given.
+    /// The number of ranges without an owner.
     pub unowned: usize,
-    /// Kinds by name.
+    /// The entity types, by name.
     pub kinds: BTreeMap<String, KindReport>,
-    /// Where each range is.
-    pub ranges: Vec<Whereabouts>,
+    /// The location of the first shard of each range.
+    pub ranges: Vec<EntityLocation>,
 }
 
-/// For people: who has how much, and what is unusual.
+/// Formats a table of the owners, followed by the state of the reporting node.
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let width = self.nodes.keys().map(String::len).max().unwrap_or(0).max(4);
@@ -123,7 +128,7 @@ impl fmt::Display for Report {
         if self.unowned > 0 {
             writeln!(
                 f,
-                "{} ranges have no owner: no node takes them",
+                "{} ranges have no owner: no node accepts them",
                 self.unowned
             )?;
         }
@@ -131,7 +136,7 @@ impl fmt::Display for Report {
         if !self.has_session {
             writeln!(
                 f,
-                "it has no session: whoever grants leases can't be reached, or it has just started"
+                "no session: the node has just started, or cannot reach the lease provider"
             )?;
         }
         for (name, kind) in &self.kinds {
@@ -145,13 +150,13 @@ impl fmt::Display for Report {
     }
 }
 
-pub(crate) fn locate(space: &Space, shard: ShardId) -> Whereabouts {
-    Whereabouts::new(shard, space.table().place(Range::of(shard)))
+pub(crate) fn locate(state: &NodeState, shard: ShardId) -> EntityLocation {
+    EntityLocation::new(shard, state.table().place(Range::of(shard)))
 }
 
 pub(crate) fn report(shared: &Shared) -> Report {
-    let space = &shared.space;
-    let table = space.table();
+    let state = &shared.state;
+    let table = state.table();
     let mut nodes: BTreeMap<String, NodeReport> = BTreeMap::new();
     let mut unowned = 0;
     for (_, place) in table.places() {
@@ -173,15 +178,15 @@ pub(crate) fn report(shared: &Shared) -> Report {
     });
     let ranges = table.places();
     Report {
-        name: space.config.name.clone(),
-        node: space.name.to_string(),
-        has_session: space.session().is_some(),
+        name: state.config.name.clone(),
+        node: state.name.to_string(),
+        has_session: state.session().is_some(),
         version: table.version(),
         nodes,
         unowned,
         kinds: kinds.collect(),
         ranges: ranges
-            .filter_map(|(range, place)| Some(Whereabouts::new(range.shards().next()?, place)))
+            .filter_map(|(range, place)| Some(EntityLocation::new(range.shards().next()?, place)))
             .collect(),
     }
 }

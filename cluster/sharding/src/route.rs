@@ -1,36 +1,38 @@
-//! Where the messages of this node for one range go. Pure.
+//! Decides where this node sends the messages of one range. Sans-I/O.
 //!
-//! While a range moves, messages go to whoever had it first: that one handles them until it hands the range over, and passes on what comes later. Once the
-//! move is done they go to the new owner, but not before the old one has said that nothing of this node is under way any more. So the messages of one
-//! sender stay in order, whoever handles them.
+//! While a range moves, messages go to its first previous owner. That node handles them until the
+//! handoff, and forwards later ones. After the move they go to the new owner, but only once the
+//! previous owner has been flushed. This keeps the messages of each sender in order.
 
 use crate::holdings::Stage;
 use crate::table::{Owner, Ownership};
 
-/// What to do with a message now.
+/// The next step for a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Next {
-    /// It's for an entity of this node.
+    /// Deliver it to an entity on this node.
     Here,
-    /// Send it there.
+    /// Send it to this owner.
     To(Owner),
-    /// Before anything goes elsewhere, this one has to say that all that was sent to it has arrived.
-    Settle(Owner),
-    /// Nobody can take it yet. Look again when something has changed.
+    /// First wait until this owner confirms that all earlier messages have arrived.
+    Flush(Owner),
+    /// No node can take it yet. Try again after the next change.
     Wait,
 }
 
-/// To whom messages for one range went.
+/// The owner to which the latest messages of one range were sent.
 #[derive(Debug, Default)]
 pub(crate) struct Route {
-    told: Option<Owner>,
+    sent_to: Option<Owner>,
+    /// The number of failed attempts to flush that owner.
+    failed_flushes: u32,
 }
 
 impl Route {
     pub(crate) fn next(&mut self, place: &Ownership, me: Option<&Owner>, stage: Stage) -> Next {
         match stage {
             Stage::Open(_) => return Next::Here,
-            // What waits in its entities has to go first.
+            // The messages that are queued at its entities must go first.
             Stage::Closing(_) => return Next::Wait,
             Stage::Taken(_) | Stage::Away => {}
         }
@@ -40,37 +42,43 @@ impl Route {
         if Some(owner) == me {
             return Next::Wait;
         }
-        // Whoever handed it over passes messages on.
+        // A previous owner forwards messages to the new owner.
         let has_had_it = me.is_some_and(|me| place.from.contains(me));
         let first = place.from.first().filter(|_| !has_had_it);
         let target = first.unwrap_or(owner);
-        match &self.told {
-            Some(told) if told != target => {
+        match &self.sent_to {
+            Some(sent_to) if sent_to != target => {
                 if !place.was_lost() {
-                    return Next::Settle(told.clone());
+                    return Next::Flush(sent_to.clone());
                 }
-                self.told = None;
+                self.flushed();
             }
             _ => {}
         }
         Next::To(target.clone())
     }
 
-    /// A message went to this owner.
+    /// Records that a message was sent to `owner`.
     pub(crate) fn sent(&mut self, owner: &Owner) {
-        if self.told.as_ref() != Some(owner) {
-            self.told = Some(owner.clone());
+        if self.sent_to.as_ref() != Some(owner) {
+            self.sent_to = Some(owner.clone());
         }
     }
 
-    /// To whom something may be under way.
-    pub(crate) fn told(&self) -> Option<&Owner> {
-        self.told.as_ref()
+    /// Returns the owner to which messages may be in flight.
+    pub(crate) fn sent_to(&self) -> Option<&Owner> {
+        self.sent_to.as_ref()
     }
 
-    /// All that was sent has arrived, or is lost.
-    pub(crate) fn settled(&mut self) {
-        self.told = None;
+    /// Records that all messages sent so far have arrived or are lost.
+    pub(crate) fn flushed(&mut self) {
+        *self = Self::default();
+    }
+
+    /// Records a failed attempt to flush, and returns the number of such attempts.
+    pub(crate) fn flush_failed(&mut self) -> u32 {
+        self.failed_flushes += 1;
+        self.failed_flushes
     }
 }
 
@@ -97,16 +105,16 @@ mod tests {
             let next = route.next(place, Some(&me), Stage::Away);
             match &next {
                 Next::To(owner) => route.sent(owner),
-                Next::Settle(_) => route.settled(),
+                Next::Flush(_) => route.flushed(),
                 _ => {}
             }
             next
         };
         assert_eq!(next(&place(&a, &[], false)), Next::To(a.clone()));
         assert_eq!(next(&place(&b, &[&a], false)), Next::To(a.clone()));
-        assert_eq!(next(&place(&b, &[], false)), Next::Settle(a.clone()));
+        assert_eq!(next(&place(&b, &[], false)), Next::Flush(a.clone()));
         assert_eq!(next(&place(&b, &[], false)), Next::To(b.clone()));
-        // Whoever was lost says nothing any more.
+        // A lost owner cannot confirm anything.
         assert_eq!(next(&place(&a, &[], true)), Next::To(a));
     }
 

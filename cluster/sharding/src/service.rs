@@ -1,4 +1,5 @@
-//! The child that does a node's share: it has a session, follows the assignment, plans if it is its turn, and leaves in order.
+//! The task that runs a sharding on one node. It keeps the session, follows the assignment,
+//! coordinates while it holds that lease, and hands off its ranges when it is stopped.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -8,125 +9,132 @@ use futures_util::future::join_all;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep, timeout};
+use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::membership::{MemberInfo, State};
 use treewarden_cluster::remote::{RemoteAskError, SharedBytes};
-use treewarden_runtime::{ActorRef, Failure, MessageContext};
+use treewarden_runtime::{Failure, MessageContext};
 use treewarden_supervisor::TaskContext;
 
-use crate::control::{Answerer, Control};
-use crate::planner::{Member, Standing};
+use crate::allocator::{Availability, Member};
+use crate::control::{Control, Exposed, Server};
 use crate::shared::Shared;
 use crate::table::{Owner, Ownership, Table};
-use crate::{catalog, planning, session};
+use crate::{catalog, coordinator, health, peers, session};
 
-/// Between two attempts to read where the assignment lies.
-const PAUSE: Duration = Duration::from_millis(500);
-/// How long others have for an answer.
-const ANSWER_MAX: Duration = Duration::from_millis(300);
-/// How long others have to make sure that nothing of theirs is on its way here.
-const FAREWELL_MAX: Duration = Duration::from_secs(2);
-/// The time between two checks of the stores that this node refuses to open.
+/// The time between two attempts to fetch the assignment or to find a successor.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// How long another node has to reply to such a request.
+const REQUEST_TIMEOUT: Duration = Duration::from_millis(300);
+/// The shortest time that other nodes get to flush their messages to a leaving node.
+const FAREWELL_MIN: Duration = Duration::from_secs(2);
+/// The time between two checks of refused stores, and of shards that need to be reopened.
 const AUDIT_INTERVAL: Duration = Duration::from_secs(1);
-/// How long it may take to give a lease back.
-const RELEASE_MAX: Duration = Duration::from_secs(1);
+/// How long the release of the session's lease may take.
+const RELEASE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// How long leaving may take, beside the end of what still runs then.
+/// Returns how long a node that is stopped waits for other nodes to take over its ranges.
 pub(crate) fn leave_max(shared: &Shared) -> Duration {
-    2 * shared.space.config.hand_over + Duration::from_secs(1)
+    2 * shared.state.config.hand_over + Duration::from_secs(1)
 }
 
 pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Failure> {
+    let state = &*shared.state;
     shared.is_leaving.store(false, Ordering::Relaxed);
-    // If the one before ended without a word, nobody knows by which right things are open.
-    let _unowned = Unowned(shared.clone());
-    shared.space.session.send_replace(None);
-    close_all(&shared, Instant::now() + shared.space.config.hand_over).await;
-    let space = &shared.space;
-    let doors: Result<Vec<_>, Failure> = shared.kinds().iter().map(|kind| kind.expose()).collect();
-    let _doors = doors?;
-    let answerer = cx.system().spawn(Answerer(shared.clone()));
-    let _answering = Answering(space.node.clone(), space.control_name(), answerer.clone());
-    space.node.expose(&space.control_name(), &answerer)?;
+    *state.runtime.locked() = Some(Handle::current());
+    let _cleanup = Cleanup(shared.clone());
+    // A previous run that was killed may still be closing its ranges.
+    state.session.send_replace(None);
+    close_all(&shared, Instant::now() + state.config.hand_over).await;
+    let kinds = shared.kinds();
+    let ingress: Result<Vec<_>, Failure> = kinds.iter().map(|kind| kind.expose()).collect();
+    let _ingress = ingress?;
+    let server = cx.system().spawn(Server(shared.clone()));
+    let _control = Exposed::new(&state.node, state.control_name(), server)?;
     let _catalog = catalog::expose(&shared.catalog)?;
+    shared.is_running.store(true, Ordering::Relaxed);
     cx.ready();
 
-    let (end_planning, planning_ends) = oneshot::channel::<()>();
-    let planning = planning::run(shared.clone(), async {
-        let _ = planning_ends.await;
+    let (stop_coordinator, coordinator_stops) = oneshot::channel::<()>();
+    let coordinator = coordinator::run(shared.clone(), async {
+        let _ = coordinator_stops.await;
     });
-    let space = &*shared.space;
     let sessions = session::keep(
-        (&space.node, &space.config.leases, &space.config.name),
-        space.config.session,
-        &space.session,
-        &space.expiry,
+        (&state.node, &state.config.leases, &state.config.name),
+        state.config.session,
+        &state.session,
+        &state.expiry,
         |deadline| close_all(&shared, deadline),
     );
     let leaving = async {
         cx.cancelled().await;
         leave(&shared, leave_max(&shared)).await;
-        // Another node plans at once.
-        let _ = end_planning.send(());
+        // The coordinator releases its lease and returns, which ends the `select!`.
+        let _ = stop_coordinator.send(());
         sleep(Duration::MAX).await;
     };
     tokio::select! {
-        () = planning => {}
+        () = coordinator => {}
         () = sessions => {}
-        () = follow_board(&shared) => {}
+        () = follow_assignment(&shared) => {}
         () = follow_session(&shared) => {}
         () = audit_stores(&shared) => {}
+        () = reopen_shards(&shared) => {}
+        () = peers::probe(&shared) => {}
+        () = health::monitor(&shared) => {}
         () = leaving => {}
     }
-    let session = space.session.send_replace(None);
-    close_all(&shared, Instant::now() + space.config.hand_over).await;
+    let session = state.session.send_replace(None);
+    close_all(&shared, Instant::now() + state.config.hand_over).await;
     if let Some(session) = session {
-        session.release(&*space.config.leases, RELEASE_MAX).await;
+        let leases = &*state.config.leases;
+        session.release(leases, RELEASE_TIMEOUT).await;
     }
     Ok(())
 }
 
-/// Whatever ends this child: without somebody who renews the session nothing may stay open.
-struct Unowned(Arc<Shared>);
+/// Closes all ranges and releases the session however the task ends, even if it is killed.
+struct Cleanup(Arc<Shared>);
 
-impl Drop for Unowned {
+impl Drop for Cleanup {
     fn drop(&mut self) {
-        self.0.space.session.send_replace(None);
-        // If the runtime ends, so does all that is open.
-        if Handle::try_current().is_ok() {
-            self.0.follow();
-        }
+        let shared = self.0.clone();
+        let session = shared.state.session.send_replace(None);
+        shared.is_running.store(false, Ordering::Relaxed);
+        shared.state.peers.clear();
+        *shared.findings.locked() = health::Findings::default();
+        // Without a runtime, the entities have ended too.
+        let Ok(runtime) = Handle::try_current() else {
+            return;
+        };
+        shared.follow();
+        let Some(session) = session else {
+            return;
+        };
+        runtime.spawn(async move {
+            let config = &shared.state.config;
+            // If the ranges take longer to close, the lease has expired anyway.
+            if timeout(config.session, shared.emptied()).await.is_ok() {
+                session.release(&*config.leases, RELEASE_TIMEOUT).await;
+            }
+        });
     }
 }
 
-/// Ends what other nodes could ask.
-pub(crate) struct Answering<M: Send + 'static>(
-    pub(crate) Arc<Node>,
-    pub(crate) String,
-    pub(crate) ActorRef<M>,
-);
-
-impl<M: Send + 'static> Drop for Answering<M> {
-    fn drop(&mut self) {
-        self.0.withdraw(&self.1);
-        self.2.kill();
-    }
-}
-
-/// Without a session nothing may be open.
+/// Closes all ranges. The session must have ended.
 async fn close_all(shared: &Shared, deadline: Instant) {
-    shared.space.set_closes_by(Some(deadline));
+    shared.state.set_closes_by(Some(deadline));
     shared.follow();
     shared.emptied().await;
-    shared.space.set_closes_by(None);
+    shared.state.set_closes_by(None);
 }
 
-/// Opens what is this node's by a new session, and says that it is there.
+/// Applies each change of the session, and notifies the coordinator.
 async fn follow_session(shared: &Shared) {
-    let mut sessions = shared.space.session.subscribe();
+    let mut sessions = shared.state.session.subscribe();
     loop {
         shared.follow();
-        shared.space.nudge();
+        shared.state.nudge();
         if sessions.changed().await.is_err() {
             return;
         }
@@ -143,7 +151,7 @@ async fn audit_stores(shared: &Shared) {
     loop {
         // Without a session, the catalog and the storage are probably unavailable too.
         let _ = shared
-            .space
+            .state
             .session
             .subscribe()
             .wait_for(Option::is_some)
@@ -156,137 +164,147 @@ async fn audit_stores(shared: &Shared) {
     }
 }
 
-/// Reads the assignment where it lies. While that can't be asked, other nodes may know a newer one.
-async fn follow_board(shared: &Shared) {
-    let Some(board) = &shared.space.config.board else {
-        // The planner tells it. That may be lost.
+/// Reopens shards without waiting for a message, so that health reflects stopped entity hosts.
+async fn reopen_shards(shared: &Shared) {
+    loop {
+        sleep(AUDIT_INTERVAL).await;
+        for kind in shared.kinds() {
+            kind.reopen_all().await;
+        }
+    }
+}
+
+/// Watches the assignment in the Raft store. While that is unavailable, it asks other nodes.
+async fn follow_assignment(shared: &Shared) {
+    let sharding = &shared.state.config.name;
+    let Some(key) = &shared.state.config.raft_key else {
+        // The coordinator sends each assignment, but that message can be lost.
         loop {
-            sleep(PAUSE).await;
-            ask_others(shared).await;
+            sleep(POLL_INTERVAL).await;
+            fetch_from_others(shared).await;
         }
     };
     let mut after = None;
-    let mut is_cut = false;
+    let mut is_unavailable = false;
     loop {
-        match board.changed(after).await {
-            Ok(posted) => {
-                (after, is_cut) = (Some(posted.revision), false);
-                match Table::decode(&posted.value) {
+        match key.changed(after).await {
+            Ok(stored) => {
+                (after, is_unavailable) = (Some(stored.revision), false);
+                match Table::decode(&stored.value) {
                     Ok(table) => shared.adopt(table),
                     Err(error) => {
-                        tracing::error!(sharding = shared.space.config.name, %error, "this node goes on with the assignment that it knows");
+                        tracing::error!(sharding, %error, "failed to decode the assignment; this node keeps the previous one");
                     }
                 }
             }
             Err(error) => {
-                if !std::mem::replace(&mut is_cut, true) {
-                    tracing::info!(sharding = shared.space.config.name, %error, "the assignment can't be read; other nodes are asked");
+                if !std::mem::replace(&mut is_unavailable, true) {
+                    tracing::info!(sharding, %error, "failed to read the assignment from the Raft store; fetching it from other nodes");
                 }
-                ask_others(shared).await;
-                sleep(PAUSE).await;
+                fetch_from_others(shared).await;
+                sleep(POLL_INTERVAL).await;
             }
         }
     }
 }
 
-async fn ask_others(shared: &Shared) {
-    let space = &shared.space;
-    let than = space.table().version();
-    let asked = others(&space.node).into_iter().map(|member| async move {
-        let control = space.control(&member.id);
-        let ask = control.ask(|reply| Control::Newer { than, reply });
-        ask.context(MessageContext::new()).timeout(ANSWER_MAX).await
-    });
-    for bytes in join_all(asked).await.into_iter().flatten().flatten() {
-        if let Ok(table) = Table::decode(&bytes) {
-            shared.adopt(table);
-        }
+/// Fetches the assignment from the coordinator and the owners, or from all nodes if no owner is
+/// alive. Other nodes may not run this sharding, and would count the request as misdirected.
+async fn fetch_from_others(shared: &Shared) {
+    let state = &shared.state;
+    let (owners, coordinator) = (state.table().nodes(), state.coordinator_or_self());
+    let mut members = others(&state.node);
+    if owners.contains(&state.node.id()) || members.iter().any(|one| owners.contains(&one.id)) {
+        members.retain(|member| owners.contains(&member.id) || member.id == coordinator);
     }
+    let fetch = |member| shared.fetch_table(member, REQUEST_TIMEOUT);
+    join_all(members.iter().map(|member| &member.id).map(fetch)).await;
 }
 
-/// Those that can be reached.
+/// Returns the other members that are alive.
 pub(crate) fn others(node: &Node) -> Vec<MemberInfo> {
     let mut members = node.members();
     members.retain(|member| matches!(member.state, State::Alive));
     members
 }
 
-/// Has others take over all that is here, while that still answers. Returns how many ranges found nobody in time.
+/// Moves all ranges to other nodes, and serves them in the meantime. Returns the number of ranges
+/// that this node still owns after `limit`.
 pub(crate) async fn leave(shared: &Shared, limit: Duration) -> usize {
-    let space = &shared.space;
+    let (state, started) = (&shared.state, Instant::now());
     shared.is_leaving.store(true, Ordering::Relaxed);
-    space.nudge();
-    let Some(me) = space.session() else {
+    state.nudge();
+    let Some(me) = state.session() else {
         return 0;
     };
     let emptied = async {
-        let mut tables = space.tables();
+        let mut tables = state.tables();
         while tables.borrow_and_update().names(&me) {
             tokio::select! {
                 changed = tables.changed() => if changed.is_err() { return },
-                () = sleep(PAUSE) => if !has_heir(shared).await { return },
+                () = sleep(POLL_INTERVAL) => if !has_successor(shared).await { return },
             }
         }
     };
-    if has_heir(shared).await {
+    if has_successor(shared).await {
         let _ = timeout(limit, emptied).await;
     }
-    let left = count(&space.table(), &me);
-    say_farewell(shared).await;
-    left
+    let remaining = count(&state.table(), &me);
+    let time_left = limit.saturating_sub(started.elapsed());
+    let _ = timeout(time_left.max(FAREWELL_MIN), say_farewell(shared)).await;
+    remaining
 }
 
 /// Returns whether another node takes ranges, and does not refuse all that are still here.
-async fn has_heir(shared: &Shared) -> bool {
-    let space = &shared.space;
-    let (table, me) = (&space.table(), &space.session());
+async fn has_successor(shared: &Shared) -> bool {
+    let state = &shared.state;
+    let (table, me) = (&state.table(), &state.session());
     let can_take = move |member: &Member| {
         let is_here = |place: &Ownership| place.owner == *me;
         let is_leaving = |place: &Ownership| me.as_ref().is_some_and(|me| place.from.contains(me));
         let mut places = table.places();
         places.any(|(range, place)| is_leaving(place) || is_here(place) && !member.refuses(range))
     };
-    let asked = others(&space.node).into_iter().map(|member| async move {
-        let planner = space.planner_or_me();
-        let control = space.control(&member.id);
-        let ask = control.ask(|reply| Control::Status { planner, reply });
-        match ask.context(MessageContext::new()).timeout(ANSWER_MAX).await {
-            Ok(status) => {
-                let member = status.into_member();
-                member
-                    .is_some_and(|member| member.standing == Standing::Active && can_take(&member))
-            }
-            // It has no part in this.
+    let requests = others(&state.node).into_iter().map(|member| async move {
+        let coordinator = state.coordinator_or_self();
+        let control = state.control(&member.id);
+        let ask = control.ask(|reply| Control::Status { coordinator, reply });
+        let ask = ask.context(MessageContext::new());
+        match ask.timeout(REQUEST_TIMEOUT).await {
+            Ok(status) => status.into_member().is_some_and(|member| {
+                member.availability == Availability::Active && can_take(&member)
+            }),
+            // The node does not run this sharding.
             Err(RemoteAskError::NotOpened(_) | RemoteAskError::NodeDown) => false,
-            // Whoever is slow may take them all the same.
+            // A slow node may still take ranges.
             Err(_) => true,
         }
     });
-    join_all(asked).await.contains(&true)
+    join_all(requests).await.contains(&true)
 }
 
 fn count(table: &Table, me: &Owner) -> usize {
-    let mine = |place: &Ownership| place.owner.as_ref() == Some(me);
-    table.places().filter(|(_, place)| mine(place)).count()
+    let is_mine = |place: &Ownership| place.owner.as_ref() == Some(me);
+    table.places().filter(|(_, place)| is_mine(place)).count()
 }
 
-/// Waits until nothing of the others is on its way here: they know the new owners by now.
+/// Sends the assignment to the other nodes, and waits until none has messages in flight to this node.
 async fn say_farewell(shared: &Shared) {
-    let space = &shared.space;
-    let table = SharedBytes(space.table().encode().into());
-    let asked = others(&space.node).into_iter().map(|member| {
+    let state = &shared.state;
+    let table = SharedBytes(state.table().encode().into());
+    let requests = others(&state.node).into_iter().map(|member| {
         let table = table.clone();
         async move {
-            let control = space.control(&member.id);
-            // On the same lane, so it's known by then.
+            let control = state.control(&member.id);
+            // Both messages use one lane, so the assignment arrives first.
             let _ = control.tell(Control::Table(table)).await;
-            let node = space.name.as_str().to_owned();
+            let node = state.name.as_str().to_owned();
             let ask = control.ask(|reply| Control::Farewell { node, reply });
-            let _ = ask
-                .context(MessageContext::new())
-                .timeout(FAREWELL_MAX)
-                .await;
+            tokio::select! {
+                _ = ask.context(MessageContext::new()).into_future() => {}
+                () = state.peers.until_disconnected(&member.id) => {}
+            }
         }
     });
-    let _ = timeout(FAREWELL_MAX, join_all(asked)).await;
+    join_all(requests).await;
 }

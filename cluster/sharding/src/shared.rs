@@ -1,4 +1,4 @@
-//! [`Shared`]: all that a node has of one sharding.
+//! [`Shared`]: the state of one sharding on one node, including its entity types.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -7,48 +7,57 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
+use treewarden_cluster::membership::NodeId;
+use treewarden_cluster::remote::RemoteAskError;
+use treewarden_runtime::MessageContext;
 
+use crate::allocator::{Availability, Member};
 use crate::catalog::Catalog;
-use crate::control::Status;
-use crate::kind::Hosted;
-use crate::planner::{Member, Standing};
-use crate::space::Space;
+use crate::control::{Control, Progress, Status};
+use crate::health::Findings;
+use crate::kind::{AnyKind, Obstacle};
+use crate::state::NodeState;
 use crate::stores::Stores;
 use crate::table::{RANGES, Range, Table};
 
-/// Over shorter times a rate says little.
+/// The shortest time over which a message rate is measured.
 const RATE_OVER: Duration = Duration::from_secs(1);
 
 pub(crate) struct Shared {
-    pub(crate) space: Arc<Space>,
+    pub(crate) state: Arc<NodeState>,
     pub(crate) catalog: Arc<Catalog>,
-    kinds: Mutex<Vec<Arc<dyn Hosted>>>,
-    /// Others are to take over all that is here.
+    kinds: Mutex<Vec<Arc<dyn AnyKind>>>,
+    /// Whether this node is giving up all its ranges.
     pub(crate) is_leaving: AtomicBool,
+    /// Whether the service task is running.
+    pub(crate) is_running: AtomicBool,
+    pub(crate) findings: Mutex<Findings>,
     rates: Mutex<Rates>,
 }
 
-/// Messages a second for each range, from two looks at the counters.
+/// The messages per second of each range, from two samples of the counters.
 #[derive(Default)]
 struct Rates {
-    looked: Option<Instant>,
+    sampled: Option<Instant>,
     handled: HashMap<Range, u64>,
     busy: HashMap<Range, f32>,
 }
 
 impl Shared {
-    pub(crate) fn new(space: Arc<Space>) -> Self {
+    pub(crate) fn new(state: Arc<NodeState>) -> Self {
         Self {
-            catalog: Arc::new(Catalog::new(space.clone())),
-            space,
+            catalog: Arc::new(Catalog::new(state.clone())),
+            state,
             kinds: Mutex::default(),
             is_leaving: AtomicBool::new(false),
+            is_running: AtomicBool::new(false),
+            findings: Mutex::default(),
             rates: Mutex::default(),
         }
     }
 
-    /// False: there is one of that name.
-    pub(crate) fn add(&self, kind: Arc<dyn Hosted>) -> bool {
+    /// Adds an entity type. Returns `false` if its name is taken.
+    pub(crate) fn add(&self, kind: Arc<dyn AnyKind>) -> bool {
         let mut kinds = self.kinds.locked();
         let is_new = kinds.iter().all(|other| other.name() != kind.name());
         if is_new {
@@ -57,15 +66,30 @@ impl Shared {
         is_new
     }
 
-    pub(crate) fn kinds(&self) -> Vec<Arc<dyn Hosted>> {
+    pub(crate) fn kinds(&self) -> Vec<Arc<dyn AnyKind>> {
         self.kinds.locked().clone()
     }
 
-    /// Takes over an assignment that was written, if it is newer, and does what it says.
+    /// Applies a committed assignment if it is newer than the known one.
     pub(crate) fn adopt(&self, table: Table) {
-        if self.space.adopt(Arc::new(table)) {
+        if self.state.adopt(Arc::new(table)) {
             self.follow();
         }
+    }
+
+    /// Asks a node for its assignment, and adopts that if it is newer.
+    pub(crate) async fn fetch_table(
+        &self,
+        node: &NodeId,
+        timeout: Duration,
+    ) -> Result<(), RemoteAskError> {
+        let (control, than) = (self.state.control(node), self.state.table().version());
+        let ask = control.ask(|reply| Control::Newer { than, reply });
+        let newer = ask.context(MessageContext::new()).timeout(timeout).await?;
+        if let Some(Ok(table)) = newer.map(|bytes| Table::decode(&bytes)) {
+            self.adopt(table);
+        }
+        Ok(())
     }
 
     pub(crate) fn follow(&self) {
@@ -74,14 +98,14 @@ impl Shared {
         }
     }
 
-    /// Waits until nothing is open here any more.
+    /// Waits until all ranges are closed.
     pub(crate) async fn emptied(&self) {
         for kind in self.kinds() {
             kind.emptied().await;
         }
     }
 
-    /// Ranges that are open in all kinds.
+    /// Returns the ranges that are open for all entity types, with their fencing tokens.
     pub(crate) fn open(&self) -> HashMap<Range, u64> {
         let kinds = self.kinds();
         let mut open: HashMap<Range, (u64, usize)> = HashMap::new();
@@ -100,38 +124,38 @@ impl Shared {
     }
 
     pub(crate) fn status(&self) -> Status {
-        let space = &self.space;
-        let version = space.table().version();
-        // Without a kind there is nothing to open.
-        let owner = space.session().filter(|_| !self.kinds().is_empty());
+        let state = &self.state;
+        let version = state.table().version();
+        // A node without entity types cannot open a range.
+        let owner = state.session().filter(|_| !self.kinds().is_empty());
         let Some(owner) = owner else {
             return Status {
                 member: None,
                 version,
                 refused: None,
+                progress: Some(self.progress()),
             };
         };
-        let metadata = space.node.agent().metadata();
+        let metadata = state.node.agent().metadata();
         let is_leaving = self.is_leaving.load(Ordering::Relaxed);
         let open = self.open();
         let busy = self.busy(&open);
-        let standing = if metadata.is_draining() || is_leaving {
-            Standing::Draining
+        let availability = if metadata.is_draining() || is_leaving {
+            Availability::Draining
         } else if metadata.is_cordoned() {
-            Standing::Cordoned
+            Availability::Cordoned
         } else {
-            Standing::Active
+            Availability::Active
         };
         let member = Member {
-            owner,
-            standing,
-            version: space.config.version.clone(),
+            availability,
+            version: state.config.version.clone(),
             zone: metadata.zone,
             health_percent: metadata.health_percent,
             busy,
             open,
             near: self.near(),
-            refused: None,
+            ..Member::active(owner)
         };
         let kinds = self.kinds();
         let refusals = kinds
@@ -142,12 +166,22 @@ impl Shared {
             member: Some(member),
             version,
             refused: Some(refusals.map(|(range, _)| range).collect()),
+            progress: Some(self.progress()),
         }
     }
 
-    /// Ranges of which at least half of the stores have their bytes here.
+    fn progress(&self) -> Progress {
+        let obstacles = self.kinds().into_iter().flat_map(|kind| kind.obstacles());
+        let awaited = obstacles.filter(|(_, obstacle)| *obstacle == Obstacle::Handoff);
+        Progress {
+            unreachable: self.state.peers.unreachable(&self.state.node),
+            awaited: awaited.map(|(range, _)| range).collect(),
+        }
+    }
+
+    /// Returns the ranges for which at least half of the stores have their data on this node.
     fn near(&self) -> BTreeSet<Range> {
-        let of = |kind: &Arc<dyn Hosted>| Some(kind.stores()?.near());
+        let of = |kind: &Arc<dyn AnyKind>| Some(kind.stores()?.near());
         let kinds: Vec<_> = self.kinds().iter().filter_map(of).collect();
         let mut counts = [0; RANGES];
         for range in kinds.iter().flatten() {
@@ -162,8 +196,8 @@ impl Shared {
         let mut rates = self.rates.locked();
         let now = Instant::now();
         let since = rates
-            .looked
-            .map(|looked| now.saturating_duration_since(looked));
+            .sampled
+            .map(|sampled| now.saturating_duration_since(sampled));
         if since.is_some_and(|since| since < RATE_OVER) {
             return rates.busy.clone();
         }
@@ -181,7 +215,7 @@ impl Shared {
         };
         let busy: HashMap<Range, f32> = handled.iter().filter_map(rate).collect();
         *rates = Rates {
-            looked: Some(now),
+            sampled: Some(now),
             handled,
             busy: busy.clone(),
         };

@@ -1,7 +1,10 @@
-//! What users are promised, with real nodes on loopback.
+//! The guarantees of sharding, with real nodes on loopback.
 
 mod durable;
+mod failures;
 mod floods;
+mod health;
+mod input;
 mod lab;
 mod missing_stores;
 mod moves;

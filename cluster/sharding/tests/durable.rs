@@ -1,6 +1,7 @@
 //! Persistent entities whose stores go from node to node.
 
 use std::net::SocketAddr;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use serde::{Deserialize, Serialize};
@@ -14,14 +15,15 @@ use treewarden_leases::memory::Memory;
 use treewarden_persistence::actor::{CodecError, Effects, EventSourced, PersistentOptions, Stored};
 use treewarden_persistence::storage::{
     Epoch, FileInfo, FileName, Reader, SimulatedDisk, SimulatedStorage, Storage, StorageError,
+    StorageErrorKind,
 };
 use treewarden_runtime::{Failure, Reply, System};
-use treewarden_sharding::{Sharding, ShardingConfig, Stores, Whereabouts};
+use treewarden_sharding::{EntityLocation, Sharding, ShardingConfig, Stores};
 use treewarden_supervisor::{Supervisor, Tree};
 use treewarden_test_support::temp_dir;
 use treewarden_volumes::{Volumes, VolumesConfig};
 
-use crate::lab::{Lab, SAFETY_NET, soon, until};
+use crate::lab::{Lab, SAFETY_NET, healthy, problem, soon, until};
 
 #[cfg(unix)]
 use treewarden_test_support::postgres as server;
@@ -211,7 +213,7 @@ async fn writes_with_all_sizes_of_tokens<S: Storage>(
     let mut last = 0;
     for (number, raised_by) in (0..).zip([0, 1 << 47, 1 << 48, (1 << 63) - (1 << 43)]) {
         let config = ShardingConfig::by_leases("test", Arc::new(Raised(Memory::new(), raised_by)));
-        let config = config.session(2 * SAFETY_NET).patience(SAFETY_NET);
+        let config = config.session(2 * SAFETY_NET).delivery_timeout(SAFETY_NET);
         let (_node, sharding, ledgers, tree) = start(config, "a", None, storage.clone()).await;
         soon(ledgers.tell(&7, LedgerMsg::Write(number)))
             .await
@@ -251,7 +253,7 @@ async fn postgresql_takes_fencing_tokens_of_all_sizes() {
 struct Placed {
     inner: SimulatedStorage,
     is_near: bool,
-    claimed: Box<dyn Fn() + Send>,
+    claimed: Box<dyn Fn() -> Result<(), StorageError> + Send>,
 }
 
 impl Storage for Placed {
@@ -260,7 +262,7 @@ impl Storage for Placed {
     }
 
     fn claim(&mut self, floor: Epoch) -> Result<Epoch, StorageError> {
-        (self.claimed)();
+        (self.claimed)()?;
         self.inner.claim(floor)
     }
 
@@ -307,7 +309,10 @@ async fn a_range_goes_where_its_bytes_are_and_its_store_is_open_before_anybody_a
             Placed {
                 inner: disks[usize::from(range)].storage(),
                 is_near: home(range) == name,
-                claimed: Box::new(move || claims.lock().unwrap().push((name, range))),
+                claimed: Box::new(move || {
+                    claims.lock().unwrap().push((name, range));
+                    Ok(())
+                }),
             }
         })
     };
@@ -325,11 +330,11 @@ async fn a_range_goes_where_its_bytes_are_and_its_store_is_open_before_anybody_a
     assert_eq!(sharding.drain(SAFETY_NET).await, 0);
 
     let ranges = sharding.report().ranges;
-    let at_home = |place: &&Whereabouts| place.owner.as_deref() == Some(home(place.range));
+    let at_home = |place: &&EntityLocation| place.owner.as_deref() == Some(home(place.range));
     // Some go elsewhere if a node is too slow to answer the planner.
     let near = ranges.iter().filter(at_home).count();
     assert!(near > 200, "{near}");
-    let Whereabouts { range, owner, .. } = sharding.locate(&7_u64);
+    let EntityLocation { range, owner, .. } = sharding.locate(&7_u64);
     until(async || (claims.lock().unwrap().len() > 1).then_some(())).await;
     let owner = owner.unwrap();
     assert_eq!(*claims.lock().unwrap(), [("a", range), (&*owner, range)]);
@@ -337,4 +342,54 @@ async fn a_range_goes_where_its_bytes_are_and_its_store_is_open_before_anybody_a
     for (.., tree) in others {
         soon(tree.shutdown()).await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_is_not_ready_while_most_of_its_stores_fail_to_open() {
+    let disks: Arc<Vec<_>> = Arc::new((0..256).map(SimulatedDisk::seeded).collect());
+    let is_failing = Arc::new(AtomicBool::new(false));
+    let flag = is_failing.clone();
+    let storage = move |range: u16| {
+        let is_failing = flag.clone();
+        Placed {
+            inner: disks[usize::from(range)].storage(),
+            is_near: false,
+            claimed: Box::new(move || match is_failing.load(Ordering::Relaxed) {
+                true => Err(StorageError::new(
+                    StorageErrorKind::Failed,
+                    "use a bad disk",
+                )),
+                false => Ok(()),
+            }),
+        }
+    };
+    let config = Lab::calm().config(&Arc::default());
+    let (node, sharding, ledgers, tree) = start(config, "a", None, storage).await;
+    let write_to = async |range| {
+        let key = (0_u64..).find(|key| sharding.locate(key).range == range);
+        let told = ledgers.tell(&key.unwrap(), LedgerMsg::Write(0));
+        soon(told).await.unwrap();
+    };
+    soon(ledgers.ask(&7, LedgerMsg::Read)).await.unwrap();
+    assert!(sharding.locate(&7_u64).range > 2);
+
+    is_failing.store(true, Ordering::Relaxed);
+    write_to(0).await;
+    assert!(!problem(&node, "1 of 2 stores").await.blocks_readiness);
+    write_to(1).await;
+    write_to(2).await;
+    let most = problem(&node, "3 of 4 stores").await;
+    assert!(most.blocks_readiness && most.detail.unwrap().contains("a bad disk"));
+    let metrics = node.system().metrics().read();
+    let writable = metrics.iter().find(|one| one.name == "store_writable");
+    let writable = writable.unwrap().samples.iter().map(|sample| sample.value);
+    assert_eq!(
+        Vec::from_iter(writable),
+        [0.0],
+        "one sample covers all ranges"
+    );
+
+    is_failing.store(false, Ordering::Relaxed);
+    healthy(&node).await;
+    soon(tree.shutdown()).await;
 }

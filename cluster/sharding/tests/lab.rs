@@ -8,13 +8,15 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use tokio::runtime::Runtime;
+use tracing::{Dispatch, dispatcher};
 use treewarden_base::lease::{Lease, LeaseError, LeaseFuture, Token};
 use treewarden_cluster::node::{Key, Preset};
 use treewarden_cluster::remote::RemoteMessage;
+use treewarden_cluster::transport::Gate;
 use treewarden_cluster::{Node, NodeConfig};
 use treewarden_entities::{Entities, Entity, EntityContext, Kind};
 use treewarden_leases::memory::Memory;
-use treewarden_runtime::{Reply, System};
+use treewarden_runtime::{HealthProblem, Reply, System};
 use treewarden_sharding::{Sharding, ShardingConfig};
 use treewarden_supervisor::{Supervisor, Tree};
 pub(crate) use treewarden_test_support::soon;
@@ -26,7 +28,10 @@ pub(crate) const SAFETY_NET: Duration = treewarden_test_support::DEADLINE;
 #[derive(Serialize, Deserialize)]
 pub(crate) enum CounterMsg {
     /// The next number of a sender.
-    Count { sender: u32, number: u64 },
+    Count {
+        sender: u32,
+        number: u64,
+    },
     /// Where are you?
     Where(Reply<String>),
     /// Its handler never returns.
@@ -37,6 +42,16 @@ pub(crate) enum CounterMsg {
     Token(Reply<u64>),
     /// Leaves the reply in the [`Record`], for the test to send.
     Defer(Reply<()>),
+    Unencodable(PanicsWhenEncoded),
+}
+
+#[derive(Deserialize)]
+pub(crate) struct PanicsWhenEncoded;
+
+impl Serialize for PanicsWhenEncoded {
+    fn serialize<S: serde::Serializer>(&self, _: S) -> Result<S::Ok, S::Error> {
+        std::panic::resume_unwind(Box::new("the test panics on purpose"))
+    }
 }
 
 impl RemoteMessage for CounterMsg {
@@ -135,6 +150,7 @@ impl Entity for Counter {
             CounterMsg::Where(reply) => reply.send(self.node.clone()),
             CounterMsg::Token(reply) => reply.send(cx.token().0),
             CounterMsg::Defer(reply) => self.record.0.lock().unwrap().deferred.push(reply),
+            CounterMsg::Unencodable(_) => {}
             CounterMsg::Hang => std::future::pending().await,
             CounterMsg::Nap => tokio::time::sleep(Duration::from_millis(1)).await,
         }
@@ -171,11 +187,35 @@ impl Lease for OwnWay {
     }
 }
 
+/// The log of one node.
+#[derive(Clone, Default)]
+struct Log(Arc<Mutex<Vec<u8>>>);
+
+impl Log {
+    fn subscriber(&self) -> Dispatch {
+        let log = self.clone();
+        let subscriber = tracing_subscriber::fmt().with_writer(move || log.clone());
+        subscriber.finish().into()
+    }
+}
+
+impl std::io::Write for Log {
+    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
+        self.0.lock().unwrap().write(bytes)
+    }
+
+    fn flush(&mut self) -> std::io::Result<()> {
+        Ok(())
+    }
+}
+
 /// What all nodes of a test share.
 #[derive(Clone)]
 pub(crate) struct Lab {
     pub(crate) leases: Memory,
     pub(crate) record: Record,
+    /// The name of the entity type.
+    pub(crate) kind: &'static str,
     session: Duration,
 }
 
@@ -184,6 +224,8 @@ pub(crate) struct Part {
     pub(crate) sharding: Sharding,
     pub(crate) counters: Entities<u64, CounterMsg>,
     pub(crate) tree: Tree,
+    pub(crate) gate: Gate,
+    log: Log,
     is_cut: Arc<AtomicBool>,
     /// Everything of the node runs in it. So it can end as a process does.
     runtime: Option<Runtime>,
@@ -204,6 +246,7 @@ impl Lab {
         Self {
             leases: Memory::new(),
             record: Record::default(),
+            kind: "counters",
             session,
         }
     }
@@ -216,7 +259,7 @@ impl Lab {
         ShardingConfig::by_leases("test", Arc::new(leases))
             .session(self.session)
             .balance_after(Duration::from_millis(300))
-            .patience(SAFETY_NET)
+            .delivery_timeout(SAFETY_NET)
     }
 
     /// Starts a node that knows the others.
@@ -228,7 +271,7 @@ impl Lab {
 
     /// The node `a` with all ranges, and `b`, which gets none unless `a` is drained.
     pub(crate) async fn pair(&self, patience: Duration) -> (Part, Part) {
-        let config = self.config(&Arc::default()).patience(patience);
+        let config = self.config(&Arc::default()).delivery_timeout(patience);
         let config = || config.clone().balance_after(100 * SAFETY_NET);
         let a = self.start_with("a", &[], config(), Arc::default()).await;
         a.sees(&["a"]).await;
@@ -249,23 +292,27 @@ impl Lab {
         config: ShardingConfig,
         is_cut: Arc<AtomicBool>,
     ) -> Part {
+        let (log, gate) = (Log::default(), Gate::new());
+        let subscriber = log.subscriber();
         let runtime = tokio::runtime::Builder::new_multi_thread()
+            .on_thread_start(move || std::mem::forget(dispatcher::set_default(&subscriber)))
             .worker_threads(1)
             .enable_all()
             .build()
             .unwrap();
         let seeds: Vec<_> = seeds.iter().map(|seed| seed.node.local_addr()).collect();
-        let record = self.record.clone();
+        let (record, kind, own_gate) = (self.record.clone(), self.kind, gate.clone());
         let starting = runtime.spawn(async move {
             let system = System::new(name);
             let node_config = NodeConfig::new("test", name)
                 .preset(Preset::Local)
                 .key(Key::from_bytes([7; 32]))
                 .plaintext_links_on_loopback()
+                .gate(own_gate)
                 .seeds(seeds);
             let node = Arc::new(Node::start(&system, node_config).await.unwrap());
             let sharding = Sharding::new(node.clone(), config).unwrap();
-            let kind = Kind::new("counters", move |key: &u64| {
+            let kind = Kind::new(kind, move |key: &u64| {
                 Counter::new(record.clone(), name.into(), *key)
             });
             let counters = sharding.kind(kind).unwrap();
@@ -279,6 +326,8 @@ impl Lab {
             sharding,
             counters,
             tree,
+            gate,
+            log,
             is_cut,
             runtime: Some(runtime),
         }
@@ -330,6 +379,12 @@ impl Part {
 }
 
 impl Part {
+    /// Returns the number of log lines that contain `text`.
+    pub(crate) fn logged(&self, text: &str) -> usize {
+        let log = self.log.0.lock().unwrap();
+        String::from_utf8_lossy(&log).matches(text).count()
+    }
+
     /// Keys that live on this node.
     pub(crate) fn keys(&self) -> impl Iterator<Item = u64> {
         let name = self.node.id().name.to_string();
@@ -352,10 +407,31 @@ impl Part {
 
 impl Drop for Part {
     fn drop(&mut self) {
+        if std::thread::panicking() {
+            let log = self.log.0.lock().unwrap();
+            eprintln!("{}:\n{}", self.node.id(), String::from_utf8_lossy(&log));
+        }
         if let Some(runtime) = self.runtime.take() {
             runtime.shutdown_background();
         }
     }
+}
+
+/// Waits for a health problem whose description contains `text`.
+#[track_caller]
+pub(crate) fn problem(node: &Node, text: &str) -> impl Future<Output = HealthProblem> {
+    until_some(text, async move || {
+        let mut problems = node.system().health().read().into_iter();
+        problems.find(|problem| problem.to_string().contains(text))
+    })
+}
+
+/// Waits until a node has no health problems.
+#[track_caller]
+pub(crate) fn healthy(node: &Node) -> impl Future<Output = ()> {
+    treewarden_test_support::until("a healthy node", || {
+        node.system().health().read().is_empty()
+    })
 }
 
 /// Polls until `poll` returns a value.

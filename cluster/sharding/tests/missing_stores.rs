@@ -158,7 +158,7 @@ impl Raft {
             tree: tree.start(&system).await.unwrap(),
             config: ShardingConfig::new("test", &consensus)
                 .session(2 * SAFETY_NET)
-                .patience(SAFETY_NET),
+                .delivery_timeout(SAFETY_NET),
             _dir: dir,
         }
     }

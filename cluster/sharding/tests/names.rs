@@ -29,5 +29,5 @@ async fn names_that_would_mix_things_up_are_refused_with_the_reason() {
     };
     sharding.kind(kind()).unwrap();
     let error = sharding.kind(kind()).unwrap_err().to_string();
-    assert!(error.contains("\"twice\" already"), "{error}");
+    assert!(error.contains("\"twice\" already exists"), "{error}");
 }

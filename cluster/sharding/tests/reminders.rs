@@ -11,7 +11,7 @@ use treewarden_cluster::{Node, NodeConfig};
 use treewarden_entities::{Entity, EntityContext, Kind};
 use treewarden_persistence::actor::{CodecError, Stored};
 use treewarden_persistence::storage::SimulatedDisk;
-use treewarden_runtime::{Failure, System};
+use treewarden_runtime::{AskError, Failure, System};
 use treewarden_sharding::{Sharding, Stores};
 use treewarden_supervisor::Supervisor;
 
@@ -104,6 +104,13 @@ async fn reminders_are_set_from_any_node_and_outlive_the_whole_cluster_as_rememb
     for key in 0..20 {
         reminders.set(&key, "over", LATER, Over).await.unwrap();
     }
+    let too_large = reminders.set(&0, "x".repeat(17 << 20), LATER, Over).await;
+    let too_large = too_large.unwrap_err();
+    let error = too_large.downcast_ref::<AskError>();
+    assert!(
+        matches!(error, Some(AskError::TooLarge { .. })),
+        "{too_large}"
+    );
     reminders.cancel(&0, "over").await.unwrap();
     for key in [100, 101] {
         reminders.remember(&key).await.unwrap();

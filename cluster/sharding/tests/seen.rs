@@ -57,11 +57,14 @@ async fn metrics_and_reports_say_who_has_what_and_where_a_key_lives() {
     assert_eq!(found, Ok(elsewhere));
     let located = said(&b, "sharding/test/counters", "locate", &text).await;
     let on_a = format!(
-        "on a: shard {shard} is in range {}, which it got when nobody had it (token {})",
+        "on a: shard {shard} is in range {}, assigned when it had no owner (token {})",
         shard.get() / 16,
         place.token
     );
     assert_eq!(located, Ok(on_a));
     let located = said(&b, "sharding/test/counters", "locate", "alice").await;
-    assert_eq!(located, Err("\"alice\" is no key of counters".into()));
+    assert_eq!(
+        located,
+        Err("\"alice\" is not a valid key of counters".into())
+    );
 }

@@ -15,10 +15,11 @@ use std::sync::{Arc, Mutex};
 use serde::{Deserialize, Serialize};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::membership::NodeId;
+use treewarden_runtime::wire::codec::take_from_bytes;
 
 pub(crate) use self::peers::expose;
-use crate::board::{Board, BoardError};
-use crate::space::Space;
+use crate::raft_key::{RaftKey, RaftKeyError};
+use crate::state::NodeState;
 use crate::table::Range;
 
 /// The name of an entity type, and one of its ranges.
@@ -38,7 +39,7 @@ pub(crate) struct Entry {
 }
 
 pub(crate) struct Catalog {
-    pub(crate) space: Arc<Space>,
+    pub(crate) state: Arc<NodeState>,
     /// The entries, if there is no Raft store.
     entries: Mutex<BTreeMap<Slot, Entry>>,
     /// Ranges whose first entry has come from another node since the last [`sync`](Self::sync).
@@ -48,9 +49,9 @@ pub(crate) struct Catalog {
 }
 
 impl Catalog {
-    pub(crate) fn new(space: Arc<Space>) -> Self {
+    pub(crate) fn new(state: Arc<NodeState>) -> Self {
         Self {
-            space,
+            state,
             entries: Mutex::default(),
             learned: Mutex::default(),
             synced: Mutex::default(),
@@ -58,7 +59,7 @@ impl Catalog {
     }
 
     /// Returns the entry of a range, or `None` if it is not known to have had a store.
-    pub(crate) async fn read(&self, slot: &Slot) -> Result<Option<Entry>, BoardError> {
+    pub(crate) async fn read(&self, slot: &Slot) -> Result<Option<Entry>, RaftKeyError> {
         self.update(slot, |_| None).await
     }
 
@@ -68,12 +69,12 @@ impl Catalog {
         &self,
         slot: &Slot,
         change: impl Fn(Option<Entry>) -> Option<Entry>,
-    ) -> Result<Option<Entry>, BoardError> {
+    ) -> Result<Option<Entry>, RaftKeyError> {
         let change = |old: Option<Entry>| {
             let revision = old.map_or(0, |old| old.revision + 1);
             change(old).map(|new| Entry { revision, ..new })
         };
-        let Some(board) = self.board_of(slot) else {
+        let Some(raft_key) = self.raft_key_of(slot) else {
             let mut entries = self.entries.locked();
             let old = entries.get(slot).copied();
             let Some(new) = change(old) else {
@@ -85,32 +86,32 @@ impl Catalog {
             return Ok(Some(new));
         };
         loop {
-            let posted = board.read().await?;
-            let old = posted
+            let stored = raft_key.read().await?;
+            let old = stored
                 .as_ref()
-                .map(|posted| postcard::from_bytes(&posted.value));
+                .map(|stored| take_from_bytes(&stored.value).map(|(entry, _)| entry));
             let old = old.transpose().map_err(|_| {
-                BoardError::Failed(format!("the key {:?} holds no catalog entry", board.key))
+                RaftKeyError::Failed(format!("the key {:?} holds no catalog entry", raft_key.key))
             })?;
             let Some(new) = change(old) else {
                 return Ok(old);
             };
-            let bytes = postcard::to_allocvec(&new).expect("numbers can be written to memory");
-            match board
-                .write(bytes, posted.map(|posted| posted.revision))
+            let bytes = postcard::to_allocvec(&new).expect("encoding into memory cannot fail");
+            match raft_key
+                .write(bytes, stored.map(|stored| stored.revision))
                 .await
             {
-                Err(BoardError::Conflict) => {}
+                Err(RaftKeyError::Conflict) => {}
                 written => return written.map(|_| Some(new)),
             }
         }
     }
 
     /// The key is outside the prefix that nodes watch for the assignment.
-    fn board_of(&self, (kind, range): &Slot) -> Option<Board> {
-        let config = &self.space.config;
-        Some(Board {
-            consensus: config.board.as_ref()?.consensus.clone(),
+    fn raft_key_of(&self, (kind, range): &Slot) -> Option<RaftKey> {
+        let config = &self.state.config;
+        Some(RaftKey {
+            consensus: config.raft_key.as_ref()?.consensus.clone(),
             key: format!("sharding-stores/{}/{kind}/{range}", config.name),
         })
     }

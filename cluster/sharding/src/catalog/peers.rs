@@ -16,7 +16,8 @@ use treewarden_cluster::remote::{RemoteAskError, RemoteMessage, RemoteRef};
 use treewarden_runtime::{Actor, Context, Failure, MessageContext, Reply};
 
 use super::{Catalog, Entry, Slot};
-use crate::service::{Answering, others};
+use crate::control::Exposed;
+use crate::service::others;
 
 /// How long a node has to send all its entries.
 const SYNC_TIMEOUT: Duration = Duration::from_secs(2);
@@ -38,15 +39,13 @@ impl RemoteMessage for Request {
 }
 
 /// Serves the requests of other nodes until the result is dropped.
-pub(crate) fn expose(catalog: &Arc<Catalog>) -> Result<Option<Answering<Request>>, Failure> {
-    if catalog.space.config.board.is_some() {
+pub(crate) fn expose(catalog: &Arc<Catalog>) -> Result<Option<Exposed>, Failure> {
+    if catalog.state.config.raft_key.is_some() {
         return Ok(None);
     }
-    let node = &catalog.space.node;
+    let node = &catalog.state.node;
     let server = node.system().spawn(Server(catalog.clone()));
-    let serving = Answering(node.clone(), catalog.target(), server.clone());
-    node.expose(&catalog.target(), &server)?;
-    Ok(Some(serving))
+    Exposed::new(node, catalog.target(), server).map(Some)
 }
 
 impl Catalog {
@@ -108,10 +107,10 @@ impl Catalog {
     }
 
     fn peers(&self) -> Vec<(NodeId, RemoteRef<Request>)> {
-        if self.space.config.board.is_some() {
+        if self.state.config.raft_key.is_some() {
             return Vec::new();
         }
-        let node = &self.space.node;
+        let node = &self.state.node;
         let peer = |id: NodeId| (id.clone(), node.remote(&id, &self.target()));
         others(node)
             .into_iter()
@@ -120,7 +119,7 @@ impl Catalog {
     }
 
     fn target(&self) -> String {
-        format!("sharding/{}/catalog", self.space.config.name)
+        format!("sharding/{}/catalog", self.state.config.name)
     }
 }
 

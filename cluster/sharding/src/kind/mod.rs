@@ -1,131 +1,147 @@
-//! One kind of entity on one node: its ranges that are here, and the way to all others.
+//! One entity type on one node: its local ranges, and the routes to all other ranges.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `mod` | [`Part`]: what the rest of the crate sees of a kind |
-//! | `send` | messages for entities that aren't here, in the order of each sender |
-//! | `door` | messages that come from other nodes |
-//! | `receive` | their way from a door to an entity |
-//! | `parking` | those whose entity has no room: which wait, and which are refused. Pure |
-//! | `tenure` | takes ranges, opens them, and hands them over |
-//! | `letter` | what goes over the wire |
+//! Invariants:
 //!
-//! Rules:
-//!
-//! - A message for an entity of this node never comes by here: the core of entities has it at once.
-//! - Only `tenure` opens and closes shards, and only as [`Holdings`] says.
-//! - Nobody waits for room at an entity while it has the turn of a range.
+//! - A local message for a local entity does not pass through this module.
+//! - Only [`handoff`] opens and closes shards, and only as [`Holdings`] decides.
+//! - No task waits for an entity's queue while it holds the route lock of a range.
 
-mod door;
-mod letter;
+mod flush;
+mod handoff;
+mod ingress;
 mod parking;
 mod receive;
 mod send;
-mod tenure;
+mod wire;
 
-pub(crate) use self::send::Way;
+pub(crate) use self::send::Router;
 
 use std::collections::HashMap;
-use std::pin::Pin;
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 
+use futures_util::future::BoxFuture;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use treewarden_base::sync::MutexExt;
+use treewarden_cluster::membership::NodeId;
 use treewarden_cluster::remote::RemoteMessage;
-use treewarden_entities::plumbing::{Letter, Shards};
+use treewarden_entities::plumbing::{Letter as Envelope, OpenShardError, Shards};
 use treewarden_entities::{Entities, Key, ShardId};
+use treewarden_runtime::Failure;
 
-use self::letter::Left;
-use self::receive::Lot;
+use self::receive::Parked;
 use self::send::SendQueue;
-use crate::holdings::Holdings;
-use crate::space::Space;
+use self::wire::HandoffSummary;
+use crate::control::Exposed;
+use crate::holdings::{Holdings, Stage};
+use crate::state::NodeState;
 use crate::stores::Stores;
 use crate::table::{RANGES, Range};
 
-/// A key that can go to other nodes.
+/// An entity [`Key`] that can be sent to other nodes. Every key with `serde` support implements it.
 pub trait RemoteKey: Key + Serialize + DeserializeOwned {}
 
 impl<K: Key + Serialize + DeserializeOwned> RemoteKey for K {}
 
-/// What waits for the range that it belongs to, by the token of the move.
-type Parcels<K, M> = HashMap<(Range, u64), Vec<Letter<K, M>>>;
+/// Messages from previous owners, by their range and the fencing token of the move.
+type Received<K, M> = HashMap<(Range, u64), Vec<Envelope<K, M>>>;
 
-/// What a node has of one kind.
-pub(crate) struct Part<K, M> {
-    space: Arc<Space>,
-    /// Where their state is, if it moves with them.
+/// The state of one entity type on this node.
+pub(crate) struct ShardedKind<K, M> {
+    state: Arc<NodeState>,
     stores: Option<Stores>,
-    /// The entities themselves, as soon as the kind is made.
+    /// Set right after construction, because the entities need a reference to this value.
     entities: OnceLock<(Entities<K, M>, Shards<K, M>)>,
     holdings: Mutex<Holdings>,
-    /// Tasks that take ranges.
+    /// The tasks that take ranges over.
     taking: Mutex<HashMap<Range, JoinHandle<()>>>,
-    /// What was left when a range was handed over, by the token of that.
-    handed_over: Mutex<HashMap<Range, (u64, Left)>>,
-    /// What old owners have sent of what was waiting, by the token of the move.
-    parcels: Mutex<Parcels<K, M>>,
-    lines: Vec<SendQueue<K, M>>,
-    lots: Vec<Lot<K, M>>,
-    /// Something has changed that messages may wait for, and how often.
+    /// What those tasks wait for.
+    obstacles: Mutex<HashMap<Range, Obstacle>>,
+    /// The error of the latest attempt to open a shard.
+    open_error: Mutex<Option<OpenShardError>>,
+    /// The latest handoff of each range from this node, with its fencing token.
+    handed_over: Mutex<HashMap<Range, (u64, HandoffSummary)>>,
+    received: Mutex<Received<K, M>>,
+    queues: Vec<SendQueue<K, M>>,
+    parked: Vec<Parked<K, M>>,
+    /// Signals the changes that a waiting message may depend on. `changes` counts them.
     news: watch::Sender<()>,
     changes: AtomicU64,
     counts: Counts,
     myself: Weak<Self>,
 }
 
-/// What happened since the start.
+/// The reason why this node has not opened a range that is assigned to it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Obstacle {
+    /// A previous owner has not finished the handoff yet.
+    Handoff,
+    /// The latest handoff request has failed with this error.
+    Failed(String),
+}
+
+/// Message counters since the start.
 #[derive(Debug, Default)]
 pub(crate) struct Counts {
-    /// Messages that went to entities elsewhere.
+    /// Sent to entities on other nodes.
     pub(crate) sent: AtomicU64,
-    /// Messages that came for a range that wasn't here any more, and were passed on.
+    /// Received for a range that had left this node, and forwarded.
     pub(crate) passed_on: AtomicU64,
-    /// Messages from other nodes that no entity took.
+    /// Received from other nodes, and not accepted by an entity.
     pub(crate) refused: AtomicU64,
-    /// Messages that were handed back because nobody had their range for too long.
+    /// Returned to the sender, because the range was unavailable for too long.
     pub(crate) unowned: AtomicU64,
-    /// Messages that were accepted by an old owner, and did not reach the next one.
+    /// Accepted on this node, and not delivered to the next owner.
     pub(crate) lost: AtomicU64,
 }
 
-/// A kind as the rest of the crate sees it, whatever its keys and messages are.
-pub(crate) trait Hosted: Send + Sync {
+/// A [`ShardedKind`] without its key and message types.
+pub(crate) trait AnyKind: Send + Sync {
     fn name(&self) -> &str;
-    /// The shard of the key that people write like this. `None`: that is no key of this kind.
+    /// Returns the shard of the key with this text form, or `None` if the text is not a key.
     fn shard_of(&self, key: &str) -> Option<ShardId>;
-    /// Lets other nodes reach it. Returns what has to be kept.
-    fn expose(&self) -> Result<door::Doors, treewarden_runtime::Failure>;
-    /// The table or the session is another one.
+    /// Accepts messages from other nodes until the result is dropped.
+    fn expose(&self) -> Result<Vec<Exposed>, Failure>;
+    /// Applies a change of the assignment or the session.
     fn follow(&self);
-    /// What is open, by its token.
+    /// Returns the open ranges with their fencing tokens.
     fn open(&self) -> Vec<(Range, u64)>;
+    /// Returns whether this node is taking over or closing a range.
+    fn is_changing(&self, range: Range) -> bool;
+    fn obstacles(&self) -> HashMap<Range, Obstacle>;
+    /// Returns why shards fail to open, if this node has any ranges.
+    fn open_error(&self) -> Option<OpenShardError>;
+    /// Reopens the shards that a restart of the entities' hosts has closed.
+    fn reopen_all(&self) -> BoxFuture<'_, ()>;
+    /// Returns why `node` rejects the messages of this entity type, if it does.
+    fn rejection<'a>(&'a self, node: &'a NodeId) -> BoxFuture<'a, Option<String>>;
     fn stores(&self) -> Option<&Stores>;
-    /// How many messages each shard has had here.
+    /// Returns the number of messages that each open shard has received on this node.
     fn loads(&self) -> Vec<(ShardId, u64)>;
     fn counts(&self) -> &Counts;
-    /// Resolves when nothing is open or about to be.
-    fn emptied(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>>;
-    /// Makes sure that nothing of this node is under way to a node that is about to leave.
-    fn settle_all(&self, node: &str) -> Pin<Box<dyn Future<Output = ()> + Send + '_>>;
+    /// Waits until no range is open, opening or closing.
+    fn emptied(&self) -> BoxFuture<'_, ()>;
+    /// Waits until no message of this node is in flight to a node that is about to leave.
+    fn flush_node<'a>(&'a self, node: &'a str) -> BoxFuture<'a, ()>;
 }
 
-impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
-    pub(crate) fn new(space: Arc<Space>, stores: Option<Stores>) -> Arc<Self> {
+impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
+    pub(crate) fn new(state: Arc<NodeState>, stores: Option<Stores>) -> Arc<Self> {
         Arc::new_cyclic(|myself| Self {
-            lots: (0..RANGES).map(|_| Lot::new(&space.config)).collect(),
-            space,
+            parked: (0..RANGES).map(|_| Parked::new(&state.config)).collect(),
+            state,
             stores,
             entities: OnceLock::new(),
             holdings: Mutex::default(),
             taking: Mutex::default(),
+            obstacles: Mutex::default(),
+            open_error: Mutex::default(),
             handed_over: Mutex::default(),
-            parcels: Mutex::default(),
-            lines: (0..RANGES).map(|_| SendQueue::default()).collect(),
+            received: Mutex::default(),
+            queues: (0..RANGES).map(|_| SendQueue::default()).collect(),
             news: watch::Sender::new(()),
             changes: AtomicU64::new(0),
             counts: Counts::default(),
@@ -133,53 +149,51 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
         })
     }
 
-    /// The entities exist: ranges can be opened.
+    /// Completes the construction. Ranges can be opened afterwards.
     pub(crate) fn attach(&self, entities: &Entities<K, M>) {
-        let made = (entities.clone(), entities.shards());
-        if self.entities.set(made).is_err() {
-            unreachable!("a kind is made once");
+        let attached = (entities.clone(), entities.shards());
+        if self.entities.set(attached).is_err() {
+            unreachable!("the entities are attached once");
         }
     }
 
-    fn made(&self) -> &(Entities<K, M>, Shards<K, M>) {
-        self.entities
-            .get()
-            .expect("a kind is used after it was made")
+    fn attached(&self) -> &(Entities<K, M>, Shards<K, M>) {
+        self.entities.get().expect("the entities are attached")
     }
 
     fn shards(&self) -> &Shards<K, M> {
-        &self.made().1
+        &self.attached().1
     }
 
     fn name(&self) -> &str {
-        self.made().0.kind()
+        self.attached().0.kind()
     }
 
-    /// For tasks that outlive a call.
+    /// Returns a reference for a task that outlives the current call.
     fn myself(&self) -> Arc<Self> {
-        self.myself.upgrade().expect("whoever calls has it")
+        self.myself.upgrade().expect("the caller has a reference")
     }
 
-    /// Under which name the door of a range is reached.
-    fn door_name(&self, range: Range) -> String {
+    /// Returns the name under which the ingress actor of a range is exposed.
+    fn ingress_name(&self, range: Range) -> String {
         format!(
             "sharding/{}/{}/{range}",
-            self.space.config.name,
+            self.state.config.name,
             self.name()
         )
     }
 
-    /// Where other nodes send what had been waiting.
-    fn parcels_name(&self) -> String {
+    /// Returns the name under which the receiver of handed-off messages is exposed.
+    fn handoff_name(&self) -> String {
         format!(
             "sharding/{}/{}/parcels",
-            self.space.config.name,
+            self.state.config.name,
             self.name()
         )
     }
 }
 
-impl<K: RemoteKey, M: RemoteMessage> Hosted for Part<K, M> {
+impl<K: RemoteKey, M: RemoteMessage> AnyKind for ShardedKind<K, M> {
     fn name(&self) -> &str {
         self.name()
     }
@@ -188,8 +202,8 @@ impl<K: RemoteKey, M: RemoteMessage> Hosted for Part<K, M> {
         K::parse(key).map(|key| ShardId::of(&key))
     }
 
-    fn expose(&self) -> Result<door::Doors, treewarden_runtime::Failure> {
-        door::expose(&self.myself())
+    fn expose(&self) -> Result<Vec<Exposed>, Failure> {
+        ingress::expose(&self.myself())
     }
 
     fn follow(&self) {
@@ -198,6 +212,33 @@ impl<K: RemoteKey, M: RemoteMessage> Hosted for Part<K, M> {
 
     fn open(&self) -> Vec<(Range, u64)> {
         self.holdings.locked().open().collect()
+    }
+
+    fn is_changing(&self, range: Range) -> bool {
+        matches!(self.stage(range), Stage::Taken(_) | Stage::Closing(_))
+    }
+
+    fn obstacles(&self) -> HashMap<Range, Obstacle> {
+        self.obstacles.locked().clone()
+    }
+
+    fn open_error(&self) -> Option<OpenShardError> {
+        let error = *self.open_error.locked();
+        error.filter(|_| !self.holdings.locked().is_empty())
+    }
+
+    fn reopen_all(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async {
+            for (range, _) in self.open() {
+                if !range.shards().all(|shard| self.shards().is_open(shard)) {
+                    self.reopen(range).await;
+                }
+            }
+        })
+    }
+
+    fn rejection<'a>(&'a self, node: &'a NodeId) -> BoxFuture<'a, Option<String>> {
+        Box::pin(ingress::rejection(self, node))
     }
 
     fn stores(&self) -> Option<&Stores> {
@@ -212,7 +253,7 @@ impl<K: RemoteKey, M: RemoteMessage> Hosted for Part<K, M> {
         &self.counts
     }
 
-    fn emptied(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+    fn emptied(&self) -> BoxFuture<'_, ()> {
         Box::pin(async {
             let mut news = self.news.subscribe();
             while !self.holdings.locked().is_empty() {
@@ -223,8 +264,7 @@ impl<K: RemoteKey, M: RemoteMessage> Hosted for Part<K, M> {
         })
     }
 
-    fn settle_all(&self, node: &str) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
-        let node = node.to_owned();
-        Box::pin(async move { self.settle_with(&node).await })
+    fn flush_node<'a>(&'a self, node: &'a str) -> BoxFuture<'a, ()> {
+        Box::pin(self.flush_node(node))
     }
 }

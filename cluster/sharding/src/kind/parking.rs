@@ -1,161 +1,167 @@
-//! Messages of other nodes whose entities have no room, in a line for each key, so that the door of their range can go on. Pure.
+//! Buffers remote messages for entities whose queues are full, so that other keys of the range can
+//! continue. Sans-I/O.
 //!
-//! | a message for a key whose line | is |
+//! | The key's queue | A new message is |
 //! |---|---|
-//! | has room | parked |
-//! | is full, while its range is on the move | parked, up to a wider bound: the request for the range may be behind it |
-//! | is full, while its entity takes messages | kept at the door, which makes senders wait |
-//! | is full, and whose entity has stalled | refused |
-//! | has waited for as long as is allowed | refused, as those in the line were, until the entity goes on |
+//! | has capacity | parked |
+//! | is full, and the range is moving | parked, up to a higher bound |
+//! | is full, and the entity makes progress | held by the ingress actor (backpressure) |
+//! | is full, and the entity has stalled | refused |
+//! | has timed out | refused, like those in the queue |
 //!
-//! Time is counted in looks at an entity. So a process that stood still does not take its entities for stalled.
+//! A moving range has a higher bound because the handoff request may be behind the message. Time is
+//! counted in progress checks, so a process that was paused does not consider its entities stalled.
 
 use std::collections::{BTreeMap, VecDeque};
 
-/// So many wait for one key.
-const LINE_MAX: usize = 1024;
-/// When so many wait in a range, no line grows.
+/// The most parked messages for one key.
+const QUEUE_MAX: usize = 1024;
+/// The number of parked messages in a range at which no queue grows.
 const RANGE_MAX: usize = 8 << 10;
-/// When so many wait, no line is begun either.
+/// The number at which no queue is created either.
 const BEGIN_MAX: usize = 2 * RANGE_MAX;
-/// So many wait in a range that is about to move.
+/// The most parked messages in a range that is moving.
 const MOVING_MAX: usize = 8 * RANGE_MAX;
 
-/// After how many looks at an entity that has taken nothing.
+/// Timeouts, as numbers of consecutive checks in which an entity made no progress.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Limits {
-    /// Other keys wait for it no longer.
+    /// The entity no longer blocks other keys.
     pub(super) stalled: u32,
-    /// Its own messages wait no longer.
+    /// The entity's parked messages are refused.
     pub(super) overdue: u32,
 }
 
-/// What becomes of a message that can't be delivered now.
+/// The decision about a message that cannot be delivered now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Admission {
     Park,
-    /// Ask again when something has changed.
+    /// Decide again after the next change.
     Wait,
     Refuse,
 }
 
-/// The lines of one range.
+/// The queues of one range.
 pub(super) struct Parking<K, L> {
-    lines: BTreeMap<K, Line<L>>,
-    /// How many messages they have together.
+    queues: BTreeMap<K, Queue<L>>,
+    /// The number of messages in all queues.
     count: usize,
     limits: Limits,
 }
 
-/// It stays while its last message is on its way, so that none overtakes that.
-struct Line<L> {
-    letters: VecDeque<L>,
-    /// Since its entity took something.
-    looks: u32,
+/// The messages for one key. An empty queue stays until its last message is delivered, so that no
+/// other message overtakes that one.
+struct Queue<L> {
+    envelopes: VecDeque<L>,
+    /// The number of checks since the entity last made progress.
+    checks: u32,
 }
 
 impl<K: Ord, L> Parking<K, L> {
     pub(super) fn new(limits: Limits) -> Self {
         Self {
-            lines: BTreeMap::new(),
+            queues: BTreeMap::new(),
             count: 0,
             limits,
         }
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.lines.is_empty()
+        self.queues.is_empty()
     }
 
-    /// Whether a message for this key has to go behind others.
+    /// Returns whether a message for this key must be queued behind others.
     pub(super) fn has(&self, key: &K) -> bool {
-        self.lines.contains_key(key)
+        self.queues.contains_key(key)
     }
 
     pub(super) fn judge(&self, key: &K, is_moving: bool) -> Admission {
         if is_moving && self.count < MOVING_MAX {
             return Admission::Park;
         }
-        match self.lines.get(key) {
+        match self.queues.get(key) {
             None if self.count < BEGIN_MAX => Admission::Park,
-            Some(line) if line.looks >= self.limits.overdue => Admission::Refuse,
-            Some(line) if line.letters.len() < LINE_MAX && self.count < RANGE_MAX => {
+            Some(queue) if queue.checks >= self.limits.overdue => Admission::Refuse,
+            Some(queue) if queue.envelopes.len() < QUEUE_MAX && self.count < RANGE_MAX => {
                 Admission::Park
             }
-            Some(line) if line.looks >= self.limits.stalled => Admission::Refuse,
+            Some(queue) if queue.checks >= self.limits.stalled => Admission::Refuse,
             _ => Admission::Wait,
         }
     }
 
-    /// True: it begins a line, which somebody has to serve.
-    pub(super) fn park(&mut self, key: K, letter: L) -> bool {
+    /// Parks a message. Returns `true` if this creates a queue, which then needs a task to serve
+    /// it.
+    pub(super) fn park(&mut self, key: K, envelope: L) -> bool {
         let is_first = !self.has(&key);
-        self.grow(key).push_back(letter);
+        self.grow(key).push_back(envelope);
         is_first
     }
 
-    /// The first of a line. [`delivered`](Self::delivered) or [`put_back`](Self::put_back) follows.
+    /// Takes the first message of a queue. The caller then calls [`delivered`](Self::delivered) or
+    /// [`put_back`](Self::put_back).
     pub(super) fn next(&mut self, key: &K) -> Option<L> {
-        let letter = self.lines.get_mut(key)?.letters.pop_front()?;
+        let envelope = self.queues.get_mut(key)?.envelopes.pop_front()?;
         self.count -= 1;
-        Some(letter)
+        Some(envelope)
     }
 
-    pub(super) fn put_back(&mut self, key: K, letter: L) {
-        self.grow(key).push_front(letter);
+    pub(super) fn put_back(&mut self, key: K, envelope: L) {
+        self.grow(key).push_front(envelope);
     }
 
-    /// The entity had room. True: the line is gone.
+    /// Records a delivery. Returns `true` if the queue was empty and has been removed.
     pub(super) fn delivered(&mut self, key: &K) -> bool {
-        match self.lines.get_mut(key) {
-            Some(line) if !line.letters.is_empty() => {
-                line.looks = 0;
+        match self.queues.get_mut(key) {
+            Some(queue) if !queue.envelopes.is_empty() => {
+                queue.checks = 0;
                 false
             }
             _ => {
-                self.lines.remove(key);
+                self.queues.remove(key);
                 true
             }
         }
     }
 
-    /// Somebody has looked whether an entity goes on. Returns what is refused now; `None`: the line is gone.
-    pub(super) fn look(&mut self, key: &K, goes_on: bool) -> Option<VecDeque<L>> {
-        let line = self.lines.get_mut(key)?;
-        line.looks = match goes_on {
+    /// Records a progress check. Returns the messages to refuse, or `None` if there is no such
+    /// queue.
+    pub(super) fn check(&mut self, key: &K, has_progressed: bool) -> Option<VecDeque<L>> {
+        let queue = self.queues.get_mut(key)?;
+        queue.checks = match has_progressed {
             true => 0,
-            false => line.looks.saturating_add(1),
+            false => queue.checks.saturating_add(1),
         };
-        if line.looks != self.limits.overdue {
+        if queue.checks != self.limits.overdue {
             return Some(VecDeque::new());
         }
-        self.count -= line.letters.len();
-        Some(std::mem::take(&mut line.letters))
+        self.count -= queue.envelopes.len();
+        Some(std::mem::take(&mut queue.envelopes))
     }
 
-    /// Ends one line.
+    /// Removes one queue.
     pub(super) fn take(&mut self, key: &K) -> VecDeque<L> {
-        let letters = self.lines.remove(key).map(|line| line.letters);
-        let letters = letters.unwrap_or_default();
-        self.count -= letters.len();
-        letters
+        let envelopes = self.queues.remove(key).map(|queue| queue.envelopes);
+        let envelopes = envelopes.unwrap_or_default();
+        self.count -= envelopes.len();
+        envelopes
     }
 
-    /// Ends all lines.
+    /// Removes all queues.
     pub(super) fn take_all(&mut self) -> impl Iterator<Item = L> + use<K, L> {
         self.count = 0;
-        let lines = std::mem::take(&mut self.lines);
-        lines.into_values().flat_map(|line| line.letters)
+        let queues = std::mem::take(&mut self.queues);
+        queues.into_values().flat_map(|queue| queue.envelopes)
     }
 
-    /// The line that gets one more.
+    /// Counts one more message, and returns the queue for it.
     fn grow(&mut self, key: K) -> &mut VecDeque<L> {
         self.count += 1;
-        let line = self.lines.entry(key).or_insert_with(|| Line {
-            letters: VecDeque::new(),
-            looks: 0,
+        let queue = self.queues.entry(key).or_insert_with(|| Queue {
+            envelopes: VecDeque::new(),
+            checks: 0,
         });
-        &mut line.letters
+        &mut queue.envelopes
     }
 }
 
@@ -170,7 +176,7 @@ mod tests {
         })
     }
 
-    /// Parks as many as may be, and says how many.
+    /// Parks messages until one is not admitted, and returns their number.
     fn fill(parking: &mut Parking<usize, usize>, key: usize, is_moving: bool) -> usize {
         let mut count = 0;
         while parking.judge(&key, is_moving) == Admission::Park {
@@ -183,19 +189,19 @@ mod tests {
     #[test]
     fn a_full_line_makes_senders_wait_while_its_entity_goes_on_and_refuses_when_it_does_not() {
         let mut parking = parking();
-        assert_eq!(fill(&mut parking, 1, false), LINE_MAX);
-        let mut look = |goes_on| {
-            let refused = parking.look(&1, goes_on).unwrap().len();
+        assert_eq!(fill(&mut parking, 1, false), QUEUE_MAX);
+        let mut check = |has_progressed| {
+            let refused = parking.check(&1, has_progressed).unwrap().len();
             (refused, parking.judge(&1, false))
         };
-        assert_eq!(look(false), (0, Admission::Wait));
-        assert_eq!(look(true), (0, Admission::Wait));
-        assert_eq!(look(false), (0, Admission::Wait));
-        assert_eq!(look(false), (0, Admission::Refuse));
-        assert_eq!(look(false), (0, Admission::Refuse));
-        assert_eq!(look(false), (LINE_MAX, Admission::Refuse));
-        assert_eq!(look(false), (0, Admission::Refuse));
-        assert_eq!(look(true), (0, Admission::Park));
+        assert_eq!(check(false), (0, Admission::Wait));
+        assert_eq!(check(true), (0, Admission::Wait));
+        assert_eq!(check(false), (0, Admission::Wait));
+        assert_eq!(check(false), (0, Admission::Refuse));
+        assert_eq!(check(false), (0, Admission::Refuse));
+        assert_eq!(check(false), (QUEUE_MAX, Admission::Refuse));
+        assert_eq!(check(false), (0, Admission::Refuse));
+        assert_eq!(check(true), (0, Admission::Park));
     }
 
     #[test]
@@ -205,8 +211,8 @@ mod tests {
         assert_eq!(parking.next(&1), Some(10));
         assert!(parking.has(&1) && !parking.park(1, 11));
         parking.put_back(1, 10);
-        for (letter, is_last) in [(10, false), (11, true)] {
-            assert_eq!(parking.next(&1), Some(letter));
+        for (envelope, is_last) in [(10, false), (11, true)] {
+            assert_eq!(parking.next(&1), Some(envelope));
             assert_eq!(parking.delivered(&1), is_last);
         }
         assert!(parking.is_empty() && parking.count == 0);
@@ -220,8 +226,8 @@ mod tests {
             .sum();
         assert_eq!(parked, BEGIN_MAX);
         assert_eq!(parked + fill(&mut parking, 0, true), MOVING_MAX);
-        assert_eq!(parking.take(&1), Vec::from_iter(0..LINE_MAX));
-        assert_eq!(parking.take_all().count(), MOVING_MAX - LINE_MAX);
+        assert_eq!(parking.take(&1), Vec::from_iter(0..QUEUE_MAX));
+        assert_eq!(parking.take_all().count(), MOVING_MAX - QUEUE_MAX);
         assert_eq!(parking.judge(&0, false), Admission::Park);
     }
 }

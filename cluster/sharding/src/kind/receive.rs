@@ -1,11 +1,15 @@
-//! From a door to an entity: at once, or by way of the [parking](super::parking) of its range.
+//! Delivers the messages of an ingress actor to their entities, directly or through the range's
+//! [parking](super::parking).
 //!
-//! Rules:
+//! Invariants:
 //!
-//! - Only the door parks. Each line has a task that lets its messages in, in turn with the senders of this node.
-//! - It also parks what comes early for a range that was rerouted to this node, rather than wait for it.
-//! - A parked message is in the parking, or in the hand of whoever has [`Lot::passing`]. So whoever closes a range finds them all.
-//! - What is refused is counted, and whoever asks hears of it.
+//! - Only the ingress actor parks messages. Each key's queue has a task that delivers them, taking
+//!   turns with the senders on this node.
+//! - Messages that arrive early for a redirected range are parked too, so that the actor does not
+//!   block.
+//! - A parked message is either in the parking or held by the task that has [`Parked::passing`].
+//!   The task that closes a range therefore finds all of them.
+//! - A refused message is counted, and an asker gets an error.
 
 use std::pin::pin;
 use std::sync::atomic::Ordering;
@@ -16,37 +20,38 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, MissedTickBehavior, interval_at, sleep};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::RemoteMessage;
-use treewarden_entities::plumbing::{KeyHash, Letter, NotTaken, Undelivered};
+use treewarden_entities::ShardId;
+use treewarden_entities::plumbing::{KeyHash, NotTaken, Undelivered};
 use treewarden_runtime::plumbing::guest;
 use treewarden_runtime::{DeadLetterReason, TellError};
 
 use super::parking::{Admission, Limits, Parking};
 use super::send::{Forwarded, Sender};
-use super::{Part, RemoteKey};
+use super::{Envelope, RemoteKey, ShardedKind};
 use crate::config::ShardingConfig;
 use crate::holdings::Stage;
 use crate::table::Range;
 
-/// Between two looks at an entity for which messages are parked.
-const LOOK: Duration = Duration::from_millis(100);
-/// No entity counts as stalled sooner, however quick hand-overs are to be.
-const STALLED_LEAST: Duration = Duration::from_secs(1);
+/// The time between two checks of an entity's progress while messages are parked for it.
+const CHECK_INTERVAL: Duration = Duration::from_millis(100);
+/// The shortest time without progress after which an entity counts as stalled.
+const STALLED_MIN: Duration = Duration::from_secs(1);
 
-/// What is parked for one range.
-pub(super) struct Lot<K, M> {
-    parking: Mutex<Parking<KeyHash, Letter<K, M>>>,
-    /// Whoever takes messages out to pass them on has it. It never waits for an entity meanwhile.
+/// The parked messages of one range.
+pub(super) struct Parked<K, M> {
+    parking: Mutex<Parking<KeyHash, Envelope<K, M>>>,
+    /// Held while a message is taken out and delivered. Its holder never waits for an entity.
     pub(super) passing: tokio::sync::Mutex<()>,
-    /// For the door: the parking may judge otherwise now.
+    /// Wakes the ingress actor when a waiting message may be admitted.
     changed: Notify,
 }
 
-impl<K, M> Lot<K, M> {
+impl<K, M> Parked<K, M> {
     pub(super) fn new(config: &ShardingConfig) -> Self {
-        let looks = |time: Duration| (time.div_duration_f64(LOOK).ceil() as u32).max(1);
+        let checks = |time: Duration| (time.div_duration_f64(CHECK_INTERVAL).ceil() as u32).max(1);
         let limits = Limits {
-            stalled: looks(config.hand_over.max(STALLED_LEAST)),
-            overdue: looks(config.patience),
+            stalled: checks(config.hand_over.max(STALLED_MIN)),
+            overdue: checks(config.delivery_timeout),
         };
         Self {
             parking: Mutex::new(Parking::new(limits)),
@@ -56,59 +61,68 @@ impl<K, M> Lot<K, M> {
     }
 }
 
-impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
-    /// Takes a message from the door. `has_parked` is the door's, and spares it a lock while nothing is parked.
+impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
+    /// Delivers, parks or forwards a message. `has_parked` belongs to the ingress actor, and saves
+    /// a lock while nothing is parked.
     ///
-    /// What is rare is in boxes, since this future is moved for each message.
+    /// The rare paths are boxed, because this future is moved for each message.
     pub(super) async fn receive(
         &self,
         range: Range,
-        mut letter: Letter<K, M>,
+        mut envelope: Envelope<K, M>,
         seen: u64,
         has_parked: &mut bool,
     ) {
         loop {
             let is_behind = *has_parked && {
-                let hash = KeyHash::of(&letter.key);
-                let parking = self.lot(range).parking.locked();
+                let hash = KeyHash::of(&envelope.key);
+                let parking = self.parked(range).parking.locked();
                 *has_parked = !parking.is_empty();
                 parking.has(&hash)
             };
             let offered = match is_behind {
-                true => Err(NotTaken::NoRoom(letter)),
-                false => self.shards().offer(letter).await,
+                true => Err(NotTaken::NoRoom(envelope)),
+                false => self.shards().offer(envelope).await,
             };
             let again = match offered {
                 Ok(()) => return,
                 Err(NotTaken::Refused(error)) => return self.note_refused(range, &error),
-                Err(NotTaken::NotHere(letter)) => {
-                    Box::pin(self.pass_on(range, letter, seen, has_parked)).await
+                Err(NotTaken::NotHere(envelope)) => {
+                    Box::pin(self.pass_on(range, envelope, seen, has_parked)).await
                 }
-                Err(NotTaken::NoRoom(letter)) => {
+                Err(NotTaken::NoRoom(envelope)) => {
                     *has_parked = true;
-                    Box::pin(self.park(range, letter)).await
+                    Box::pin(self.park(range, envelope)).await
                 }
             };
             match again {
-                Some(back) => letter = back,
+                Some(back) => envelope = back,
                 None => return,
             }
         }
     }
 
-    /// Hands the message back if its range is here by now.
+    /// Forwards a message, or returns it if its range has opened here.
     async fn pass_on(
         &self,
         range: Range,
-        letter: Letter<K, M>,
+        envelope: Envelope<K, M>,
         seen: u64,
         has_parked: &mut bool,
-    ) -> Option<Letter<K, M>> {
-        match self.forward(range, letter, Sender::Door { seen }).await {
-            Ok(Forwarded::Here(letter)) => return Some(letter),
-            Ok(Forwarded::Early(letter)) => {
+    ) -> Option<Envelope<K, M>> {
+        // The sender has another key type. Such a message would block the range until it times out.
+        if Range::of(ShardId::of(&envelope.key)) != range {
+            self.note_refused(range, &TellError::Stopped(envelope.message));
+            return None;
+        }
+        match self
+            .forward(range, envelope, Sender::Ingress { seen })
+            .await
+        {
+            Ok(Forwarded::Here(envelope)) => return Some(envelope),
+            Ok(Forwarded::Early(envelope)) => {
                 *has_parked = true;
-                return self.park(range, letter).await;
+                return self.park(range, envelope).await;
             }
             Ok(Forwarded::Sent) => {
                 self.counts.passed_on.fetch_add(1, Ordering::Relaxed);
@@ -118,128 +132,138 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
         None
     }
 
-    /// Hands the message back if it had to wait, and is to be tried again.
-    async fn park(&self, range: Range, letter: Letter<K, M>) -> Option<Letter<K, M>> {
-        let (lot, hash) = (self.lot(range), KeyHash::of(&letter.key));
-        // Before the look at the table.
+    /// Parks or refuses a message, or waits and returns it for another attempt.
+    async fn park(&self, range: Range, envelope: Envelope<K, M>) -> Option<Envelope<K, M>> {
+        let (parked, hash) = (self.parked(range), KeyHash::of(&envelope.key));
+        // Subscribe before reading the assignment, so that no change is missed.
         let mut news = self.news.subscribe();
-        let is_moving = self.space.table().place(range).owner != self.space.session()
+        let is_moving = self.state.table().place(range).owner != self.state.session()
             || self.must_not_wait(range);
         let admission = {
-            let mut parking = lot.parking.locked();
+            let mut parking = parked.parking.locked();
             let admission = parking.judge(&hash, is_moving);
             if admission == Admission::Park {
-                let is_first = parking.park(hash, letter);
+                let is_first = parking.park(hash, envelope);
                 drop(parking);
                 if is_first {
-                    tokio::spawn(self.myself().serve_line(range, hash));
+                    tokio::spawn(self.myself().serve_queue(range, hash));
                 }
                 return None;
             }
             admission
         };
         if admission == Admission::Refuse {
-            self.refuse(letter);
+            self.refuse(envelope);
             return None;
         }
         tokio::select! {
-            () = lot.changed.notified() => {}
+            () = parked.changed.notified() => {}
             _ = news.changed() => {}
         }
-        Some(letter)
+        Some(envelope)
     }
 
-    /// Lets in what is parked for one key, until its line is gone.
-    async fn serve_line(self: Arc<Self>, range: Range, hash: KeyHash) {
-        let lot = self.lot(range);
+    /// Delivers the parked messages of one key, until its queue is removed.
+    async fn serve_queue(self: Arc<Self>, range: Range, hash: KeyHash) {
+        let parked = self.parked(range);
         while self.await_room(range, hash).await {
-            let passing = lot.passing.lock().await;
-            let next = lot.parking.locked().next(&hash);
+            let passing = parked.passing.lock().await;
+            let next = parked.parking.locked().next(&hash);
             let delivered = match next {
-                Some(letter) => self.shards().deliver_accepted(letter).await,
+                Some(envelope) => self.shards().deliver_accepted(envelope).await,
                 None => Ok(()),
             };
             match delivered {
                 Ok(()) => {}
                 Err(Undelivered::Refused(error)) => self.note_refused(range, &error),
-                Err(Undelivered::NotHere(letter)) => {
-                    lot.parking.locked().put_back(hash, letter);
+                Err(Undelivered::NotHere(envelope)) => {
+                    parked.parking.locked().put_back(hash, envelope);
                     if self.stage(range) == Stage::Away {
                         return self.unpark_late(range, hash);
                     }
-                    // The range is about to be open, or whoever closes it takes them along.
+                    // The range is about to open, or the task that closes it collects the messages.
                     drop(passing);
-                    sleep(LOOK).await;
+                    sleep(CHECK_INTERVAL).await;
                     continue;
                 }
             }
-            let is_gone = lot.parking.locked().delivered(&hash);
-            lot.changed.notify_one();
+            let is_gone = parked.parking.locked().delivered(&hash);
+            parked.changed.notify_one();
             if is_gone {
                 return;
             }
         }
     }
 
-    /// False: the line is gone.
+    /// Waits until the entity has capacity. Returns `false` if the queue was removed.
     async fn await_room(&self, range: Range, hash: KeyHash) -> bool {
-        let (lot, shards) = (self.lot(range), self.shards());
+        let (parked, shards) = (self.parked(range), self.shards());
         let mut progress = shards.progress(hash);
         let mut room = pin!(shards.room(hash));
-        let mut looks = interval_at(Instant::now() + LOOK, LOOK);
-        looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut checks = interval_at(Instant::now() + CHECK_INTERVAL, CHECK_INTERVAL);
+        checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             tokio::select! {
                 biased;
                 () = &mut room => return true,
-                _ = looks.tick() => {}
+                _ = checks.tick() => {}
             }
             let before = std::mem::replace(&mut progress, shards.progress(hash));
-            let Some(overdue) = lot.parking.locked().look(&hash, before != progress) else {
+            let Some(overdue) = parked.parking.locked().check(&hash, before != progress) else {
                 return false;
             };
             if let Some(first) = overdue.front() {
-                let path = self.made().0.path_of(&first.key);
-                tracing::warn!(%path, refused = overdue.len(), "an entity with a full queue takes nothing: messages of other nodes are refused until it goes on");
+                let path = self.attached().0.path_of(&first.key);
+                tracing::warn!(%path, refused = overdue.len(), "an entity with a full queue makes no progress; messages from other nodes are refused until it resumes");
             }
-            overdue.into_iter().for_each(|letter| self.refuse(letter));
-            lot.changed.notify_one();
+            overdue
+                .into_iter()
+                .for_each(|envelope| self.refuse(envelope));
+            parked.changed.notify_one();
         }
     }
 
-    /// The shards of the range are closed: what is parked goes behind what their entities had accepted. The caller has [`Lot::passing`].
+    /// Appends all parked messages to the pending ones, after the shards were closed. The caller
+    /// holds [`Parked::passing`].
     pub(super) fn unpark(&self, range: Range) {
-        let lot = self.lot(range);
+        let parked = self.parked(range);
         {
-            // Both at once, or the door would find them in neither.
-            let mut parking = lot.parking.locked();
-            self.line(range).left.locked().extend(parking.take_all());
+            // Both locks are held, so that the ingress actor always finds the messages in one
+            // place.
+            let mut parking = parked.parking.locked();
+            self.queue(range)
+                .pending
+                .locked()
+                .extend(parking.take_all());
         }
-        lot.changed.notify_one();
+        parked.changed.notify_one();
     }
 
-    /// The same for a line that the door began just when the range was closed.
+    /// Does the same for a queue that the ingress actor created just as the range closed.
     fn unpark_late(&self, range: Range, hash: KeyHash) {
-        let lot = self.lot(range);
+        let parked = self.parked(range);
         {
-            let mut parking = lot.parking.locked();
-            self.line(range).left.locked().extend(parking.take(&hash));
+            let mut parking = parked.parking.locked();
+            self.queue(range)
+                .pending
+                .locked()
+                .extend(parking.take(&hash));
         }
-        lot.changed.notify_one();
-        self.pass_on_left(range);
+        parked.changed.notify_one();
+        self.forward_pending(range);
     }
 
-    /// Makes a dead letter of a message that has no room.
-    fn refuse(&self, letter: Letter<K, M>) {
+    /// Turns a message that cannot be parked into a dead letter.
+    fn refuse(&self, envelope: Envelope<K, M>) {
         self.counts.refused.fetch_add(1, Ordering::Relaxed);
-        let Letter {
+        let Envelope {
             key,
             message,
             travelling,
             ..
-        } = letter;
-        let path = || self.made().0.path_of(&key);
-        let system = self.space.node.system();
+        } = envelope;
+        let path = || self.attached().0.path_of(&key);
+        let system = self.state.node.system();
         guest::discard(
             system,
             path,
@@ -249,13 +273,13 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
         );
     }
 
-    /// Whoever asks hears of it, because the reply is dropped.
+    /// Counts a refused message. An asker gets an error, because the reply is dropped.
     fn note_refused(&self, range: Range, error: &TellError<M>) {
         self.counts.refused.fetch_add(1, Ordering::Relaxed);
-        tracing::debug!(kind = self.name(), %range, "a message of another node was not taken: {error}");
+        tracing::debug!(kind = self.name(), %range, "refused a message from another node: {error}");
     }
 
-    pub(super) fn lot(&self, range: Range) -> &Lot<K, M> {
-        &self.lots[range.index()]
+    pub(super) fn parked(&self, range: Range) -> &Parked<K, M> {
+        &self.parked[range.index()]
     }
 }

@@ -1,193 +1,237 @@
-//! Messages for entities that aren't here: one after the other for each range, so that each sender's stay in order.
+//! Sends messages to the entities of other nodes, in the order of each sender.
 //!
-//! Whoever has the turn first sends what an entity of this node had accepted and could not handle any more, then its own message. Nobody keeps the turn while
-//! there is no owner, or while an entity of this node has no room.
+//! Each range has a [`SendQueue`]. The task that holds its route lock first sends the pending
+//! messages, which an entity of this node accepted but did not handle, and then its own message. No
+//! task holds the lock while the range has no owner, or while it waits for an entity of this node.
 
 use std::collections::VecDeque;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use tokio::sync::{MutexGuard, watch};
 use tokio::time::{Instant, timeout_at};
 use treewarden_base::sync::MutexExt;
-use treewarden_cluster::membership::NodeName;
 use treewarden_cluster::remote::{RemoteMessage, RemoteRef, RemoteTellError};
 use treewarden_entities::ShardId;
-use treewarden_entities::plumbing::{Elsewhere, Letter, ReplyGuard, Session, Telling, Undelivered};
+use treewarden_entities::plumbing::{Elsewhere, ReplyGuard, Session, Telling, Undelivered};
 use treewarden_runtime::{MessageContext, TellError};
 
-use super::letter::{Order, ToDoor};
-use super::{Part, RemoteKey};
+use super::wire::IngressMsg;
+use super::{Envelope, RemoteKey, ShardedKind};
 use crate::holdings::Stage;
 use crate::route::{Next, Route};
 use crate::session::Expiry;
 use crate::table::{Owner, Range};
 
-/// How long an old owner may take to say that nothing is under way to it. Beyond that order is lost, and not the message.
-const SETTLE_MAX: Duration = Duration::from_secs(5);
-/// After a link was lost. A new table ends the pause.
-const PAUSE: Duration = Duration::from_millis(50);
+/// The longest pause between two attempts to send. A new assignment ends the pause early.
+const RETRY_PAUSE: Duration = Duration::from_millis(50);
 
-/// The way of the messages for one range.
+/// The outgoing messages of one range.
 pub(super) struct SendQueue<K, M> {
-    /// Whoever sends has it.
-    pub(super) turn: tokio::sync::Mutex<Turn<K, M>>,
-    /// Messages that had been accepted here. They go first.
-    pub(super) left: Mutex<VecDeque<Letter<K, M>>>,
+    route: tokio::sync::Mutex<RouteState<K, M>>,
+    /// Set when the range has been opened here, which proves that all messages sent for it have
+    /// arrived. The next holder of the route lock applies it, so opening never waits for the lock.
+    is_flushed: AtomicBool,
+    /// Whether a background task is flushing the range.
+    pub(super) is_flushing: AtomicBool,
+    /// Messages that were accepted on this node. They are sent before any other message.
+    pub(super) pending: Mutex<VecDeque<Envelope<K, M>>>,
 }
 
 impl<K, M> Default for SendQueue<K, M> {
     fn default() -> Self {
         Self {
-            turn: tokio::sync::Mutex::new(Turn {
-                route: Route::default(),
+            route: tokio::sync::Mutex::new(RouteState {
+                history: Route::default(),
                 target: None,
             }),
-            left: Mutex::default(),
+            is_flushed: AtomicBool::new(false),
+            is_flushing: AtomicBool::new(false),
+            pending: Mutex::default(),
         }
     }
 }
 
-pub(super) struct Turn<K, M> {
-    pub(super) route: Route,
+impl<K, M> SendQueue<K, M> {
+    pub(super) async fn lock(&self) -> MutexGuard<'_, RouteState<K, M>> {
+        self.refresh(self.route.lock().await)
+    }
+
+    /// Returns the route lock if no message is ahead of a new one.
+    fn try_lock_idle(&self) -> Option<MutexGuard<'_, RouteState<K, M>>> {
+        let route = self.route.try_lock().ok()?;
+        let is_idle = self.pending.locked().is_empty();
+        is_idle.then(|| self.refresh(route))
+    }
+
+    pub(super) fn mark_flushed(&self) {
+        self.is_flushed.store(true, Ordering::Release);
+    }
+
+    fn refresh<'g>(
+        &self,
+        mut route: MutexGuard<'g, RouteState<K, M>>,
+    ) -> MutexGuard<'g, RouteState<K, M>> {
+        if self.is_flushed.load(Ordering::Acquire) {
+            self.is_flushed.store(false, Ordering::Relaxed);
+            route.flushed();
+        }
+        route
+    }
+}
+
+/// The destination of a range's messages.
+pub(super) struct RouteState<K, M> {
+    pub(super) history: Route,
     target: Option<Target<K, M>>,
 }
 
+impl<K, M> RouteState<K, M> {
+    /// Records that all messages sent so far have arrived or are lost.
+    pub(super) fn flushed(&mut self) {
+        self.history.flushed();
+        self.target = None;
+    }
+}
+
+/// A cached routing decision.
 struct Target<K, M> {
     owner: Owner,
-    door: RemoteRef<ToDoor<K, M>>,
-    /// By which table, and for which [changes](Part::changed) it was right.
+    ingress: RemoteRef<IngressMsg<K, M>>,
+    /// The version of the assignment that it is based on.
     version: u64,
+    /// It is valid while the [change counter](ShardedKind::changed) has this value.
     changes: u64,
 }
 
-/// What came of one attempt.
+/// The result of one attempt to send a message.
 enum Attempt<K, M> {
     Done(Result<(), TellError<M>>),
-    /// Its range is open here.
-    Here(Letter<K, M>),
-    /// Nobody can take it now.
-    Later(Letter<K, M>),
+    /// The range is open on this node.
+    Here(Envelope<K, M>),
+    /// No node can take the message now.
+    Later(Envelope<K, M>),
 }
 
-/// Who has a message to [forward](Part::forward).
+/// The origin of a message to [forward](ShardedKind::forward).
 #[derive(Clone, Copy)]
 pub(super) enum Sender {
-    /// Somebody of this node.
+    /// A caller on this node.
     Local,
-    /// The door of its range. Whoever sent it here knew the table of this version.
-    Door { seen: u64 },
+    /// The ingress actor of the range. The sending node knew the assignment of version `seen`.
+    Ingress { seen: u64 },
 }
 
-/// What became of a message that was to be forwarded.
+/// The result of [forwarding](ShardedKind::forward) a message.
 pub(super) enum Forwarded<K, M> {
     Sent,
-    /// Its range is open here.
-    Here(Letter<K, M>),
-    /// The door [must not wait](Part::must_not_wait) with it.
-    Early(Letter<K, M>),
+    /// The range is open on this node.
+    Here(Envelope<K, M>),
+    /// The range is not open yet, and the ingress actor [must not wait](ShardedKind::must_not_wait).
+    Early(Envelope<K, M>),
 }
 
-/// How the entities of this node reach the others. Weak, because the entities are what the part has.
-pub(crate) struct Way<K, M>(pub(crate) Weak<Part<K, M>>);
+/// Takes the messages for shards that are not on this node.
+///
+/// The reference is weak because the [`ShardedKind`] owns the entities, which own the router.
+pub(crate) struct Router<K, M>(pub(crate) Weak<ShardedKind<K, M>>);
 
-impl<K: RemoteKey, M: RemoteMessage> Elsewhere<K, M> for Way<K, M> {
-    fn tell(&self, letter: Letter<K, M>) -> Telling<'_, M> {
+impl<K: RemoteKey, M: RemoteMessage> Elsewhere<K, M> for Router<K, M> {
+    fn tell(&self, envelope: Envelope<K, M>) -> Telling<'_, M> {
         Box::pin(async move {
             match self.0.upgrade() {
-                Some(part) => part.send(letter).await,
-                None => Err(TellError::Gone(letter.message)),
+                Some(kind) => kind.send(envelope).await,
+                None => Err(TellError::Gone(envelope.message)),
             }
         })
     }
 
-    fn tell_at_once(&self, shard: ShardId, letter: Letter<K, M>) -> Result<(), Letter<K, M>> {
+    fn tell_at_once(&self, shard: ShardId, envelope: Envelope<K, M>) -> Result<(), Envelope<K, M>> {
         match self.0.upgrade() {
-            Some(part) => part.send_at_once(Range::of(shard), letter),
-            None => Err(letter),
+            Some(kind) => kind.send_at_once(Range::of(shard), envelope),
+            None => Err(envelope),
         }
     }
 
-    fn try_tell(&self, letter: Letter<K, M>) -> Result<(), TellError<M>> {
+    fn try_tell(&self, envelope: Envelope<K, M>) -> Result<(), TellError<M>> {
         match self.0.upgrade() {
-            Some(part) => part.try_send(letter),
-            None => Err(TellError::Gone(letter.message)),
+            Some(kind) => kind.try_send(envelope),
+            None => Err(TellError::Gone(envelope.message)),
         }
     }
 
-    fn hand_over(&self, shard: ShardId, letters: Vec<Letter<K, M>>) {
-        if let Some(part) = self.0.upgrade() {
-            part.keep_for_next(Range::of(shard), letters);
+    fn hand_over(&self, shard: ShardId, envelopes: Vec<Envelope<K, M>>) {
+        if let Some(kind) = self.0.upgrade() {
+            kind.keep_for_next(Range::of(shard), envelopes);
         }
     }
 
-    fn opened(&self, shard: ShardId) -> Vec<Letter<K, M>> {
-        let part = self.0.upgrade();
-        part.map_or_else(Vec::new, |part| part.left_for(shard))
+    fn opened(&self, shard: ShardId) -> Vec<Envelope<K, M>> {
+        let kind = self.0.upgrade();
+        kind.map_or_else(Vec::new, |kind| kind.pending_for(shard))
     }
 
     fn session(&self) -> Option<Arc<dyn Session>> {
-        let part = self.0.upgrade();
+        let kind = self.0.upgrade();
         Some(
-            part.map_or_else(Arc::default, |part| part.space.expiry.locked().clone())
+            kind.map_or_else(Arc::default, |kind| kind.state.expiry.locked().clone())
                 as Arc<Expiry>,
         )
     }
 }
 
-impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
-    /// Something has changed that decides where messages go.
+impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
+    /// Invalidates the cached routes, and wakes the tasks that wait for a change.
     pub(super) fn changed(&self) {
         self.changes.fetch_add(1, Ordering::Release);
         self.news.send_replace(());
     }
 
-    /// Sends a message to the owner of its range, who may be this node by now.
-    async fn send(&self, mut letter: Letter<K, M>) -> Result<(), TellError<M>> {
-        let range = Range::of(ShardId::of(&letter.key));
-        while let Forwarded::Here(for_here) = self.forward(range, letter, Sender::Local).await? {
-            match self.shards().deliver(for_here).await {
+    /// Sends a message to the owner of its range, which may be this node by now.
+    async fn send(&self, mut envelope: Envelope<K, M>) -> Result<(), TellError<M>> {
+        let range = Range::of(ShardId::of(&envelope.key));
+        while let Forwarded::Here(local) = self.forward(range, envelope, Sender::Local).await? {
+            match self.shards().deliver(local).await {
                 Ok(()) => break,
                 Err(Undelivered::Refused(error)) => return Err(error),
-                Err(Undelivered::NotHere(back)) => letter = back,
+                Err(Undelivered::NotHere(back)) => envelope = back,
             }
         }
         Ok(())
     }
 
-    /// The same, but hands the message back if that is this node.
+    /// Sends a message to the owner of its range, or returns it if this node is the owner.
     pub(super) async fn forward(
         &self,
         range: Range,
-        mut letter: Letter<K, M>,
+        mut envelope: Envelope<K, M>,
         sender: Sender,
     ) -> Result<Forwarded<K, M>, TellError<M>> {
-        let (is_door, seen) = match sender {
+        let (is_ingress, seen) = match sender {
             Sender::Local => (false, 0),
-            Sender::Door { seen } => (true, seen),
+            Sender::Ingress { seen } => (true, seen),
         };
-        let patience = Instant::now() + self.space.config.patience;
-        let own = letter.travelling.get().and_then(MessageContext::deadline);
-        let deadline = own.map_or(patience, |own| own.min(patience));
+        let latest = Instant::now() + self.state.config.delivery_timeout;
+        let own = envelope.travelling.get().and_then(MessageContext::deadline);
+        let deadline = own.map_or(latest, |own| own.min(latest));
         let mut news: Option<watch::Receiver<()>> = None;
         loop {
-            let Ok(mut turn) = timeout_at(deadline, self.line(range).turn.lock()).await else {
-                return Err(TellError::Full(letter.message));
+            let Ok(mut route) = timeout_at(deadline, self.queue(range).lock()).await else {
+                return Err(TellError::Full(envelope.message));
             };
-            if self.send_left(range, &mut turn).await {
-                match self.attempt(range, &mut turn, letter, seen).await {
+            if self.send_pending(range, &mut route).await {
+                match self.attempt(range, &mut route, envelope, seen).await {
                     Attempt::Done(result) => return result.map(|()| Forwarded::Sent),
-                    Attempt::Here(letter) => return Ok(Forwarded::Here(letter)),
-                    Attempt::Later(back) => letter = back,
+                    Attempt::Here(envelope) => return Ok(Forwarded::Here(envelope)),
+                    Attempt::Later(back) => envelope = back,
                 }
             }
-            drop(turn);
-            if is_door && self.must_not_wait(range) {
-                return Ok(Forwarded::Early(letter));
+            drop(route);
+            if is_ingress && self.must_not_wait(range) {
+                return Ok(Forwarded::Early(envelope));
             }
-            // From now on no change is missed; the one that came just now neither.
+            // Try once more after subscribing, so that no change is missed.
             let Some(news) = &mut news else {
                 news = Some(self.news.subscribe());
                 continue;
@@ -195,43 +239,44 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
             let now = Instant::now();
             if now >= deadline {
                 self.counts.unowned.fetch_add(1, Ordering::Relaxed);
-                return Err(TellError::Stopped(letter.message));
+                return Err(TellError::Stopped(envelope.message));
             }
-            // Whether something has changed or not, it's tried again.
-            let _ = timeout_at(deadline.min(now + PAUSE), news.changed()).await;
+            let _ = timeout_at(deadline.min(now + RETRY_PAUSE), news.changed()).await;
         }
     }
 
-    /// Whether a door that waited for this range could keep it from coming: this node's request for it is behind messages at another door, which wait for
-    /// room at this one, or for the word that those before them have arrived.
+    /// Returns whether an ingress actor would deadlock if it waited for this range to open.
+    ///
+    /// After a redirected move, this node's handoff request is queued behind messages that the
+    /// previous owner forwards to this very actor.
     pub(super) fn must_not_wait(&self, range: Range) -> bool {
         matches!(self.stage(range), Stage::Taken(_))
-            && self.space.table().place(range).is_rerouted()
+            && self.state.table().place(range).is_rerouted()
     }
 
-    /// Sends what entities of this node had accepted. False: nobody can take it now.
-    async fn send_left(&self, range: Range, turn: &mut Turn<K, M>) -> bool {
-        let left = &self.line(range).left;
-        while !left.locked().is_empty() {
-            // What is being closed adds to it.
+    /// Sends the pending messages. Returns `false` if no node can take them now.
+    pub(super) async fn send_pending(&self, range: Range, route: &mut RouteState<K, M>) -> bool {
+        let pending = &self.queue(range).pending;
+        while !pending.locked().is_empty() {
+            // A range that is closing or opening can still add messages.
             if matches!(self.stage(range), Stage::Closing(_) | Stage::Taken(_)) {
                 return false;
             }
-            let Some(letter) = left.locked().pop_front() else {
+            let Some(envelope) = pending.locked().pop_front() else {
                 break;
             };
-            let sent = match self.attempt(range, turn, letter, 0).await {
+            let sent = match self.attempt(range, route, envelope, 0).await {
                 Attempt::Done(result) => result.map_err(Undelivered::Refused),
-                Attempt::Here(letter) => self.shards().deliver_accepted(letter).await,
-                Attempt::Later(letter) => Err(Undelivered::NotHere(letter)),
+                Attempt::Here(envelope) => self.shards().deliver_accepted(envelope).await,
+                Attempt::Later(envelope) => Err(Undelivered::NotHere(envelope)),
             };
             match sent {
                 Ok(()) => {}
                 Err(Undelivered::Refused(_)) => {
                     self.counts.lost.fetch_add(1, Ordering::Relaxed);
                 }
-                Err(Undelivered::NotHere(letter)) => {
-                    left.locked().push_front(letter);
+                Err(Undelivered::NotHere(envelope)) => {
+                    pending.locked().push_front(envelope);
                     return false;
                 }
             }
@@ -239,17 +284,17 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
         true
     }
 
-    /// Where messages for a range go now.
-    fn next(&self, range: Range, route: &mut Route, seen: u64) -> (Next, u64) {
+    /// Returns where the messages of a range go now, and the version of the assignment.
+    fn next(&self, range: Range, history: &mut Route, seen: u64) -> (Next, u64) {
         let stage = self.stage(range);
-        let table = self.space.table();
+        let table = self.state.table();
         if table.version() < seen && !matches!(stage, Stage::Open(_)) {
             return (Next::Wait, seen);
         }
-        let session = self.space.session();
-        let next = match route.next(table.place(range), session.as_ref(), stage) {
-            // It had the range in an earlier session.
-            Next::To(owner) if owner.node.name == self.space.name => Next::Wait,
+        let session = self.state.session();
+        let next = match history.next(table.place(range), session.as_ref(), stage) {
+            // This node owned the range in an earlier session.
+            Next::To(owner) if owner.node.name == self.state.name => Next::Wait,
             next => next,
         };
         (next, table.version())
@@ -258,326 +303,259 @@ impl<K: RemoteKey, M: RemoteMessage> Part<K, M> {
     async fn attempt(
         &self,
         range: Range,
-        turn: &mut Turn<K, M>,
-        letter: Letter<K, M>,
+        route: &mut RouteState<K, M>,
+        envelope: Envelope<K, M>,
         seen: u64,
     ) -> Attempt<K, M> {
         loop {
             let changes = self.changes.load(Ordering::Acquire);
-            let is_known =
+            let is_valid =
                 |target: &Target<K, M>| target.changes == changes && target.version >= seen;
-            if turn.target.as_ref().is_some_and(is_known) {
-                return self.tell(range, turn, letter).await;
+            if route.target.as_ref().is_some_and(is_valid) {
+                return self.tell(range, route, envelope).await;
             }
-            let (next, version) = self.next(range, &mut turn.route, seen);
+            let (next, version) = self.next(range, &mut route.history, seen);
             match next {
-                Next::Wait => return Attempt::Later(letter),
-                Next::Here if self.shards().is_open(ShardId::of(&letter.key)) => {
-                    return Attempt::Here(letter);
+                Next::Wait => return Attempt::Later(envelope),
+                Next::Here if self.shards().is_open(ShardId::of(&envelope.key)) => {
+                    return Attempt::Here(envelope);
                 }
                 Next::Here => {
-                    self.open_again(range).await;
-                    return Attempt::Later(letter);
+                    self.reopen(range).await;
+                    return Attempt::Later(envelope);
                 }
-                Next::Settle(old) => self.settle(range, turn, &old, &self.space.name).await,
+                Next::Flush(old) => {
+                    if !self.flush(range, route, &old, &self.state.name).await {
+                        return Attempt::Later(envelope);
+                    }
+                }
                 Next::To(owner) => {
-                    self.aim(range, turn, owner, version, changes);
-                    return self.tell(range, turn, letter).await;
+                    self.set_target(range, route, owner, version, changes);
+                    return self.tell(range, route, envelope).await;
                 }
             }
         }
     }
 
-    /// Messages go to this owner until something changes.
-    fn aim(&self, range: Range, turn: &mut Turn<K, M>, owner: Owner, version: u64, changes: u64) {
-        let before = turn.target.take().filter(|target| target.owner == owner);
-        let door = match before {
-            Some(target) => target.door,
-            None => self.door(&owner, range),
+    fn set_target(
+        &self,
+        range: Range,
+        route: &mut RouteState<K, M>,
+        owner: Owner,
+        version: u64,
+        changes: u64,
+    ) {
+        let before = route.target.take().filter(|target| target.owner == owner);
+        let ingress = match before {
+            Some(target) => target.ingress,
+            None => self.ingress(&owner, range),
         };
-        turn.target = Some(Target {
+        route.target = Some(Target {
             owner,
-            door,
+            ingress,
             version,
             changes,
         });
     }
 
-    /// Sends a message where the one before went, if nothing has changed since, nobody is before it, and the link has room.
-    fn send_at_once(&self, range: Range, letter: Letter<K, M>) -> Result<(), Letter<K, M>> {
-        // A link that has no room does not hand a context back.
-        if letter.travelling.get().is_some() {
-            return Err(letter);
+    /// The fast path: sends a message to the cached target if that needs no waiting.
+    fn send_at_once(&self, range: Range, envelope: Envelope<K, M>) -> Result<(), Envelope<K, M>> {
+        // A full connection would not return the message's context.
+        if envelope.travelling.get().is_some() {
+            return Err(envelope);
         }
-        let Some(mut turn) = self.free_turn(range) else {
-            return Err(letter);
+        let Some(mut route) = self.queue(range).try_lock_idle() else {
+            return Err(envelope);
         };
-        let Turn { route, target } = &mut *turn;
+        let RouteState { history, target } = &mut *route;
         let changes = self.changes.load(Ordering::Acquire);
         let Some(target) = target.as_ref().filter(|target| target.changes == changes) else {
-            return Err(letter);
+            return Err(envelope);
         };
-        let (
-            seen,
-            Letter {
-                key,
-                message,
-                guard,
-                ..
-            },
-        ) = (target.version, letter);
-        match target.door.try_tell(ToDoor::Letter {
-            seen,
-            key,
-            message,
-            guard,
+        match target.ingress.try_tell(IngressMsg::Envelope {
+            seen: target.version,
+            key: envelope.key,
+            message: envelope.message,
+            guard: envelope.guard,
         }) {
             Ok(()) => {
-                route.sent(&target.owner);
+                history.sent(&target.owner);
                 self.counts.sent.fetch_add(1, Ordering::Relaxed);
                 Ok(())
             }
-            Err(error) => Err(handed_back(error)),
+            Err(error) => Err(returned(error)),
         }
-    }
-
-    /// The turn of a range, if no message is before one that comes now.
-    fn free_turn(&self, range: Range) -> Option<MutexGuard<'_, Turn<K, M>>> {
-        let line = self.line(range);
-        let turn = line.turn.try_lock().ok()?;
-        let is_first = line.left.locked().is_empty();
-        is_first.then_some(turn)
     }
 
     async fn tell(
         &self,
         range: Range,
-        turn: &mut Turn<K, M>,
-        letter: Letter<K, M>,
+        route: &mut RouteState<K, M>,
+        envelope: Envelope<K, M>,
     ) -> Attempt<K, M> {
-        let Turn { route, target } = turn;
-        let target = target.as_ref().expect("it was chosen just now");
-        let Letter {
-            key,
-            message,
-            travelling,
-            guard,
-            ..
-        } = letter;
-        let (seen, context) = (target.version, travelling.into_context());
-        let message = ToDoor::Letter {
-            seen,
-            key,
-            message,
-            guard,
+        let RouteState { history, target } = route;
+        let target = target.as_ref().expect("the caller has set the target");
+        let context = envelope.travelling.into_context();
+        let message = IngressMsg::Envelope {
+            seen: target.version,
+            key: envelope.key,
+            message: envelope.message,
+            guard: envelope.guard,
         };
-        // Also if this future is dropped: the message may be on its way by then.
-        route.sent(&target.owner);
+        // Record it first, because the message may be in flight when this future is dropped.
+        history.sent(&target.owner);
         let mut telling = match &context {
-            Some(context) => target.door.tell_with(message, context.clone()),
-            None => target.door.tell(message),
+            Some(context) => target.ingress.tell_with(message, context.clone()),
+            None => target.ingress.tell(message),
         };
-        let told = tokio::select! {
+        let result = tokio::select! {
             biased;
-            told = &mut telling => told,
-            // It would wait for somebody who will never take it.
-            () = self.space.until_elsewhere(range, &target.owner) => match telling.cancel() {
+            result = &mut telling => result,
+            // A lost owner would never grant the credit that the message waits for.
+            () = self.state.until_elsewhere(range, &target.owner) => match telling.cancel() {
                 Some(message) => Err(RemoteTellError::Disconnected(message)),
                 None => Ok(()),
             },
         };
-        let error = match told {
-            Ok(()) => {
-                self.counts.sent.fetch_add(1, Ordering::Relaxed);
-                return Attempt::Done(Ok(()));
-            }
-            Err(error) => error,
+        let Err(error) = result else {
+            self.counts.sent.fetch_add(1, Ordering::Relaxed);
+            return Attempt::Done(Ok(()));
         };
-        match refused(error) {
-            Ok(result) => {
-                tracing::warn!(kind = self.name(), %range, "a message can't go to the node of its entity: {result}");
-                Attempt::Done(Err(result))
-            }
-            Err(mut letter) => {
-                letter.travelling = context.into();
-                Attempt::Later(letter)
+        match self.permanent_error(range, error) {
+            Ok(error) => Attempt::Done(Err(error)),
+            Err(mut envelope) => {
+                envelope.travelling = context.into();
+                Attempt::Later(envelope)
             }
         }
     }
 
-    /// Waits until an owner has what this node sent to it, or passed it on. `asker`: who wants to know.
-    async fn settle(&self, range: Range, turn: &mut Turn<K, M>, old: &Owner, asker: &NodeName) {
-        let door = self.door(old, range);
-        let settle = |reply| {
-            let asker = asker.clone();
-            ToDoor::Order(Order::Settle { asker, reply })
-        };
-        // Not in the time of the message that happens to be handled.
-        let ask = door.ask(settle).context(MessageContext::new());
-        if let Err(error) = ask.timeout(SETTLE_MAX).await {
-            tracing::debug!(kind = self.name(), %range, %old, %error, "an old owner didn't say whether it has all messages");
-        }
-        turn.route.settled();
-        turn.target = None;
-    }
-
-    /// The same for all that went to somebody, who may be this one's old owner. For doors, and for whoever takes the range.
-    pub(super) async fn settle_line(&self, range: Range, but: &[Owner], asker: &NodeName) {
-        let mut turn = self.line(range).turn.lock().await;
-        // What can't go now has no place in any order.
-        self.send_left(range, &mut turn).await;
-        // What was passed on to the asker itself it has to see to: it may wait for this answer before it takes anything.
-        let is_asked = |told: &&Owner| !but.contains(told) && told.node.name != *asker;
-        if let Some(told) = turn.route.told().filter(is_asked).cloned() {
-            self.settle(range, &mut turn, &told, asker).await;
-        }
-    }
-
-    /// The same for all that went to one node, which is about to leave.
-    pub(super) async fn settle_with(&self, node: &str) {
-        let settling = Range::all().map(|range| async move {
-            let mut turn = self.line(range).turn.lock().await;
-            let told = turn.route.told();
-            let told = told.filter(|told| told.node.name.as_str() == node);
-            if let Some(told) = told.cloned() {
-                self.settle(range, &mut turn, &told, &self.space.name).await;
-            }
-        });
-        // At once: there can be many, and the node waits.
-        join_all(settling).await;
-    }
-
-    fn try_send(&self, letter: Letter<K, M>) -> Result<(), TellError<M>> {
-        let range = Range::of(ShardId::of(&letter.key));
-        let Some(mut turn) = self.free_turn(range) else {
-            return Err(TellError::Full(letter.message));
+    fn try_send(&self, envelope: Envelope<K, M>) -> Result<(), TellError<M>> {
+        let range = Range::of(ShardId::of(&envelope.key));
+        let Some(mut route) = self.queue(range).try_lock_idle() else {
+            return Err(TellError::Full(envelope.message));
         };
         let changes = self.changes.load(Ordering::Acquire);
-        if turn
-            .target
-            .as_ref()
-            .is_none_or(|target| target.changes != changes)
-        {
-            match self.next(range, &mut turn.route, 0) {
-                (Next::To(owner), version) => self.aim(range, &mut turn, owner, version, changes),
+        let is_stale = |target: &Target<K, M>| target.changes != changes;
+        if route.target.as_ref().is_none_or(is_stale) {
+            match self.next(range, &mut route.history, 0) {
+                (Next::To(owner), version) => {
+                    self.set_target(range, &mut route, owner, version, changes);
+                }
                 (Next::Here, _) => {
-                    let delivered = self.shards().try_deliver(letter);
+                    let delivered = self.shards().try_deliver(envelope);
                     return delivered.map_err(|error| match error {
                         Undelivered::Refused(error) => error,
-                        Undelivered::NotHere(letter) => TellError::Full(letter.message),
+                        Undelivered::NotHere(envelope) => TellError::Full(envelope.message),
                     });
                 }
-                (Next::Wait | Next::Settle(_), _) => return Err(TellError::Full(letter.message)),
+                (Next::Flush(_), _) => {
+                    drop(route);
+                    self.flush_in_background(range);
+                    return Err(TellError::Full(envelope.message));
+                }
+                (Next::Wait, _) => return Err(TellError::Full(envelope.message)),
             }
         }
-        let Turn { route, target } = &mut *turn;
-        let Target {
-            owner,
-            door,
-            version,
-            ..
-        } = target.as_ref().expect("it was chosen just now");
-        let (key, message, context) = letter.into_parts();
-        let (seen, guard) = (*version, ReplyGuard::default());
-        let message = ToDoor::Letter {
-            seen,
+        let RouteState { history, target } = &mut *route;
+        let target = target.as_ref().expect("the target was set above");
+        let (key, message, context) = envelope.into_parts();
+        let message = IngressMsg::Envelope {
+            seen: target.version,
             key,
             message,
-            guard,
+            guard: ReplyGuard::default(),
         };
-        let told = match context {
-            Some(context) => door.try_tell_with(message, context),
-            None => door.try_tell(message),
+        let result = match context {
+            Some(context) => target.ingress.try_tell_with(message, context),
+            None => target.ingress.try_tell(message),
         };
-        match told {
-            Ok(()) => {
-                route.sent(owner);
-                self.counts.sent.fetch_add(1, Ordering::Relaxed);
-                Ok(())
+        let Err(error) = result else {
+            history.sent(&target.owner);
+            self.counts.sent.fetch_add(1, Ordering::Relaxed);
+            return Ok(());
+        };
+        let is_full = matches!(error, RemoteTellError::Full(_));
+        Err(match self.permanent_error(range, error) {
+            Ok(error) => error,
+            Err(envelope) if is_full => TellError::Full(envelope.message),
+            Err(envelope) => TellError::Stopped(envelope.message),
+        })
+    }
+
+    /// Returns the caller's error if a retry cannot succeed, and otherwise the message.
+    fn permanent_error(
+        &self,
+        range: Range,
+        error: RemoteTellError<IngressMsg<K, M>>,
+    ) -> Result<TellError<M>, Envelope<K, M>> {
+        match error {
+            RemoteTellError::TooLarge { .. } | RemoteTellError::Unencodable { .. } => {
+                tracing::warn!(kind = self.name(), %range, %error, "failed to send a message to the owner of its entity");
+                Ok(TellError::TooHeavy(returned(error).message))
             }
-            Err(error) => {
-                let is_full = matches!(error, RemoteTellError::Full(_));
-                Err(
-                    refused(error).unwrap_or_else(|Letter { message, .. }| match is_full {
-                        true => TellError::Full(message),
-                        false => TellError::Stopped(message),
-                    }),
-                )
-            }
+            RemoteTellError::ShutDown(_) => Ok(TellError::Gone(returned(error).message)),
+            error => Err(returned(error)),
         }
     }
 
-    /// Messages that entities of this node had accepted when their shard was closed.
-    fn keep_for_next(&self, range: Range, letters: Vec<Letter<K, M>>) {
-        if letters.is_empty() {
+    /// Keeps the messages that entities had accepted when their shard was closed.
+    fn keep_for_next(&self, range: Range, envelopes: Vec<Envelope<K, M>>) {
+        if envelopes.is_empty() {
             return;
         }
-        self.line(range).left.locked().extend(letters);
+        self.queue(range).pending.locked().extend(envelopes);
         if !matches!(self.stage(range), Stage::Closing(_)) {
-            self.pass_on_left(range);
+            self.forward_pending(range);
         }
     }
 
-    /// Sends them as soon as somebody can take them, also if nobody here sends anything.
-    pub(super) fn pass_on_left(&self, range: Range) {
-        if self.line(range).left.locked().is_empty() {
+    /// Sends the pending messages in the background, as soon as a node can take them.
+    pub(super) fn forward_pending(&self, range: Range) {
+        if self.queue(range).pending.locked().is_empty() {
             return;
         }
-        let part: Arc<Self> = self.myself();
+        let kind: Arc<Self> = self.myself();
         tokio::spawn(async move {
-            let deadline = Instant::now() + part.space.config.patience;
+            let deadline = Instant::now() + kind.state.config.delivery_timeout;
             while Instant::now() < deadline {
-                let mut news = part.news.subscribe();
-                let mut turn = part.line(range).turn.lock().await;
-                if part.send_left(range, &mut turn).await {
+                let mut news = kind.news.subscribe();
+                let mut route = kind.queue(range).lock().await;
+                if kind.send_pending(range, &mut route).await {
                     return;
                 }
-                drop(turn);
-                let _ = tokio::time::timeout(PAUSE, news.changed()).await;
+                drop(route);
+                let _ = tokio::time::timeout(RETRY_PAUSE, news.changed()).await;
             }
-            let lost = std::mem::take(&mut *part.line(range).left.locked()).len() as u64;
-            part.counts.lost.fetch_add(lost, Ordering::Relaxed);
-            tracing::warn!(kind = part.name(), %range, lost, "messages that an entity had accepted found no next owner in time");
+            let lost = std::mem::take(&mut *kind.queue(range).pending.locked()).len() as u64;
+            kind.counts.lost.fetch_add(lost, Ordering::Relaxed);
+            tracing::warn!(kind = kind.name(), %range, lost, "dropped accepted messages, because no node took over their range in time");
         });
     }
 
-    pub(super) fn line(&self, range: Range) -> &SendQueue<K, M> {
-        &self.lines[range.index()]
+    pub(super) fn queue(&self, range: Range) -> &SendQueue<K, M> {
+        &self.queues[range.index()]
     }
 
     pub(super) fn stage(&self, range: Range) -> Stage {
         self.holdings.locked().stage(range)
     }
 
-    pub(super) fn door(&self, owner: &Owner, range: Range) -> RemoteRef<ToDoor<K, M>> {
-        self.space.node.remote(&owner.node, &self.door_name(range))
+    pub(super) fn ingress(&self, owner: &Owner, range: Range) -> RemoteRef<IngressMsg<K, M>> {
+        let name = self.ingress_name(range);
+        self.state.node.remote(&owner.node, &name)
     }
 }
 
-/// The error for whoever told a message that can go nowhere. `Err`: it can go later, or elsewhere.
-fn refused<K, M>(error: RemoteTellError<ToDoor<K, M>>) -> Result<TellError<M>, Letter<K, M>> {
-    let is_too_long = matches!(
-        error,
-        RemoteTellError::TooLarge { .. } | RemoteTellError::Unencodable { .. }
-    );
-    let is_over = matches!(error, RemoteTellError::ShutDown(_));
-    let letter = handed_back(error);
-    match (is_too_long, is_over) {
-        (true, _) => Ok(TellError::TooHeavy(letter.message)),
-        (_, true) => Ok(TellError::Gone(letter.message)),
-        _ => Err(letter),
-    }
-}
-
-fn handed_back<K, M>(error: RemoteTellError<ToDoor<K, M>>) -> Letter<K, M> {
-    let ToDoor::Letter {
+fn returned<K, M>(error: RemoteTellError<IngressMsg<K, M>>) -> Envelope<K, M> {
+    let IngressMsg::Envelope {
         key,
         message,
         guard,
         ..
     } = error.into_message()
     else {
-        unreachable!("what comes back is what was sent");
+        unreachable!("the error returns the message that was sent");
     };
-    Letter::new(key, message, None).guarded(guard)
+    Envelope::new(key, message, None).guarded(guard)
 }

@@ -1,25 +1,26 @@
-//! When a session is asked for, and when it is over. Times are those of a clock that counts through a suspension.
+//! Decides when a session is requested and when it has ended. Sans-I/O. The times come from a clock
+//! that keeps counting while the machine is suspended.
 
 use std::time::Duration;
 
 use treewarden_base::lease::{LeaseError, Token};
 
-/// What to do next.
+/// The next step of the driver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Next {
-    /// Ask for the lease, for as long as this.
+    /// Request the lease, with this timeout.
     Ask(Duration),
-    /// Nothing for so long.
+    /// Wait for this long.
     Sleep(Duration),
 }
 
-/// What has changed.
+/// A change of the session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Change {
     None,
     /// The node has a session now.
     Began(Token),
-    /// It has none any more.
+    /// The session has ended.
     Ended,
 }
 
@@ -48,7 +49,7 @@ impl Machine {
         }
         self.asked_at = now;
         Next::Ask(match self.has {
-            // Who has none may have to connect first.
+            // The first request may have to connect first.
             None => self.ttl / 2,
             Some((_, since)) => {
                 let left = (since + self.usable()).saturating_sub(now);
@@ -57,13 +58,13 @@ impl Machine {
         })
     }
 
-    /// The request that was sent last has this outcome; `None`: there was no answer.
+    /// Takes the outcome of the latest request. `None` means that it timed out.
     pub(crate) fn answered(
         &mut self,
         now: Duration,
         answer: Option<Result<Token, LeaseError>>,
     ) -> Change {
-        if self.look(now) == Change::Ended {
+        if self.check(now) == Change::Ended {
             return Change::Ended;
         }
         match (self.has, answer) {
@@ -75,7 +76,7 @@ impl Machine {
                 self.keep(token);
                 Change::None
             }
-            // It was over, and somebody else has it or had it.
+            // The lease has expired, and has had another holder since.
             (Some(_), Some(Ok(_) | Err(LeaseError::Held))) => {
                 self.has = None;
                 Change::Ended
@@ -87,15 +88,15 @@ impl Machine {
         }
     }
 
-    /// Notices that time has passed.
-    pub(crate) fn look(&mut self, now: Duration) -> Change {
+    /// Checks whether the session has ended by `now`.
+    pub(crate) fn check(&mut self, now: Duration) -> Change {
         match self.has {
             Some((_, since)) if now >= since + self.usable() => Change::Ended,
             _ => Change::None,
         }
     }
 
-    /// From when on others may count the session as over.
+    /// Returns the earliest time at which other nodes can consider the session expired.
     pub(crate) fn lapses_at(&self) -> Duration {
         let lapse = |(_, since)| since + self.ttl - self.ttl / 50;
         self.has.map_or(Duration::ZERO, lapse)
@@ -135,8 +136,8 @@ mod tests {
         assert_eq!(machine.next(ms(1050)), Next::Sleep(ms(250)));
         assert_eq!(machine.next(ms(1300)), Next::Ask(ms(800)));
         assert_eq!(machine.answered(ms(1400), Some(Ok(Token(7)))), Change::None);
-        assert_eq!(machine.look(ms(3399)), Change::None);
-        assert_eq!(machine.look(ms(3400)), Change::Ended);
+        assert_eq!(machine.check(ms(3399)), Change::None);
+        assert_eq!(machine.check(ms(3400)), Change::Ended);
         assert_eq!(machine.lapses_at(), ms(1300 + 2352));
     }
 
@@ -159,7 +160,7 @@ mod tests {
             machine.answered(now + ms(100), Some(Ok(Token(7)))),
             Change::None
         );
-        assert_eq!(machine.look(ms(4900)), Change::None);
+        assert_eq!(machine.check(ms(4900)), Change::None);
     }
 
     #[test]

@@ -1,24 +1,22 @@
-//! The session of a node: a lease under its name. Whoever has it can own ranges; whoever gets it from a dead node's name knows that nothing of that one is
-//! allowed to act any more.
+//! The session of a node: a lease under the node's name, which it needs to own ranges. A
+//! coordinator that acquires this lease knows that the node's entities have stopped.
 //!
-//! It is renewed more often than [others](treewarden_leases::hold()), and given up later: it has to outlive the time in which a replicated store has no
-//! leader, and is to be short all the same, because what a dead node had is free only when it's over.
+//! A session is renewed more often and given up later than [other
+//! leases](treewarden_leases::hold()). It must outlast an election of the Raft store, and still be
+//! short, because the ranges of a lost node are unavailable until it expires.
 //!
-//! | after the last request that succeeded was sent | what |
+//! | Time since the last successful request was sent | Event |
 //! |---|---|
-//! | an eighth of the ttl | it is renewed, again and again until that succeeds |
-//! | seven eighths | the session is over for the node: it closes what it has, and has the rest of the time for that |
-//! | 98 % | it can be over for others, by a clock that is 2 % slower; entities receive no more messages, and their replies are withheld |
+//! | 1/8 of the TTL | The node renews the lease, and retries until that succeeds. |
+//! | 7/8 of the TTL | The node ends the session and closes its ranges. |
+//! | 98% of the TTL | Entities receive no more messages, and their replies are withheld. |
 //!
-//! | file | subject |
-//! |---|---|
-//! | `machine` | when to ask, and when it is over; pure |
-//! | `expiry` | the deadline that entities check |
-//! | `mod` | asks, and tells who this node is |
+//! The last 2% allow for a clock that is slower than that of the lease provider.
 
 mod expiry;
 pub(crate) mod machine;
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -28,29 +26,37 @@ use treewarden_base::clock::Clock;
 use treewarden_base::lease::{Lease, Token};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
+use treewarden_cluster::membership::NodeId;
 
 pub(crate) use self::expiry::Expiry;
 use self::machine::{Change, Machine, Next};
 use crate::table::Owner;
 
-/// A node may get another boot while it runs; it's looked for that at least so often.
-const LOOK_AT_LEAST: Duration = Duration::from_millis(250);
+/// The longest time between two checks whether the node has rejoined with a new boot.
+const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 
 /// A session that this node has.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Session {
     pub(crate) owner: Owner,
-    /// How its lease is called, and whose it is.
+    /// The name and the holder of its lease.
     lease: (String, String),
 }
 
-/// Under which name a node has its session.
+/// Returns the name of a node's session lease.
 pub(crate) fn lease_name(space: &str, node: &str) -> String {
     format!("sharding/{space}/node/{node}")
 }
 
+/// Returns a name for the holder of a lease that no earlier session or term of this node has used.
+/// A holder that reused a name would get the old lease while its work may still be running.
+pub(crate) fn unique_holder(node: &NodeId) -> String {
+    static NEXT: AtomicU64 = AtomicU64::new(1);
+    format!("{node}/{}", NEXT.fetch_add(1, Ordering::Relaxed))
+}
+
 impl Session {
-    /// Ends it in order, so that others need not wait: after all that it had is closed.
+    /// Releases the lease, so that other nodes need not wait for it. All ranges must be closed.
     pub(crate) async fn release(self, leases: &dyn Lease, within: Duration) {
         let (name, owner) = &self.lease;
         let released = timeout(
@@ -59,29 +65,28 @@ impl Session {
         );
         match released.await {
             Ok(Ok(())) => {}
-            Ok(Err(error)) => tracing::debug!(%error, "the session of this node ends by itself"),
-            Err(_) => tracing::debug!("the session of this node ends by itself"),
+            Ok(Err(error)) => {
+                tracing::debug!(%error, "failed to release the session; it will expire")
+            }
+            Err(_) => tracing::debug!("failed to release the session; it will expire"),
         }
     }
 }
 
-/// Has a session whenever that is possible, and shows it. When one is over, `emptied` has to resolve before the next one begins: nothing that was opened
-/// under the old one may be left.
+/// Keeps a session whenever possible, and publishes it in `current`. After a session has ended, the
+/// next one starts only when `emptied` has closed all ranges.
 pub(crate) async fn keep<F: Future<Output = ()>>(
     (node, leases, space): (&Node, &Arc<dyn Lease>, &str),
     ttl: Duration,
-    shown: &watch::Sender<Option<Session>>,
+    current: &watch::Sender<Option<Session>>,
     latest: &Mutex<Arc<Expiry>>,
     emptied: impl Fn(Instant) -> F,
 ) {
     let clock = Clock::start();
-    let mut number = 0_u64;
     loop {
-        number += 1;
         let id = node.id();
         let name = lease_name(space, id.name.as_str());
-        // Whoever asks again is somebody else: what ran before may still do so.
-        let owner = format!("{id}/{number}");
+        let owner = unique_holder(&id);
         let mut machine = Machine::new(ttl);
         let mut expiry: Option<Arc<Expiry>> = None;
         loop {
@@ -90,13 +95,13 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
                     let asked = timeout(within, leases.acquire(&name, &owner, ttl)).await;
                     let answer = asked.ok();
                     if let Some(Err(error)) = &answer {
-                        tracing::debug!(lease = name, %error, "asked for the session of this node");
+                        tracing::debug!(lease = name, %error, "failed to acquire or renew the session");
                     }
                     machine.answered(clock.now(), answer)
                 }
                 Next::Sleep(time) => {
-                    sleep(time.min(LOOK_AT_LEAST)).await;
-                    machine.look(clock.now())
+                    sleep(time.min(CHECK_INTERVAL)).await;
+                    machine.check(clock.now())
                 }
             };
             let left = || machine.lapses_at().saturating_sub(clock.now());
@@ -113,30 +118,34 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
                         },
                         lease: (name.clone(), owner.clone()),
                     };
-                    tracing::info!(space, session = token.0, "this node can own ranges");
+                    tracing::info!(
+                        space,
+                        session = token.0,
+                        "this node has a session and can own ranges"
+                    );
                     *latest.locked() = expiry.insert(Arc::new(Expiry::new(left))).clone();
-                    shown.send_replace(Some(session));
+                    current.send_replace(Some(session));
                 }
                 Change::Ended => {
                     tracing::warn!(
                         space,
-                        "the session of this node is over: it closes all that it has, and asks for another one"
+                        "the session of this node has expired; closing all ranges and requesting a new session"
                     );
                     break;
                 }
             }
             if node.id() != id {
-                if shown.borrow().is_some() {
+                if current.borrow().is_some() {
                     tracing::warn!(
                         space,
-                        "this node was declared down and has come back as another one: it closes all that it has"
+                        "this node was declared down and has rejoined with a new boot; closing all ranges"
                     );
                 }
                 break;
             }
         }
         let left = machine.lapses_at().saturating_sub(clock.now());
-        shown.send_replace(None);
+        current.send_replace(None);
         emptied(Instant::now() + left).await;
     }
 }

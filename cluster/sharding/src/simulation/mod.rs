@@ -1,17 +1,17 @@
-//! A cluster from a seed: the decisions of this crate, with nodes that join, drain, crash and pause, and with messages that are lost.
+//! A deterministic simulation of a cluster whose nodes join, drain, crash, pause and lose messages.
 //!
-//! Real are the session's machine, the planner, the holdings and the table. Simulated are time, links, the store, and entities that write all the time to
-//! journals that refuse lower tokens.
+//! It runs the real session state machine, allocator, holdings and assignment. Time, connections
+//! and the Raft store are simulated, and so are entities that write continuously to fenced
+//! journals.
 //!
-//! What is checked, at each step:
+//! It checks these properties:
 //!
-//! - A token of a range has one owner. So what the journals accept is one line of effects.
-//! - Without pauses a range is never open on two nodes, whatever else happens.
-//! - After the trouble every range is open on exactly one node, and soon nothing moves any more.
+//! - Each fencing token of a range has one owner, so the journals accept a single linear history.
+//! - Without pauses, a range is never open on two nodes.
+//! - After the faults, every range is open on exactly one node, and moves stop.
 //!
-//! The tests of `volumes` [`run`] it with real stores, on copies that fail as well.
-//!
-//! `TREEWARDEN_SEED=7` replays one run, `TREEWARDEN_SEEDS=1000` does more.
+//! The tests of `treewarden-volumes` [`run`] it with real stores on failing replicas.
+//! `TREEWARDEN_SEED=7` replays one run, and `TREEWARDEN_SEEDS=1000` runs more.
 
 mod node;
 mod store;
@@ -21,21 +21,21 @@ mod world;
 
 use self::world::{Trouble, World};
 
-/// What the nodes do with their ranges. Nodes have numbers.
+/// The entities of the simulated nodes, which are identified by number.
 pub trait Entities {
-    /// Those of a range may write now, by this token.
+    /// Lets the entities of a range write with this fencing token.
     fn work(&mut self, node: usize, range: u16, token: u64);
-    /// They end in order.
+    /// Stops the entities of a range gracefully.
     fn close(&mut self, node: usize, range: u16);
-    /// The process of a node is gone.
+    /// Ends the process of a node abruptly.
     fn crash(&mut self, node: usize);
 }
 
-/// One run with all kinds of trouble.
+/// Runs one simulation with all kinds of faults.
 ///
 /// # Panics
 ///
-/// A promise was broken.
+/// Panics if a property is violated.
 pub fn run(seed: u64, entities: &mut dyn Entities) {
     let trouble = Trouble {
         pauses: true,

@@ -1,4 +1,4 @@
-//! One process of one node.
+//! One simulated process of a node.
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
@@ -6,14 +6,14 @@ use std::time::Duration;
 use treewarden_cluster::membership::{BootUid, NodeId, NodeName};
 
 use super::store::Time;
+use crate::allocator::{Allocator, Availability, Limits, Member};
 use crate::holdings::{Holdings, Stage};
-use crate::planner::{Member, Pace, Planner, Standing};
 use crate::session::machine::Machine;
 use crate::table::{Owner, Range, Table};
 
 pub(super) const TTL: Time = 2800;
 
-pub(super) const PACE: Pace = Pace {
+pub(super) const LIMITS: Limits = Limits {
     moves_max: 32,
     step_max: Duration::from_secs(3),
     calm: Duration::from_secs(1),
@@ -27,14 +27,14 @@ pub(super) struct Node {
     pub(super) is_draining: bool,
     pub(super) session: Machine,
     pub(super) sessions: u64,
-    /// The next one begins when nothing of it is left.
+    /// The next session starts when all ranges are closed.
     pub(super) is_session_over: bool,
     pub(super) owner: Option<Owner>,
     pub(super) table: Table,
     pub(super) holdings: Holdings,
-    /// Who has handed over what it takes.
+    /// The previous owners that have handed off each range that is being taken over.
     pub(super) taking: HashMap<(Range, u64), HashSet<Owner>>,
-    pub(super) planner: Planner,
+    pub(super) allocator: Allocator,
 }
 
 impl Node {
@@ -52,7 +52,7 @@ impl Node {
             table: Table::default(),
             holdings: Holdings::default(),
             taking: HashMap::new(),
-            planner: Planner::new(PACE),
+            allocator: Allocator::new(LIMITS),
         }
     }
 
@@ -70,26 +70,20 @@ impl Node {
 
     pub(super) fn member(&self) -> Option<Member> {
         Some(Member {
-            owner: self.owner.clone()?,
-            standing: match self.is_draining {
-                true => Standing::Draining,
-                false => Standing::Active,
+            availability: match self.is_draining {
+                true => Availability::Draining,
+                false => Availability::Active,
             },
-            version: String::new(),
-            zone: String::new(),
-            health_percent: 100,
             open: self.holdings.open().collect(),
-            busy: HashMap::new(),
-            near: Default::default(),
-            refused: Some(Default::default()),
+            ..Member::active(self.owner.clone()?)
         })
     }
 
-    /// What may write, and by which token: also what is being closed.
+    /// Returns the ranges that can write, with their fencing tokens. That includes closing ranges.
     pub(super) fn writes(&self) -> impl Iterator<Item = (Range, u64)> {
         Range::all().filter_map(|range| match self.holdings.stage(range) {
             Stage::Open(token) => Some((range, token)),
-            // Whether it had been open is not known any more; if not, nothing was.
+            // It is not known whether the range was open, so assume that it was.
             Stage::Closing(token) => Some((range, token)),
             Stage::Away | Stage::Taken(_) => None,
         })

@@ -1,4 +1,4 @@
-//! What survives everything: the table, leases, and the journals of the entities.
+//! The state that survives all faults: the assignment, the leases and the journals.
 
 use std::collections::HashMap;
 
@@ -54,7 +54,7 @@ impl Store {
         }
     }
 
-    /// False: somebody else has written.
+    /// Writes the assignment. Returns `false` if its revision is no longer `after`.
     pub(super) fn write(&mut self, table: Table, after: u64) -> bool {
         let is_next = self.revision == after;
         if is_next {
@@ -64,7 +64,8 @@ impl Store {
     }
 }
 
-/// The journals of all entities of each range, as those of `persistence` are: whoever opens shows its token, and lower ones are refused from then on.
+/// The journals of each range. Like a real store, they reject tokens below the highest one that has
+/// opened them.
 pub(super) struct Journals {
     seen: Vec<u64>,
     owners: HashMap<(Range, u64), Owner>,

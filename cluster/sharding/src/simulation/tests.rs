@@ -1,4 +1,4 @@
-//! The cluster with journals that only look at tokens.
+//! Runs the simulation with journals that only check fencing tokens.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -7,9 +7,9 @@ use treewarden_test_support::seeds::for_seeds;
 use super::Entities;
 use super::world::{Trouble, World};
 
-struct Nobody;
+struct NoEntities;
 
-impl Entities for Nobody {
+impl Entities for NoEntities {
     fn work(&mut self, _: usize, _: u16, _: u64) {}
 
     fn close(&mut self, _: usize, _: u16) {}
@@ -24,7 +24,7 @@ fn a_range_is_never_open_twice_while_nodes_crash_drain_and_lose_messages() {
             pauses: false,
             lost: 0.1,
         };
-        World::new(seed, trouble, &mut Nobody).run();
+        World::new(seed, trouble, &mut NoEntities).run();
     });
 }
 
@@ -36,7 +36,7 @@ fn effects_are_one_line_also_when_nodes_stand_still_past_their_session() {
             pauses: true,
             lost: 0.1,
         };
-        let late_writes = World::new(seed, trouble, &mut Nobody).run();
+        let late_writes = World::new(seed, trouble, &mut NoEntities).run();
         refused.fetch_add(late_writes, Ordering::Relaxed);
     });
     assert!(refused.into_inner() > 0, "no seed attempted a late write");

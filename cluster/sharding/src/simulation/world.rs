@@ -1,4 +1,4 @@
-//! Nodes, links between them, and trouble.
+//! The simulated nodes, their connections and the faults.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::time::Duration;
@@ -8,16 +8,16 @@ use treewarden_base::random::Random;
 use super::Entities;
 use super::node::{Node, TTL};
 use super::store::{Journals, Store, Time};
+use crate::allocator::{Availability, View};
 use crate::holdings::{Asked, Order, Stage};
-use crate::planner::{Standing, View};
 use crate::session::machine::{Change, Machine, Next};
 use crate::table::{Owner, Range, Table};
 
 const NAMES: [&str; 5] = ["a", "b", "c", "d", "e"];
-/// How long there is trouble, and how long it may take until all is well afterwards.
+/// How long faults are injected, and how long the cluster then has to recover.
 const TROUBLE: Time = 20_000;
 const CALM: Time = 25_000;
-/// Nothing changes any more in the last part of that.
+/// The final part of the recovery, in which the assignment must not change.
 const STILL: Time = 3_000;
 
 pub(super) struct Trouble {
@@ -26,21 +26,21 @@ pub(super) struct Trouble {
     pub(super) lost: f64,
 }
 
-/// To one boot of a node.
+/// The recipient of an event: the index of a node, and its boot.
 type To = (usize, u64);
 
 enum Event {
-    /// It looks after its session.
+    /// The node maintains its session.
     Session(To),
     Plan(To),
-    /// Everybody reads the table now and then.
+    /// The node reads the assignment, which it does periodically.
     Read(To),
     Write(To),
-    /// It goes on to take a range.
+    /// The node continues to take over a range.
     Take(To, Range, u64),
     Opened(To, Range, u64),
     Closed(To, Range),
-    /// A range is asked for, and the answer.
+    /// A handoff request. The next variant is its reply.
     HandOver(To, Range, u64, To, Owner),
     HandedOver(To, Range, u64, Owner),
     Written(To, Table, u64, Vec<(String, String)>),
@@ -117,7 +117,7 @@ impl<'e> World<'e> {
         1 + self.random.up_to(most)
     }
 
-    /// Whether an event can be handled. If the node stands still, it comes again when that is over.
+    /// Returns whether an event can be handled now. For a paused node, it is scheduled again.
     fn awake(&mut self, to: To, event: impl FnOnce() -> Event) -> bool {
         let node = &self.nodes[to.0];
         if !node.is_up || node.boot != to.1 {
@@ -203,7 +203,7 @@ impl<'e> World<'e> {
                 }
             }
             Event::Written(to, table, after, taken) => {
-                // It was on its way, whatever has become of its sender.
+                // The write was in flight, so it takes effect even if its sender has failed.
                 if self.store.write(table.clone(), after) {
                     self.last_change = self.now;
                     let node = &self.nodes[to.0];
@@ -239,7 +239,7 @@ impl<'e> World<'e> {
                     (!is_lost).then(|| self.store.acquire(self.now, &name, &lease_owner, TTL));
                 self.nodes[to.0].session.answered(now, answer)
             }
-            Next::Sleep(_) => self.nodes[to.0].session.look(now),
+            Next::Sleep(_) => self.nodes[to.0].session.check(now),
         };
         let node = &mut self.nodes[to.0];
         match change {
@@ -331,7 +331,8 @@ impl<'e> World<'e> {
         }
     }
 
-    /// Any node may plan at any time: only the store keeps them apart.
+    /// Runs one round of a coordinator. Any node may do so at any time, and only the
+    /// compare-and-swap of the store keeps them apart.
     fn plan(&mut self, to: To) {
         if self.is_lost() {
             return;
@@ -346,10 +347,10 @@ impl<'e> World<'e> {
             if is_away || member.is_none() {
                 silent.insert(name);
             }
-            // What is known of it is what it said last.
+            // The coordinator uses the node's latest status.
             members.extend(member.map(|mut member| {
                 if is_away || is_lost {
-                    member.standing = Standing::Cordoned;
+                    member.availability = Availability::Cordoned;
                 }
                 member
             }));
@@ -372,7 +373,7 @@ impl<'e> World<'e> {
         }
         let view = View::new(members, over);
         let now = Duration::from_millis(self.now);
-        let changes = self.nodes[to.0].planner.decide(now, &table, &view);
+        let changes = self.nodes[to.0].allocator.decide(now, &table, &view);
         let token = self.store.next_token();
         if changes.is_empty() {
             for (name, by) in taken {

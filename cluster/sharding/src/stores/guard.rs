@@ -66,12 +66,12 @@ impl Stores {
     /// Notes that the previous owner of a range had its store open. If that owner runs an earlier
     /// release, the catalog does not show this.
     pub(crate) fn expect_store(&self, range: Range) {
-        self.room(range).is_expected.store(true, Ordering::Relaxed);
+        self.local(range).is_expected.store(true, Ordering::Relaxed);
     }
 
     /// Returns the ranges whose store this node refuses to open, whether it owns them or not.
     pub(crate) fn refusals(&self) -> Vec<(Range, Refusal)> {
-        let refusal = |range| Some((range, self.room(range).refusal.locked().clone()?));
+        let refusal = |range| Some((range, self.local(range).refusal.locked().clone()?));
         Range::all().filter_map(refusal).collect()
     }
 
@@ -100,7 +100,7 @@ impl Stores {
             _ => EXCHANGE_TIMEOUT,
         };
         catalog.exchange(&slot, timeout).await;
-        let is_expected = self.room(range).is_expected.load(Ordering::Relaxed);
+        let is_expected = self.local(range).is_expected.load(Ordering::Relaxed);
         let prepare = |entry: Option<Entry>| match entry {
             None => is_expected.then(Entry::default),
             // A restored store has a new ID.
@@ -158,10 +158,10 @@ impl Stores {
             return;
         }
         for range in Range::all() {
-            let room = self.room(range);
+            let local = self.local(range);
             let is_audited =
-                room.is_audited.load(Ordering::Relaxed) && !learned.contains(&guard.slot(range));
-            let earlier = room.refusal.locked().clone();
+                local.is_audited.load(Ordering::Relaxed) && !learned.contains(&guard.slot(range));
+            let earlier = local.refusal.locked().clone();
             if matches!(earlier, Some(Refusal::KeyType(_))) {
                 return;
             }
@@ -169,7 +169,7 @@ impl Stores {
                 continue;
             }
             let audited = self.audit_one(&catalog, &guard.slot(range), earlier).await;
-            room.is_audited.store(audited.is_some(), Ordering::Relaxed);
+            local.is_audited.store(audited.is_some(), Ordering::Relaxed);
         }
     }
 
@@ -199,7 +199,7 @@ impl Stores {
             catalog.update(slot, adopt).await.ok()?;
         }
         // An attempt to open the store in the meantime has the more recent result.
-        if *self.room(slot.1).refusal.locked() == earlier {
+        if *self.local(slot.1).refusal.locked() == earlier {
             self.set_refusal(catalog, slot, Refusal::of(entry, found, earlier.as_ref()));
         }
         Some(())
@@ -216,10 +216,10 @@ impl Stores {
             let verdict = self.inspect_keys(&guard.types, first).await;
             if let Err(error) = &verdict {
                 tracing::error!("this node refuses all stores: {error}");
-                for room in &self.0.rooms {
-                    *room.refusal.locked() = Some(Refusal::KeyType(error.clone()));
+                for local in &self.0.ranges {
+                    *local.refusal.locked() = Some(Refusal::KeyType(error.clone()));
                 }
-                catalog.space.nudge();
+                catalog.state.nudge();
             }
             verdict
         };
@@ -239,7 +239,7 @@ impl Stores {
     }
 
     fn set_refusal(&self, catalog: &Catalog, (kind, range): &Slot, refusal: Option<Refusal>) {
-        let before = std::mem::replace(&mut *self.room(*range).refusal.locked(), refusal.clone());
+        let before = std::mem::replace(&mut *self.local(*range).refusal.locked(), refusal.clone());
         if before == refusal {
             return;
         }
@@ -251,7 +251,7 @@ impl Stores {
                 tracing::info!(kind, %range, "this node no longer refuses the store of a range")
             }
         }
-        catalog.space.nudge();
+        catalog.state.nudge();
     }
 
     /// Returns `None` for stores that no sharding uses.

@@ -1,14 +1,8 @@
-//! [`Stores`]: durable state that moves with its entities.
+//! [`Stores`]: durable state that follows its entities from node to node.
 //!
-//! Each range has a store of its own, opened by the token of whoever has the range. So an owner whose time is over can't write any more, even if it has slept
-//! through the loss; and what moves is the right to open the store, not its contents.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `mod` | opens and closes stores, and runs the work of each range |
-//! | `guard` | compares the storage with the catalog |
-//! | `refusal` | the result of that comparison; sans-I/O |
-//! | `keys` | checks the key type across the stores |
+//! Each range has its own store, which the owner opens with its fencing token. A previous owner can
+//! therefore no longer write, even if it was paused when it lost the range. A move transfers the
+//! right to open the store, not its contents.
 
 mod guard;
 mod keys;
@@ -42,21 +36,26 @@ use crate::table::Range;
 /// How long the files of an owner that has just died may still be locked.
 const LOCKED_MAX: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(20);
-/// With so many stores in one place, each with a little to write, an empty frame behind each event would be half of all work.
+/// How long a store waits before it seals its log. With many lightly used stores, sealing after
+/// each event would double the writes.
 const SEAL_AFTER: Duration = Duration::from_secs(1);
 
-/// Bytes a second for each store: all of them together read what one store would.
+/// The scrub rate of each store in bytes per second. All stores together read as much as one
+/// usually does.
 const SCRUB_RATE: u64 = 16 << 10;
-/// Before work that has failed is begun again, at first and at most.
-const AGAIN: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(10));
+/// The first and the longest pause before failed work is restarted.
+const WORK_BACKOFF: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(10));
+/// The first and the longest pause before a store that failed to open is tried again.
+const REOPEN_BACKOFF: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(5));
 
 type Work = Arc<dyn Fn(u16, Store) -> BoxFuture<'static, Result<(), Failure>> + Send + Sync>;
 type Opening = Pin<Box<dyn Future<Output = Result<Store, OpenError>> + Send>>;
 
-/// A store for each of the 256 ranges, for the entities of one kind. Clones are the same.
+/// The stores of an entity type, one for each of the 256 ranges. Clones share the same stores.
 ///
-/// A store is opened when the first entity of its range asks for its journal. It is closed before the range goes to another node, which opens it at once if it was open. One
-/// that has failed is opened again.
+/// A store is opened when the first entity of its range needs its journal. It is closed before the
+/// range moves, and the next owner then opens it as part of the move. A store that has failed, or
+/// has failed to open, is opened again automatically.
 ///
 /// A node refuses to open a range that has had a store if it finds no store, an outdated copy or
 /// another store. See [`Sharding::accept_store_loss`](crate::Sharding::accept_store_loss).
@@ -67,17 +66,17 @@ struct Inner {
     /// Creates a storage handle that is only read, and never claimed.
     probe: Box<dyn Fn(u16) -> Box<dyn Storage> + Send + Sync>,
     probes: std::sync::Mutex<Vec<Box<dyn Storage>>>,
-    rooms: Vec<Room>,
+    ranges: Vec<RangeStore>,
     guard: std::sync::Mutex<Option<Arc<Guard>>>,
     works: std::sync::Mutex<Vec<(String, Work)>>,
 }
 
-/// What this node has of one range.
+/// The state of one range's store on this node.
 #[derive(Default)]
-struct Room {
+struct RangeStore {
     store: Arc<Mutex<Option<(Token, Store)>>>,
-    /// The last attempt to open it has failed, and not because it is somebody else's.
-    is_shut: AtomicBool,
+    /// The error of the latest attempt to open the store, unless a later owner has fenced it.
+    open_error: watch::Sender<Option<String>>,
     /// Whether the store has been opened since the range came here.
     was_opened: AtomicBool,
     /// Whether a previous owner had the store open.
@@ -85,23 +84,27 @@ struct Room {
     /// Whether the storage has been compared with the catalog.
     is_audited: AtomicBool,
     refusal: std::sync::Mutex<Option<Refusal>>,
-    /// The store was closed for another one.
+    /// Signals that the store was closed in order to be reopened.
     replaced: watch::Sender<()>,
     working: std::sync::Mutex<JoinSet<()>>,
 }
 
-/// What is wrong with the stores of a node.
+/// The problems of a node's stores, summed over all ranges.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Health {
-    /// Stores that can't be opened, or are full.
+    /// The number of stores that fail to open or are full.
     pub(crate) unwritable: u64,
     pub(crate) damaged_files: u64,
 }
 
 impl Stores {
-    /// `storage` says where the store of a range is: somewhere that all nodes reach, such as a schema of a PostgreSQL server, or a folder that they share.
+    /// Creates the stores. `storage` returns the storage of a range, which all nodes must be able
+    /// to reach: for example a volume, a PostgreSQL schema or a shared directory.
     ///
-    /// It is also called for ranges that are elsewhere, to list and read their files and to ask whether their bytes are [near](Storage::is_near). So it should make a handle and do nothing else.
+    /// `storage` is also called for the ranges of other nodes, to read their files and to check
+    /// whether their data is [near](Storage::is_near). It should only create a handle.
+    ///
+    /// # Examples
     ///
     /// ```
     /// use treewarden_persistence::storage::Files;
@@ -116,28 +119,29 @@ impl Stores {
             let storage = storage(range);
             Box::pin(async move { options.open(storage).await })
         };
-        let rooms = Range::all().map(|_| Room::default()).collect();
+        let ranges = Range::all().map(|_| RangeStore::default()).collect();
         Self(Arc::new(Inner {
             open: Box::new(open),
             probe: Box::new(move |range| Box::new(probed(range))),
             probes: Default::default(),
-            rooms,
+            ranges,
             guard: Default::default(),
             works: Default::default(),
         }))
     }
 
-    /// The store of a shard's range, by the token of whoever has it.
+    /// Returns the store of a shard's range, and opens it with the owner's fencing token if
+    /// necessary.
     ///
     /// # Errors
     ///
-    /// As [`journal`](Self::journal).
+    /// See [`journal`](Self::journal).
     pub async fn store(&self, shard: ShardId, token: Token) -> Result<Store, OpenError> {
         self.of_range(Range::of(shard), token).await
     }
 
-    fn room(&self, range: Range) -> &Room {
-        &self.0.rooms[range.index()]
+    fn local(&self, range: Range) -> &RangeStore {
+        &self.0.ranges[range.index()]
     }
 
     async fn of_range(&self, range: Range, token: Token) -> Result<Store, OpenError> {
@@ -157,7 +161,11 @@ impl Stores {
         token: Token,
         on_loss: OnLoss,
     ) -> Result<Store, OpenError> {
-        let open = self.0.rooms[range.index()].store.clone().lock_owned().await;
+        let open = self.0.ranges[range.index()]
+            .store
+            .clone()
+            .lock_owned()
+            .await;
         match &*open {
             Some((seen, _)) if *seen > token => {
                 return Err(OpenError::Fenced { token, seen: *seen });
@@ -165,7 +173,8 @@ impl Stores {
             Some((by, store)) if *by == token && !store.has_failed() => return Ok(store.clone()),
             _ => {}
         }
-        // The thread that opens it goes on if this future is dropped. Whoever comes next has to wait for that, or it would fence him.
+        // A task keeps the lock if this future is dropped. Otherwise an abandoned attempt could
+        // fence the next one.
         let opening = tokio::spawn(self.clone().replace(open, range, token, on_loss));
         opening
             .await
@@ -179,24 +188,28 @@ impl Stores {
         token: Token,
         on_loss: OnLoss,
     ) -> Result<Store, OpenError> {
-        let room = &self.0.rooms[range.index()];
+        let local = &self.0.ranges[range.index()];
         if let Some((_, old)) = open.take() {
-            room.replaced.send_replace(());
+            local.replaced.send_replace(());
             close(range, &old).await;
         }
         let opened = self.open_guarded(range, token, on_loss).await;
-        let is_shut = !matches!(opened, Ok(_) | Err(OpenError::Fenced { .. }));
-        room.is_shut.store(is_shut, Ordering::Relaxed);
+        local.open_error.send_replace(match &opened {
+            Ok(_) | Err(OpenError::Fenced { .. }) => None,
+            Err(error) => Some(error.to_string()),
+        });
         let store = opened?;
-        room.was_opened.store(true, Ordering::Relaxed);
+        local.was_opened.store(true, Ordering::Relaxed);
         *open = Some((token, store.clone()));
         Ok(store)
     }
 
-    /// Has `work` done with the store of each range, on the node that has the range: a read model, for example. Say so before the sharding starts.
+    /// Runs `work` for each range on the node that owns it, for example to build a read model. Call
+    /// this before the sharding starts.
     ///
-    /// It gets the number of the range and its store, which is opened as soon as the range is here. It is dropped before the range goes, and begins anew with the next
-    /// owner. After an error or a panic it is begun again, a little later each time; the log calls it `what`.
+    /// `work` gets the number of the range and its store, which is opened as soon as the range is.
+    /// Its future is dropped before the range moves, and the next owner starts it again. After an
+    /// error or a panic it is restarted with backoff. `what` names it in the log.
     pub fn for_each_range<F>(
         &self,
         what: impl Into<String>,
@@ -208,27 +221,58 @@ impl Stores {
         self.0.works.locked().push((what.into(), work));
     }
 
-    /// The range is here, and its entities take messages.
+    /// Starts the background work of a range that has been opened on this node.
     pub(crate) fn opened(&self, range: Range, token: Token) {
-        let mut working = self.0.rooms[range.index()].working.locked();
+        let mut working = self.0.ranges[range.index()].working.locked();
+        working.spawn(self.clone().retry_failed_opens(range, token));
         for (what, work) in self.0.works.locked().clone() {
             working.spawn(self.clone().keep_working(range, token, what, work));
         }
     }
 
-    /// Opens a store before anybody asks for it. That goes on if the future is dropped.
-    pub(crate) async fn warm(&self, range: Range, token: Token) {
-        if let Err(error) = self.of_range(range, token).await {
-            tracing::debug!(%range, %error, "whoever needs the store of a range tries again");
+    /// Retries without waiting for a message, because an unready node may receive none.
+    async fn retry_failed_opens(self, range: Range, token: Token) {
+        let mut errors = self.local(range).open_error.subscribe();
+        while errors.wait_for(Option::is_some).await.is_ok() {
+            let mut failures = 0;
+            while errors.borrow().is_some() {
+                failures += 1;
+                sleep(grown(REOPEN_BACKOFF.0, REOPEN_BACKOFF.1, 2.0, failures)).await;
+                // The audit checks a refused store without opening it.
+                if self.open_error(range).is_some() {
+                    self.warm(range, token).await;
+                } else {
+                    failures = 0;
+                }
+            }
         }
     }
 
-    /// How the stores of this node are. One that has failed counts only if it can't be opened again.
+    /// Returns why the latest attempt to open a store has failed, unless the store is refused.
+    pub(crate) fn open_error(&self, range: Range) -> Option<String> {
+        let local = self.local(range);
+        let error = local.open_error.borrow().clone();
+        error.filter(|_| local.refusal.locked().is_none())
+    }
+
+    /// Returns whether the store has been opened since the range came to this node.
+    pub(crate) fn was_opened(&self, range: Range) -> bool {
+        self.local(range).was_opened.load(Ordering::Relaxed)
+    }
+
+    /// Opens a store in advance. The attempt continues if the future is dropped.
+    pub(crate) async fn warm(&self, range: Range, token: Token) {
+        if let Err(error) = self.of_range(range, token).await {
+            tracing::debug!(%range, %error, "failed to open the store of a range");
+        }
+    }
+
+    /// Returns the problems of all stores. A failed store counts only if it cannot be reopened.
     pub(crate) fn health(&self) -> Health {
         let mut health = Health::default();
-        for room in &self.0.rooms {
-            health.unwritable += u64::from(room.is_shut.load(Ordering::Relaxed));
-            if let Ok(open) = room.store.try_lock()
+        for local in &self.0.ranges {
+            health.unwritable += u64::from(local.open_error.borrow().is_some());
+            if let Ok(open) = local.store.try_lock()
                 && let Some((_, store)) = &*open
             {
                 let stats = store.stats();
@@ -239,7 +283,7 @@ impl Stores {
         health
     }
 
-    /// The ranges whose bytes are on this node.
+    /// Returns the ranges whose data is on this node.
     pub(crate) fn near(&self) -> Vec<Range> {
         let mut probes = self.0.probes.locked();
         if probes.is_empty() {
@@ -255,28 +299,29 @@ impl Stores {
             let begun = Instant::now();
             let attempt = async {
                 let store = self.of_range(range, token).await?;
-                let mut replaced = self.0.rooms[range.index()].replaced.subscribe();
+                let mut replaced = self.0.ranges[range.index()].replaced.subscribe();
                 tokio::select! {
                     done = work(range.0, store) => done,
-                    _ = replaced.changed() => Err(Failure::msg("its store has failed")),
+                    _ = replaced.changed() => Err(Failure::msg("the store has failed")),
                 }
             };
             let error = match AssertUnwindSafe(attempt).catch_unwind().await {
                 Ok(Ok(())) => return,
                 Ok(Err(error)) => error,
-                Err(_) => Failure::msg("it has panicked"),
+                Err(_) => Failure::msg("the work panicked"),
             };
-            failures = if begun.elapsed() > AGAIN.1 {
+            failures = if begun.elapsed() > WORK_BACKOFF.1 {
                 1
             } else {
                 failures + 1
             };
-            tracing::warn!(%range, what, %error, "work with the store of a range is begun again");
-            sleep(grown(AGAIN.0, AGAIN.1, 2.0, failures)).await;
+            tracing::warn!(%range, what, %error, "the work of a range has failed; restarting it");
+            sleep(grown(WORK_BACKOFF.0, WORK_BACKOFF.1, 2.0, failures)).await;
         }
     }
 
-    /// The same as a function, for [persistent](treewarden_entities::Kind) kinds that open a store for each shard: `Kind::persistent_in`.
+    /// Returns [`store`](Self::store) as a function, for `Kind::persistent_in` and
+    /// `Kind::state_stored_in`.
     pub fn by_shard(
         &self,
     ) -> impl Fn(ShardId, Token) -> Pin<Box<dyn Future<Output = Result<Store, Failure>> + Send>>
@@ -290,11 +335,13 @@ impl Stores {
         }
     }
 
-    /// The journal of an entity, by the [token](treewarden_entities::EntityContext::token) that it has. Ask for it when the entity starts.
+    /// Returns the journal of an entity. Call it when the entity starts, with the entity's [fencing
+    /// token](treewarden_entities::EntityContext::token).
     ///
     /// # Errors
     ///
-    /// [`OpenError::Fenced`]: the entity has another owner by now, and this one ends soon. And whatever else keeps a store from being opened.
+    /// Returns [`OpenError::Fenced`] if the range has a newer owner; this entity is then about to
+    /// be stopped. Returns another [`OpenError`] if the store cannot be opened.
     pub async fn journal(&self, key: &impl Key, token: Token) -> Result<Journal, OpenError> {
         let store = self.store(ShardId::of(key), token).await?;
         self.check_key(&store, key).await?;
@@ -321,7 +368,8 @@ impl Stores {
                 .seal_after(SEAL_AFTER)
                 .scrub_rate(SCRUB_RATE);
             match (self.0.open)(range.0, options).await {
-                // An owner whose time is over may have come in between. If his token is the higher one, the next attempt says so.
+                // A stale owner may have interfered. If its token is the higher one, the next
+                // attempt fails with that error.
                 Err(OpenError::Storage(error))
                     if matches!(
                         error.kind,
@@ -335,19 +383,19 @@ impl Stores {
         }
     }
 
-    /// The range goes elsewhere, and nothing of it runs here any more. Returns whether its store was open.
+    /// Closes the store of a range whose entities have stopped. Returns whether it was open.
     ///
-    /// A storage that doesn't answer within `limit` keeps nobody waiting: the next owner fences what is left.
+    /// It waits at most `limit` for the storage, because the next owner fences this one anyway.
     pub(crate) async fn close(&self, range: Range, limit: Duration) -> bool {
-        let mut working = std::mem::take(&mut *self.0.rooms[range.index()].working.locked());
+        let mut working = std::mem::take(&mut *self.0.ranges[range.index()].working.locked());
         working.shutdown().await;
-        let was_opened = self.room(range).was_opened.load(Ordering::Relaxed);
+        let was_opened = self.local(range).was_opened.load(Ordering::Relaxed);
         let stores = self.clone();
         let mut closing = Box::pin(async move {
-            let room = &stores.0.rooms[range.index()];
-            let mut open = room.store.lock().await;
-            room.is_shut.store(false, Ordering::Relaxed);
-            room.was_opened.store(false, Ordering::Relaxed);
+            let local = &stores.0.ranges[range.index()];
+            let mut open = local.store.lock().await;
+            local.open_error.send_replace(None);
+            local.was_opened.store(false, Ordering::Relaxed);
             let Some((_, store)) = open.take() else {
                 return false;
             };
@@ -355,7 +403,7 @@ impl Stores {
             true
         });
         timeout(limit, &mut closing).await.unwrap_or_else(|_| {
-            // It has its place before whoever opens the store here again.
+            // It is queued for the lock before any later attempt to open the store here.
             tokio::spawn(closing);
             // The next owner takes `true` as proof that the store exists.
             was_opened
@@ -370,7 +418,7 @@ fn failed(range: Range, cause: impl fmt::Display) -> OpenError {
 
 async fn close(range: Range, store: &Store) {
     if let Err(error) = store.close().await {
-        tracing::warn!(%range, %error, "the store of a range was not closed in order");
+        tracing::warn!(%range, %error, "failed to close the store of a range");
     }
 }
 

@@ -1,17 +1,19 @@
-//! The bytes of a [`Table`]: each owner once, and neighbours that are alike as one.
+//! The encoding of a [`Table`]. It lists each owner once, and stores equal adjacent ranges as one
+//! run.
 
 use serde::{Deserialize, Serialize};
 use treewarden_entities::HASH_VERSION;
+use treewarden_runtime::wire::codec::take_from_bytes;
 
 use super::{Owner, Ownership, RANGES, Table, Why};
 
-/// What a reader must know to read the rest.
+/// The version of this encoding.
 const FORMAT: u8 = 1;
 
 #[derive(Serialize, Deserialize)]
 struct Head {
     format: u8,
-    /// Of the hash of keys. Two nodes with different ones would look for a key in different places.
+    /// The version of the key hash. Nodes with different hashes would route a key differently.
     hash: u32,
     ranges: u16,
 }
@@ -23,7 +25,7 @@ struct Body {
     runs: Vec<Run>,
 }
 
-/// Neighbours in the same hands.
+/// Adjacent ranges with the same assignment.
 #[derive(Serialize, Deserialize)]
 struct Run {
     length: u16,
@@ -51,7 +53,6 @@ pub(crate) enum TableError {
 }
 
 impl Table {
-    /// As bytes.
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut owners: Vec<Owner> = Vec::new();
         let mut number = |owner: &Owner| {
@@ -88,12 +89,11 @@ impl Table {
             runs,
         };
         let encoded = postcard::to_allocvec(&(head, body));
-        encoded.expect("numbers and texts can be written to memory")
+        encoded.expect("encoding into memory cannot fail")
     }
 
-    /// From bytes.
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, TableError> {
-        let read = postcard::take_from_bytes::<Head>(bytes);
+        let read = take_from_bytes::<Head>(bytes);
         let (head, rest) = read.map_err(|_| TableError::Broken)?;
         for (what, found, known) in [
             ("format", head.format.into(), FORMAT.into()),
@@ -104,7 +104,7 @@ impl Table {
                 return Err(TableError::OtherVersion { what, found, known });
             }
         }
-        let body: Body = postcard::from_bytes(rest).map_err(|_| TableError::Broken)?;
+        let (body, _) = take_from_bytes::<Body>(rest).map_err(|_| TableError::Broken)?;
         let length: usize = body.runs.iter().map(|run| usize::from(run.length)).sum();
         if length != RANGES {
             return Err(TableError::Broken);

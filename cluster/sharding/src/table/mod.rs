@@ -1,30 +1,26 @@
-//! Who has which range: what the planner writes, and every node reads. Pure.
+//! The assignment of ranges to nodes, which the coordinator writes and every node reads. Sans-I/O.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `mod` | [`Table`], and how it changes |
-//! | `format` | its bytes |
-//! | `tests` | both |
+//! Invariants:
 //!
-//! Rules:
-//!
-//! - Whoever has a range has it by its *token*. A range goes to another owner only with a higher one.
-//! - A range that was handed over in order names those who may still have it (`from`) until the new owner has it.
-//! - An owner is one *session* of a node. A node that lost its session owns nothing, whatever its name is.
+//! - Each new owner of a range gets a higher fencing token.
+//! - During a planned move, `from` lists the previous owners until the new owner has opened the
+//!   range.
+//! - An owner is one *session* of a node. A node that has lost its session owns nothing.
 
 mod format;
 #[cfg(test)]
 pub(crate) mod tests;
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::membership::NodeId;
 use treewarden_entities::{SHARDS, ShardId};
 
-/// How many ranges there are. A range is what moves: the same number of neighbouring shards.
+/// The number of ranges. A range is a group of adjacent shards that move together.
 pub(crate) const RANGES: usize = 256;
-/// How many shards a range has.
+/// The number of shards in a range.
 pub(crate) const SHARDS_EACH: usize = SHARDS / RANGES;
 
 /// A range of shards, from 0 to [`RANGES`].
@@ -32,24 +28,24 @@ pub(crate) const SHARDS_EACH: usize = SHARDS / RANGES;
 pub(crate) struct Range(pub(crate) u16);
 
 impl Range {
-    /// The range of a shard.
+    /// Returns the range of a shard.
     #[must_use]
     pub(crate) fn of(shard: ShardId) -> Self {
         Self(shard.get() / SHARDS_EACH as u16)
     }
 
-    /// Its place in a list of all.
+    /// Returns its index in a list of all ranges.
     pub(crate) fn index(self) -> usize {
         usize::from(self.0)
     }
 
-    /// Its shards, in order.
+    /// Returns its shards in order.
     pub(crate) fn shards(self) -> impl Iterator<Item = ShardId> {
         let first = self.0 * SHARDS_EACH as u16;
         (first..first + SHARDS_EACH as u16).filter_map(ShardId::new)
     }
 
-    /// All of them.
+    /// Returns all ranges in order.
     pub(crate) fn all() -> impl Iterator<Item = Self> {
         (0..RANGES as u16).map(Self)
     }
@@ -61,12 +57,12 @@ impl fmt::Display for Range {
     }
 }
 
-/// One session of one node: the time in which it could own something without a break.
+/// One session of one node: an uninterrupted period in which the node can own ranges.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) struct Owner {
-    /// Which process of which node.
+    /// The node and its boot.
     pub(crate) node: NodeId,
-    /// The token of the lease that the session is.
+    /// The token of the session's lease.
     pub(crate) session: u64,
 }
 
@@ -76,78 +72,79 @@ impl fmt::Display for Owner {
     }
 }
 
-/// Who has one range.
+/// The assignment of one range.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Ownership {
-    /// Who has it, or is about to. `None`: nobody could be given it yet.
+    /// The owner, which may not have opened the range yet. `None` if no node could be assigned.
     pub(crate) owner: Option<Owner>,
-    /// By which right. It rises with each owner.
+    /// The fencing token, which increases with each owner.
     pub(crate) token: u64,
-    /// While it moves: those who may have it until they have handed it over, the first one first.
+    /// During a move, the previous owners that may still have the range open, oldest first.
     pub(crate) from: Vec<Owner>,
-    /// Why it went to this owner.
+    /// The reason for the latest change of the owner.
     pub(crate) why: Why,
 }
 
 impl Ownership {
-    /// The owner before was lost, and handed nothing over.
+    /// Returns whether the previous owner was lost, and so made no handoff.
     pub(crate) fn was_lost(&self) -> bool {
         self.why == Why::Lost
     }
 
-    /// It moves on before it had arrived. Those who had it pass messages on already, while its owner has yet to ask them for it.
+    /// Returns whether an unfinished move was redirected. The previous owners may then forward
+    /// messages before the new owner has requested the range.
     pub(crate) fn is_rerouted(&self) -> bool {
         matches!(self.why, Why::Overdue | Why::Lost) && !self.from.is_empty()
     }
 }
 
-/// Who has which range, as of one version.
+/// One version of the assignment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Table {
     version: u64,
     places: Vec<Ownership>,
 }
 
-/// What is to be different in a table.
+/// A change to the assignment of one range.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Change {
     pub(crate) range: Range,
     pub(crate) to: To,
-    /// Who may still have it.
+    /// The previous owners that may still have the range open.
     pub(crate) from: Vec<Owner>,
     pub(crate) why: Why,
 }
 
-/// Who is to have a range.
+/// The owner of a range after a [`Change`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum To {
-    /// Whoever has it: only `from` changes.
+    /// The owner stays, and only `from` changes.
     Same,
-    /// Somebody else, with a new token.
+    /// A new owner, with a new fencing token.
     New(Owner),
 }
 
-/// Why a range changes hands, for people.
+/// The reason why a range was assigned to its owner.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Why {
-    /// Nobody had it.
+    /// The range had no owner.
     #[default]
     Free,
-    /// Its owner was lost.
+    /// The previous owner lost its session.
     Lost,
-    /// Its owner is to be emptied.
+    /// The previous owner was drained, or had a broken link to another node.
     Drain,
-    /// Its owner had more to do than others.
+    /// The previous owner had more load than other nodes.
     Balance,
-    /// Its next owner did not take it in time.
+    /// Another node did not open the range in time, or refused its store.
     Overdue,
-    /// The move is done.
+    /// The move has finished.
     Done,
 }
 
 impl Why {
-    /// One word, for metrics and logs.
+    /// Returns the reason as one word, for metrics and logs.
     #[must_use]
     pub fn kind(self) -> &'static str {
         match self {
@@ -162,7 +159,7 @@ impl Why {
 }
 
 impl Default for Table {
-    /// The one before the first: nobody has anything.
+    /// Returns the initial assignment, in which no range has an owner.
     fn default() -> Self {
         Self {
             version: 0,
@@ -172,32 +169,58 @@ impl Default for Table {
 }
 
 impl Table {
-    /// Rises with each change: the token by which the last one was made, whoever planned it.
+    /// Returns the version, which is the fencing token of the latest change.
     #[must_use]
     pub(crate) fn version(&self) -> u64 {
         self.version
     }
 
-    /// Who has a range.
+    /// Returns the assignment of one range.
     #[must_use]
     pub(crate) fn place(&self, range: Range) -> &Ownership {
         &self.places[range.index()]
     }
 
-    /// All ranges, in order.
+    /// Returns the assignments of all ranges in order.
     pub(crate) fn places(&self) -> impl ExactSizeIterator<Item = (Range, &Ownership)> {
         let ranges = self.places.iter().enumerate();
         ranges.map(|(index, place)| (Range(index as u16), place))
     }
 
-    /// Whether somebody has a range, or may have one until it is handed over.
+    /// Returns whether `owner` is the owner or a previous owner of any range.
     pub(crate) fn names(&self, owner: &Owner) -> bool {
         self.places
             .iter()
             .any(|place| place.owner.as_ref() == Some(owner) || place.from.contains(owner))
     }
 
-    /// The next version. New owners get `token`, which has to be higher than the [version](Self::version) of this one.
+    /// Returns all owners and previous owners.
+    pub(crate) fn owners(&self) -> BTreeSet<&Owner> {
+        let places = self.places.iter();
+        let owners = places.flat_map(|place| place.owner.iter().chain(&place.from));
+        owners.collect()
+    }
+
+    /// Returns the nodes of all owners and previous owners.
+    pub(crate) fn nodes(&self) -> BTreeSet<NodeId> {
+        let owners = self.owners().into_iter();
+        owners.map(|owner| owner.node.clone()).collect()
+    }
+
+    /// Returns the owners in `older` whose ranges were reassigned because their session had ended.
+    pub(crate) fn lost_since<'t>(&self, older: &'t Self) -> BTreeSet<&'t Owner> {
+        let places = older.places.iter().zip(&self.places);
+        let reassigned = places.filter(|(old, new)| new.was_lost() && new.token != old.token);
+        let mut lost: BTreeSet<_> = reassigned
+            .filter_map(|(old, _)| old.owner.as_ref())
+            .collect();
+        // Versions in between may have moved the range to the node that was lost.
+        lost.retain(|owner| !self.names(owner));
+        lost
+    }
+
+    /// Returns the next version. New owners get `token`, which must exceed the current
+    /// [version](Self::version).
     pub(crate) fn changed(&self, changes: &[Change], token: u64) -> Self {
         debug_assert!(token > self.version);
         let mut next = self.clone();

@@ -1,4 +1,4 @@
-//! What a table keeps, and that its bytes are read as they were written.
+//! Changes to the assignment, and its encoding.
 
 use treewarden_base::random::Random;
 use treewarden_cluster::membership::{BootUid, NodeId, NodeName};

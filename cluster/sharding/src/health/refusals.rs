@@ -1,35 +1,15 @@
 //! Reports the stores that this node refuses to open, and lets an operator accept their loss.
 
-use std::sync::Arc;
-
 use treewarden_base::lease::Token;
-use treewarden_runtime::{Failure, HealthProblem, System};
+use treewarden_runtime::{Failure, HealthProblem};
 
-use crate::kind::Hosted;
+use super::list;
+use crate::kind::AnyKind;
 use crate::shared::Shared;
 use crate::stores::Refusal;
 use crate::table::Range;
 
-/// How many ranges a health problem lists.
-const LISTED_MAX: usize = 16;
-
-/// Registers the health check, which lasts as long as the sharding.
-pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
-    let shared = Arc::downgrade(shared);
-    system.health().add(move || {
-        let shared = shared.upgrade()?;
-        let kinds = shared.kinds();
-        Some(
-            kinds
-                .iter()
-                .filter_map(|kind| problem(&shared, &**kind))
-                .collect(),
-        )
-    });
-}
-
-fn problem(shared: &Shared, kind: &dyn Hosted) -> Option<HealthProblem> {
-    let component = format!("sharding/{}/{}", shared.space.config.name, kind.name());
+pub(super) fn problem(kind: &dyn AnyKind, component: &str) -> Option<HealthProblem> {
     let refusals = kind.stores()?.refusals();
     if let (_, Refusal::KeyType(error)) = refusals.first()? {
         let reason = "the key type does not match the stored data";
@@ -56,15 +36,8 @@ fn problem(shared: &Shared, kind: &dyn Hosted) -> Option<HealthProblem> {
 /// Lists the ranges, and explains the first refusal.
 fn describe(refusals: &[(Range, Refusal)]) -> Option<String> {
     let (first, refusal) = refusals.first()?;
-    let listed = refusals.iter().take(LISTED_MAX);
-    let mut ranges: Vec<_> = listed.map(|(range, _)| range.to_string()).collect();
-    if refusals.len() > LISTED_MAX {
-        ranges.push("...".into());
-    }
-    Some(format!(
-        "ranges {}; range {first}: {refusal}",
-        ranges.join(", ")
-    ))
+    let ranges = list(refusals.iter().map(|(range, _)| range));
+    Some(format!("ranges {ranges}; range {first}: {refusal}"))
 }
 
 /// Accepts the loss of the store of one range, or of all refused ranges that this node owns.

@@ -1,26 +1,23 @@
-//! Who should have which range: a table and what is known of the nodes in, changes out. Pure; `now` comes from outside.
+//! Decides which node owns which range. Sans-I/O: it takes the assignment, the state of the nodes
+//! and the time, and returns changes.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `mod` | what comes first, and the deadline of each step |
-//! | `view` | what is known of the nodes |
-//! | `scales` | how much each node has to do, and to whom a range goes |
-//! | `tests` | the decisions as a table |
+//! The rules, in order of priority:
 //!
-//! In this order:
+//! 1. Ranges without an owner, or whose owner's session has ended, are all assigned at once.
+//! 2. A finished move is recorded. If the next owner has not opened a range in time, the range goes
+//!    to a node that has not tried yet, or else to each in turn. Each attempt has twice the time of
+//!    the previous one, so that a slow move finishes eventually.
+//! 3. A range whose owner refuses its store goes back to its previous owner, or to another node
+//!    that does not refuse it.
+//! 4. The ranges of a draining node go to other nodes.
+//! 5. If the load of two nodes differs too much, ranges move until it is nearly equal.
 //!
-//! 1. **What nobody has** is given away at once, all of it: its owner's session is over.
-//! 2. **A move that is done** is noted. One whose next owner didn't take the range in time goes to one that has not tried yet, or else to each in turn. Each
-//!    has twice the time of the one before, so a move that is merely slow is not begun anew for ever.
-//! 3. **A range whose owner refuses its store** goes back to its previous owner, or to another
-//!    node that does not refuse it.
-//! 4. **What a draining node has** goes to others.
-//! 5. **Balance**: a node that has to do much more than another gives something away, until they are nearly equal.
-//!
-//! The last three are planned moves, of which few are under way at a time. While nodes run different versions of the application, what moves goes to the
-//! version that came last, and nothing is balanced: otherwise the same range would move with each node that is updated.
+//! The last three are *planned moves*, of which few run at a time. While nodes run different
+//! versions of the application, ranges move to the newest version, and nothing is rebalanced.
+//! Otherwise a range could move again with each node that is updated.
 
-mod scales;
+mod links;
+mod loads;
 #[cfg(test)]
 mod tests;
 mod view;
@@ -28,55 +25,59 @@ mod view;
 use std::collections::HashMap;
 use std::time::Duration;
 
-use self::scales::{Scales, Weights};
-pub(crate) use self::view::{Member, Standing, View};
+pub(crate) use self::links::{BrokenLinks, Reports};
+use self::loads::{Loads, Weights};
+pub(crate) use self::view::{Availability, Member, View};
 use crate::table::{Change, Owner, Ownership, Range, Table, To, Why};
 
-/// When so many may have a range, it only goes round among them: its next owner has to ask each.
+/// The most previous owners of a range. The next owner must ask each, so further attempts rotate
+/// among these nodes.
 const FROM_MAX: usize = 3;
-/// How often the time for a step is doubled.
+/// How often the time for an attempt is doubled.
 const DOUBLINGS_MAX: u32 = 4;
-/// With so many planned moves at a time it begins, because each takes longer beside others. They double each second, so that a drain ends in time.
+/// The number of concurrent planned moves at first, which keeps each move short. It doubles every
+/// second, so that a drain finishes in time.
 const MOVES_FIRST: usize = 2;
 
-/// Where the limits of a planner are.
+/// The limits of an [`Allocator`].
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) struct Pace {
-    /// How many ranges are on the move at a time, beside those that were lost.
+pub(crate) struct Limits {
+    /// The most concurrent planned moves.
     pub(crate) moves_max: usize,
-    /// How long the first next owner may take.
+    /// The time for the first attempt at a move.
     pub(crate) step_max: Duration,
-    /// How long the nodes have to be the same ones before anything is balanced.
+    /// How long the membership must be stable before ranges are rebalanced.
     pub(crate) calm: Duration,
 }
 
-/// Somebody is to take a range.
+/// One attempt of a node to take over a range.
 #[derive(Clone, Copy, Debug)]
 struct Step {
     token: u64,
+    started: Duration,
     due: Duration,
     doublings: u32,
 }
 
-/// What a planner remembers from one look to the next. Nothing of it matters when another node takes over.
+/// The state between two decisions. A new coordinator can start without it.
 #[derive(Debug)]
-pub(crate) struct Planner {
-    pace: Pace,
+pub(crate) struct Allocator {
+    limits: Limits,
     steps: HashMap<Range, Step>,
     /// The node that handed each range over last.
     previous: HashMap<Range, Owner>,
-    /// Who is there, and since when.
+    /// The members, and the time at which they last changed.
     members: (Vec<Owner>, Duration),
     is_balancing: bool,
     weights: Weights,
-    /// Since when planned moves have followed each other.
+    /// The start of the current series of planned moves.
     moving_since: Option<Duration>,
 }
 
-impl Planner {
-    pub(crate) fn new(pace: Pace) -> Self {
+impl Allocator {
+    pub(crate) fn new(limits: Limits) -> Self {
         Self {
-            pace,
+            limits,
             steps: HashMap::new(),
             previous: HashMap::new(),
             members: (Vec::new(), Duration::ZERO),
@@ -86,11 +87,11 @@ impl Planner {
         }
     }
 
-    /// What is to change. Each range is in it once at most.
+    /// Returns the changes to the assignment, at most one for each range.
     pub(crate) fn decide(&mut self, now: Duration, table: &Table, view: &View) -> Vec<Change> {
         self.note_members(now, view);
         self.weights.update(now, table, view);
-        let mut scales = Scales::new(table, view, &self.weights);
+        let mut loads = Loads::new(table, view, &self.weights);
         let mut changes = Vec::new();
         let mut moving = 0;
         let mut free = Vec::new();
@@ -116,10 +117,13 @@ impl Planner {
                 continue;
             }
             moving += 1;
-            let step = self.step(now, range, place);
+            let mut step = self.step(now, range, place);
+            if awaits_handoff(view, range, place) {
+                step.due = step.due.max(self.extended(now, &step));
+            }
             steps.insert(range, step);
             if now >= step.due
-                && let Some(next) = next_to_try(&mut scales, range, owner, &from)
+                && let Some(next) = next_to_try(&mut loads, range, owner, &from)
             {
                 let mut from = from;
                 from.retain(|other| *other != next);
@@ -133,29 +137,33 @@ impl Planner {
         }
         self.steps = steps;
         for (range, from, why) in free {
-            if let Some(next) = scales
+            if let Some(next) = loads
                 .give(range, None)
-                .or_else(|| scales.give_lost(range, None))
+                .or_else(|| loads.give_lost(range, None))
             {
                 changes.push(give(range, next, from, why));
             }
         }
         let since = self.moving_since.unwrap_or(now);
-        let at_once = MOVES_FIRST << now.saturating_sub(since).as_secs().min(8);
-        let room = at_once.min(self.pace.moves_max).saturating_sub(moving);
-        let moves = self.moves(now, table, view, &mut scales, room);
+        let at_once = match view.members().any(|member| member.has_broken_link) {
+            // Keys are unavailable until these moves are done.
+            true => self.limits.moves_max,
+            false => MOVES_FIRST << now.saturating_sub(since).as_secs().min(8),
+        };
+        let room = at_once.min(self.limits.moves_max).saturating_sub(moving);
+        let moves = self.moves(now, table, view, &mut loads, room);
         self.moving_since = (moving > 0 || !moves.is_empty()).then_some(since);
         changes.extend(moves);
         changes
     }
 
-    /// When to look again if nothing happens before: a step may be overdue then.
+    /// Returns the time until an attempt can become overdue.
     pub(crate) fn poll_timeout(&self, now: Duration) -> Option<Duration> {
         let first = self.steps.values().map(|step| step.due).min()?;
         Some(first.saturating_sub(now))
     }
 
-    /// The step that the table asks for; it begins now if it is new.
+    /// Returns the current attempt of a range, which starts now if it is new.
     fn step(&self, now: Duration, range: Range, place: &Ownership) -> Step {
         let doublings = match (self.steps.get(&range), place.why) {
             (Some(step), _) if step.token == place.token => return *step,
@@ -165,9 +173,17 @@ impl Planner {
         };
         Step {
             token: place.token,
-            due: now.saturating_add(self.pace.step_max.saturating_mul(1 << doublings)),
+            started: now,
+            due: now.saturating_add(self.limits.step_max.saturating_mul(1 << doublings)),
             doublings,
         }
+    }
+
+    /// Returns the deadline of a move whose next owner is still waiting for the handoff.
+    fn extended(&self, now: Duration, step: &Step) -> Duration {
+        let longest = self.limits.step_max.saturating_mul(1 << DOUBLINGS_MAX);
+        let latest = step.started.saturating_add(longest);
+        now.saturating_add(self.limits.step_max).min(latest)
     }
 
     fn note_members(&mut self, now: Duration, view: &View) {
@@ -178,13 +194,13 @@ impl Planner {
         }
     }
 
-    /// Planned moves: of ranges whose owners have them, to others.
+    /// Returns up to `room` planned moves.
     fn moves(
         &mut self,
         now: Duration,
         table: &Table,
         view: &View,
-        scales: &mut Scales<'_>,
+        loads: &mut Loads<'_>,
         room: usize,
     ) -> Vec<Change> {
         let mut changes = Vec::new();
@@ -197,7 +213,7 @@ impl Planner {
         for range in Range::all() {
             if changes.len() < room
                 && let Some(holder) = holder(range).filter(|holder| holder.refuses(range))
-                && let Some(next) = self.next_with_store(view, scales, range, holder)
+                && let Some(next) = self.next_with_store(view, loads, range, holder)
             {
                 changes.push(give(range, next, vec![holder.owner.clone()], Why::Overdue));
             }
@@ -212,23 +228,24 @@ impl Planner {
                     return changes;
                 }
                 if settled(range) == Some(&member.owner)
-                    && let Some(next) = scales.give(range, Some(&member.owner))
+                    && let Some(next) = loads.give(range, Some(&member.owner))
                 {
                     let from = vec![member.owner.clone()];
                     changes.push(give(range, next, from, Why::Drain));
                 }
             }
         }
-        let is_calm = now.saturating_sub(self.members.1) >= self.pace.calm;
+        let is_calm = now.saturating_sub(self.members.1) >= self.limits.calm;
         if !changes.is_empty() || !is_calm || view.has_several_versions() {
             return changes;
         }
-        self.is_balancing = scales.are_tilted(self.is_balancing);
-        while self.is_balancing && changes.len() < room {
-            let Some((range, from, next)) = scales.level(&settled) else {
+        while changes.len() < room {
+            let next = loads.rebalance(&settled, self.is_balancing);
+            self.is_balancing = next.is_some();
+            let Some((range, from, to)) = next else {
                 break;
             };
-            changes.push(give(range, next, vec![from], Why::Balance));
+            changes.push(give(range, to, vec![from], Why::Balance));
         }
         changes
     }
@@ -237,7 +254,7 @@ impl Planner {
     fn next_with_store(
         &self,
         view: &View,
-        scales: &mut Scales<'_>,
+        loads: &mut Loads<'_>,
         range: Range,
         holder: &Member,
     ) -> Option<Owner> {
@@ -250,24 +267,27 @@ impl Planner {
             return Some(previous.owner.clone());
         }
         let not = Some(&holder.owner);
-        match scales.give(range, not) {
-            None if holder.is_to_be_emptied() => scales.give_lost(range, not),
+        match loads.give(range, not) {
+            None if holder.is_to_be_emptied() => loads.give_lost(range, not),
             next => next,
         }
     }
 }
 
-/// Who gets a range that `late` did not take in time.
-fn next_to_try(
-    scales: &mut Scales<'_>,
-    range: Range,
-    late: &Owner,
-    from: &[Owner],
-) -> Option<Owner> {
+/// Returns whether a planned move only waits for its previous owner. Another node would have to wait
+/// just as long, and a redirection can reorder messages.
+fn awaits_handoff(view: &View, range: Range, place: &Ownership) -> bool {
+    let next = place.owner.as_ref().and_then(|owner| view.member(owner));
+    matches!(place.why, Why::Drain | Why::Balance)
+        && next.is_some_and(|next| next.awaited.contains(&range))
+}
+
+/// Returns the node that gets a range that `late` did not open in time.
+fn next_to_try(loads: &mut Loads<'_>, range: Range, late: &Owner, from: &[Owner]) -> Option<Owner> {
     let is_new = |other: &Owner| from.len() < FROM_MAX && !from.contains(other);
-    scales.give_among(range, Some(late), is_new).or_else(|| {
+    loads.give_among(range, Some(late), is_new).or_else(|| {
         let mut in_turn = from.iter();
-        in_turn.find_map(|next| scales.give_among(range, Some(late), |other| other == next))
+        in_turn.find_map(|next| loads.give_among(range, Some(late), |other| other == next))
     })
 }
 

@@ -1,4 +1,4 @@
-//! What people can do to a node's share: look at it, find a key, and have others take over. The command `treewarden entities` asks for it too.
+//! The operator actions of a sharding. The dashboard and `treewarden entities` use them.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -9,15 +9,15 @@ use crate::shared::Shared;
 use crate::table::RANGES;
 use crate::{health, report, service};
 
-/// How long others have to take over when somebody drains a node by hand.
-const PATIENCE: Duration = Duration::from_secs(60);
+/// How long the action `drain` waits.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Offers it for as long as the share exists.
-pub(crate) fn offer(system: &System, shared: &Arc<Shared>) {
+/// Registers the actions, which last as long as the sharding.
+pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
     let weak = Arc::downgrade(shared);
     system.actions().add(move || {
         let shared = weak.upgrade()?;
-        let path = format!("sharding/{}", shared.space.config.name);
+        let path = format!("sharding/{}", shared.state.config.name);
         let kinds = shared.kinds();
         let locating = kinds.iter().map(|kind| locate(&weak, &path, kind.name()));
         let durable = kinds.iter().filter(|kind| kind.stores().is_some());
@@ -33,36 +33,38 @@ pub(crate) fn offer(system: &System, shared: &Arc<Shared>) {
     });
 }
 
-fn there(weak: &Weak<Shared>) -> Result<Arc<Shared>, Failure> {
+fn upgrade(weak: &Weak<Shared>) -> Result<Arc<Shared>, Failure> {
     let shared = weak.upgrade();
-    shared.ok_or_else(|| Failure::msg("this node has no part in it any more"))
+    shared.ok_or_else(|| Failure::msg("this sharding no longer exists on this node"))
 }
 
 fn report(weak: &Weak<Shared>, path: &str) -> Action {
     let weak = weak.clone();
-    let effect = "Says which node has how much of the entities, and what moves. Nothing changes.";
+    let effect =
+        "Shows how many ranges each node owns, and how many are moving. It changes nothing.";
     Action::new(path, "report", effect, move |_| {
-        let said = there(&weak).map(|shared| report::report(&shared).to_string());
-        async move { said }
+        let result = upgrade(&weak).map(|shared| report::report(&shared).to_string());
+        async move { result }
     })
 }
 
 fn locate(weak: &Weak<Shared>, path: &str, kind: &str) -> Action {
     let (weak, name) = (weak.clone(), kind.to_owned());
-    let effect = "Says on which node the entity with a key lives, and why. Nothing changes.";
+    let effect = "Shows which node owns a key, and why. It changes nothing.";
     let locate = move |order: ActionOrder| {
-        let said = there(&weak).and_then(|shared| find(&shared, &name, &order.value));
-        async move { said }
+        let result = upgrade(&weak).and_then(|shared| find(&shared, &name, &order.value));
+        async move { result }
     };
-    Action::new(format!("{path}/{kind}"), "locate", effect, locate).input("its key", "")
+    Action::new(format!("{path}/{kind}"), "locate", effect, locate).input("the key", "")
 }
 
 fn find(shared: &Shared, kind: &str, key: &str) -> Result<String, Failure> {
     let kinds = shared.kinds();
     let found = kinds.iter().find(|other| other.name() == kind);
     let shard = found.and_then(|kind| kind.shard_of(key));
-    let shard = shard.ok_or_else(|| Failure::msg(format!("{key:?} is no key of {kind}")))?;
-    Ok(report::locate(&shared.space, shard).to_string())
+    let shard =
+        shard.ok_or_else(|| Failure::msg(format!("{key:?} is not a valid key of {kind}")))?;
+    Ok(report::locate(&shared.state, shard).to_string())
 }
 
 fn accept_store_loss(weak: &Weak<Shared>, path: &str, kind: &str) -> Action {
@@ -70,7 +72,7 @@ fn accept_store_loss(weak: &Weak<Shared>, path: &str, kind: &str) -> Action {
     let effect = "Gives up the missing store of a range that this node owns and refuses. \
                   The range continues empty or with the copy on this node. Acknowledged writes are lost.";
     let accept = move |order: ActionOrder| {
-        let (shared, name) = (there(&weak), name.clone());
+        let (shared, name) = (upgrade(&weak), name.clone());
         async move {
             let range = match order.value.trim() {
                 "all" => None,
@@ -92,18 +94,18 @@ fn accept_store_loss(weak: &Weak<Shared>, path: &str, kind: &str) -> Action {
 fn drain(weak: &Weak<Shared>, path: &str) -> Action {
     let weak = weak.clone();
     let effect = format!(
-        "Has other nodes take over all entities of this one, for at most {} s. It gets none any more before its process is started anew.",
-        PATIENCE.as_secs()
+        "Moves all ranges of this node to other nodes, and waits at most {} s. The node gets no ranges until it is restarted.",
+        DRAIN_TIMEOUT.as_secs()
     );
     Action::new(path, "drain", effect, move |_| {
-        let shared = there(&weak);
+        let shared = upgrade(&weak);
         async move {
             let shared = shared?;
-            // As a whole, also if nobody waits for it.
-            let leaving = tokio::spawn(async move { service::leave(&shared, PATIENCE).await });
+            // A task, so that the drain continues if the caller disconnects.
+            let leaving = tokio::spawn(async move { service::leave(&shared, DRAIN_TIMEOUT).await });
             Ok(match leaving.await? {
-                0 => "other nodes have all of its entities".into(),
-                left => format!("{left} of the 256 ranges found no other node in time"),
+                0 => "all ranges of this node have moved to other nodes".into(),
+                left => format!("{left} of the 256 ranges did not move to another node in time"),
             })
         }
     })

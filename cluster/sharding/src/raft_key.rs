@@ -1,24 +1,23 @@
-//! Where the assignment lies if the cluster has a [replicated store](treewarden_consensus): one entry, written only by who has read the last one.
-//!
-//! Without one the nodes keep it themselves: see [`planning`](crate::planning).
+//! [`RaftKey`]: one key of the [Raft store](treewarden_consensus), written with compare-and-swap.
+//! It holds the assignment or an entry of the catalog.
 
 use treewarden_consensus::{Change, Consensus, ConsensusError};
 
 #[derive(Clone, Debug)]
-pub(crate) struct Board {
+pub(crate) struct RaftKey {
     pub(crate) consensus: Consensus,
     pub(crate) key: String,
 }
 
-/// A value, and which write it is from.
+/// A value with its revision.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Posted {
+pub(crate) struct Versioned {
     pub(crate) value: Vec<u8>,
     pub(crate) revision: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum BoardError {
+pub(crate) enum RaftKeyError {
     #[error("another node has written the key in the meantime")]
     Conflict,
     /// The read or write failed, or its outcome is unknown.
@@ -26,7 +25,7 @@ pub(crate) enum BoardError {
     Failed(String),
 }
 
-impl From<ConsensusError> for BoardError {
+impl From<ConsensusError> for RaftKeyError {
     fn from(error: ConsensusError) -> Self {
         match error {
             ConsensusError::Conflict { .. } => Self::Conflict,
@@ -35,36 +34,37 @@ impl From<ConsensusError> for BoardError {
     }
 }
 
-impl Board {
-    pub(crate) async fn read(&self) -> Result<Option<Posted>, BoardError> {
+impl RaftKey {
+    pub(crate) async fn read(&self) -> Result<Option<Versioned>, RaftKeyError> {
         let entry = self.consensus.get(&self.key).await?;
-        Ok(entry.map(|entry| Posted {
+        Ok(entry.map(|entry| Versioned {
             value: entry.value,
             revision: entry.revision,
         }))
     }
 
-    /// Writes a value if the last one is of this revision (`None`: if there is none), and returns its revision.
+    /// Writes a value if the key has the revision `after`, or does not exist for `None`. Returns
+    /// the new revision.
     pub(crate) async fn write(
         &self,
         value: Vec<u8>,
         after: Option<u64>,
-    ) -> Result<u64, BoardError> {
+    ) -> Result<u64, RaftKeyError> {
         Ok(self.consensus.put_if(&self.key, value, after).await?)
     }
 
-    /// Waits for a value of a later revision. It may miss some, but not the last one.
-    pub(crate) async fn changed(&self, after: Option<u64>) -> Result<Posted, BoardError> {
+    /// Waits for a later revision. It can skip revisions, but not the latest.
+    pub(crate) async fn changed(&self, after: Option<u64>) -> Result<Versioned, RaftKeyError> {
         let mut watch = self.consensus.watch(&self.key);
         loop {
             match watch.next().await {
                 Change::Put(entry) if entry.key == self.key && Some(entry.revision) > after => {
-                    return Ok(Posted {
+                    return Ok(Versioned {
                         value: entry.value,
                         revision: entry.revision,
                     });
                 }
-                Change::CutOff { why } => return Err(BoardError::Failed(why)),
+                Change::CutOff { why } => return Err(RaftKeyError::Failed(why)),
                 _ => {}
             }
         }

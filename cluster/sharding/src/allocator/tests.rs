@@ -1,4 +1,4 @@
-//! What a planner decides, as a table; and that it comes to rest.
+//! The decisions of the allocator, and that the assignment converges.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,20 +6,20 @@ use super::*;
 use crate::table::RANGES;
 use crate::table::tests::owner;
 
-const PACE: Pace = Pace {
+const LIMITS: Limits = Limits {
     moves_max: 16,
     step_max: Duration::from_secs(5),
     calm: Duration::from_secs(2),
 };
 
-/// Nodes that do at once what the table says.
+/// Nodes that apply each assignment immediately.
 struct Cluster {
-    planner: Planner,
+    allocator: Allocator,
     table: Table,
     now: Duration,
     members: BTreeMap<&'static str, Member>,
     over: BTreeSet<Owner>,
-    /// Planned moves that were under way at the same time, at most.
+    /// The highest number of concurrent planned moves.
     moving_max: usize,
     moves: usize,
 }
@@ -27,7 +27,7 @@ struct Cluster {
 impl Cluster {
     fn new() -> Self {
         Self {
-            planner: Planner::new(PACE),
+            allocator: Allocator::new(LIMITS),
             table: Table::default(),
             now: Duration::ZERO,
             members: BTreeMap::new(),
@@ -39,15 +39,8 @@ impl Cluster {
 
     fn join(&mut self, name: &'static str, version: &str) {
         let member = Member {
-            owner: owner(name, 1 + self.now.as_millis() as u64),
-            standing: Standing::Active,
             version: version.into(),
-            zone: String::new(),
-            health_percent: 100,
-            open: HashMap::new(),
-            busy: HashMap::new(),
-            near: BTreeSet::new(),
-            refused: Some(BTreeSet::new()),
+            ..Member::active(owner(name, 1 + self.now.as_millis() as u64))
         };
         self.members.insert(name, member);
     }
@@ -61,10 +54,10 @@ impl Cluster {
         self.over.insert(member.owner);
     }
 
-    /// One decision, written. Returns the reasons.
+    /// Applies one decision, and returns the reasons of its changes.
     fn step(&mut self) -> Vec<Why> {
         let view = View::new(self.members.values().cloned(), self.over.clone());
-        let changes = self.planner.decide(self.now, &self.table, &view);
+        let changes = self.allocator.decide(self.now, &self.table, &view);
         let mut ranges: Vec<Range> = changes.iter().map(|change| change.range).collect();
         ranges.sort_unstable();
         ranges.dedup();
@@ -84,7 +77,7 @@ impl Cluster {
         changes.iter().map(|change| change.why).collect()
     }
 
-    /// Everybody opens what is theirs.
+    /// Lets each node open its ranges.
     fn obey(&mut self) {
         for member in self.members.values_mut() {
             let theirs = |(range, place): (Range, &crate::table::Ownership)| {
@@ -94,7 +87,7 @@ impl Cluster {
         }
     }
 
-    /// Until nothing changes for longer than the planner waits for calm.
+    /// Runs until nothing has changed for longer than `calm`.
     fn rest(&mut self) {
         let mut still = 0;
         for _ in 0..10_000 {
@@ -142,7 +135,7 @@ fn a_node_that_joins_gets_its_part_with_few_moves_at_a_time() {
         cluster.moves, counts["d"],
         "only what the new node gets has moved"
     );
-    assert!(cluster.moving_max <= PACE.moves_max);
+    assert!(cluster.moving_max <= LIMITS.moves_max);
 }
 
 #[test]
@@ -178,15 +171,15 @@ fn a_draining_node_is_emptied_and_a_cordoned_one_gets_nothing() {
     }
     cluster.rest();
     let had = cluster.counts()["b"];
-    cluster.member("a").standing = Standing::Draining;
-    cluster.member("b").standing = Standing::Cordoned;
+    cluster.member("a").availability = Availability::Draining;
+    cluster.member("b").availability = Availability::Cordoned;
     cluster.rest();
     let counts = cluster.counts();
     assert_eq!(
         (counts.get("a"), counts["b"], counts["c"]),
         (None, had, RANGES - had)
     );
-    assert!(cluster.moving_max <= PACE.moves_max);
+    assert!(cluster.moving_max <= LIMITS.moves_max);
 }
 
 #[test]
@@ -194,7 +187,7 @@ fn the_last_node_keeps_what_it_has_while_it_drains() {
     let mut cluster = Cluster::new();
     cluster.join("a", "1");
     cluster.rest();
-    cluster.member("a").standing = Standing::Draining;
+    cluster.member("a").availability = Availability::Draining;
     assert_eq!(cluster.step(), []);
     assert_eq!(cluster.counts()["a"], RANGES);
 }
@@ -208,7 +201,7 @@ fn in_a_rolling_update_each_range_moves_at_most_twice() {
     }
     cluster.rest();
     for name in names {
-        cluster.member(name).standing = Standing::Draining;
+        cluster.member(name).availability = Availability::Draining;
         cluster.rest();
         cluster.lose(name);
         cluster.rest();
@@ -239,9 +232,9 @@ fn a_step_that_takes_too_long_goes_to_another_node() {
     cluster.rest();
     cluster.join("b", "1");
     cluster.join("c", "1");
-    cluster.now += PACE.calm;
+    cluster.now += LIMITS.calm;
     cluster.step();
-    cluster.now += PACE.calm;
+    cluster.now += LIMITS.calm;
     let moving = cluster.step();
     assert!(moving.contains(&Why::Balance), "{moving:?}");
     let next = |cluster: &Cluster| {
@@ -253,7 +246,7 @@ fn a_step_that_takes_too_long_goes_to_another_node() {
     };
     let (range, slow, _) = next(&cluster).unwrap();
     assert_eq!(cluster.step(), []);
-    cluster.now += PACE.step_max - Duration::from_millis(1);
+    cluster.now += LIMITS.step_max - Duration::from_millis(1);
     assert!(!cluster.step().contains(&Why::Overdue));
     cluster.now += Duration::from_millis(1);
     assert!(cluster.step().contains(&Why::Overdue));
@@ -262,7 +255,8 @@ fn a_step_that_takes_too_long_goes_to_another_node() {
     assert!(place.from.contains(&slow), "it may have it all the same");
 }
 
-/// Drains `a`, of which nobody takes anything, and says when one range went to whom.
+/// Drains `a` while no node opens a range. Returns the time and the node of each attempt at one
+/// range.
 fn attempts(others: &[&'static str], count: usize) -> Vec<(u64, String)> {
     let mut cluster = Cluster::new();
     cluster.join("a", "1");
@@ -270,7 +264,7 @@ fn attempts(others: &[&'static str], count: usize) -> Vec<(u64, String)> {
     for name in others {
         cluster.join(name, "1");
     }
-    cluster.member("a").standing = Standing::Draining;
+    cluster.member("a").availability = Availability::Draining;
     let (begun, mut token, mut attempts) = (cluster.now, cluster.table.version(), Vec::new());
     while attempts.len() < count {
         cluster.step();
@@ -307,7 +301,7 @@ fn busy_ranges_are_spread_and_small_differences_move_nothing() {
     cluster.join("b", "1");
     cluster.rest();
     let of_a: Vec<Range> = cluster.member("a").open.keys().copied().collect();
-    // Less than a quarter more: not worth a move.
+    // Less than a fifth more: not worth a move.
     cluster.member("a").busy = of_a.iter().map(|range| (*range, 11.0)).collect();
     cluster.member("b").busy = cluster
         .member("b")
@@ -326,7 +320,7 @@ fn busy_ranges_are_spread_and_small_differences_move_nothing() {
     cluster.now += Duration::from_secs(10);
     cluster.step();
     assert!(cluster.moves > 0);
-    assert!(cluster.moves <= PACE.moves_max);
+    assert!(cluster.moves <= LIMITS.moves_max);
 }
 
 #[test]
@@ -359,7 +353,7 @@ fn a_range_goes_to_a_node_that_has_its_state_on_disk_and_the_nodes_stay_level() 
     check(&mut cluster, "a loss");
     join(&mut cluster, 1);
     check(&mut cluster, "a join");
-    cluster.member("d").standing = Standing::Draining;
+    cluster.member("d").availability = Availability::Draining;
     check(&mut cluster, "a drain");
 }
 
@@ -399,7 +393,7 @@ fn ranges_that_their_new_owner_has_not_measured_yet_keep_their_weight() {
     cluster.now += Duration::from_secs(300);
     cluster.join("b", "1");
     cluster.step();
-    cluster.now += PACE.calm;
+    cluster.now += LIMITS.calm;
     while !cluster.step().is_empty() {
         cluster.obey();
     }
@@ -416,10 +410,10 @@ fn a_drain_begins_with_two_moves_and_gets_faster_the_longer_it_takes() {
     cluster.join("a", "1");
     cluster.join("b", "1");
     cluster.rest();
-    cluster.member("a").standing = Standing::Draining;
+    cluster.member("a").availability = Availability::Draining;
     for expected in [2, 4, 8, 16, 32, 64] {
         let moves = cluster.step().into_iter().filter(|why| *why == Why::Drain);
-        assert_eq!(moves.count(), PACE.moves_max.min(expected));
+        assert_eq!(moves.count(), LIMITS.moves_max.min(expected));
         cluster.obey();
         cluster.now += Duration::from_secs(1);
     }
@@ -446,7 +440,7 @@ fn a_refused_range_returns_to_its_previous_owner_and_stays() {
     cluster.rest();
     assert_eq!(cluster.owner_of(moved), "a");
 
-    cluster.member("a").standing = Standing::Draining;
+    cluster.member("a").availability = Availability::Draining;
     cluster.rest();
     assert_eq!(
         (cluster.owner_of(moved), cluster.counts()["a"]),
@@ -466,4 +460,109 @@ fn a_lost_store_is_not_assigned_to_a_node_that_would_start_it_empty() {
     cluster.lose("a");
     cluster.rest();
     assert_eq!(cluster.counts(), BTreeMap::from([("new".into(), RANGES)]));
+}
+
+const NAMES: [&str; 7] = ["a", "b", "c", "d", "e", "f", "g"];
+
+impl Cluster {
+    /// Runs for three minutes with constant message rates, which follow their ranges.
+    fn run_with(&mut self, rate: impl Fn(Range) -> f32) {
+        for _ in 0..180 {
+            for member in self.members.values_mut() {
+                let rates = member.open.keys().map(|range| (*range, rate(*range)));
+                member.busy = rates.collect();
+            }
+            self.step();
+            self.obey();
+            self.now += Duration::from_secs(1);
+        }
+    }
+
+    #[track_caller]
+    fn assert_is_even(&self, names: &[&str]) {
+        let counts = self.counts();
+        let count = |name: &&str| counts.get(*name).copied().unwrap_or(0) as f32;
+        let even = names.iter().map(count).sum::<f32>() / names.len() as f32;
+        let is_even = |name| (count(name) - even).abs() <= 0.2 * even;
+        assert!(names.iter().all(is_even), "{counts:?}");
+    }
+}
+
+#[test]
+fn ownership_converges_after_one_node_got_all_ranges_and_then_stays() {
+    let light = |range: Range| if range.0 % 8 == 0 { 2.0 } else { 0.0 };
+    for count in [2, 3, 7] {
+        let mut cluster = Cluster::new();
+        cluster.join("a", "1");
+        cluster.rest();
+        for name in &NAMES[1..count] {
+            cluster.join(name, "1");
+        }
+        cluster.run_with(light);
+        cluster.assert_is_even(&NAMES[..count]);
+        let version = cluster.table.version();
+        cluster.run_with(light);
+        assert_eq!(cluster.table.version(), version, "{count} nodes");
+    }
+}
+
+#[test]
+fn a_joining_node_gets_only_its_share_of_the_active_ranges() {
+    let is_active = |range: &Range| range.0 % 8 == 0;
+    let rate = |range| if is_active(&range) { 0.5 } else { 0.0 };
+    let mut cluster = Cluster::new();
+    for name in &NAMES[..3] {
+        cluster.join(name, "1");
+    }
+    cluster.run_with(rate);
+    cluster.join("d", "1");
+    cluster.run_with(rate);
+    cluster.assert_is_even(&NAMES[..4]);
+    let active = cluster.member("d").open.keys().copied().filter(is_active);
+    let active = active.count();
+    assert!((7..=9).contains(&active), "{active} of 32");
+}
+
+#[test]
+fn a_hot_range_does_not_keep_the_other_nodes_from_being_balanced() {
+    let rate = |range: Range| if range.0 == 0 { 50_000.0 } else { 0.0 };
+    let mut cluster = Cluster::new();
+    for name in &NAMES[..3] {
+        cluster.join(name, "1");
+    }
+    cluster.run_with(rate);
+    cluster.join("d", "1");
+    cluster.run_with(rate);
+    let hot = cluster.owner_of(Range(0));
+    let others = NAMES[..4].iter().copied().filter(|name| *name != hot);
+    cluster.assert_is_even(&Vec::from_iter(others));
+}
+
+#[test]
+fn a_move_that_waits_for_its_previous_owner_is_not_redirected_at_first() {
+    let mut cluster = Cluster::new();
+    cluster.join("a", "1");
+    cluster.rest();
+    for name in ["b", "c"] {
+        cluster.join(name, "1");
+        cluster.member(name).awaited = Range::all().collect();
+    }
+    cluster.member("a").availability = Availability::Draining;
+    let started = cluster.now;
+    while !cluster.step().contains(&Why::Overdue) {
+        assert!(cluster.now - started < 20 * LIMITS.step_max);
+        cluster.now += Duration::from_secs(1);
+    }
+    assert!(cluster.now - started >= 16 * LIMITS.step_max);
+}
+
+#[test]
+fn a_node_with_a_broken_link_is_drained_at_full_speed() {
+    let mut cluster = Cluster::new();
+    cluster.join("a", "1");
+    cluster.join("b", "1");
+    cluster.rest();
+    cluster.member("a").availability = Availability::Draining;
+    cluster.member("a").has_broken_link = true;
+    assert_eq!(cluster.step(), [Why::Drain; LIMITS.moves_max]);
 }

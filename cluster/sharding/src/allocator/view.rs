@@ -1,4 +1,4 @@
-//! What is known of the nodes, as they say it themselves.
+//! The state of the nodes, as they have reported it to the coordinator.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -6,42 +6,64 @@ use serde::{Deserialize, Serialize};
 
 use crate::table::{Owner, Range};
 
-/// What a node wants.
+/// Whether a node accepts ranges. The order of the variants is the wire format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Standing {
-    /// It takes ranges.
+pub(crate) enum Availability {
     Active,
-    /// It keeps what it has, and gets nothing new.
+    /// The node keeps its ranges, and gets no new ones.
     Cordoned,
-    /// It is to be emptied.
+    /// The node gives up all its ranges.
     Draining,
 }
 
-/// One node with a session.
+/// A node that has a session. The order of the fields is the wire format.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Member {
     pub(crate) owner: Owner,
-    pub(crate) standing: Standing,
-    /// Of its application.
+    pub(crate) availability: Availability,
+    /// The version of the application.
     pub(crate) version: String,
     pub(crate) zone: String,
-    /// How much it wants to do beside others, from 0 to 100.
+    /// Its capacity relative to other nodes, from 0 to 100.
     pub(crate) health_percent: u8,
-    /// What it has, and by which tokens.
+    /// Its open ranges, with their fencing tokens.
     pub(crate) open: HashMap<Range, u64>,
-    /// Messages a second, where there are any.
+    /// The messages per second of each range that has any.
     pub(crate) busy: HashMap<Range, f32>,
-    /// Ranges whose state it has on its own disk, whoever owns them.
+    /// The ranges whose data is on its own disk, regardless of their owner.
     pub(crate) near: BTreeSet<Range>,
     /// Ranges whose store it refuses to open. `None` for a node of an earlier release, which would
-    /// start such a range empty. It is sent as the last field of the status.
+    /// start such a range empty. It is sent in a trailing field of the status.
     #[serde(skip)]
     pub(crate) refused: Option<BTreeSet<Range>>,
+    /// Ranges for which it waits for a previous owner. It is sent in a trailing field of the status.
+    #[serde(skip)]
+    pub(crate) awaited: BTreeSet<Range>,
+    /// Set by the coordinator for a node that it drains because of a [broken link](super::links).
+    #[serde(skip)]
+    pub(crate) has_broken_link: bool,
 }
 
 impl Member {
+    /// Creates an active member without ranges.
+    pub(crate) fn active(owner: Owner) -> Self {
+        Self {
+            owner,
+            availability: Availability::Active,
+            version: String::new(),
+            zone: String::new(),
+            health_percent: 100,
+            open: HashMap::new(),
+            busy: HashMap::new(),
+            near: BTreeSet::new(),
+            refused: Some(BTreeSet::new()),
+            awaited: BTreeSet::new(),
+            has_broken_link: false,
+        }
+    }
+
     pub(crate) fn is_to_be_emptied(&self) -> bool {
-        self.standing == Standing::Draining || self.health_percent == 0
+        self.availability == Availability::Draining || self.health_percent == 0
     }
 
     pub(crate) fn refuses(&self, range: Range) -> bool {
@@ -51,15 +73,15 @@ impl Member {
     }
 
     pub(super) fn takes_ranges(&self) -> bool {
-        self.standing == Standing::Active && self.health_percent > 0
+        self.availability == Availability::Active && self.health_percent > 0
     }
 }
 
-/// All of them.
+/// All members, and the sessions that have ended.
 #[derive(Debug, Default)]
 pub(crate) struct View {
     members: BTreeMap<Owner, Member>,
-    /// Sessions that are over for certain.
+    /// The sessions whose lease the coordinator has acquired, which proves that they have ended.
     over: BTreeSet<Owner>,
 }
 
@@ -91,7 +113,7 @@ impl View {
         }
     }
 
-    /// Whether this session can own nothing any more: it was found so, or its node has a later one.
+    /// Returns whether a session is known to have ended, or its node has a later one.
     pub(crate) fn is_over(&self, owner: &Owner) -> bool {
         let has_later = |member: &Member| {
             member.owner.node.name == owner.node.name && member.owner.session > owner.session
@@ -110,9 +132,11 @@ impl View {
         versions.any(|version| Some(version) != first)
     }
 
-    /// Who can be given something: nodes of the version that came last, if there are any, or else all that take ranges.
+    /// Returns the nodes that can get ranges: among those that accept ranges, the nodes with the
+    /// newest version of the application.
     ///
-    /// A version came when the oldest session with it began. So an old node that restarts in the middle of an update changes nothing.
+    /// A version is as old as its oldest session. An old node that restarts during a rolling update
+    /// therefore does not make its version the newest.
     pub(crate) fn candidates(&self) -> Vec<&Member> {
         let mut began: BTreeMap<&str, u64> = BTreeMap::new();
         for member in self.members.values() {

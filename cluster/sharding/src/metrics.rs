@@ -1,9 +1,10 @@
-//! Metrics: read when somebody asks.
+//! The metrics of a sharding, which are computed when they are read.
 
 use std::borrow::Cow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use treewarden_base::sync::MutexExt;
 use treewarden_persistence::Store;
 use treewarden_runtime::{MetricFamily, System};
 
@@ -17,22 +18,22 @@ type Read = fn(&Counts) -> &AtomicU64;
 const COUNTERS: [(&str, &str, Read); 5] = [
     (
         "sharding_messages_sent_total",
-        "Messages that went from here to entities on other nodes.",
+        "Messages sent to entities on other nodes.",
         |counts| &counts.sent,
     ),
     (
         "sharding_messages_passed_on_total",
-        "Messages of other nodes that came after their range had gone elsewhere, and were passed on.",
+        "Messages from other nodes that were forwarded because their range had moved.",
         |counts| &counts.passed_on,
     ),
     (
         "sharding_messages_refused_total",
-        "Messages of other nodes that their entities did not take.",
+        "Messages from other nodes that were not accepted by an entity.",
         |counts| &counts.refused,
     ),
     (
         "sharding_messages_unowned_total",
-        "Messages that were handed back because their range had no owner for too long.",
+        "Messages returned to their sender because their range was unavailable for too long.",
         |counts| &counts.unowned,
     ),
     (
@@ -42,8 +43,8 @@ const COUNTERS: [(&str, &str, Read); 5] = [
     ),
 ];
 
-/// Shows them for as long as the share exists.
-pub(crate) fn show(system: &System, shared: &Arc<Shared>) {
+/// Registers the metrics, which last as long as the sharding.
+pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
     let shared = Arc::downgrade(shared);
     system.metrics().add(move || {
         let shared = shared.upgrade()?;
@@ -52,25 +53,30 @@ pub(crate) fn show(system: &System, shared: &Arc<Shared>) {
             || -> (&'static str, Cow<'static, str>) { ("sharding", report.name.clone().into()) };
         let mut ranges = MetricFamily::gauge(
             "sharding_ranges",
-            "Ranges of shards that a node has, as this one knows it.",
+            "Ranges assigned to a node, as this node sees them.",
         );
         let mut moving = MetricFamily::gauge(
             "sharding_ranges_moving",
-            "Ranges of shards that are on their way to a node.",
+            "Ranges that are moving to a node.",
         );
         for (node, has) in &report.nodes {
             let labels = || [sharding(), ("owner", node.clone().into())];
             ranges.push(labels(), has.ranges as f64);
             moving.push(labels(), has.arriving as f64);
         }
-        let unowned = MetricFamily::gauge("sharding_ranges_unowned", "Ranges that no node has.")
+        let unowned = MetricFamily::gauge("sharding_ranges_unowned", "Ranges without an owner.")
             .sample([sharding()], report.unowned as f64);
         let session = MetricFamily::gauge(
             "sharding_session",
-            "Whether this node can have ranges (1), or has lost the lease for that (0).",
+            "1 if this node has a session and can own ranges, otherwise 0.",
         )
         .sample([sharding()], f64::from(u8::from(report.has_session)));
-        let mut families = vec![ranges, moving, unowned, session];
+        let stuck = MetricFamily::gauge(
+            "sharding_ranges_stuck",
+            "Ranges that have been moving or without an owner for too long, as this node sees them.",
+        )
+        .sample([sharding()], shared.findings.locked().stuck.len() as f64);
+        let mut families = vec![ranges, moving, unowned, stuck, session];
         for (name, help, read) in COUNTERS {
             let mut family = MetricFamily::counter(name, help);
             for kind in shared.kinds() {

@@ -1,0 +1,389 @@
+//! The shard coordinator: the node that holds the coordinator's lease polls all nodes, runs the
+//! [allocator](crate::allocator), and writes the assignment.
+//!
+//! Messages never wait for the coordinator. If it fails, all ranges stay where they are until
+//! another node continues from the latest assignment.
+//!
+//! The assignment is kept in the Raft store, if the cluster has one. Otherwise the nodes keep it in
+//! memory: the coordinator sends it to all nodes, and a new coordinator first asks all of them.
+//!
+//! The coordinator does not infer the loss of a node from timeouts. It acquires the lease of the
+//! node's session, which succeeds only after that session has ended.
+
+mod roster;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tokio::runtime::Handle;
+use tokio::time::{Instant, sleep, timeout};
+use treewarden_base::lease::{LeaseError, Token};
+use treewarden_cluster::membership::NodeName;
+use treewarden_cluster::remote::SharedBytes;
+use treewarden_leases::{Held, hold};
+use treewarden_runtime::{MessageContext, Occurrence};
+
+use self::roster::Roster;
+use crate::allocator::{Allocator, BrokenLinks, Member, View};
+use crate::control::Control;
+use crate::fencing;
+use crate::raft_key::RaftKeyError;
+use crate::session::{lease_name, unique_holder};
+use crate::shared::Shared;
+use crate::table::{Change, Owner, Table, To, Why};
+
+/// How long a node has to send its assignment to a new coordinator.
+const GATHER_TIMEOUT: Duration = Duration::from_millis(300);
+/// The time between two rounds while nothing happens.
+const IDLE_INTERVAL: Duration = Duration::from_millis(500);
+/// The time between two rounds after a change, or while an owner is silent.
+const BUSY_INTERVAL: Duration = Duration::from_millis(50);
+
+/// Coordinates whenever this node holds the coordinator's lease, until `stop` resolves.
+pub(crate) async fn run(shared: Arc<Shared>, stop: impl Future<Output = ()>) {
+    let mut stop = pin!(stop);
+    let state = &shared.state;
+    let config = &state.config;
+    // The lease is shorter than a session, so a lost coordinator is replaced before its ranges are.
+    let ttl = config.session - config.session / 4;
+    loop {
+        let name = format!("sharding/{}/planner", config.name);
+        let holder = unique_holder(&state.node.id());
+        let held = tokio::select! {
+            held = hold(config.leases.clone(), name.clone(), holder.clone(), ttl) => held,
+            () = &mut stop => return,
+        };
+        let mut lease = ReleaseOnDrop(None);
+        let held = lease.0.insert(held);
+        tracing::info!(sharding = config.name, "this node is now the coordinator");
+        let mut term = Term {
+            shared: &shared,
+            allocator: Allocator::new(config.limits()),
+            links: BrokenLinks::new(config.calm.saturating_mul(10)),
+            roster: Roster::default(),
+            since: Instant::now(),
+            lease: (name, holder, ttl),
+            token: held.token(),
+            changes: 0,
+            over: BTreeSet::new(),
+            taken: Vec::new(),
+            cut_off: BTreeSet::new(),
+        };
+        let is_stopped = tokio::select! {
+            () = term.coordinate() => false,
+            end = held.ended() => {
+                tracing::info!(sharding = config.name, "this node is no longer the coordinator: {end}");
+                false
+            }
+            () = &mut stop => true,
+        };
+        if let Some(held) = lease.0.take() {
+            // If this fails, the lease expires.
+            let _ = held.release().await;
+        }
+        if is_stopped {
+            return;
+        }
+        sleep(BUSY_INTERVAL).await;
+    }
+}
+
+/// Releases the coordinator's lease if the sharding child is killed.
+struct ReleaseOnDrop(Option<Held>);
+
+impl Drop for ReleaseOnDrop {
+    fn drop(&mut self) {
+        if let (Some(held), Ok(runtime)) = (self.0.take(), Handle::try_current()) {
+            runtime.spawn(held.release());
+        }
+    }
+}
+
+/// One term of a coordinator.
+struct Term<'s> {
+    shared: &'s Arc<Shared>,
+    allocator: Allocator,
+    links: BrokenLinks,
+    roster: Roster,
+    since: Instant,
+    /// The name, the holder and the TTL of the coordinator's lease.
+    lease: (String, String, Duration),
+    /// The token of that lease, which numbers the term.
+    token: Token,
+    /// The number of changes to the assignment in this term.
+    changes: u64,
+    /// The sessions that have ended.
+    over: BTreeSet<Owner>,
+    /// The names and tokens of their leases, which are held until the loss is in the assignment.
+    taken: Vec<(String, Token)>,
+    /// The nodes that are being drained because of a broken link.
+    cut_off: BTreeSet<NodeName>,
+}
+
+impl Term<'_> {
+    /// Runs until no more fencing tokens can be issued in this term.
+    async fn coordinate(&mut self) {
+        let state = &self.shared.state;
+        let mut current: Option<(Arc<Table>, Option<u64>)> = None;
+        let mut logged = String::new();
+        loop {
+            let (table, revision) = match current.take() {
+                Some(current) => current,
+                None => match self.read().await {
+                    Ok(read) => read,
+                    Err(error) => {
+                        if error != logged {
+                            tracing::info!(
+                                sharding = state.config.name,
+                                "the coordinator cannot read the assignment yet: {error}"
+                            );
+                            logged = error;
+                        }
+                        sleep(BUSY_INTERVAL).await;
+                        continue;
+                    }
+                },
+            };
+            self.roster.poll(self.shared).await;
+            let mut pause = match self.detect_lost(&table).await {
+                true => IDLE_INTERVAL,
+                false => BUSY_INTERVAL,
+            };
+            let (view, now) = (self.view(), self.since.elapsed());
+            let changes = self.allocator.decide(now, &table, &view);
+            if changes.is_empty() {
+                if let Some(next) = self.allocator.poll_timeout(now) {
+                    pause = pause.min(next.max(BUSY_INTERVAL));
+                }
+                current = Some((table, revision));
+            } else {
+                let Some(token) = self.next_token(&table).await else {
+                    return;
+                };
+                let next = table.changed(&changes, token);
+                let written = match &state.config.raft_key {
+                    Some(key) => key.write(next.encode(), revision).await.map(Some),
+                    None => Ok(None),
+                };
+                match written {
+                    Ok(revision) => {
+                        self.log(&changes);
+                        self.broadcast(&next);
+                        current = Some((Arc::new(next), revision));
+                        pause = BUSY_INTERVAL;
+                    }
+                    Err(RaftKeyError::Conflict) => continue,
+                    Err(error) => {
+                        tracing::warn!(sharding = state.config.name, %error, "failed to write the assignment; retrying");
+                        sleep(BUSY_INTERVAL).await;
+                        continue;
+                    }
+                }
+            }
+            self.release_sessions().await;
+            let _ = timeout(pause, state.nudged.notified()).await;
+        }
+    }
+
+    /// Returns the latest assignment, and its revision in the Raft store.
+    async fn read(&mut self) -> Result<(Arc<Table>, Option<u64>), String> {
+        let Some(key) = &self.shared.state.config.raft_key else {
+            return Ok((gather(self.shared, &self.holder()).await?, None));
+        };
+        let Some(stored) = key.read().await.map_err(|error| error.to_string())? else {
+            return Ok((Arc::default(), None));
+        };
+        let table = Table::decode(&stored.value).map_err(|error| error.to_string())?;
+        self.shared.adopt(table.clone());
+        Ok((Arc::new(table), Some(stored.revision)))
+    }
+
+    /// Returns the name under which this coordinator holds the leases of lost nodes.
+    fn holder(&self) -> String {
+        format!("planner/{}/{}", self.token, self.shared.state.node.id())
+    }
+
+    /// Returns a fencing token above those of all earlier changes, or `None` if the term must end.
+    async fn next_token(&mut self, table: &Table) -> Option<u64> {
+        self.changes += 1;
+        if self.changes > fencing::CHANGES_MAX {
+            return None;
+        }
+        let token = match fencing::within_term(self.token, self.changes) {
+            Some(token) => token,
+            None => {
+                let drawn = self.draw_token().await.inspect_err(|error| {
+                    let sharding = &self.shared.state.config.name;
+                    tracing::warn!(sharding, %error, "failed to acquire a fencing token for the assignment; a new term starts");
+                });
+                fencing::from_drawn(drawn.ok()?, self.token, self.changes, table.version())
+            }
+        };
+        if token <= table.version() {
+            tracing::error!(
+                sharding = self.shared.state.config.name,
+                "the lease provider grants lower tokens than before, and no range can move until they are higher; check whether it was replaced or restored from a backup"
+            );
+            return None;
+        }
+        Some(token)
+    }
+
+    /// Acquires a lease token that is higher than those of all earlier changes, and lower than
+    /// those of all later terms.
+    async fn draw_token(&mut self) -> Result<Token, LeaseError> {
+        let config = &self.shared.state.config;
+        let (lease, holder, ttl) = &self.lease;
+        let name = format!("sharding/{}/tokens", config.name);
+        let owner = format!("{}/{}", self.holder(), self.changes);
+        let drawn = config.leases.acquire(&name, &owner, *ttl).await?;
+        config.leases.release(&name, &owner, drawn).await?;
+        // If the term still lasts now, the next coordinator draws all its tokens after this one.
+        match config.leases.acquire(lease, holder, *ttl).await? {
+            token if token == self.token => Ok(drawn),
+            _ => Err(LeaseError::Held),
+        }
+    }
+
+    /// Tries to acquire the session lease of each silent node that the assignment names. Returns
+    /// `false` if the fate of such a node is still unknown.
+    async fn detect_lost(&mut self, table: &Table) -> bool {
+        let owners = table.owners();
+        let suspects: BTreeSet<&NodeName> = (owners.iter())
+            .filter(|owner| !self.roster.has_confirmed(owner) && !self.over.contains(owner))
+            .map(|owner| &owner.node.name)
+            .collect();
+        self.roster.forget_silent(|name| suspects.contains(name));
+        let (config, holder) = (&self.shared.state.config, &self.holder());
+        let attempts = suspects.into_iter().map(|node| async move {
+            let lease = lease_name(&config.name, node.as_str());
+            let acquire = config.leases.acquire(&lease, holder, config.session);
+            let token = timeout(config.session / 2, acquire).await.ok()?.ok()?;
+            Some((node, lease, token))
+        });
+        let mut is_resolved = true;
+        for attempt in join_all(attempts).await {
+            let Some((node, lease, token)) = attempt else {
+                is_resolved = false;
+                continue;
+            };
+            self.taken.push((lease, token));
+            self.roster.members.remove(node);
+            let sessions = owners.iter().filter(|owner| owner.node.name == *node);
+            self.over.extend(sessions.map(|owner| (*owner).clone()));
+        }
+        is_resolved
+    }
+
+    fn view(&mut self) -> View {
+        // A late reply can come from a session that has ended since.
+        let members = self.roster.members.values();
+        let members = members.filter(|member| !self.over.contains(&member.owner));
+        let mut members: Vec<Member> = members.cloned().collect();
+        let (now, reports) = (self.since.elapsed(), &self.roster.reports);
+        self.links.apply(now, reports, &mut members);
+        let cut_off = members.iter().filter(|member| member.has_broken_link);
+        let cut_off: BTreeSet<_> = cut_off.map(|one| one.owner.node.name.clone()).collect();
+        for node in cut_off.difference(&self.cut_off) {
+            tracing::warn!(sharding = self.shared.state.config.name, %node, "moving all ranges off a node, because its link to another node is broken");
+        }
+        self.cut_off = cut_off;
+        View::new(members, self.over.clone())
+    }
+
+    /// Releases the session leases of lost nodes, so that these nodes can start new sessions.
+    async fn release_sessions(&mut self) {
+        let (config, holder) = (&self.shared.state.config, self.holder());
+        let taken = std::mem::take(&mut self.taken);
+        let releases = taken.iter().map(|(lease, token)| {
+            timeout(
+                config.session / 2,
+                config.leases.release(lease, &holder, *token),
+            )
+        });
+        for released in join_all(releases).await {
+            if !matches!(released, Ok(Ok(()))) {
+                tracing::debug!(
+                    "failed to release the session lease of a lost node; it will expire"
+                );
+            }
+        }
+    }
+
+    /// Sends an assignment to all members. A node that misses it fetches it later.
+    fn broadcast(&self, table: &Table) {
+        let state = &self.shared.state;
+        self.shared.adopt(table.clone());
+        let bytes = SharedBytes(table.encode().into());
+        let nodes = self.roster.members.values().map(|one| &one.owner.node);
+        for node in nodes.filter(|node| node.name != state.name) {
+            if let Err(error) = state.control(node).try_tell(Control::Table(bytes.clone())) {
+                tracing::debug!(%node, %error, "failed to send the new assignment");
+            }
+        }
+    }
+
+    /// Logs the moves, and emits an event for them.
+    fn log(&self, changes: &[Change]) {
+        let name = &self.shared.state.config.name;
+        let mut moves: BTreeMap<(&'static str, String), usize> = BTreeMap::new();
+        for change in changes {
+            if let (To::New(owner), why) = (&change.to, change.why)
+                && why != Why::Done
+            {
+                *moves.entry((why.kind(), owner.to_string())).or_default() += 1;
+            }
+        }
+        for ((why, to), count) in moves {
+            tracing::info!(sharding = name, why, to, ranges = count, "assigned ranges");
+            self.shared.state.node.system().tell_event(|| {
+                let text = format!("assigned {count} ranges to {to}");
+                Occurrence::new(format!("sharding/{name}"), "ranges.moved", text).reason(why)
+            });
+        }
+    }
+}
+
+/// Returns the newest assignment that any node has. The previous coordinator may have sent it to
+/// only some nodes, so every node that may have a session must respond.
+async fn gather(shared: &Shared, holder: &str) -> Result<Arc<Table>, String> {
+    let state = &shared.state;
+    let config = &state.config;
+    // Members that are down are asked too, because they may not know that yet.
+    let requests = state.node.members().into_iter().map(|member| async move {
+        let control = state.control(&member.id);
+        let ask = control.ask(|reply| Control::Newer { than: 0, reply });
+        let ask = ask.context(MessageContext::new());
+        if let Ok(table) = ask.timeout(GATHER_TIMEOUT).await {
+            return Ok(table);
+        }
+        // A node without a session owns nothing, whichever assignment it has.
+        let name = member.id.name.as_str();
+        let lease = lease_name(&config.name, name);
+        let acquire = config.leases.acquire(&lease, holder, config.session);
+        match timeout(config.session / 2, acquire).await {
+            Ok(Ok(token)) => {
+                let _ = config.leases.release(&lease, holder, token).await;
+                Ok(None)
+            }
+            _ => Err(format!(
+                "node {name} does not respond, and may have a newer assignment"
+            )),
+        }
+    });
+    let mut newest = state.table();
+    for bytes in join_all(requests).await {
+        let Some(bytes) = bytes? else {
+            continue;
+        };
+        let table = Table::decode(&bytes).map_err(|error| error.to_string())?;
+        if table.version() > newest.version() {
+            newest = Arc::new(table);
+        }
+    }
+    shared.adopt((*newest).clone());
+    Ok(newest)
+}

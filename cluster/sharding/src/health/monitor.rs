@@ -1,0 +1,177 @@
+//! Finds the problems that show only over time, and logs each problem once.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tokio::time::{Instant, sleep};
+use treewarden_base::sync::MutexExt;
+use treewarden_cluster::remote::LinkCount;
+
+use super::{Cause, problems};
+use crate::shared::Shared;
+use crate::table::Range;
+
+const INTERVAL: Duration = Duration::from_secs(1);
+/// The shortest time between two checks whether the owners accept this node's messages.
+const REJECTION_INTERVAL: Duration = Duration::from_secs(3);
+
+/// The results of the latest check.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Findings {
+    /// The ranges that have been moving or without an owner for too long.
+    pub(crate) stuck: Vec<Range>,
+    pub(super) is_misdirected: bool,
+    /// For each entity type whose messages an owner rejects, the node and the reason.
+    pub(super) rejections: BTreeMap<String, String>,
+}
+
+/// Updates the findings every second. It never returns.
+pub(crate) async fn monitor(shared: &Shared) {
+    let state = &shared.state;
+    let count = |what| state.node.counters().count(what);
+    let misdirected =
+        || count(LinkCount::MessagesMisdirected) + count(LinkCount::MessagesUndecodable);
+    let mut stream = Stream::new(misdirected());
+    let mut unsettled_since = BTreeMap::new();
+    let (mut nacked, mut checked_at) = (count(LinkCount::MessagesNacked), Instant::now());
+    let mut rejections = BTreeMap::new();
+    let mut logged = BTreeSet::new();
+    loop {
+        sleep(INTERVAL).await;
+        let now = Instant::now();
+        let is_suspect = count(LinkCount::MessagesNacked) > nacked || !rejections.is_empty();
+        if is_suspect && now - checked_at >= REJECTION_INTERVAL {
+            (nacked, checked_at) = (count(LinkCount::MessagesNacked), now);
+            rejections = find_rejections(shared).await;
+        }
+        *shared.findings.locked() = Findings {
+            stuck: find_stuck(shared, now, &mut unsettled_since),
+            is_misdirected: stream.sample(misdirected()),
+            rejections: rejections.clone(),
+        };
+        log_changes(shared, &mut logged);
+    }
+}
+
+fn find_stuck(shared: &Shared, now: Instant, since: &mut BTreeMap<Range, Instant>) -> Vec<Range> {
+    let (table, kinds) = (shared.state.table(), shared.kinds());
+    // This is the time for the first two attempts at a move.
+    let limit = 3 * shared.state.config.limits().step_max;
+    let mut stuck = Vec::new();
+    for (range, place) in table.places() {
+        let is_unsettled = place.owner.is_none()
+            || !place.from.is_empty()
+            || kinds.iter().any(|kind| kind.is_changing(range));
+        if !is_unsettled {
+            since.remove(&range);
+        } else if now - *since.entry(range).or_insert(now) >= limit {
+            stuck.push(range);
+        }
+    }
+    stuck
+}
+
+async fn find_rejections(shared: &Shared) -> BTreeMap<String, String> {
+    let (kinds, mut owners) = (shared.kinds(), shared.state.table().nodes());
+    owners.retain(|node| node.name != shared.state.name);
+    let mut checks = Vec::new();
+    for kind in &kinds {
+        for node in &owners {
+            checks.push(async move {
+                let reason = kind.rejection(node).await?;
+                Some((
+                    kind.name().to_owned(),
+                    format!("node {} {reason}", node.name),
+                ))
+            });
+        }
+    }
+    join_all(checks).await.into_iter().flatten().collect()
+}
+
+fn log_changes(shared: &Shared, logged: &mut BTreeSet<(String, Cause)>) {
+    let mut current = BTreeSet::new();
+    for (cause, problem) in problems(shared) {
+        // Refusals are logged where they are found.
+        let key = (problem.component.clone(), cause);
+        if cause == Cause::Refusals {
+            continue;
+        }
+        if !logged.contains(&key) {
+            tracing::warn!(?cause, "{problem}");
+        }
+        current.insert(key);
+    }
+    for (component, cause) in logged.difference(&current) {
+        tracing::info!(?cause, "{component}: the problem has cleared");
+    }
+    *logged = current;
+}
+
+/// Tells a sustained increase of a counter from a burst or a trickle. Sans-I/O.
+///
+/// Bursts are normal when a node starts or stops. A trickle comes from the coordinators of
+/// shardings that this node does not run.
+struct Stream {
+    total: u64,
+    /// The increases in the latest samples.
+    increases: VecDeque<u64>,
+    is_active: bool,
+}
+
+impl Stream {
+    const SAMPLES: usize = 10;
+    /// A stream starts when the counter has increased in this many samples, and by `EVENTS_MIN`.
+    const BUSY_SAMPLES_MIN: usize = 5;
+    const EVENTS_MIN: u64 = 20;
+
+    fn new(total: u64) -> Self {
+        Self {
+            total,
+            increases: VecDeque::new(),
+            is_active: false,
+        }
+    }
+
+    /// Takes the counter's current value, and returns whether there is a stream.
+    fn sample(&mut self, total: u64) -> bool {
+        let before = std::mem::replace(&mut self.total, total);
+        self.increases.push_front(total - before);
+        self.increases.truncate(Self::SAMPLES);
+        let events: u64 = self.increases.iter().sum();
+        let busy = self.increases.iter().filter(|more| **more > 0).count();
+        // It ends at half the rate, so that the report does not flap.
+        self.is_active = match self.is_active {
+            false => busy >= Self::BUSY_SAMPLES_MIN && events >= Self::EVENTS_MIN,
+            true => 2 * busy >= Self::BUSY_SAMPLES_MIN && 2 * events >= Self::EVENTS_MIN,
+        };
+        self.is_active
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn active(increases: impl IntoIterator<Item = u64>) -> Vec<usize> {
+        let (mut stream, mut total) = (Stream::new(7), 7);
+        let samples = increases.into_iter().enumerate().filter(|(_, more)| {
+            total += more;
+            stream.sample(total)
+        });
+        samples.map(|(index, _)| index).collect()
+    }
+
+    #[test]
+    fn a_burst_or_a_trickle_is_not_a_stream() {
+        assert_eq!(active([0, 5000, 5000, 0, 0, 0, 0]), [0; 0]);
+        assert_eq!(active([1; 30]), [0; 0]);
+    }
+
+    #[test]
+    fn a_stream_is_reported_until_it_has_stopped() {
+        let increases = [[10; 10], [0; 10]];
+        assert_eq!(active(increases.concat()), Vec::from_iter(4..17));
+    }
+}

@@ -1,0 +1,337 @@
+//! Takes ranges over, opens them, and hands them off.
+//!
+//! A node takes a range over in these steps:
+//!
+//! 1. It [flushes](super::flush) the messages that it has sent for the range.
+//! 2. It asks each previous owner to close the range.
+//! 3. It opens the range's store, if a previous owner had it open.
+//! 4. It waits for the messages that were queued at the previous owners.
+//! 5. It opens the shards, with those messages at the head of their queues.
+//!
+//! No step waits for a node that has lost its session.
+
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tokio::time::{Instant, sleep, timeout};
+use treewarden_base::backoff::grown;
+use treewarden_base::lease::Token;
+use treewarden_base::sync::MutexExt;
+use treewarden_cluster::remote::{RemoteAskError, RemoteMessage, RemoteRef};
+use treewarden_entities::ShardId;
+use treewarden_entities::plumbing::ReplyGuard;
+use treewarden_runtime::MessageContext;
+
+use super::wire::{Command, HandedOver, HandoffMsg, HandoffSummary, IngressMsg, describe};
+use super::{Envelope, Obstacle, RemoteKey, ShardedKind};
+use crate::holdings::{self, Asked, Stage};
+use crate::table::{Owner, Range};
+
+/// The first and the longest pause after a failed handoff request or a failure to open a shard.
+const BACKOFF: (Duration, Duration) = (Duration::from_millis(20), Duration::from_secs(1));
+/// The pause before a request is repeated to an owner that is already closing the range.
+const BUSY_PAUSE: Duration = Duration::from_millis(5);
+/// The shortest time without progress after which announced messages count as lost.
+const HANDOFF_IDLE_MIN: Duration = Duration::from_secs(5);
+/// How long a move waits for the store of its range to open.
+const WARM_TIMEOUT: Duration = Duration::from_millis(500);
+
+impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
+    /// Starts to take over and to close ranges as the current assignment and session require.
+    pub(super) fn follow_table(&self) {
+        // The lock is held throughout, so that a task that closes a range finds the task taking it.
+        let mut taking = self.taking.locked();
+        let (table, session) = (self.state.table(), self.state.session());
+        let orders = self.holdings.locked().follow(&table, session.as_ref());
+        // This comes first, so that no message follows a handoff request on a cached route.
+        self.changed();
+        for order in orders {
+            let kind = self.myself();
+            match order {
+                holdings::Order::Take { range, token } => {
+                    let take = tokio::spawn(async move { kind.take(range, token).await });
+                    taking.insert(range, take);
+                }
+                holdings::Order::Close { range } => {
+                    tokio::spawn(async move {
+                        kind.close(range).await;
+                        kind.closed(range);
+                    });
+                }
+            }
+        }
+    }
+
+    async fn take(&self, range: Range, token: u64) {
+        let Some(me) = self.state.session() else {
+            return;
+        };
+        self.obstacles.locked().insert(range, Obstacle::Handoff);
+        // The previous owners need no flush, because the handoff request follows all messages.
+        let from = self.state.table().place(range).from.clone();
+        while !self.flush_range(range, &from, &self.state.name).await {}
+        let handoffs = self.request_handoffs(range, token, &me).await;
+        let had_store = handoffs.iter().any(|(_, summary)| summary.had_store);
+        if let Some(stores) = self.stores.as_ref().filter(|_| had_store) {
+            stores.expect_store(range);
+            // As part of the move, few stores open at a time, and mostly before a caller arrives.
+            // If it takes longer, the entities wait for the store themselves.
+            let _ = timeout(WARM_TIMEOUT, stores.warm(range, Token(token))).await;
+        }
+        self.await_handoff(range, token, &handoffs).await;
+        self.obstacles.locked().remove(&range);
+        let received = self.received.locked().remove(&(range, token));
+        // They are older than any message of the same sender that is still pending here.
+        self.prepend_pending(range, received.unwrap_or_default());
+        self.open_shards(range, token).await;
+        if let Some(stores) = &self.stores {
+            stores.opened(range, Token(token));
+        }
+        self.queue(range).mark_flushed();
+        self.holdings.locked().opened(range, token);
+        self.changed();
+        self.state.nudge();
+    }
+
+    /// Asks each previous owner to close the range, until it has done so or lost its session.
+    async fn request_handoffs(
+        &self,
+        range: Range,
+        token: u64,
+        me: &Owner,
+    ) -> Vec<(Owner, HandoffSummary)> {
+        let mut done: Vec<(Owner, HandoffSummary)> = Vec::new();
+        let mut failures = 0;
+        loop {
+            let table = self.state.table();
+            let is_due = |owner: &&Owner| *owner != me && done.iter().all(|one| one.0 != **owner);
+            let Some(owner) = table.place(range).from.iter().find(is_due) else {
+                return done;
+            };
+            let ingress = self.ingress(owner, range);
+            let hand_over = |reply| {
+                let asker = me.clone();
+                IngressMsg::Command(Command::HandOver {
+                    token,
+                    asker,
+                    reply,
+                })
+            };
+            // The request has no timeout, because it may be queued behind many messages.
+            let ask = ingress.ask(hand_over).context(MessageContext::new());
+            let reply = tokio::select! {
+                reply = ask.into_future() => reply,
+                () = self.state.until_elsewhere(range, owner) => continue,
+            };
+            let obstacle = match &reply {
+                Ok(_) => Obstacle::Handoff,
+                Err(RemoteAskError::NotOpened(refusal)) => {
+                    Obstacle::Failed(format!("node {owner} {}", describe::<M>(*refusal)))
+                }
+                Err(error) => Obstacle::Failed(format!("the handoff from {owner} fails: {error}")),
+            };
+            self.obstacles.locked().insert(range, obstacle);
+            match reply {
+                Ok(HandedOver::Free(summary)) => done.push((owner.clone(), summary)),
+                Ok(HandedOver::Busy) => sleep(BUSY_PAUSE).await,
+                // After `TooLate`, a newer assignment will end this task.
+                Ok(HandedOver::TooLate) | Err(_) => {
+                    failures += 1;
+                    let pause = grown(BACKOFF.0, BACKOFF.1, 2.0, failures);
+                    let _ = timeout(pause, self.state.until_elsewhere(range, owner)).await;
+                }
+            }
+        }
+    }
+
+    /// Waits for the messages that the previous owners have announced, as long as more arrive.
+    async fn await_handoff(&self, range: Range, token: u64, handoffs: &[(Owner, HandoffSummary)]) {
+        let expected: u64 = handoffs.iter().map(|(_, summary)| summary.messages).sum();
+        let arrived = || {
+            let received = self.received.locked();
+            let messages = received.get(&(range, token));
+            messages.map_or(0, |all| all.len() as u64)
+        };
+        let idle_max = HANDOFF_IDLE_MIN.max(self.state.config.hand_over);
+        let all_arrive = async {
+            let mut news = self.news.subscribe();
+            while let before = arrived()
+                && before < expected
+            {
+                let more = async { while arrived() == before && news.changed().await.is_ok() {} };
+                if timeout(idle_max, more).await.is_err() {
+                    return;
+                }
+            }
+        };
+        let senders = handoffs.iter().filter(|(_, summary)| summary.messages > 0);
+        let all_lost = join_all(senders.map(|(owner, _)| self.state.until_elsewhere(range, owner)));
+        tokio::select! {
+            () = all_arrive => {}
+            _ = all_lost => {}
+        }
+        let missing = expected.saturating_sub(arrived());
+        if missing > 0 {
+            tracing::warn!(kind = self.name(), %range, missing, "opening a range without some messages that its previous owner had accepted");
+        }
+    }
+
+    fn prepend_pending(&self, range: Range, envelopes: Vec<Envelope<K, M>>) {
+        let mut pending = self.queue(range).pending.locked();
+        let later = std::mem::replace(&mut *pending, envelopes.into());
+        pending.extend(later);
+    }
+
+    /// Opens the shards of a range. It retries until the coordinator reassigns the range.
+    async fn open_shards(&self, range: Range, token: u64) {
+        for shard in range.shards() {
+            let mut failures = 0;
+            while !self.open_shard(shard, token).await {
+                failures += 1;
+                sleep(grown(BACKOFF.0, BACKOFF.1, 2.0, failures)).await;
+            }
+        }
+    }
+
+    /// Opens a shard, and records the outcome for the health check.
+    async fn open_shard(&self, shard: ShardId, token: u64) -> bool {
+        let error = self.shards().open(shard, Token(token)).await.err();
+        *self.open_error.locked() = error;
+        error.is_none()
+    }
+
+    /// Removes the pending messages of a shard that is being opened, and returns them in order.
+    ///
+    /// The shard's host calls this, because the host can add pending messages until then.
+    pub(super) fn pending_for(&self, shard: ShardId) -> Vec<Envelope<K, M>> {
+        let range = Range::of(shard);
+        // The shard is being reopened, possibly by a task that has already taken the first message.
+        if matches!(self.stage(range), Stage::Open(_)) {
+            return Vec::new();
+        }
+        let mut pending = self.queue(range).pending.locked();
+        let is_for_shard = |envelope: &Envelope<K, M>| ShardId::of(&envelope.key) == shard;
+        let (own, others): (Vec<_>, Vec<_>) = pending.drain(..).partition(is_for_shard);
+        pending.extend(others);
+        own
+    }
+
+    /// Opens the shards of an open range again, after the hosts of the entities have restarted.
+    pub(super) async fn reopen(&self, range: Range) {
+        // `close` closes the shards under this lock, so none is reopened after it.
+        let _passing = self.parked(range).passing.lock().await;
+        for shard in range.shards() {
+            let Stage::Open(token) = self.stage(range) else {
+                return;
+            };
+            if !self.open_shard(shard, token).await {
+                return;
+            }
+        }
+    }
+
+    /// Stops the task that takes a range, and all its entities. Returns whether its store was open.
+    async fn close(&self, range: Range) -> bool {
+        let taking = self.taking.locked().remove(&range);
+        if let Some(taking) = taking {
+            taking.abort();
+            let _ = taking.await;
+        }
+        self.obstacles.locked().remove(&range);
+        let limit = Instant::now() + self.state.config.hand_over;
+        let deadline = self.state.closes_by().map_or(limit, |by| by.min(limit));
+        let close_all = || {
+            join_all(
+                range
+                    .shards()
+                    .map(|shard| self.shards().close(shard, deadline)),
+            )
+        };
+        close_all().await;
+        let passing = self.parked(range).passing.lock().await;
+        // The second round collects the messages that were in the hosts' mailboxes.
+        close_all().await;
+        self.unpark(range);
+        drop(passing);
+        let had_store = match &self.stores {
+            Some(stores) => stores.close(range, self.state.config.hand_over).await,
+            None => false,
+        };
+        // Messages from previous owners go on to the next owner.
+        let mut received = self.received.locked();
+        let received = received.extract_if(|key, _| key.0 == range);
+        self.prepend_pending(range, received.flat_map(|(_, all)| all).collect());
+        had_store
+    }
+
+    fn closed(&self, range: Range) {
+        self.holdings.locked().closed(range);
+        self.follow_table();
+        self.forward_pending(range);
+    }
+
+    /// Handles the handoff request of a range's next owner.
+    pub(super) async fn hand_over(&self, range: Range, token: u64, asker: &Owner) -> HandedOver {
+        let asked = self.holdings.locked().ask(range, token);
+        match asked {
+            Asked::Busy => return HandedOver::Busy,
+            Asked::TooLate => return HandedOver::TooLate,
+            Asked::Free => {
+                // The reply to an earlier request may have been lost.
+                let before = self.handed_over.locked().get(&range).copied();
+                let before = before.filter(|before| before.0 == token);
+                return HandedOver::Free(before.map(|before| before.1).unwrap_or_default());
+            }
+            Asked::Close => {}
+        }
+        self.changed();
+        let had_store = self.close(range).await;
+        let summary = HandoffSummary {
+            messages: self.send_handoff(range, token, asker).await,
+            had_store,
+        };
+        self.handed_over.locked().insert(range, (token, summary));
+        self.closed(range);
+        HandedOver::Free(summary)
+    }
+
+    /// Sends the pending messages to the next owner, and returns how many were sent. If that node
+    /// is lost in the meantime, the rest stays pending.
+    async fn send_handoff(&self, range: Range, token: u64, next: &Owner) -> u64 {
+        let target: RemoteRef<HandoffMsg<K, M>> =
+            self.state.node.remote(&next.node, &self.handoff_name());
+        let mut sent = 0;
+        while !self.state.is_lost(next) {
+            let Some(envelope) = self.queue(range).pending.locked().pop_front() else {
+                break;
+            };
+            let (key, message, context) = envelope.into_parts();
+            let envelope = IngressMsg::Envelope {
+                seen: 0,
+                key,
+                message,
+                guard: ReplyGuard::default(),
+            };
+            let handoff = HandoffMsg {
+                range,
+                token,
+                envelope,
+            };
+            let error = tokio::select! {
+                biased;
+                result = target.tell_with(handoff, context.unwrap_or_default()) => match result {
+                    Ok(()) => {
+                        sent += 1;
+                        continue;
+                    }
+                    Err(error) => error.to_string(),
+                },
+                () = self.state.until_lost(next) => format!("{next} has lost its session"),
+            };
+            self.counts.lost.fetch_add(1, Ordering::Relaxed);
+            tracing::warn!(kind = self.name(), %range, error, "failed to hand an accepted message to the next owner");
+        }
+        sent
+    }
+}

@@ -1,0 +1,82 @@
+//! Probes the owners of ranges, to find those that this node cannot reach.
+//!
+//! Membership does not detect a broken link between two nodes, because SWIM also probes through
+//! third nodes. Each node therefore reports its unreachable peers to the coordinator, which
+//! [moves ranges away](crate::allocator::BrokenLinks) from both ends of a broken link.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep_until};
+use treewarden_cluster::Node;
+use treewarden_cluster::membership::{NodeId, NodeName, State};
+use treewarden_cluster::remote::RemoteAskError;
+
+use crate::shared::Shared;
+
+/// The time between two probes of a node, and the timeout of each.
+const INTERVAL: Duration = Duration::from_secs(1);
+/// The number of consecutive failed probes after which a node is reported as unreachable.
+const UNREACHABLE_AFTER: u32 = 3;
+/// The number after which the messages in flight to that node count as lost.
+const DISCONNECTED_AFTER: u32 = 8;
+
+/// The number of consecutive failed probes of each node whose latest probe has failed.
+#[derive(Default)]
+pub(crate) struct Peers(watch::Sender<BTreeMap<NodeId, u32>>);
+
+impl Peers {
+    /// Returns the nodes that do not respond to this node, although membership has not lost them.
+    pub(crate) fn unreachable(&self, node: &Node) -> BTreeSet<NodeName> {
+        let failures = self.0.borrow().clone();
+        let is_unreachable = |(peer, count): &(NodeId, u32)| {
+            *count >= UNREACHABLE_AFTER
+                && node.member(peer.name.as_str()).is_some_and(|member| {
+                    member.id == *peer && matches!(member.state, State::Alive | State::Suspect)
+                })
+        };
+        let unreachable = failures.into_iter().filter(is_unreachable);
+        unreachable.map(|(peer, _)| peer.name).collect()
+    }
+
+    /// Waits until `peer` has failed so many probes that no task should wait for it any longer.
+    pub(crate) async fn until_disconnected(&self, peer: &NodeId) {
+        let is_disconnected =
+            |failures: &BTreeMap<NodeId, u32>| failures.get(peer) >= Some(&DISCONNECTED_AFTER);
+        // The sender outlives this call.
+        let _ = self.0.subscribe().wait_for(is_disconnected).await;
+    }
+
+    pub(crate) fn clear(&self) {
+        self.0.send_replace(BTreeMap::new());
+    }
+}
+
+/// Probes each node that owns ranges, and each node that has failed its latest probe.
+pub(crate) async fn probe(shared: &Shared) {
+    let state = &shared.state;
+    loop {
+        let next_round = Instant::now() + INTERVAL;
+        let (owners, before) = (state.table().nodes(), state.peers.0.borrow().clone());
+        let mut members = state.node.members();
+        members.retain(|member| {
+            !matches!(member.state, State::Down(_))
+                && (owners.contains(&member.id) || before.contains_key(&member.id))
+        });
+        let before = &before;
+        let probes = members.into_iter().map(|member| async move {
+            match shared.fetch_table(&member.id, INTERVAL).await {
+                Ok(()) | Err(RemoteAskError::NotOpened(_)) => None,
+                Err(_) => {
+                    let count = before.get(&member.id).copied().unwrap_or(0);
+                    Some((member.id, count.saturating_add(1)))
+                }
+            }
+        });
+        let failures = join_all(probes).await.into_iter().flatten().collect();
+        state.peers.0.send_replace(failures);
+        sleep_until(next_round).await;
+    }
+}
