@@ -50,6 +50,24 @@ enum Asked {
     Unknown(String),
 }
 
+/// Makes a voter a suspect if the caller gives up on it. Otherwise callers whose own timeout is
+/// below [`ATTEMPT_MAX`] would keep calling a leader that is paused or cut off.
+struct Unanswered<'c> {
+    client: &'c Client,
+    voter: &'c str,
+    /// When the call was sent. `None` if it was answered, or is expected to wait.
+    since: Option<Instant>,
+}
+
+impl Drop for Unanswered<'_> {
+    fn drop(&mut self) {
+        if self.since.is_some_and(|since| since.elapsed() >= GREET_MAX) {
+            let voter = self.voter.to_owned();
+            self.client.known(|known| known.suspects.insert(voter));
+        }
+    }
+}
+
 impl Client {
     fn known<R>(&self, with: impl FnOnce(&mut Known) -> R) -> R {
         with(&mut self.known.locked())
@@ -152,9 +170,16 @@ impl Client {
             }
             self.known(|known| known.suspects.remove(voter));
         }
+        let mut unanswered = Unanswered {
+            client: self,
+            voter,
+            since: call.wait().is_zero().then(Instant::now),
+        };
         let call = call.clone();
         let asked = remote.ask(|reply| Message::Call { call, reply });
-        match asked.timeout(limit).await {
+        let answer = asked.timeout(limit).await;
+        unanswered.since = None;
+        match answer {
             Ok(Ok(answer)) => Asked::Served(answer),
             Ok(Err(refusal)) => refusal.into(),
             Err(RemoteAskError::NotOpened(_)) => Asked::Not(Rejection::NotReady {
