@@ -47,7 +47,10 @@ fn start(dir: &TempDir, count: usize) -> Nodes {
     for name in &nodes::NAMES[..count] {
         nodes.start(name).unwrap();
     }
-    assert_eq!(nodes.total().unwrap(), (ACCOUNTS * account::BEGIN, 0));
+    assert_eq!(
+        nodes.total().unwrap(),
+        (ACCOUNTS * account::INITIAL_BALANCE, 0)
+    );
     nodes.start_transfers(50).unwrap();
     until_blocking("a confirmed transfer", || {
         nodes.check_receipts().unwrap() > 0
@@ -75,10 +78,10 @@ fn no_confirmed_transfer_is_lost_and_no_money_made_whatever_fails_at_once() {
         .storm(["d", "e", "c"], Duration::from_secs(1))
         .unwrap();
     nodes.wait_for_all().unwrap();
-    nodes.wait_for_copies().unwrap();
+    nodes.wait_for_replicas().unwrap();
     nodes.black_out().unwrap();
     nodes.stop_transfers().unwrap();
     let (total, transfers) = nodes.total().unwrap();
     assert!((1..=transfers).contains(&(nodes.check_receipts().unwrap() as u64)));
-    assert_eq!(total, ACCOUNTS * account::BEGIN);
+    assert_eq!(total, ACCOUNTS * account::INITIAL_BALANCE);
 }

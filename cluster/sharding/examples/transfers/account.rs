@@ -1,7 +1,8 @@
-//! An account: an entity with a journal of its own.
+//! An account: an entity that writes its own journal.
 //!
-//! A transfer is written down by whoever pays, and offered to the other account until that one has written it down too. It has a number, so being offered
-//! twice does no harm. Until then the money is under way, and belongs to nobody else.
+//! The paying account records a transfer, and offers it to the receiving account until that has
+//! recorded it too. Transfers are numbered, so the receiver ignores duplicates. In the meantime the
+//! money is in flight, and is in neither balance.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -13,32 +14,33 @@ use treewarden_persistence::{Expected, Journal, NewEvent};
 use treewarden_runtime::{Failure, Reply};
 use treewarden_sharding::Stores;
 
-/// What each account has in the beginning.
-pub(crate) const BEGIN: u64 = 1000;
+/// The initial balance of each account.
+pub(crate) const INITIAL_BALANCE: u64 = 1000;
 
-const ANSWER_MAX: Duration = Duration::from_secs(2);
-/// From one offer of a transfer to the next.
-const OFFER_AGAIN: Duration = Duration::from_secs(3);
+const OFFER_TIMEOUT: Duration = Duration::from_secs(2);
+/// The time between two offers of the same transfer.
+const OFFER_INTERVAL: Duration = Duration::from_secs(3);
 
 #[derive(Serialize, Deserialize)]
 pub(crate) enum AccountMsg {
-    /// Pays another account, and answers with the number of that transfer. `None`: there isn't enough.
+    /// Pays another account. The reply is the number of the transfer, or `None` if the balance is
+    /// too low.
     Pay {
         to: u64,
         amount: u64,
         reply: Reply<Option<u64>>,
     },
-    /// Somebody pays: number `number` of his transfers.
+    /// Offers transfer `number` of the account `from`.
     Receive {
         from: u64,
         number: u64,
         amount: u64,
         reply: Reply<()>,
     },
-    /// This transfer has arrived.
+    /// Confirms that the receiver has recorded the transfer with this number.
     Arrived(u64),
-    Look(Reply<Balance>),
-    /// It is time to offer this transfer again, unless it has arrived.
+    GetBalance(Reply<Balance>),
+    /// Offers this transfer again, unless it has been confirmed.
     Overdue(u64),
 }
 
@@ -49,10 +51,10 @@ impl RemoteMessage for AccountMsg {
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct Balance {
-    pub(crate) has: u64,
-    /// Paid, and not written down by others yet.
-    pub(crate) under_way: u64,
-    /// How often it has paid.
+    pub(crate) balance: u64,
+    /// The amount that this account has paid and the receivers have not confirmed yet.
+    pub(crate) in_flight: u64,
+    /// The number of transfers that it has made.
     pub(crate) paid: u64,
 }
 
@@ -64,12 +66,12 @@ pub(crate) struct Account {
 
 #[derive(Default)]
 struct State {
-    /// Of the last event.
+    /// The sequence number of the last event.
     sequence: u64,
     received: u64,
     paid: u64,
     transfers: u64,
-    under_way: BTreeMap<u64, (u64, u64)>,
+    in_flight: BTreeMap<u64, (u64, u64)>,
     known: BTreeSet<(u64, u64)>,
 }
 
@@ -124,7 +126,7 @@ impl State {
             Event::Paid { to, amount } => {
                 self.transfers += 1;
                 self.paid += amount;
-                self.under_way.insert(self.transfers, (to, amount));
+                self.in_flight.insert(self.transfers, (to, amount));
             }
             Event::Received {
                 from,
@@ -135,13 +137,13 @@ impl State {
                 self.known.insert((from, number));
             }
             Event::Arrived { number } => {
-                self.under_way.remove(&number);
+                self.in_flight.remove(&number);
             }
         }
     }
 
-    fn has(&self) -> u64 {
-        BEGIN + self.received - self.paid
+    fn balance(&self) -> u64 {
+        INITIAL_BALANCE + self.received - self.paid
     }
 }
 
@@ -158,7 +160,7 @@ impl Account {
         let journal = self
             .journal
             .as_ref()
-            .ok_or_else(|| Failure::msg("it has not started"))?;
+            .ok_or_else(|| Failure::msg("the account balance not started"))?;
         let payload = event.payload();
         let events = [NewEvent::new(event.name(), 1, payload.as_bytes())];
         journal
@@ -168,14 +170,15 @@ impl Account {
         Ok(())
     }
 
-    /// Offers a transfer, if it is under way. The account goes on meanwhile.
+    /// Offers a transfer that is still in flight, without blocking the account.
     ///
-    /// A timer repeats that, and ends with the account. A task that did would outlive it: each move would add another one, when the nodes can bear it least.
+    /// A timer repeats the offer, because timers stop with their entity. A retrying task would
+    /// outlive it, so each move would add another task.
     fn offer(&self, number: u64, cx: &mut EntityContext<Self>) {
-        let Some(&(to, amount)) = self.state.under_way.get(&number) else {
+        let Some(&(to, amount)) = self.state.in_flight.get(&number) else {
             return;
         };
-        cx.send_after(OFFER_AGAIN, AccountMsg::Overdue(number));
+        cx.send_after(OFFER_INTERVAL, AccountMsg::Overdue(number));
         let (accounts, from) = (cx.entities().clone(), *cx.key());
         tokio::spawn(async move {
             let receive = |reply| AccountMsg::Receive {
@@ -184,8 +187,13 @@ impl Account {
                 amount,
                 reply,
             };
-            if accounts.ask(&to, receive).timeout(ANSWER_MAX).await.is_ok() {
-                // If that fails, the next offer is answered too.
+            if accounts
+                .ask(&to, receive)
+                .timeout(OFFER_TIMEOUT)
+                .await
+                .is_ok()
+            {
+                // If this fails, the next offer is confirmed again.
                 let _ = accounts.tell(&from, AccountMsg::Arrived(number)).await;
             }
         });
@@ -204,11 +212,11 @@ impl Entity for Account {
         while let Some(events) = replay.next().await? {
             for event in events.iter() {
                 let event = Event::read(event.name, event.payload);
-                state.apply(event.ok_or_else(|| Failure::msg("an event makes no sense"))?);
+                state.apply(event.ok_or_else(|| Failure::msg("failed to decode an event"))?);
             }
         }
         (self.journal, self.state) = (Some(journal), state);
-        for number in self.state.under_way.keys() {
+        for number in self.state.in_flight.keys() {
             self.offer(*number, cx);
         }
         Ok(())
@@ -221,7 +229,7 @@ impl Entity for Account {
     ) -> Result<(), Failure> {
         match message {
             AccountMsg::Pay { to, amount, reply } => {
-                let is_covered = self.state.has() >= amount;
+                let is_covered = self.state.balance() >= amount;
                 if is_covered {
                     self.write(Event::Paid { to, amount }).await?;
                     self.offer(self.state.transfers, cx);
@@ -245,16 +253,16 @@ impl Entity for Account {
                 reply.send(());
             }
             AccountMsg::Arrived(number) => {
-                if self.state.under_way.contains_key(&number) {
+                if self.state.in_flight.contains_key(&number) {
                     self.write(Event::Arrived { number }).await?;
                 }
             }
             AccountMsg::Overdue(number) => self.offer(number, cx),
-            AccountMsg::Look(reply) => reply.send(Balance {
-                has: self.state.has(),
-                under_way: self
+            AccountMsg::GetBalance(reply) => reply.send(Balance {
+                balance: self.state.balance(),
+                in_flight: self
                     .state
-                    .under_way
+                    .in_flight
                     .values()
                     .map(|(_, amount)| amount)
                     .sum(),

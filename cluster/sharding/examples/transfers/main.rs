@@ -1,27 +1,24 @@
-//! Money moves between accounts while their nodes are killed, drained and added. In the end the total is exact.
+//! Transfers money between accounts while their nodes are killed, drained and added, and checks
+//! that the total stays exact.
 //!
-//! `cargo run --release -p treewarden-sharding --example transfers -- [--accounts N] [--rounds N] [--rate N] [--storms N] [--dir DIR] [--seed N] [--gate]`
+//! ```text
+//! cargo run --release -p treewarden-sharding --example transfers -- --help
+//! ```
 //!
-//! Five nodes, each a process with the library's default settings, on loopback. Three of them vote on the replicated store. The accounts have their
-//! journals in volumes, each on the disks of three nodes, a store for each range. In each round one node ends, and comes back:
+//! It starts five processes on loopback with the default configuration. Three of them are voters of
+//! the Raft store. Each range of accounts has a store on a volume with three replicas.
 //!
-//! | round | the node | printed |
-//! |---|---|---|
-//! | killed | gets SIGKILL in the middle of its work | the longest time that a caller on another node waited for an answer |
-//! | drained | hands its accounts over, and leaves | the same |
-//! | added | is back, and gets its share | the same |
+//! Each round kills one node with `SIGKILL` or drains it, and then starts it again. After each step
+//! the program prints the longest time that a caller has waited for a reply.
 //!
-//! All accounts are woken before the first round, and asked in the end. One that has never paid and was never paid has no events. `--accounts 10000000` takes
-//! 3 GB and two minutes.
+//! All accounts are activated before the first round, and read at the end. An account without
+//! transfers has no events. `--accounts 10000000` takes 3 GB of memory and two minutes.
 //!
-//! With `--storms`, one node stands still, one is cut off and one loses its copies, all at once and for longer than sessions last; then all are killed.
+//! With `--storms`, one node is paused, one is partitioned and one loses its replicas, all at once
+//! and for longer than a session. Then all nodes are killed and restarted.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `main` | the rounds |
-//! | `nodes` | the processes, and what they say |
-//! | `node` | one node |
-//! | `account` | the accounts |
+//! Start reading at `account.rs`, which has the entity, and `node.rs`, which sets up one node.
+//! `nodes.rs` controls the processes, and this file runs the rounds.
 
 mod account;
 mod node;
@@ -39,20 +36,20 @@ use self::nodes::Nodes;
 pub(crate) type Outcome<T = ()> = Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
 const HELP: &str = "\
-transfers: money moves between accounts while their nodes are killed, drained and added
+transfers: moves money between accounts while their nodes are killed, drained and added
 
-  --accounts N   how many accounts there are, 2 to 100000000 (default 10000)
-  --rate N       transfers a second that are begun, on all nodes together, 5 to 100000 (default 200)
-  --rounds N     how many nodes are killed or drained, one after the other, 0 to 1000 (default 6)
-  --storms N     how often everything fails at once after that, 0 to 1000 (default 0)
-  --seed N       which ones, and in which order (default: another order each time)
-  --gate         fail if callers have waited more than 5 s after a kill, or more than 100 ms in most drains
-  --dir DIR      where the accounts are kept (default: beside this program; removed in the end)";
+  --accounts N   number of accounts, 2 to 100000000 (default: 10000)
+  --rate N       transfers per second on all nodes together, 5 to 100000 (default: 200)
+  --rounds N     number of nodes to kill or drain, one at a time, 0 to 1000 (default: 6)
+  --storms N     number of simultaneous failures after the rounds, 0 to 1000 (default: 0)
+  --seed N       seed for the choice of nodes (default: random)
+  --gate         fail if callers wait more than 5 s after a kill, or 100 ms in most drains
+  --dir DIR      parent of the temporary data directory (default: this program's directory)";
 
-/// How long all work between two rounds.
+/// The undisturbed time between two steps.
 const CALM: Duration = Duration::from_secs(2);
 
-/// How long callers may wait, in milliseconds.
+/// The limits of `--gate`, in milliseconds.
 const AFTER_KILL_MAX: u64 = 5000;
 const IN_DRAIN_MAX: u64 = 100;
 
@@ -123,11 +120,13 @@ fn parse() -> Outcome<Option<Plan>> {
         ("storms", plan.storms, 0, 1000),
     ] {
         if !(least..=most).contains(&value) {
-            return Err(format!("--{flag} is {value}; it lies between {least} and {most}").into());
+            return Err(
+                format!("--{flag} is {value}; it must be between {least} and {most}").into(),
+            );
         }
     }
     if !plan.parent.is_dir() {
-        return Err(format!("--dir: {} is no folder", plan.parent.display()).into());
+        return Err(format!("--dir: {} is not a directory", plan.parent.display()).into());
     }
     Ok(Some(plan))
 }
@@ -143,7 +142,7 @@ fn run(plan: &Plan) -> Outcome {
     println!(
         "{} accounts with {} each; --seed {}",
         plan.accounts,
-        account::BEGIN,
+        account::INITIAL_BALANCE,
         plan.seed
     );
     let mut nodes = Nodes::new(program, &plan.parent, plan.accounts)?;
@@ -151,22 +150,22 @@ fn run(plan: &Plan) -> Outcome {
         nodes.start(name)?;
     }
     nodes.wait_for_all()?;
-    println!("all are awake; the total is {}", nodes.total()?.0);
+    println!("all accounts are active; the total is {}", nodes.total()?.0);
     nodes.start_transfers(plan.rate)?;
     std::thread::sleep(CALM);
     nodes.slowest()?;
     let mut waits = [Vec::new(), Vec::new()];
     for round in 0..plan.rounds {
-        // Until the node that came back has caught up, and for comparison.
+        // Let the restarted node catch up, and measure a baseline.
         std::thread::sleep(2 * CALM);
-        println!("all well   callers waited {} ms at most", nodes.slowest()?);
+        println!("baseline   callers waited {} ms at most", nodes.slowest()?);
         let name = nodes::NAMES[random.below(nodes::NAMES.len())];
         let what = if round % 2 == 0 { "killed" } else { "drained" };
         match round % 2 {
             0 => nodes.kill(name)?,
             _ => nodes.drain(name)?,
         }
-        // Long enough for others to have taken over, with every account asked.
+        // This is long enough for the failover, and for a request to every account.
         std::thread::sleep(3 * CALM);
         let slowest = nodes.slowest()?;
         println!("{name} {what:<8} callers waited {slowest} ms at most");
@@ -184,11 +183,11 @@ fn run(plan: &Plan) -> Outcome {
         let mut names = nodes::NAMES;
         random.shuffle(&mut names);
         let [paused, cut, lost, ..] = names;
-        println!("{paused} stands still, {cut} is cut off, {lost} loses its copies");
+        println!("pausing {paused}, partitioning {cut}, and deleting the replicas of {lost}");
         nodes.storm([paused, cut, lost], 3 * CALM)?;
         nodes.wait_for_all()?;
-        nodes.wait_for_copies()?;
-        println!("all are killed");
+        nodes.wait_for_replicas()?;
+        println!("killing all nodes");
         nodes.black_out()?;
         nodes.wait_for_all()?;
         nodes.start_transfers(plan.rate)?;
@@ -197,22 +196,23 @@ fn run(plan: &Plan) -> Outcome {
     nodes.stop_transfers()?;
     let (total, transfers) = nodes.total()?;
     println!(
-        "all {} transfers that were confirmed are in the books",
+        "all {} confirmed transfers are in the journals",
         nodes.check_receipts()?
     );
-    let expected = plan.accounts * account::BEGIN;
+    let expected = plan.accounts * account::INITIAL_BALANCE;
     println!("{transfers} transfers; the total is {total}");
     if total != expected {
         return Err(format!("the total should be {expected}").into());
     }
     match plan.has_gate {
-        true => judge(&waits),
+        true => check_gate(&waits),
         false => Ok(()),
     }
 }
 
-/// One drain says little: a disk that stands still holds callers up for as long, also when nothing moves.
-fn judge([kills, drains]: &[Vec<u64>; 2]) -> Outcome {
+/// Applies the gate. Only most drains must pass, because a stalled disk delays callers just as
+/// much.
+fn check_gate([kills, drains]: &[Vec<u64>; 2]) -> Outcome {
     if kills.iter().any(|wait| *wait > AFTER_KILL_MAX) {
         return Err(format!(
             "after kills callers waited {kills:?} ms; the gate is {AFTER_KILL_MAX}"

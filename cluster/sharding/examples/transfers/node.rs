@@ -1,4 +1,4 @@
-//! One node: it has its share of the accounts, and customers who pay each other.
+//! One node, with its share of the accounts and simulated customers.
 
 use std::fs::File;
 use std::io::BufRead;
@@ -28,15 +28,16 @@ use treewarden_volumes::{Volumes, VolumesConfig};
 use super::Outcome;
 use super::account::{Account, AccountMsg, Balance};
 
-/// How many customers of a node may wait at a time, and how many accounts it asks at once.
+/// The most concurrent requests of one node.
 const WAITING_MAX: usize = 256;
-/// How long a node may take to leave.
-const PATIENCE: Duration = Duration::from_secs(10);
+/// The timeout of a request, and of leaving the cluster.
+const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Runs until it's told to leave, or its input ends, which it does with the process that started it. The arguments are NAME DIRECTORY ACCOUNTS [SEED]...
+/// Runs a node until it is drained or its standard input ends, which happens when the parent
+/// process exits. The arguments are `NAME DIRECTORY ACCOUNTS [SEED]...`.
 pub(crate) fn run(args: &[String]) -> Outcome {
     let [name, directory, accounts, seeds @ ..] = args else {
-        return Err("a node is: NAME DIRECTORY ACCOUNTS [SEED]...".into());
+        return Err("usage of a node: NAME DIRECTORY ACCOUNTS [SEED]...".into());
     };
     log_to(&Path::new(directory).join(format!("{name}.log")))?;
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
@@ -58,9 +59,9 @@ async fn serve(name: &str, directory: &Path, accounts: u64, seeds: &[String]) ->
     let system = System::new(name);
     let seeds: Result<Vec<std::net::SocketAddr>, _> =
         seeds.iter().map(|seed| seed.parse()).collect();
-    let cable = Gate::new();
+    let gate = Gate::new();
     let config = NodeConfig::new("bank", name)
-        .gate(cable.clone())
+        .gate(gate.clone())
         .key(Key::from_bytes([7; 32]))
         .plaintext_links_on_loopback()
         .seeds(seeds?);
@@ -86,10 +87,10 @@ async fn serve(name: &str, directory: &Path, accounts: u64, seeds: &[String]) ->
     let slowest = Arc::new(AtomicU64::new(0));
     let ends = Arc::new(AtomicBool::new(false));
     let mut customers = None;
-    let mut orders = orders();
-    while let Some(order) = orders.recv().await {
-        let (order, rest) = order.split_once(' ').unwrap_or((&order, ""));
-        match order {
+    let mut commands = commands();
+    while let Some(command) = commands.recv().await {
+        let (command, rest) = command.split_once(' ').unwrap_or((&command, ""));
+        match command {
             "pay" => {
                 let serving = serve_customers(
                     handle.clone(),
@@ -100,9 +101,9 @@ async fn serve(name: &str, directory: &Path, accounts: u64, seeds: &[String]) ->
                 );
                 customers.get_or_insert_with(|| tokio::spawn(serving));
             }
-            "cut" => cable.cut(rest.parse()?),
-            "heal" => cable.heal_all(),
-            "paid" => println!("paid {}", look(&handle, rest.parse()?).await.paid),
+            "cut" => gate.cut(rest.parse()?),
+            "heal" => gate.heal_all(),
+            "paid" => println!("paid {}", read_balance(&handle, rest.parse()?).await.paid),
             "degraded" => {
                 let report = volumes.report().await;
                 let whole = report
@@ -143,16 +144,16 @@ async fn serve(name: &str, directory: &Path, accounts: u64, seeds: &[String]) ->
             "drain" => {
                 ends.store(true, Ordering::Relaxed);
                 tree.shutdown().await;
-                node.retire(PATIENCE).await;
+                node.retire(TIMEOUT).await;
                 return Ok(());
             }
-            other => eprintln!("{name}: nobody knows how to {other:?}"),
+            other => eprintln!("{name}: unknown command {other:?}"),
         }
     }
     Ok(())
 }
 
-/// What this node knows of the others and of the ranges, in one line.
+/// Describes the members and the assignment in one line.
 fn state(node: &Node, sharding: &Sharding) -> String {
     let members = node.members().into_iter();
     let members: Vec<_> = members
@@ -173,7 +174,7 @@ fn state(node: &Node, sharding: &Sharding) -> String {
     )
 }
 
-/// Customers come at this rate, whether those before them still wait or not.
+/// Starts transfers at a fixed rate, whether or not earlier ones have finished.
 async fn serve_customers(
     handle: Entities<u64, AccountMsg>,
     accounts: u64,
@@ -188,19 +189,20 @@ async fn serve_customers(
         arrivals.tick().await;
         while waiting.try_join_next().is_some() {}
         if waiting.len() == WAITING_MAX {
-            continue; // it goes to another bank
+            continue; // This customer is turned away.
         }
         let from = random.up_to(accounts - 1);
         let to = (from + 1 + random.up_to(accounts - 2)) % accounts;
         let amount = 1 + random.up_to(99);
         let (handle, slowest, began) = (handle.clone(), slowest.clone(), Instant::now());
         waiting.spawn(async move {
-            // Whoever gets no answer doesn't know whether he has paid. He only wants to know that the account answers again.
+            // After an error, the outcome of the payment is unknown. The customer only waits until
+            // the account replies again.
             let pay = |reply| AccountMsg::Pay { to, amount, reply };
-            match handle.ask(&from, pay).timeout(PATIENCE).await {
+            match handle.ask(&from, pay).timeout(TIMEOUT).await {
                 Ok(Some(number)) => println!("receipt {from} {number}"),
                 Ok(None) => {}
-                Err(_) => drop(look(&handle, from).await),
+                Err(_) => drop(read_balance(&handle, from).await),
             }
             slowest.fetch_max(began.elapsed().as_millis() as u64, Ordering::Relaxed);
         });
@@ -208,11 +210,11 @@ async fn serve_customers(
     waiting.join_all().await;
 }
 
-async fn look(handle: &Entities<u64, AccountMsg>, account: u64) -> Balance {
+async fn read_balance(handle: &Entities<u64, AccountMsg>, account: u64) -> Balance {
     loop {
         match handle
-            .ask(&account, AccountMsg::Look)
-            .timeout(PATIENCE)
+            .ask(&account, AccountMsg::GetBalance)
+            .timeout(TIMEOUT)
             .await
         {
             Ok(balance) => return balance,
@@ -221,27 +223,27 @@ async fn look(handle: &Entities<u64, AccountMsg>, account: u64) -> Balance {
     }
 }
 
-/// What they have together, what is under way, and how many transfers there were.
+/// Returns the total balance, the amount in flight and the number of transfers.
 async fn total(handle: &Entities<u64, AccountMsg>, accounts: impl Iterator<Item = u64>) -> String {
-    let (mut has, mut under_way, mut paid) = (0, 0, 0);
-    let looks = stream::iter(accounts).map(|account| look(handle, account));
-    let mut balances = looks.buffer_unordered(WAITING_MAX);
+    let (mut sum, mut in_flight, mut paid) = (0, 0, 0);
+    let reads = stream::iter(accounts).map(|account| read_balance(handle, account));
+    let mut balances = reads.buffer_unordered(WAITING_MAX);
     while let Some(balance) = balances.next().await {
-        has += balance.has;
-        under_way += balance.under_way;
+        sum += balance.balance;
+        in_flight += balance.in_flight;
         paid += balance.paid;
     }
-    format!("{has} {under_way} {paid}")
+    format!("{sum} {in_flight} {paid}")
 }
 
-fn orders() -> mpsc::UnboundedReceiver<String> {
-    let (order, orders) = mpsc::unbounded_channel();
+fn commands() -> mpsc::UnboundedReceiver<String> {
+    let (command, commands) = mpsc::unbounded_channel();
     std::thread::spawn(move || {
         for line in std::io::stdin().lock().lines().map_while(Result::ok) {
-            if order.send(line).is_err() {
+            if command.send(line).is_err() {
                 return;
             }
         }
     });
-    orders
+    commands
 }

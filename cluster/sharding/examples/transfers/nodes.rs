@@ -1,4 +1,4 @@
-//! The processes of all nodes, and what they say.
+//! Starts the node processes, and controls them through their standard input and output.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader, Write};
@@ -12,27 +12,27 @@ use treewarden_base::sync::MutexExt;
 
 use super::Outcome;
 
-/// The first three vote.
+/// The first three nodes are the Raft voters.
 pub(crate) const NAMES: [&str; 5] = ["a", "b", "c", "d", "e"];
-/// How long anything is waited for.
-const PATIENCE: Duration = Duration::from_secs(300);
-/// So much of the log of each node is shown when patience is over.
+/// The timeout of every wait.
+const TIMEOUT: Duration = Duration::from_secs(300);
+/// The number of log lines of each node that are printed after a timeout.
 const LOG_LINES: usize = 12;
 const PAUSE: Duration = Duration::from_millis(100);
 
 struct Running {
     child: Child,
-    said: Receiver<String>,
+    lines: Receiver<String>,
     addr: String,
 }
 
 pub(crate) struct Nodes {
-    /// The process of a node, by its arguments.
+    /// Creates the command for a node from its arguments.
     program: fn(&[String]) -> Outcome<Command>,
     running: BTreeMap<&'static str, Running>,
     directory: PathBuf,
     accounts: u64,
-    /// What customers were told: an account, and the number of its transfer.
+    /// The confirmed transfers, each as an account and the number of its transfer.
     receipts: Arc<Mutex<Vec<String>>>,
 }
 
@@ -62,34 +62,34 @@ impl Nodes {
             .stdout(Stdio::piped())
             .spawn()?;
         let output = child.stdout.take().ok_or("no output")?;
-        let (say, said) = mpsc::channel();
+        let (sender, lines) = mpsc::channel();
         let receipts = self.receipts.clone();
         std::thread::spawn(move || {
             for line in BufReader::new(output).lines().map_while(Result::ok) {
                 if let Some(receipt) = line.strip_prefix("receipt ") {
                     receipts.locked().push(receipt.to_owned());
-                } else if say.send(line).is_err() {
+                } else if sender.send(line).is_err() {
                     return;
                 }
             }
         });
         let mut running = Running {
             child,
-            said,
+            lines,
             addr: String::new(),
         };
-        running.addr = running.hear("at")?;
+        running.addr = running.receive("at")?;
         self.running.insert(name, running);
         Ok(())
     }
 
-    /// Until every node knows that all of them have accounts, and nothing moves.
+    /// Waits until every node sees that all nodes own ranges and that no range is moving.
     pub(crate) fn wait_for_all(&mut self) -> Outcome {
         let (begun, all) = (Instant::now(), self.running.len().to_string());
         let names: Vec<_> = self.running.keys().copied().collect();
         for name in names {
             while self.node(name)?.ask("report", "nodes")? != all {
-                if begun.elapsed() > PATIENCE {
+                if begun.elapsed() > TIMEOUT {
                     return self.give_up("not all nodes have accounts");
                 }
                 std::thread::sleep(PAUSE);
@@ -99,28 +99,31 @@ impl Nodes {
     }
 
     fn node(&mut self, name: &str) -> Outcome<&mut Running> {
-        Ok(self.running.get_mut(name).ok_or("it doesn't run")?)
+        Ok(self
+            .running
+            .get_mut(name)
+            .ok_or("the node is not running")?)
     }
 
-    /// Prints what each node knows and has logged last, which is all that will be left of them.
+    /// Prints the state and the end of the log of each node, before their directory is removed.
     fn give_up<T>(&mut self, what: &str) -> Outcome<T> {
         for (name, running) in &mut self.running {
             let log = std::fs::read_to_string(self.directory.join(format!("{name}.log")))?;
             let lines: Vec<_> = log.lines().collect();
             let last = lines[lines.len().saturating_sub(LOG_LINES)..].join("\n");
-            eprintln!("{name} has logged last:\n{last}");
+            eprintln!("{name} logged last:\n{last}");
             eprintln!("{}\n", running.ask("state", "state")?);
         }
-        Err(format!("{what} after {PATIENCE:?}").into())
+        Err(format!("{what} after {TIMEOUT:?}").into())
     }
 
-    /// Until every volume has all its copies.
-    pub(crate) fn wait_for_copies(&mut self) -> Outcome {
+    /// Waits until every volume has all its replicas.
+    pub(crate) fn wait_for_replicas(&mut self) -> Outcome {
         let begun = Instant::now();
-        let first = *self.running.keys().next().ok_or("no node runs")?;
+        let first = *self.running.keys().next().ok_or("no node is running")?;
         while self.node(first)?.ask("degraded", "degraded")? != "0" {
-            if begun.elapsed() > PATIENCE {
-                return self.give_up("copies are missing");
+            if begun.elapsed() > TIMEOUT {
+                return self.give_up("replicas are missing");
             }
             std::thread::sleep(PAUSE);
         }
@@ -128,23 +131,24 @@ impl Nodes {
     }
 
     pub(crate) fn kill(&mut self, name: &str) -> Outcome {
-        let mut running = self.running.remove(name).ok_or("it doesn't run")?;
+        let mut running = self.running.remove(name).ok_or("the node is not running")?;
         running.child.kill()?;
         running.child.wait()?;
         Ok(())
     }
 
     pub(crate) fn drain(&mut self, name: &str) -> Outcome {
-        let mut running = self.running.remove(name).ok_or("it doesn't run")?;
-        running.order("drain")?;
+        let mut running = self.running.remove(name).ok_or("the node is not running")?;
+        running.send("drain")?;
         match running.child.wait()?.success() {
             true => Ok(()),
-            false => Err(format!("{name} did not leave in order").into()),
+            false => Err(format!("{name} did not shut down cleanly").into()),
         }
     }
 
-    /// One node stands still, one is cut off, and one is dead, which comes back without its copies. That lasts for so long, and until the others have taken over, if enough
-    /// voters are left for that.
+    /// Pauses one node, partitions another, and kills a third and deletes its replicas. The faults
+    /// end after `lasts`. If a majority of the voters is left, they also last until the failover is
+    /// complete.
     pub(crate) fn storm(&mut self, struck: [&'static str; 3], lasts: Duration) -> Outcome {
         let [paused, cut, lost] = struck;
         let addrs: Vec<_> = self
@@ -156,7 +160,7 @@ impl Nodes {
         for running in self.running.values_mut() {
             for addr in &addrs {
                 if (running.addr == alone) != (*addr == alone) {
-                    running.order(&format!("cut {addr}"))?;
+                    running.send(&format!("cut {addr}"))?;
                 }
             }
         }
@@ -170,32 +174,33 @@ impl Nodes {
         }
         self.running[paused].signal("CONT")?;
         for running in self.running.values_mut() {
-            running.order("heal")?;
+            running.send("heal")?;
         }
         self.start(lost)
     }
 
-    /// Until one node knows that these have no ranges any more.
+    /// Waits until the node `asked` sees that the `struck` nodes own no ranges.
     fn wait_until_replaced(&mut self, asked: &str, struck: [&str; 3]) -> Outcome {
         let (begun, asked) = (Instant::now(), self.node(asked)?);
         let is_struck = |owner: &str| struck.contains(&owner);
         while asked.ask("owners", "owners")?.split(' ').any(is_struck) {
-            if begun.elapsed() > PATIENCE {
-                return Err(format!("{struck:?} still have ranges after {PATIENCE:?}").into());
+            if begun.elapsed() > TIMEOUT {
+                return Err(format!("{struck:?} still have ranges after {TIMEOUT:?}").into());
             }
             std::thread::sleep(PAUSE);
         }
         Ok(())
     }
 
-    /// Kills all, and starts them again.
+    /// Kills all nodes, and starts them again.
     pub(crate) fn black_out(&mut self) -> Outcome {
         let names: Vec<_> = self.running.keys().copied().collect();
         names.iter().try_for_each(|name| self.kill(name))?;
         names.iter().try_for_each(|name| self.start(name))
     }
 
-    /// How many transfers customers were told of. An error: one is not in the books, or an account has given a number twice, and so had two lines of events.
+    /// Returns the number of confirmed transfers. It fails if one is missing from its journal, or
+    /// if an account has used a number twice, which means that it had two histories.
     pub(crate) fn check_receipts(&mut self) -> Outcome<usize> {
         let mut given: BTreeMap<String, BTreeSet<u64>> = BTreeMap::new();
         let receipts = self.receipts.locked().clone();
@@ -208,20 +213,26 @@ impl Nodes {
                 .or_default()
                 .insert(number.parse()?)
             {
-                return Err(format!("account {account} has made transfer {number} twice").into());
+                return Err(
+                    format!("account {account} balance made transfer {number} twice").into(),
+                );
             }
         }
-        let running = self.running.values_mut().next().ok_or("no node runs")?;
+        let running = self
+            .running
+            .values_mut()
+            .next()
+            .ok_or("no node is running")?;
         for (account, numbers) in given {
             let paid: u64 = running.ask(&format!("paid {account}"), "paid")?.parse()?;
             if let Some(lost) = numbers.last().filter(|last| **last > paid) {
-                return Err(format!("account {account} has forgotten transfer {lost}").into());
+                return Err(format!("account {account} balance lost transfer {lost}").into());
             }
         }
         Ok(receipts.len())
     }
 
-    /// The longest time that a customer has waited since the last question, in milliseconds.
+    /// Returns the longest wait of a customer since the last call, in milliseconds.
     pub(crate) fn slowest(&mut self) -> Outcome<u64> {
         let mut slowest = 0;
         for running in self.running.values_mut() {
@@ -230,10 +241,11 @@ impl Nodes {
         Ok(slowest)
     }
 
-    /// So many a second, when all nodes run. Those that are at it already go on.
+    /// Starts transfers on the nodes that run none yet. `rate` is the total per second for five
+    /// nodes.
     pub(crate) fn start_transfers(&mut self, rate: u32) -> Outcome {
         for running in self.running.values_mut() {
-            running.order(&format!("pay {}", rate / NAMES.len() as u32))?;
+            running.send(&format!("pay {}", rate / NAMES.len() as u32))?;
         }
         Ok(())
     }
@@ -245,35 +257,40 @@ impl Nodes {
         Ok(())
     }
 
-    /// What all accounts have when nothing is under way any more, and how often somebody has paid.
+    /// Waits until no money is in flight, and returns the total balance and the number of
+    /// transfers.
     pub(crate) fn total(&mut self) -> Outcome<(u64, u64)> {
         let (begun, mut before) = (Instant::now(), None);
         loop {
             let sums = self.count()?;
-            let [has, under_way, paid] = sums;
-            // Twice the same: nothing has arrived between the questions to the first and the last account.
-            if under_way == 0 && (paid == 0 || before == Some(sums)) {
-                return Ok((has, paid));
+            let [balance, in_flight, paid] = sums;
+            // Two equal counts show that no transfer arrived while the accounts were read.
+            if in_flight == 0 && (paid == 0 || before == Some(sums)) {
+                return Ok((balance, paid));
             }
-            if begun.elapsed() > PATIENCE {
-                return self.give_up(&format!("{under_way} is still under way"));
+            if begun.elapsed() > TIMEOUT {
+                return self.give_up(&format!("{in_flight} is still in flight"));
             }
             before = Some(sums);
             std::thread::sleep(PAUSE);
         }
     }
 
-    /// Each node asks the accounts that it has now, wherever they move meanwhile.
+    /// Lets each node read the accounts that it owns now, even if they move in the meantime.
     fn count(&mut self) -> Outcome<[u64; 3]> {
         self.wait_for_all()?;
-        let first = self.running.values_mut().next().ok_or("no node runs")?;
+        let first = self
+            .running
+            .values_mut()
+            .next()
+            .ok_or("no node is running")?;
         let owners = first.ask("owners", "owners")?;
         for running in self.running.values_mut() {
-            running.order(&format!("total {owners}"))?;
+            running.send(&format!("total {owners}"))?;
         }
         let mut sums = [0; 3];
         for running in self.running.values_mut() {
-            for (sum, part) in sums.iter_mut().zip(running.hear("total")?.split(' ')) {
+            for (sum, part) in sums.iter_mut().zip(running.receive("total")?.split(' ')) {
                 *sum += part.parse::<u64>()?;
             }
         }
@@ -286,28 +303,28 @@ impl Running {
         let kill = format!("kill -{signal} {}", self.child.id());
         match Command::new("sh").args(["-c", &kill]).status()?.success() {
             true => Ok(()),
-            false => Err(format!("{kill} has failed").into()),
+            false => Err(format!("{kill} balance failed").into()),
         }
     }
 
-    fn order(&mut self, order: &str) -> Outcome {
-        let orders = self.child.stdin.as_mut().ok_or("no input")?;
-        Ok(writeln!(orders, "{order}")?)
+    fn send(&mut self, command: &str) -> Outcome {
+        let input = self.child.stdin.as_mut().ok_or("no input")?;
+        Ok(writeln!(input, "{command}")?)
     }
 
-    fn ask(&mut self, order: &str, answer: &str) -> Outcome<String> {
-        self.order(order)?;
-        self.hear(answer)
+    fn ask(&mut self, command: &str, answer: &str) -> Outcome<String> {
+        self.send(command)?;
+        self.receive(answer)
     }
 
-    fn hear(&mut self, what: &str) -> Outcome<String> {
-        let until = Instant::now() + PATIENCE;
+    fn receive(&mut self, what: &str) -> Outcome<String> {
+        let until = Instant::now() + TIMEOUT;
         loop {
             let left = until.saturating_duration_since(Instant::now());
-            let said = self.said.recv_timeout(left);
-            let said =
-                said.map_err(|_| format!("a node doesn't say {what:?} within {PATIENCE:?}"))?;
-            let (first, rest) = said.split_once(' ').unwrap_or((&said, ""));
+            let line = self.lines.recv_timeout(left);
+            let line =
+                line.map_err(|_| format!("a node did not print {what:?} within {TIMEOUT:?}"))?;
+            let (first, rest) = line.split_once(' ').unwrap_or((&line, ""));
             if first == what {
                 return Ok(rest.to_owned());
             }
@@ -322,7 +339,7 @@ impl Drop for Nodes {
             let _ = running.child.wait();
         }
         if let Err(error) = std::fs::remove_dir_all(&self.directory) {
-            eprintln!("{} stays: {error}", self.directory.display());
+            eprintln!("failed to remove {}: {error}", self.directory.display());
         }
     }
 }
