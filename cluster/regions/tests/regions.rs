@@ -359,7 +359,7 @@ fn in_a_region_that_is_a_cluster_the_next_owner_sends_what_the_one_before_could_
             seed = Some(node.local_addr());
             let config = ShardingConfig::by_leases("shop", Arc::new(leases.clone()))
                 .session(DEADLINE)
-                .patience(DEADLINE)
+                .delivery_timeout(DEADLINE)
                 .hand_over_within(DEADLINE);
             let sharding = Sharding::new(Arc::new(node), config).unwrap();
             let disks = disks.clone();
