@@ -11,6 +11,8 @@ use crate::raft_key::RaftKey;
 
 /// Shorter sessions would expire whenever a machine is busy.
 const SESSION_MIN: Duration = Duration::from_millis(500);
+/// Longer timeouts are cut to one year, so that a deadline cannot overflow.
+const TIMEOUT_MAX: Duration = Duration::from_secs(365 * 24 * 60 * 60);
 
 /// The configuration of a [`Sharding`](crate::Sharding): its lease provider and its timeouts. Use
 /// the same configuration on all nodes.
@@ -75,7 +77,7 @@ impl ShardingConfig {
     /// grants no less than 10 seconds.
     #[must_use]
     pub fn session(mut self, ttl: Duration) -> Self {
-        self.session = ttl.max(SESSION_MIN);
+        self.session = ttl.clamp(SESSION_MIN, TIMEOUT_MAX);
         self
     }
 
@@ -87,7 +89,7 @@ impl ShardingConfig {
     /// refused.
     #[must_use]
     pub fn hand_over_within(mut self, limit: Duration) -> Self {
-        self.hand_over = limit;
+        self.hand_over = limit.min(TIMEOUT_MAX);
         self
     }
 
@@ -98,7 +100,7 @@ impl ShardingConfig {
     /// queue and makes no progress.
     #[must_use]
     pub fn delivery_timeout(mut self, timeout: Duration) -> Self {
-        self.delivery_timeout = timeout;
+        self.delivery_timeout = timeout.min(TIMEOUT_MAX);
         self
     }
 

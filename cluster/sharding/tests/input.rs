@@ -37,7 +37,7 @@ impl RemoteMessage for Raw {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_undecodable_message_is_counted_and_its_range_continues() {
-    let (a, b) = Lab::calm().pair(SAFETY_NET).await;
+    let (a, b) = Lab::calm().pair(std::time::Duration::MAX).await;
     let name = format!("sharding/test/counters/{}", a.sharding.locate(&7_u64).range);
     let ingress = b.node.remote(&a.node.id(), &name);
     soon(ingress.tell(Raw(0, 0, 7, 99))).await.unwrap();

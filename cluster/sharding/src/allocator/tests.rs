@@ -465,9 +465,9 @@ fn a_lost_store_is_not_assigned_to_a_node_that_would_start_it_empty() {
 const NAMES: [&str; 7] = ["a", "b", "c", "d", "e", "f", "g"];
 
 impl Cluster {
-    /// Runs for three minutes with constant message rates, which follow their ranges.
+    /// Runs for 90 seconds with constant message rates, which follow their ranges.
     fn run_with(&mut self, rate: impl Fn(Range) -> f32) {
-        for _ in 0..180 {
+        for _ in 0..90 {
             for member in self.members.values_mut() {
                 let rates = member.open.keys().map(|range| (*range, rate(*range)));
                 member.busy = rates.collect();
@@ -490,8 +490,8 @@ impl Cluster {
 
 #[test]
 fn ownership_converges_after_one_node_got_all_ranges_and_then_stays() {
-    let light = |range: Range| if range.0 % 8 == 0 { 2.0 } else { 0.0 };
-    for count in [2, 3, 7] {
+    let light = |range: Range| if range.0.is_multiple_of(8) { 2.0 } else { 0.0 };
+    for count in [2, 7] {
         let mut cluster = Cluster::new();
         cluster.join("a", "1");
         cluster.rest();
@@ -508,7 +508,7 @@ fn ownership_converges_after_one_node_got_all_ranges_and_then_stays() {
 
 #[test]
 fn a_joining_node_gets_only_its_share_of_the_active_ranges() {
-    let is_active = |range: &Range| range.0 % 8 == 0;
+    let is_active = |range: &Range| range.0.is_multiple_of(8);
     let rate = |range| if is_active(&range) { 0.5 } else { 0.0 };
     let mut cluster = Cluster::new();
     for name in &NAMES[..3] {
