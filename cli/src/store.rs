@@ -126,8 +126,7 @@ pub fn run(args: lexopt::Parser, out: &mut dyn Write) -> Result<Ended, StoreErro
 
 pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, StoreError> {
     let Args { verb, json, schema } = args;
-    let password = std::env::var("PGPASSWORD").ok();
-    let locate = |store| StoreLocation::new(store, schema.as_deref(), password.as_deref());
+    let locate = |store| StoreLocation::new(store, schema.as_deref());
     let answer = match verb {
         Verb::Info { store } => info(&locate(store)?)?,
         Verb::Check { store } => check(&locate(store)?)?,

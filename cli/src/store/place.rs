@@ -1,7 +1,7 @@
 //! Where a store is: in a directory, or in a schema of a PostgreSQL server.
 
 use std::ffi::{OsStr, OsString};
-use std::fmt::{self, Write};
+use std::fmt;
 use std::path::{Path, PathBuf};
 
 use treewarden_persistence::backup::{Backup, BackupError, Moment, Restored, StoreFiles};
@@ -29,12 +29,8 @@ pub(super) enum StoreLocation {
 }
 
 impl StoreLocation {
-    /// Reads an argument. `password` is that of the environment, for addresses without one.
-    pub(super) fn new(
-        place: OsString,
-        schema: Option<&str>,
-        password: Option<&str>,
-    ) -> Result<Self, StoreError> {
+    /// Parses an argument.
+    pub(super) fn new(place: OsString, schema: Option<&str>) -> Result<Self, StoreError> {
         if !is_address(&place) {
             return match schema {
                 None => Ok(Self::Directory(place.into())),
@@ -47,7 +43,7 @@ impl StoreLocation {
         // Messages show a store as `URL, schema NAME`.
         let printed = place.to_str().and_then(|url| url.rsplit_once(", schema "));
         if let (Some((url, printed)), None) = (printed, schema) {
-            return Self::new(url.into(), Some(printed), password);
+            return Self::new(url.into(), Some(printed));
         }
         let schema = schema.unwrap_or(SCHEMA).to_owned();
         if !is_schema(&schema) {
@@ -57,22 +53,10 @@ impl StoreLocation {
             )));
         }
         let wrong = |what: String| StoreError::Usage(format!("the address of the store: {what}"));
-        let mut url = place
+        let url = place
             .into_string()
             .map_err(|_| wrong("what is not ASCII in it has to be written as %C3%A4".into()))?;
         let address = Address::parse(&url).map_err(|error| StoreError::Usage(error.to_string()))?;
-        if let Some(password) = password.filter(|_| address.password().is_none()) {
-            let has_options = url[url.find('@').unwrap_or_default()..].contains('?');
-            url += if has_options {
-                "&password="
-            } else {
-                "?password="
-            };
-            for byte in password.bytes() {
-                // Writing to a string does not fail.
-                let _ = write!(url, "%{byte:02X}");
-            }
-        }
         let shown = format!("{}, schema {schema}", address.place()).into();
         Ok(Self::Postgres { url, schema, shown })
     }
@@ -163,38 +147,16 @@ mod tests {
     use super::*;
 
     fn place(place: &str, schema: Option<&str>) -> Result<StoreLocation, StoreError> {
-        StoreLocation::new(place.into(), schema, Some("p@ss?"))
+        StoreLocation::new(place.into(), schema)
     }
 
     #[test]
-    fn the_password_of_the_environment_is_for_addresses_without_one() {
-        for (given, url) in [
-            (
-                "postgres://app@db/shop",
-                "postgres://app@db/shop?password=%70%40%73%73%3F",
-            ),
-            (
-                "postgres://app@db/shop?connect_timeout=3",
-                "postgres://app@db/shop?connect_timeout=3&password=%70%40%73%73%3F",
-            ),
-            (
-                "postgres://app:other@db/shop",
-                "postgres://app:other@db/shop",
-            ),
-        ] {
-            let found = place(given, Some("carts")).expect(given);
-            assert_eq!(
-                found.shown(),
-                Path::new("postgres://db:5432/shop, schema carts")
-            );
-            let StoreLocation::Postgres { url: found, .. } = found else {
-                panic!("{given}");
-            };
-            assert_eq!(found, url);
-            let parsed = Address::parse(&found).expect(url);
-            let password = parsed.password().expect("it has one");
-            assert!([&b"p@ss?"[..], b"other"].contains(&password));
-        }
+    fn location_is_shown_without_its_password() {
+        let found = place("postgres://app:s3cret@db/shop", Some("carts")).expect("it is valid");
+        assert_eq!(
+            found.shown(),
+            Path::new("postgres://db:5432/shop, schema carts")
+        );
     }
 
     #[test]

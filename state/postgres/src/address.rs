@@ -148,12 +148,6 @@ impl Address {
         &self.place
     }
 
-    /// Returns the password from the URL or from `PGPASSWORD`.
-    #[must_use]
-    pub fn password(&self) -> Option<&[u8]> {
-        self.config.get_password()
-    }
-
     /// Checks that the configured certificate and key files are usable.
     ///
     /// # Errors

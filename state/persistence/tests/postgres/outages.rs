@@ -66,12 +66,15 @@ fn appends_wait_while_the_server_restarts_and_go_on_by_themselves() {
         .map(|writer| store.journal(writer.to_string()).last_sequence())
         .collect();
     assert!(answered.iter().all(|&last| last > 0));
-    // Over the connection for readers, which broke as well, and over new ones.
-    for store in [store, open(super::in_schema(&server, "restarted"))] {
+    let verify_and_close = |store: Store| {
         for (writer, &last) in answered.iter().enumerate() {
             assert_eq!(counted(&store, writer), last);
         }
-    }
+        store.close_blocking().expect("it closes");
+    };
+    // First over the readers' connection, which broke too, and then over new ones.
+    verify_and_close(store);
+    verify_and_close(open(super::in_schema(&server, "restarted")));
 }
 
 #[test]
@@ -125,8 +128,9 @@ fn a_server_that_stays_away_ends_the_store_and_the_append_is_unknown() {
     let failed = append(&journal, Expected::At(1), &2u64.to_le_bytes());
     assert!(matches!(failed, Err(AppendError::Failed(_))), "{failed:?}");
     server.resume();
-    let last = counted(&open(super::in_schema(&server, "away")), 0);
-    assert!((1..=2).contains(&last));
+    let store = open(super::in_schema(&server, "away"));
+    assert!((1..=2).contains(&counted(&store, 0)));
+    store.close_blocking().expect("it closes");
 }
 
 #[test]

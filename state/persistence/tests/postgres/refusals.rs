@@ -7,6 +7,11 @@ use treewarden_test_support::{free_port, this_test};
 use super::open;
 use super::server::{PASSWORD, Server};
 
+/// Closes the store again. A store that outlives its server would keep retrying in the background.
+fn accepted(storage: Postgres) {
+    open(storage).close_blocking().expect("it closes");
+}
+
 /// Asserts that opening fails without being retried, and that the message has all `hints`.
 fn refused(storage: Postgres, hints: &[&str]) {
     assert!(!format!("{storage:?}").contains(PASSWORD), "{storage:?}");
@@ -157,7 +162,7 @@ fn the_certificate_of_a_server_is_checked() {
         "{url}&sslrootcert={}",
         server.directory().join("data/server.crt").display()
     );
-    open(Postgres::at(&trusted));
+    accepted(Postgres::at(&trusted));
     let other_name = trusted.replace("@localhost", "@127.0.0.1");
     refused(Postgres::at(other_name), &["127.0.0.1", "certificate"]);
     let required = url.replace("verify-full", "require");
@@ -165,7 +170,7 @@ fn the_certificate_of_a_server_is_checked() {
         Postgres::at(&required),
         &["sslrootcert", "uselibpqcompat=true"],
     );
-    open(Postgres::at(format!("{required}&uselibpqcompat=true")));
+    accepted(Postgres::at(format!("{required}&uselibpqcompat=true")));
 
     let mut child = this_test();
     child.env(CHILD_URL, url.replace(&format!(":{PASSWORD}"), ""));

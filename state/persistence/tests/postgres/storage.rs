@@ -4,7 +4,7 @@ use std::io::Write;
 use std::process::Stdio;
 
 use treewarden_persistence::storage::{Epoch, FileName, Postgres, Storage, StorageErrorKind};
-use treewarden_persistence::{AppendError, Expected, OpenError, StoreOptions, conformance};
+use treewarden_persistence::{AppendError, Expected, conformance};
 use treewarden_test_support::until_blocking;
 
 use super::server::Server;
@@ -76,14 +76,9 @@ fn a_claimant_does_not_wait_for_ever_for_a_transaction_of_the_last_owner() {
         .expect("psql listens");
     let locked = "SELECT count(*) FROM pg_stat_activity WHERE state = 'idle in transaction' AND query LIKE '%stuck.store%'";
     until_blocking("psql holds the lock", || server.sql(locked) != "0");
-    let humble = Postgres::at(server.url().replace("app@", "humble@")).schema("stuck");
-    let refused = StoreOptions::new()
-        .open_blocking(humble)
-        .expect_err("it may not end it");
-    assert!(
-        matches!(&refused, OpenError::Storage(error) if error.kind == StorageErrorKind::InUse),
-        "{refused}"
-    );
+    let mut humble = Postgres::at(server.url().replace("app@", "humble@")).schema("stuck");
+    let refused = humble.claim(Epoch(0)).expect_err("it may not end it");
+    assert_eq!(refused.kind, StorageErrorKind::InUse, "{refused}");
     // psql keeps its transaction open, so this succeeds only by terminating it.
     let second = open(super::in_schema(server, "stuck"));
     append(&second.journal("a"), Expected::At(1), b"two").expect("an append");

@@ -36,7 +36,10 @@ fn url_names_the_servers_the_database_and_the_password() {
         let address = parse(url, &[]).expect(url);
         assert_eq!(address.place(), format!("postgres://{place}"));
         assert_eq!(format!("{address:?}"), address.place());
-        assert_eq!(address.password().unwrap_or_default(), password.as_bytes());
+        assert_eq!(
+            address.config.get_password().unwrap_or_default(),
+            password.as_bytes()
+        );
     }
 }
 
