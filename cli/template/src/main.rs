@@ -3,7 +3,12 @@
 
 use std::process::ExitCode;
 
-use treewarden::{config::Sources, operate::logs::Logs, prelude::*, supervisor::run};
+use treewarden::{
+    config::Sources,
+    operate::{Operate, logs::Logs},
+    prelude::*,
+    supervisor::run,
+};
 
 use my_service::{NAME, tree};
 
@@ -30,6 +35,7 @@ async fn main() -> ExitCode {
         }
         let log = Logs::builder(NAME).version(env!("CARGO_PKG_VERSION"));
         logs = Some(log.levels(&config.log)?.install()?);
+        Operate::attach(&system).notify_systemd()?;
         Ok(Some(tree.start(&system).await?))
     })
     .await

@@ -11,6 +11,7 @@ use axum::{
 use tower::ServiceExt;
 use treewarden::{
     config::{Config, Sources},
+    operate::Operate,
     prelude::*,
 };
 
@@ -87,4 +88,14 @@ async fn the_file_of_settings_fits() {
     let tree = tree(&config, &System::new("test"));
     let shown = config.show(&tree).unwrap();
     assert!(shown.contains("mailbox = 1024"), "{shown}");
+}
+
+#[tokio::test]
+async fn audit_has_no_findings() {
+    let ports = "listen = '127.0.0.1:0'\noperate = '127.0.0.1:0'";
+    let system = System::new("test");
+    let tree = tree(&Sources::new().text(ports).read().unwrap(), &system);
+    let _tree = tree.start(&system).await.unwrap();
+    let findings = Operate::attach(&system).audit().await.findings;
+    assert!(findings.is_empty(), "{findings:#?}");
 }

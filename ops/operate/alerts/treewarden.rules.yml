@@ -92,6 +92,13 @@ groups:
         annotations:
           summary: 'Nodes disagree on the number of live members; the cluster may be partitioned.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#viewsdiffer
+      - alert: MessagesMisdirected
+        expr: 'rate(treewarden_link_events_total{kind="messages_misdirected"}[1m]) > 0.1'
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: 'A node keeps receiving messages for which it has no recipient.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#messagesmisdirected
       - alert: RouterEmpty
         expr: 'treewarden_router_workers{state="ready"} == 0'
         for: 2m
@@ -134,6 +141,20 @@ groups:
         annotations:
           summary: 'A store has a corrupt file.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#storedamaged
+      - alert: RangesStuck
+        expr: 'treewarden_sharding_ranges_stuck > 0'
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: 'Shard ranges are stuck, so the entities in them are unavailable.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#rangesstuck
+      - alert: ReadModelFailing
+        expr: 'treewarden_projection_failing > 0'
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: 'A read model is failing or stalled, so its queries return stale data.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#readmodelfailing
       - alert: CopyMissing
         expr: 'treewarden_volumes_degraded > 0'
         for: 10m

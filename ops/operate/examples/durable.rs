@@ -81,6 +81,7 @@ async fn start() -> Result<Tree, Failure> {
     // Children stop in reverse order: requests drain first, and the probes respond until the end.
     let probes = Listen::from(settings.probes).page(settings.dashboard);
     let tree = Supervisor::one_for_one(NAME)
+        .intensity(10, Duration::from_secs(10))
         .child(operate::child(probes))
         .child(retire_on_shutdown(node))
         .child(consensus.child())

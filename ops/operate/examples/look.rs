@@ -1,14 +1,16 @@
-//! Something to look at: a shop whose payments fail now and then, and whose mail has a weak place. `cargo run -p treewarden-operate --example look`, then
-//! open the page that it names, or run `treewarden top` and `treewarden audit`.
+//! A shop whose payments fail now and then, to try the dashboard on.
+//!
+//! Run `cargo run -p treewarden-operate --example look`. Then open the URL that it prints, or run
+//! `treewarden top`.
 
 use std::{net::SocketAddr, time::Duration};
 
 use treewarden_operate::{Operate, Outcome};
-use treewarden_runtime::{Actor, ActorRef, Context, Failure, Mailbox, Occurrence, System};
+use treewarden_runtime::{Actor, ActorRef, Context, Failure, Occurrence, System};
 use treewarden_supervisor::{Backoff, Child, Supervisor};
 
 struct Worker {
-    /// One in so many messages fails; 0: none.
+    /// Every nth message fails. With 0, none does.
     fails_each: u64,
     handled: u64,
 }
@@ -43,7 +45,7 @@ async fn main() -> Result<(), Failure> {
     let server = operate.serve(address.parse::<SocketAddr>()?)?;
     println!("metrics: http://{}/metrics", server.probes_addr());
     println!(
-        "page:    http://{}/",
+        "dashboard: http://{}/",
         server.page_addr().unwrap_or(server.probes_addr())
     );
 
@@ -55,7 +57,7 @@ async fn main() -> Result<(), Failure> {
     let sessions = (0..5000).map(|_| worker("session", 0));
     let sessions = Supervisor::dynamic("sessions").children(sessions);
     let app = often(Supervisor::one_for_one("app"))
-        .child(worker("mail", 0).mailbox(Mailbox::unbounded()))
+        .child(worker("mail", 0))
         .child(payments)
         .child(sessions);
     let tree = app.start(&system).await?;

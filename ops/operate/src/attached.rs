@@ -19,7 +19,7 @@ use treewarden_runtime::{
 
 use crate::{
     event::{Cursor, EventLog, EventPage},
-    health::{Change, HealthReport, HealthStatus, Problems, Pulse, Readiness, Why},
+    health::{Change, HealthReport, HealthStatus, Misdirected, Problems, Pulse, Readiness, Why},
     history::{History, Point},
     reading::{Collector, Reading, SHARED_FOR, lag_of},
     requests::Requests,
@@ -50,6 +50,9 @@ pub(crate) struct Shared {
     events: Mutex<EventLog>,
     readiness: Mutex<Readiness>,
     problems: Mutex<Problems>,
+    misdirected: Mutex<Misdirected>,
+    #[cfg(unix)]
+    pub(crate) systemd: std::sync::OnceLock<crate::systemd::Systemd>,
     /// Whether readiness needs to hear of children.
     has_core: AtomicBool,
     pulse: Pulse,
@@ -199,11 +202,12 @@ impl Operate {
     }
 
     /// Returns the same report without the guards of calls, which never make a node unready.
-    fn ready_by_itself(&self) -> HealthReport {
+    pub(crate) fn ready_by_itself(&self) -> HealthReport {
         if self.system.is_closed() {
             self.retire();
         }
-        let (problems, now) = (self.system.health().read(), Instant::now());
+        let (mut problems, now) = (self.system.health().read(), Instant::now());
+        problems.extend(self.shared.misdirected.locked().problem(now));
         let mut report = self.shared.readiness.locked().ready(now);
         let mut known = self.shared.problems.locked();
         known.add_to(&mut report, problems, now);
@@ -271,6 +275,14 @@ impl Operate {
             .collector
             .locked()
             .read(&self.system, &shared.runtime, lag);
+        let misdirected = Misdirected::count_in(&reading.parts);
+        let started = shared
+            .misdirected
+            .locked()
+            .sample(misdirected, Instant::now());
+        if let Some(problem) = started {
+            tracing::warn!("{problem}");
+        }
         let report = self.ready_by_itself();
         reading.ready = report.is_ready();
         let problems = report.why.into_iter().filter_map(|why| why.problem);
@@ -330,6 +342,9 @@ impl Shared {
             events: Mutex::default(),
             readiness: Mutex::new(Readiness::new()),
             problems: Mutex::default(),
+            misdirected: Mutex::new(Misdirected::new(Instant::now())),
+            #[cfg(unix)]
+            systemd: std::sync::OnceLock::new(),
             has_core: AtomicBool::new(false),
             pulse: Pulse::default(),
             collector: Mutex::default(),
@@ -345,6 +360,13 @@ impl Shared {
     }
 
     fn record(&self, occurrence: Occurrence) {
+        #[cfg(unix)]
+        if let Some(systemd) = self.systemd.get()
+            && matches!(occurrence.kind, "tree.stopping" | "tree.ended")
+            && self.readiness.locked().is_last_tree(&occurrence.path)
+        {
+            systemd.stop();
+        }
         if let Some(change) = self.change_of(&occurrence) {
             self.apply(change);
         }

@@ -39,6 +39,7 @@
 
 #![forbid(unsafe_code)]
 
+mod abort;
 mod actions;
 pub mod alerts;
 mod attached;
@@ -52,10 +53,14 @@ mod history;
 mod http;
 pub mod logs;
 pub mod metrics;
+#[cfg(feature = "otlp")]
+mod otlp;
 mod page;
 mod reading;
 mod requests;
 mod rows;
+mod systemd;
+mod text;
 pub mod traces;
 mod verdict;
 

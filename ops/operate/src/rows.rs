@@ -60,7 +60,7 @@ impl Row {
     fn add(&mut self, node: &NodeReading) {
         self.waiting += u64::from(!matches!(
             &*node.state,
-            "running" | "stopped" | "ended" | "gone"
+            "running" | "alive" | "stopped" | "ended" | "gone"
         ));
         let queued = node.queued.unwrap_or(0);
         self.queued += queued as u64;

@@ -2,6 +2,7 @@
 
 mod actions;
 mod alerts;
+mod audit;
 mod common;
 mod deploy;
 mod drills;
@@ -9,6 +10,8 @@ mod edge;
 mod figures;
 mod health;
 mod logs;
+#[cfg(all(feature = "otlp", feature = "tls", feature = "webhook"))]
+mod outgoing;
 mod page;
 #[cfg(target_os = "linux")]
 mod pods;
@@ -17,8 +20,12 @@ mod push;
 #[cfg(target_os = "linux")]
 mod rolling_restart;
 mod scrape;
+mod server;
+#[cfg(target_os = "linux")]
+mod systemd;
 #[cfg(feature = "tls")]
 mod tls;
+mod token;
 #[cfg(feature = "otlp")]
 mod traces;
 #[cfg(feature = "webhook")]

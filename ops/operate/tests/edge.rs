@@ -253,3 +253,34 @@ async fn a_server_is_given_what_it_uses_and_a_wrong_name_keeps_the_tree_from_sta
     let report = tree.shutdown().await;
     assert!(report.is_clean(), "{report}");
 }
+
+#[tokio::test]
+async fn tracestate_is_forwarded_with_a_valid_traceparent() {
+    let forwarded = async || {
+        let (mut of_edge, mut of_layer) = Default::default();
+        treewarden_operate::edge::trace_headers(&mut of_edge);
+        treewarden::http::outgoing_headers(&mut of_layer);
+        assert_eq!(of_edge.get("tracestate"), of_layer.get("tracestate"));
+        of_edge
+            .get("tracestate")
+            .map(|state| state.as_bytes().to_vec())
+            .unwrap_or_default()
+    };
+    let routes = Router::new().route("/", get(forwarded));
+    let routes = routes.layer(treewarden::http::RequestLayer::new());
+    let (with_edge, _server) = serve(&Edge::new(), routes.clone()).await;
+    let port = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let without_edge = port.local_addr().unwrap();
+    tokio::spawn(axum::serve(port, routes).into_future());
+
+    let valid = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
+    let too_long = format!("d={}", "x".repeat(510));
+    for (parent, expected) in [(valid, "a=1,b=2,c=3"), ("invalid", "")] {
+        let request = format!(
+            "GET / HTTP/1.0\r\ntraceparent: {parent}\r\ntracestate: a=1, b=2\r\ntracestate: c=3,{too_long}\r\n\r\n"
+        );
+        for address in [with_edge, without_edge] {
+            assert_eq!(crate::common::ask(address, &request).await.body, expected);
+        }
+    }
+}

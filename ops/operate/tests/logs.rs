@@ -20,7 +20,7 @@ use treewarden_runtime::{
 use treewarden_test_support::{DEADLINE, until_blocking};
 
 #[derive(Clone, Default)]
-struct Lines(Arc<Mutex<Vec<u8>>>);
+pub(crate) struct Lines(Arc<Mutex<Vec<u8>>>);
 
 impl Write for Lines {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
@@ -35,7 +35,7 @@ impl Write for Lines {
 
 impl Lines {
     /// All lines up to now, each of them JSON.
-    fn take(&self, logs: &Logs) -> Vec<Value> {
+    pub(crate) fn take(&self, logs: &Logs) -> Vec<Value> {
         assert!(logs.flush(DEADLINE));
         let bytes = std::mem::take(&mut *self.0.lock().unwrap());
         let text = String::from_utf8(bytes).expect("it is text");

@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
+use treewarden_cluster::Node;
 use treewarden_operate::Operate;
 use treewarden_runtime::System;
 use treewarden_supervisor::Supervisor;
 use treewarden_test_support::until_async;
 
-use crate::common::{Order, ask, browser::Browser, get, serve, shop, tell, worker};
+use crate::common::{Order, ask, browser::Browser, get, node_config, serve, shop, tell, worker};
 
 #[tokio::test]
 async fn the_page_is_served_only_under_names_of_this_machine_and_runs_no_text() {
@@ -248,5 +249,48 @@ async fn in_a_browser_weak_places_are_below_the_verdict_with_what_to_do() {
             && text.contains("Runbook: CrashesEndAll"),
         "{text}"
     );
+    assert_eq!(browser.complaints().await, Vec::<String>::new());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn dashboard_clears_when_a_killed_member_has_rejoined() {
+    let Some(browser) = Browser::start(1200).await else {
+        return;
+    };
+    let system = System::new("shop");
+    let operate = Operate::attach(&system);
+    let _tree = shop(&system).await;
+    let a = Node::start(&system, node_config("a")).await.unwrap();
+    let member = |name| node_config(name).seeds([a.local_addr()]);
+    let _c = Node::start(&System::new("c"), member("c")).await.unwrap();
+    // Shutting down this runtime is like killing a process.
+    let process = tokio::runtime::Builder::new_multi_thread()
+        .worker_threads(1)
+        .enable_all()
+        .build()
+        .unwrap();
+    let config = member("b");
+    let b = process.spawn(async { Node::start(&System::new("b"), config).await });
+    let b = b.await.unwrap().unwrap();
+    until_async("all have joined", async || a.members().len() == 2).await;
+    let (_server, _, page) = serve(&operate);
+    browser.open(&format!("http://{page}/")).await;
+    let shows = async |selector: &str, text: &str| {
+        until_async(text, async || browser.text(selector).await.contains(text)).await;
+    };
+
+    process.shutdown_background();
+    drop(b);
+    shows("#verdict", "member/b").await;
+    let _b = Node::start(&System::new("b"), member("b")).await.unwrap();
+    shows("#verdict", "All well").await;
+    shows("#tree", "node:a").await;
+    until_async("nothing is red", async || {
+        browser
+            .run("return document.querySelectorAll('.state.trouble').length")
+            .await
+            == 0
+    })
+    .await;
     assert_eq!(browser.complaints().await, Vec::<String>::new());
 }

@@ -36,7 +36,7 @@ async fn pager(answers: &[u16]) -> (String, Pager) {
 }
 
 /// An alert that begins, and then ends.
-fn notices() -> Vec<Notice> {
+pub(crate) fn notices() -> Vec<Notice> {
     let mut evaluator = Evaluator::new(rules(), Needs::Node);
     let steps = [0, 0, 0, 1, 1].into_iter().chain([1; 30]);
     let notices = steps.enumerate().flat_map(|(step, gave_up)| {

@@ -23,13 +23,24 @@ pub(crate) const TOKEN_MIN: usize = 16;
 pub(crate) struct Token(Arc<str>);
 
 impl Token {
-    /// What stands around it in a file does not belong to it.
     pub(crate) fn new(text: &str) -> Self {
-        Self(text.trim().into())
+        Self(crate::text::trimmed(text).into())
     }
 
     pub(crate) fn is_short(&self) -> bool {
         self.0.len() < TOKEN_MIN
+    }
+
+    pub(crate) fn fits_in_header(&self) -> bool {
+        self.0.bytes().all(|byte| matches!(byte, b' '..=b'~'))
+    }
+
+    /// Returns whether the request has this token as its bearer token.
+    pub(crate) fn authorizes(&self, head: &HeaderMap) -> bool {
+        let given = text(head, header::AUTHORIZATION).and_then(|given| given.split_once(' '));
+        given.is_some_and(|(scheme, given)| {
+            scheme.eq_ignore_ascii_case("bearer") && self.is(given.trim())
+        })
     }
 
     /// Takes as long whatever is wrong.
@@ -180,8 +191,7 @@ fn check_token(head: &HeaderMap, token: &Token) -> Result<(), Refused> {
 }
 
 fn check_bearer(head: &HeaderMap, token: &Token) -> Result<(), Refused> {
-    let given = text(head, header::AUTHORIZATION).and_then(|given| given.strip_prefix("Bearer "));
-    match given.is_some_and(|given| token.is(given.trim())) {
+    match token.authorizes(head) {
         true => Ok(()),
         false => Err(Refused {
             status: StatusCode::UNAUTHORIZED,

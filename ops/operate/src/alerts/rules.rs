@@ -238,6 +238,16 @@ pub fn rules() -> Vec<Rule> {
         )
         .needs(Needs::Cluster),
         rule(
+            "MessagesMisdirected",
+            Page,
+            5 * MINUTE,
+            series("link_events_total")
+                .with("kind", &["messages_misdirected"])
+                .rate(MINUTE)
+                .above(0.1),
+            "A node keeps receiving messages for which it has no recipient.",
+        ),
+        rule(
             "RouterEmpty",
             Page,
             2 * MINUTE,
@@ -284,6 +294,20 @@ pub fn rules() -> Vec<Rule> {
             MINUTE,
             series("store_damaged_files").last().above(0.0),
             "A store has a corrupt file.",
+        ),
+        rule(
+            "RangesStuck",
+            Page,
+            2 * MINUTE,
+            series("sharding_ranges_stuck").last().above(0.0),
+            "Shard ranges are stuck, so the entities in them are unavailable.",
+        ),
+        rule(
+            "ReadModelFailing",
+            Page,
+            5 * MINUTE,
+            series("projection_failing").last().above(0.0),
+            "A read model is failing or stalled, so its queries return stale data.",
         ),
         rule(
             "CopyMissing",

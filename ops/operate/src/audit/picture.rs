@@ -28,6 +28,8 @@ pub(crate) struct Picture {
     pub(super) loads: Vec<Load>,
     pub(super) reports: Vec<Reports>,
     pub(super) deployment: Option<Deployment>,
+    /// The addresses of dashboards that other machines can read without a token.
+    pub(super) public_dashboards: Vec<String>,
 }
 
 /// How whoever runs the process treats it.
@@ -49,6 +51,8 @@ pub(super) struct Child {
     pub(super) path: String,
     /// How many crashes in a row end its whole tree.
     pub(super) crashes: Option<u64>,
+    /// Whether it has no mailbox, so that no message can crash it.
+    pub(super) is_task: bool,
     pub(super) is_unbounded: bool,
     /// Whether somebody notices when a handler does not end.
     pub(super) is_watched: bool,
@@ -155,6 +159,7 @@ impl Picture {
             "child" => self.children.push(Child {
                 path,
                 crashes: setup.count("crashes"),
+                is_task: !setup.is("unbounded") && setup.count("capacity").is_none(),
                 is_unbounded: setup.is("unbounded"),
                 is_watched: setup.is("budget"),
                 start_timeout: setup.time("start_timeout"),
@@ -203,6 +208,9 @@ impl Picture {
                 place: setup.text("place").into(),
                 game_day: setup.moment("game_day"),
             }),
+            "dashboard" if setup.is("public") => {
+                self.public_dashboards.push(setup.text("address").into())
+            }
             "deployment" => {
                 self.deployment = Some(Deployment {
                     grace: setup.time("grace"),
@@ -244,6 +252,7 @@ impl Default for Picture {
             loads: Vec::new(),
             reports: Vec::new(),
             deployment: None,
+            public_dashboards: Vec::new(),
         }
     }
 }

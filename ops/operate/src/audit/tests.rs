@@ -65,6 +65,7 @@ fn clean() -> Picture {
         children: vec![Child {
             path: "/app/carts".into(),
             crashes: Some(10),
+            is_task: false,
             is_unbounded: false,
             is_watched: true,
             start_timeout: Some(SECOND),
@@ -111,6 +112,7 @@ fn clean() -> Picture {
             place: "/mnt".into(),
             game_day: Some(now - 100 * DAY),
         }],
+        public_dashboards: Vec::new(),
         deployment: Some(Deployment {
             grace: Some(30 * SECOND),
             killed_after: Some(11 * SECOND),
@@ -136,7 +138,13 @@ fn nothing_is_found_where_all_is_as_it_should_be_or_nothing_is_known() {
 #[test]
 fn each_weakness_is_found_alone_and_by_its_name() {
     type Change = fn(&mut Picture);
-    let weak: [(&str, Change); 29] = [
+    let weak: [(&str, Change); 31] = [
+        ("LowIntensity /app", |it| {
+            (it.children[0].is_task, it.children[0].crashes) = (true, Some(9));
+        }),
+        ("OpenDashboard dashboard", |it| {
+            it.public_dashboards.push("0.0.0.0:9465".into());
+        }),
         ("CrashesEndAll /app/carts", |it| {
             it.children[0].crashes = Some(9);
         }),

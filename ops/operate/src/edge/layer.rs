@@ -27,16 +27,22 @@ use super::leave::{Note, Shared, Stage};
 use crate::traces::TraceContext;
 
 const TRACE_PARENT: HeaderName = HeaderName::from_static("traceparent");
+const TRACE_STATE: HeaderName = HeaderName::from_static("tracestate");
 const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 
 static REQUEST_IDS: LazyLock<SharedRandom> = LazyLock::new(|| SharedRandom::new(fresh_seed()));
 
 /// Takes the trace of the request or message that is being handled along to another service: sets `traceparent`. Outside of one it does nothing.
 pub fn trace_headers(headers: &mut HeaderMap) {
-    let context = MessageContext::inherited();
-    let parent = context.as_ref().and_then(MessageContext::trace_parent);
-    if let Some(parent) = parent.and_then(|parent| HeaderValue::from_str(parent).ok()) {
+    let Some(context) = MessageContext::inherited() else {
+        return;
+    };
+    let value = |text: Option<&str>| HeaderValue::from_str(text?).ok();
+    if let Some(parent) = value(context.trace_parent()) {
         headers.insert(TRACE_PARENT, parent);
+        if let Some(state) = value(context.trace_state()) {
+            headers.insert(TRACE_STATE, state);
+        }
     }
 }
 
@@ -83,6 +89,11 @@ where
         let arrived = arrived.map(|parent| parent.to_string());
         let (span, own) = announced(|| span(&request, id, arrived.as_deref()));
         let mut context = MessageContext::new().with_request_id(id);
+        // W3C Trace Context discards the state if the parent is missing or invalid.
+        if arrived.is_some() {
+            let states = request.headers().get_all(TRACE_STATE).into_iter();
+            context = context.with_trace_state(states.filter_map(|state| state.to_str().ok()));
+        }
         // Without a layer that gives identities to spans, what was asked for goes on to those who have one.
         if let Some(parent) = own.or_else(|| arrived.map(Into::into)) {
             context = context.with_trace_parent(parent);

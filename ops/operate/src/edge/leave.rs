@@ -1,6 +1,7 @@
 //! The order in which an edge leaves.
 
 use std::{
+    collections::HashMap,
     fmt, io,
     net::SocketAddr,
     sync::{Arc, Mutex},
@@ -15,6 +16,7 @@ use tokio::{
 use treewarden_base::sync::MutexExt;
 
 use super::{EdgeLayer, EdgeListener, presence::Presence};
+use crate::abort::Abort;
 
 /// How far it is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -48,6 +50,8 @@ pub(super) struct Shared {
     pub(super) stage: watch::Sender<Stage>,
     /// Open ports, and connections.
     pub(super) open: watch::Sender<Open>,
+    /// The abort signals of the open connections, by their address in memory.
+    pub(super) connections: Mutex<HashMap<usize, Arc<Abort>>>,
     on_leave: Mutex<Vec<Box<dyn FnOnce() + Send>>>,
     pub(super) notes: Mutex<Option<Arc<Note>>>,
 }
@@ -176,6 +180,16 @@ impl Edge {
         }
         shared.reach(Stage::Left);
         Left { connections_left }
+    }
+
+    /// Leaves immediately, and closes all connections even if they have a request in progress.
+    pub(super) fn abort(&self) {
+        self.presence.leaves();
+        self.shared.reach(Stage::Left);
+        let connections = std::mem::take(&mut *self.shared.connections.locked());
+        connections
+            .values()
+            .for_each(|connection| connection.abort());
     }
 
     /// Each is told once.

@@ -21,8 +21,10 @@ use tokio::{
     sync::watch,
     time::{sleep, timeout},
 };
+use treewarden_base::sync::MutexExt;
 
 use super::leave::{Shared, Stage};
+use crate::abort::{Abort, Half};
 
 /// How long a connection may take to be established, once its first packet was let through.
 pub(super) const SETTLE: Duration = Duration::from_millis(200);
@@ -155,18 +157,38 @@ fn shut_out(_: &TcpListener) -> io::Result<()> {
 /// A connection that its edge knows of.
 pub struct Connection {
     stream: TcpStream,
+    abort: Arc<Abort>,
     shared: Arc<Shared>,
 }
 
 impl Connection {
     fn new(stream: TcpStream, shared: Arc<Shared>) -> Self {
         shared.open.send_modify(|open| open.connections += 1);
-        Self { stream, shared }
+        let abort = Arc::new(Abort::default());
+        let key = Arc::as_ptr(&abort).addr();
+        shared.connections.locked().insert(key, abort.clone());
+        Self {
+            stream,
+            abort,
+            shared,
+        }
+    }
+
+    fn poll_io<T>(
+        &mut self,
+        half: Half,
+        cx: &mut Context<'_>,
+        operation: impl FnOnce(Pin<&mut TcpStream>, &mut Context<'_>) -> Poll<io::Result<T>>,
+    ) -> Poll<io::Result<T>> {
+        let stream = Pin::new(&mut self.stream);
+        self.abort.poll(half, cx, |cx| operation(stream, cx))
     }
 }
 
 impl Drop for Connection {
     fn drop(&mut self) {
+        let key = Arc::as_ptr(&self.abort).addr();
+        self.shared.connections.locked().remove(&key);
         self.shared.open.send_modify(|open| open.connections -= 1);
     }
 }
@@ -177,7 +199,7 @@ impl AsyncRead for Connection {
         cx: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_read(cx, buffer)
+        self.poll_io(Half::Read, cx, |stream, cx| stream.poll_read(cx, buffer))
     }
 }
 
@@ -187,7 +209,7 @@ impl AsyncWrite for Connection {
         cx: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.stream).poll_write(cx, bytes)
+        self.poll_io(Half::Write, cx, |stream, cx| stream.poll_write(cx, bytes))
     }
 
     fn poll_write_vectored(
@@ -195,7 +217,9 @@ impl AsyncWrite for Connection {
         cx: &mut Context<'_>,
         parts: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.stream).poll_write_vectored(cx, parts)
+        self.poll_io(Half::Write, cx, |stream, cx| {
+            stream.poll_write_vectored(cx, parts)
+        })
     }
 
     fn is_write_vectored(&self) -> bool {

@@ -126,6 +126,15 @@ impl<S> EdgeUsing<S> {
     }
 }
 
+/// Ends the tasks that axum has spawned, which would outlive a child that is killed.
+struct AbortOnDrop<'e>(&'e Edge);
+
+impl Drop for AbortOnDrop<'_> {
+    fn drop(&mut self) {
+        self.0.abort();
+    }
+}
+
 async fn serve<A: ToSocketAddrs + fmt::Display>(
     cx: TaskContext,
     whole: Edge,
@@ -145,6 +154,7 @@ async fn serve<A: ToSocketAddrs + fmt::Display>(
         }
     })?;
     edge.presence.is_back();
+    let _abort = AbortOnDrop(&edge);
     if let Some(address) = edge.address() {
         tracing::info!(path = %cx.path(), %address, "serves HTTP");
     }

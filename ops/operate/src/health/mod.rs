@@ -10,11 +10,13 @@
 //! Nothing here asks a database, another node or an actor: what all replicas share would take all of them out of service together.
 
 mod liveness;
+mod misdirected;
 mod problems;
 mod readiness;
 mod report;
 
 pub(crate) use liveness::Pulse;
+pub(crate) use misdirected::Misdirected;
 pub(crate) use problems::Problems;
 pub(crate) use readiness::{Change, Readiness};
 pub use report::{HealthReport, HealthStatus, Why};

@@ -132,6 +132,13 @@ impl Readiness {
         self.core.keys().cloned().collect()
     }
 
+    /// Returns whether no tree other than `path` is starting or running.
+    #[cfg(unix)]
+    pub(crate) fn is_last_tree(&self, path: &str) -> bool {
+        let mut others = self.trees.iter().filter(|(other, _)| ***other != *path);
+        others.all(|(_, part)| matches!(part, Part::AwaySince(_)))
+    }
+
     /// This child has ended, and with it all below it.
     fn leave(&mut self, path: &str, now: Instant) {
         for (core, part) in &mut self.core {

@@ -1,42 +1,89 @@
-//! Connections of a listener: a bounded number, none of which may be silent for ever. Strangers who call and say nothing would otherwise take
-//! all files that the process may open.
+//! The bounded set of connections of one listener.
+//!
+//! A new connection is always accepted. If the set is full, the connection that has gone longest
+//! without a response is closed, so idle and slow clients cannot block a probe. Received bytes do
+//! not count as progress, because a slow client can send them forever.
 
 use std::{
+    future::poll_fn,
     io,
     net::SocketAddr,
     pin::Pin,
-    sync::Arc,
+    sync::{Arc, Mutex, Weak},
     task::{Context, Poll},
     time::Duration,
 };
 
-use axum::serve::Listener;
+use axum::{
+    extract::{ConnectInfo, Request, connect_info::Connected},
+    serve::{IncomingStream, Listener},
+};
 use tokio::{
     io::{AsyncRead, AsyncWrite, ReadBuf},
-    net::TcpListener,
-    sync::{OwnedSemaphorePermit, Semaphore},
     time::{Instant, Sleep, sleep},
 };
+use treewarden_base::sync::MutexExt;
 
-use super::wire::{Acceptor, Wire};
+use super::{
+    port::Port,
+    wire::{Acceptor, Wire},
+};
+use crate::abort::{Abort, Half};
 
-/// How many there may be. Others wait until one ends.
+/// The maximum number of connections per listener.
 const CONNECTIONS_MAX: usize = 128;
-/// How long nothing may come or go. Prometheus keeps its connection between two scrapes, and connects anew if it has ended.
-const SILENCE_MAX: Duration = Duration::from_secs(60);
+/// A connection without traffic is closed after this time. Prometheus then reconnects.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
+/// For this long, a connection whose request is being handled is evicted after idle ones.
+const REQUEST_GRACE: Duration = Duration::from_secs(5);
+/// The delay after `accept` has failed. Connections older than this then make room.
+const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
 pub(super) struct Connections {
-    listener: TcpListener,
+    port: Arc<Port>,
     acceptor: Option<Acceptor>,
-    places: Arc<Semaphore>,
+    slots: Vec<Weak<SlotState>>,
+}
+
+/// The state that a connection shares with its listener and its requests.
+#[derive(Clone)]
+pub(super) struct Slot(Arc<SlotState>);
+
+struct SlotState {
+    /// The connection with the earliest time is evicted first.
+    used_at: Mutex<Instant>,
+    abort: Abort,
 }
 
 impl Connections {
-    pub(super) fn new(listener: TcpListener, acceptor: Option<Acceptor>) -> Self {
+    pub(super) fn new(port: Arc<Port>, acceptor: Option<Acceptor>) -> Self {
         Self {
-            listener,
+            port,
             acceptor,
-            places: Arc::new(Semaphore::new(CONNECTIONS_MAX)),
+            slots: Vec::new(),
+        }
+    }
+
+    fn live_slots(&mut self) -> Vec<Arc<SlotState>> {
+        self.slots.retain(|slot| slot.strong_count() > 0);
+        self.slots.iter().filter_map(Weak::upgrade).collect()
+    }
+
+    /// Closes the least recently used connections until at most `keep` remain.
+    fn evict_down_to(&mut self, keep: usize) {
+        let mut slots = self.live_slots();
+        slots.sort_by_cached_key(|slot| *slot.used_at.locked());
+        let excess = slots.len().saturating_sub(keep);
+        slots.drain(..excess).for_each(|slot| slot.abort.abort());
+        self.slots = slots.iter().map(Arc::downgrade).collect();
+    }
+
+    /// Closes the connections that have not been used since `since`.
+    fn evict_unused(&mut self, since: Instant) {
+        for slot in self.live_slots() {
+            if *slot.used_at.locked() <= since {
+                slot.abort.abort();
+            }
         }
     }
 }
@@ -46,38 +93,85 @@ impl Listener for Connections {
     type Addr = SocketAddr;
 
     async fn accept(&mut self) -> (Connection, SocketAddr) {
-        let place = self.places.clone().acquire_owned().await;
-        let place = place.expect("nobody closes it");
-        let (stream, addr) = Listener::accept(&mut self.listener).await;
+        // Lets the previous connection read its request, and an evicted one close its socket.
+        tokio::task::yield_now().await;
+        let (stream, addr) = loop {
+            match poll_fn(|cx| self.port.poll_accept(cx)).await {
+                Ok(accepted) => break accepted,
+                Err(error) => {
+                    tracing::debug!(%error, "failed to accept a connection; closing idle ones");
+                    let failed_at = Instant::now();
+                    sleep(ACCEPT_PAUSE).await;
+                    self.evict_unused(failed_at);
+                    tokio::task::yield_now().await;
+                }
+            }
+        };
+        self.evict_down_to(CONNECTIONS_MAX - 1);
+        let slot = Arc::new(SlotState {
+            used_at: Mutex::new(Instant::now()),
+            abort: Abort::default(),
+        });
+        self.slots.push(Arc::downgrade(&slot));
         let connection = Connection {
             stream: Wire::new(stream, self.acceptor.as_ref()),
-            silence: Box::pin(sleep(SILENCE_MAX)),
-            _place: place,
+            idle: Box::pin(sleep(IDLE_TIMEOUT)),
+            slot: Slot(slot),
+            _refill: RefillOnDrop(Arc::downgrade(&self.port)),
         };
         (connection, addr)
     }
 
     fn local_addr(&self) -> io::Result<SocketAddr> {
-        self.listener.local_addr()
+        Ok(self.port.address())
     }
+}
+
+impl Connected<IncomingStream<'_, Connections>> for Slot {
+    fn connect_info(stream: IncomingStream<'_, Connections>) -> Self {
+        stream.io().slot.clone()
+    }
+}
+
+/// Middleware that protects a connection from eviction while its request is handled.
+pub(super) async fn protect(ConnectInfo(slot): ConnectInfo<Slot>, request: Request) -> Request {
+    *slot.0.used_at.locked() = Instant::now() + REQUEST_GRACE;
+    request
 }
 
 pub(super) struct Connection {
     stream: Wire,
-    silence: Pin<Box<Sleep>>,
-    _place: OwnedSemaphorePermit,
+    idle: Pin<Box<Sleep>>,
+    slot: Slot,
+    /// Declared after `stream`, so that the reserve gets the stream's file descriptor.
+    _refill: RefillOnDrop,
+}
+
+struct RefillOnDrop(Weak<Port>);
+
+impl Drop for RefillOnDrop {
+    fn drop(&mut self) {
+        if let Some(port) = self.0.upgrade() {
+            port.refill();
+        }
+    }
 }
 
 impl Connection {
-    fn note<T>(&mut self, cx: &mut Context<'_>, done: Poll<io::Result<T>>) -> Poll<io::Result<T>> {
+    fn poll_io<T>(
+        &mut self,
+        half: Half,
+        cx: &mut Context<'_>,
+        operation: impl FnOnce(Pin<&mut Wire>, &mut Context<'_>) -> Poll<io::Result<T>>,
+    ) -> Poll<io::Result<T>> {
+        let stream = Pin::new(&mut self.stream);
+        let done = self.slot.0.abort.poll(half, cx, |cx| operation(stream, cx));
         if done.is_ready() {
-            self.silence.as_mut().reset(Instant::now() + SILENCE_MAX);
+            self.idle.as_mut().reset(Instant::now() + IDLE_TIMEOUT);
             return done;
         }
-        match self.silence.as_mut().poll(cx) {
-            Poll::Ready(()) => Poll::Ready(Err(io::ErrorKind::TimedOut.into())),
-            Poll::Pending => Poll::Pending,
-        }
+        let timed_out = self.idle.as_mut().poll(cx);
+        timed_out.map(|()| Err(io::ErrorKind::TimedOut.into()))
     }
 }
 
@@ -87,8 +181,7 @@ impl AsyncRead for Connection {
         cx: &mut Context<'_>,
         buf: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let read = Pin::new(&mut self.stream).poll_read(cx, buf);
-        self.note(cx, read)
+        self.poll_io(Half::Read, cx, |stream, cx| stream.poll_read(cx, buf))
     }
 }
 
@@ -98,15 +191,21 @@ impl AsyncWrite for Connection {
         cx: &mut Context<'_>,
         buf: &[u8],
     ) -> Poll<io::Result<usize>> {
-        let written = Pin::new(&mut self.stream).poll_write(cx, buf);
-        self.note(cx, written)
+        let written = self.poll_io(Half::Write, cx, |stream, cx| stream.poll_write(cx, buf));
+        if written.is_ready() {
+            *self.slot.0.used_at.locked() = Instant::now();
+        }
+        written
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_flush(cx)
+        let Self { stream, slot, .. } = &mut *self;
+        slot.0
+            .abort
+            .poll(Half::Write, cx, |cx| Pin::new(stream).poll_flush(cx))
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_shutdown(cx)
+        self.poll_io(Half::Write, cx, |stream, cx| stream.poll_shutdown(cx))
     }
 }

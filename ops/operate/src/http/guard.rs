@@ -4,11 +4,15 @@
 //! browser of whoever looks at it.
 
 use axum::{
+    Json,
     extract::{Request, State},
     http::{HeaderName, HeaderValue, StatusCode, header},
     middleware::Next,
     response::{IntoResponse, Response},
 };
+use serde_json::json;
+
+use crate::actions::Token;
 
 /// Everything comes from here, and nothing is run that is written in a text.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
@@ -53,6 +57,26 @@ pub(super) async fn guard(State(hosts): State<Hosts>, request: Request, next: Ne
         head.insert(name, HeaderValue::from_static(value));
     }
     response
+}
+
+/// Middleware that rejects requests without the bearer token.
+pub(super) async fn require_token(
+    State(token): State<Token>,
+    request: Request,
+    next: Next,
+) -> Response {
+    if token.authorizes(request.headers()) {
+        return next.run(request).await;
+    }
+    // The dashboard recognizes the realm and prompts for the token.
+    let challenge = [(header::WWW_AUTHENTICATE, "Bearer realm=\"treewarden\"")];
+    let error = "the token is missing or wrong; send it as `Authorization: Bearer TOKEN`, or set TREEWARDEN_TOKEN for the CLI";
+    (
+        StatusCode::UNAUTHORIZED,
+        challenge,
+        Json(json!({ "error": error })),
+    )
+        .into_response()
 }
 
 #[cfg(test)]

@@ -9,6 +9,7 @@
 //! There are at most 1000 series however many actors there are, and each is there from the first scrape on. What is beyond that is
 //! left out from the end, and counted.
 
+mod merge;
 #[cfg(feature = "otlp")]
 mod push;
 mod table;
@@ -33,7 +34,7 @@ const OWN: usize = 3;
 pub fn families(reading: &Reading) -> Vec<MetricFamily> {
     let mut left = SERIES_MAX - OWN - text::series_of_requests(reading);
     let mut left_out = 0;
-    let mut families = table::families(reading);
+    let mut families = merge::merged(table::families(reading));
     for family in &mut families {
         let all = family.samples.len();
         family.samples.truncate(left);

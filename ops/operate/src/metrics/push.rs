@@ -5,19 +5,21 @@
 
 use std::{
     convert::Infallible,
-    fmt,
+    sync::Arc,
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
+use opentelemetry_proto::tonic::collector::metrics::v1::ExportMetricsServiceRequest;
+use prost::Message;
 use serde_json::{Value, json};
 use tokio::time::{MissedTickBehavior, interval};
 use treewarden_runtime::{MetricFamily, MetricKind, Sample};
-use ureq::http::Uri;
 
 use super::families;
 use crate::{
     Operate, Reading,
-    client::client,
+    client::{FailureLog, SecretUrl, describe},
+    otlp::{Exporter, Invalid, Protocol, Settings, Signal},
     requests::{BOUNDS, RequestsReading},
 };
 
@@ -26,134 +28,121 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 /// Sums count from the start.
 const CUMULATIVE: u8 = 2;
 
-/// Where figures go, and how often. See [`Operate::push_metrics`].
+/// The configuration of [`Operate::push_metrics`].
+///
+/// These environment variables apply, and the methods of this type override them:
+///
+/// - `OTEL_EXPORTER_OTLP_ENDPOINT`, `_HEADERS`, `_CERTIFICATE` and `_PROTOCOL`, and their
+///   `OTEL_EXPORTER_OTLP_METRICS_*` variants. The protocol is `http/json` (the default) or
+///   `http/protobuf`.
+/// - `OTEL_RESOURCE_ATTRIBUTES`.
 #[derive(Clone, Debug)]
-#[must_use = "it sends nothing: give it to `Operate::push_metrics`"]
+#[must_use = "nothing is sent until this is passed to `Operate::push_metrics`"]
 pub struct Push {
-    service: String,
-    node: Option<String>,
-    endpoint: Option<String>,
-    headers: Vec<(String, String)>,
+    settings: Settings,
     every: Duration,
 }
 
-/// Why nothing can be sent.
-#[derive(Debug)]
+/// An invalid configuration of the metrics push.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum PushError {
-    /// No address like `http://collector.internal:4318`.
+    /// The endpoint is not an HTTP or HTTPS URL. The text omits parts that may be credentials.
+    #[error(
+        "cannot push metrics to {0}: set a URL like http://collector.internal:4318 with Push::endpoint or OTEL_EXPORTER_OTLP_ENDPOINT"
+    )]
     Endpoint(String),
+    /// A header, the protocol or the CA certificate is invalid.
+    #[error("cannot push metrics: {0}")]
+    Setting(String),
 }
-
-impl fmt::Display for PushError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self::Endpoint(endpoint) = self;
-        write!(
-            f,
-            "figures cannot be sent to {endpoint:?}: give an address as http://collector.internal:4318, with Push::endpoint or \
-             OTEL_EXPORTER_OTLP_ENDPOINT"
-        )
-    }
-}
-
-impl std::error::Error for PushError {}
 
 impl Push {
-    /// Figures of this service (`service.name`), each minute.
+    /// Creates a configuration that sends metrics every minute, with this `service.name`.
     pub fn new(service: impl Into<String>) -> Self {
         Self {
-            service: service.into(),
-            node: None,
-            endpoint: None,
-            headers: Vec::new(),
+            settings: Settings::new(service.into()),
             every: Duration::from_secs(60),
         }
     }
 
-    /// The name of this node, `service.instance.id`.
+    /// Sets the name of this node, which is sent as `service.instance.id`.
     pub fn node(mut self, node: impl Into<String>) -> Self {
-        self.node = Some(node.into());
+        self.settings.node = Some(node.into());
         self
     }
 
-    /// Where the collector listens, for example `http://localhost:4318`; `/v1/metrics` is added. Without it, the environment variables
-    /// `OTEL_EXPORTER_OTLP_METRICS_ENDPOINT` (in full) and `OTEL_EXPORTER_OTLP_ENDPOINT` apply, and then `http://localhost:4318`.
+    /// Sets the collector's base URL, to which `/v1/metrics` is appended.
+    ///
+    /// The default is the environment's endpoint, or else `http://localhost:4318`.
     pub fn endpoint(mut self, endpoint: impl Into<String>) -> Self {
-        self.endpoint = Some(endpoint.into());
+        self.settings.endpoint = Some(SecretUrl::new(&endpoint.into()));
         self
     }
 
-    /// A header of each request, as for a token.
+    /// Adds a header to each request, such as an API key. The header is never logged.
     pub fn header(mut self, name: impl Into<String>, value: impl Into<String>) -> Self {
-        self.headers.push((name.into(), value.into()));
+        self.settings.headers.push((name.into(), value.into()));
         self
     }
 
-    /// How often; at least each second.
+    /// Sets the interval between pushes. The minimum is one second.
     pub fn every(mut self, every: Duration) -> Self {
         self.every = every.max(Duration::from_secs(1));
         self
     }
-
-    fn address(&self) -> Result<Uri, PushError> {
-        let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
-        let whole = match self.endpoint {
-            Some(_) => None,
-            None => variable("OTEL_EXPORTER_OTLP_METRICS_ENDPOINT"),
-        };
-        let address = whole.unwrap_or_else(|| {
-            let endpoint = self.endpoint.clone();
-            let endpoint = endpoint.or_else(|| variable("OTEL_EXPORTER_OTLP_ENDPOINT"));
-            let endpoint = endpoint.unwrap_or_else(|| "http://localhost:4318".into());
-            format!("{}/v1/metrics", endpoint.trim_end_matches('/'))
-        });
-        let parsed = address.parse::<Uri>().ok();
-        let parsed = parsed.filter(|uri| {
-            matches!(uri.scheme_str(), Some("http" | "https")) && uri.host().is_some()
-        });
-        parsed.ok_or(PushError::Endpoint(address))
-    }
 }
 
 impl Operate {
-    /// Sends all figures to a collector of OpenTelemetry, again and again. Never returns if the address is one: run it as a task, or as a child of a
-    /// tree. A collector that is away is told in the log once, and holds up nobody.
+    /// Periodically sends all metrics to an OpenTelemetry collector.
+    ///
+    /// With a valid configuration this never returns, so run it as a task or as a child of a tree.
+    /// An unavailable collector does not delay the service. The first failure is logged.
     ///
     /// # Errors
     ///
-    /// [`PushError`], at once.
+    /// Returns an error immediately if the configuration is invalid.
     pub async fn push_metrics(&self, push: Push) -> Result<Infallible, PushError> {
-        let address = push.address()?;
-        let client = client(TIMEOUT);
+        let exporter = push.settings.resolve(Signal::Metrics, TIMEOUT);
+        let exporter = Arc::new(exporter.map_err(|invalid| match invalid {
+            Invalid::Endpoint(url) => PushError::Endpoint(url.to_string()),
+            Invalid::Other(why) => PushError::Setting(why),
+        })?);
+        let mut log = FailureLog::new("metrics", exporter.url.clone());
         let mut interval = interval(push.every);
         interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut is_away = false;
         loop {
             interval.tick().await;
-            let reading = self.reading().await;
-            let body = request(&reading, &push, self.shared.since).to_string();
-            let mut post = client
-                .post(address.clone())
-                .content_type("application/json");
-            for (name, value) in &push.headers {
-                post = post.header(name, value);
-            }
-            let sent = tokio::task::spawn_blocking(move || post.send(body)).await;
-            let trouble = match sent {
-                Ok(Ok(answer)) if answer.status().is_success() => None,
-                Ok(Ok(answer)) => Some(format!("it answers {}", answer.status())),
-                Ok(Err(error)) => Some(error.to_string()),
-                Err(error) => Some(error.to_string()),
-            };
-            match (&trouble, is_away) {
-                (Some(why), false) => {
-                    tracing::warn!(%address, %why, "the collector does not take figures; trying on");
-                }
-                (None, true) => tracing::info!(%address, "the collector takes figures again"),
-                _ => {}
-            }
-            is_away = trouble.is_some();
+            let request = request(&*self.reading().await, &exporter, self.shared.since);
+            let exporter = exporter.clone();
+            let sent = tokio::task::spawn_blocking(move || send(&exporter, &request)).await;
+            let sent = sent.unwrap_or_else(|error| Err(error.to_string()));
+            log.record(sent.err().as_deref());
         }
+    }
+}
+
+/// Sends one request, and blocks until the collector responds.
+fn send(exporter: &Exporter, request: &Value) -> Result<(), String> {
+    let json = request.to_string();
+    let (content_type, body) = match exporter.protocol {
+        None | Some(Protocol::Json) => ("application/json", json.into_bytes()),
+        Some(Protocol::Protobuf) => {
+            let request = serde_json::from_str::<ExportMetricsServiceRequest>(&json);
+            let request = request.map_err(|error| format!("failed to encode them: {error}"))?;
+            ("application/x-protobuf", request.encode_to_vec())
+        }
+    };
+    let mut post = exporter
+        .client
+        .post(exporter.uri.clone())
+        .content_type(content_type);
+    for (name, value) in &exporter.headers {
+        post = post.header(name, value);
+    }
+    match post.send(body).map_err(|error| describe(&error))?.status() {
+        status if status.is_success() => Ok(()),
+        status => Err(format!("the collector responded with {status}")),
     }
 }
 
@@ -168,13 +157,11 @@ fn attribute(name: &str, value: &str) -> Value {
 }
 
 /// An `ExportMetricsServiceRequest`.
-fn request(reading: &Reading, push: &Push, since: SystemTime) -> Value {
-    let mut resource = vec![attribute("service.name", &push.service)];
-    resource.extend(
-        push.node
-            .iter()
-            .map(|node| attribute("service.instance.id", node)),
-    );
+fn request(reading: &Reading, exporter: &Exporter, since: SystemTime) -> Value {
+    let resource = exporter.resource.iter();
+    let resource: Vec<_> = resource
+        .map(|(name, value)| attribute(name, value))
+        .collect();
     let times = [nanoseconds(since), nanoseconds(reading.at)];
     let mut metrics: Vec<_> = families(reading)
         .iter()

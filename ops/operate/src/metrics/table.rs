@@ -1,6 +1,6 @@
 //! Which figure has which name.
 
-use std::{borrow::Cow, collections::HashSet};
+use std::borrow::Cow;
 
 use treewarden_runtime::{
     Criticality, MetricFamily,
@@ -45,7 +45,7 @@ pub(super) fn families(reading: &Reading) -> Vec<MetricFamily> {
     ));
     families.extend(reading.workers.iter().flat_map(workers));
     families.extend(reading.process.iter().flat_map(process));
-    families.extend(reading.parts.iter().cloned().map(without_repeats));
+    families.extend(reading.parts.iter().cloned());
     families.extend(protections(&reading.protections));
     families
 }
@@ -57,15 +57,6 @@ fn health_problems(reading: &Reading) -> MetricFamily {
         let count = problems.filter(|problem| problem.blocks_readiness == blocks);
         family.push([("status", status.into())], count.count() as f64);
     }
-    family
-}
-
-/// One series twice makes a whole scrape void. Of two parts that show themselves under one name, the first stands.
-fn without_repeats(mut family: MetricFamily) -> MetricFamily {
-    let mut seen = HashSet::new();
-    family
-        .samples
-        .retain(|sample| seen.insert(sample.labels.clone()));
     family
 }
 
@@ -281,18 +272,7 @@ fn protections(protections: &[ProtectionSnapshot]) -> Vec<MetricFamily> {
     let mut families: Vec<MetricFamily> = Vec::new();
     let mut add = |family: MetricFamily, name: &str, value: f64| {
         let labels = [("name", Cow::from(name.to_owned()))];
-        match families.iter_mut().find(|known| known.name == family.name) {
-            // Two of one name would be one series twice, which makes the whole scrape void: the worse one stands.
-            Some(known) => match known
-                .samples
-                .iter_mut()
-                .find(|known| known.labels == labels)
-            {
-                Some(known) => known.value = known.value.max(value),
-                None => known.push(labels, value),
-            },
-            None => families.push(family.sample(labels, value)),
-        }
+        families.push(family.sample(labels, value));
     };
     for seen in protections {
         let state = MetricFamily::gauge(

@@ -38,6 +38,52 @@ fn two_guards_of_one_name_are_one_series_with_the_worse_state() {
 }
 
 #[test]
+fn control_characters_in_labels_become_visible_text() {
+    let mut reading = nothing();
+    let family = MetricFamily::gauge("x", "X.");
+    reading.parts = vec![family.sample([("a", "\r\0\t\u{1b}\u{85}ä".into())], 1.0)];
+    reading.requests = vec![Requests::new("a\rb".into()).reading()];
+    let text = text(&reading);
+    assert!(
+        text.contains(r#"treewarden_x{a="\\r\\u{0}\\t\\u{1b}\\u{85}ä"} 1"#),
+        "{text}"
+    );
+    assert!(!text.contains(|c: char| c.is_control() && c != '\n'));
+}
+
+#[test]
+fn duplicate_series_are_summed_unless_a_sum_hides_the_problem() {
+    let mut reading = nothing();
+    let twice = |family: MetricFamily, first, second| {
+        family
+            .sample([("a", "1".into()), ("b", "2".into())], first)
+            .sample([("b", "2".into()), ("a", "1".into())], second)
+    };
+    reading.parts = vec![
+        twice(MetricFamily::gauge("outbox_pending", ""), 1.0, 18.0),
+        twice(MetricFamily::counter("busy_seconds_total", ""), 2.0, 3.0),
+        twice(MetricFamily::gauge("store_writable", ""), 1.0, 0.0),
+        twice(MetricFamily::gauge("lag_seconds", ""), 7.0, 9.0),
+    ];
+    let breaker = ProtectionSnapshot::new("db", "breaker", "open", Passage::Blocked);
+    reading.protections = vec![breaker.figure("opened", Figure::Count(3)); 2];
+    let text = text(&reading);
+    for line in [
+        r#"outbox_pending{a="1",b="2"} 19"#,
+        r#"busy_seconds_total{a="1",b="2"} 5"#,
+        r#"store_writable{a="1",b="2"} 0"#,
+        r#"lag_seconds{a="1",b="2"} 9"#,
+        r#"breaker_opened_total{name="db"} 6"#,
+    ] {
+        assert!(
+            text.contains(&format!("\ntreewarden_{line}\n")),
+            "{line} is not in {text}"
+        );
+    }
+    assert!(!text.contains(r#"{b="2""#), "{text}");
+}
+
+#[test]
 fn what_is_beyond_the_limit_is_left_out_and_counted() {
     let mut reading = nothing();
     let mut many = MetricFamily::gauge("many", "Too many.");

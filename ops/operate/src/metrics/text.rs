@@ -4,6 +4,7 @@ use std::fmt::Write;
 
 use treewarden_runtime::{MetricFamily, MetricKind};
 
+use super::merge::printable;
 use crate::{
     reading::Reading,
     requests::{BOUNDS, RequestsReading},
@@ -92,7 +93,7 @@ impl Text {
             before = ',';
             self.0 += label;
             self.0 += "=\"";
-            for character in value.chars() {
+            for character in printable(value).chars() {
                 match character {
                     '\\' => self.0 += "\\\\",
                     '"' => self.0 += "\\\"",

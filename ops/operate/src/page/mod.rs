@@ -71,12 +71,19 @@ const FILES: [(&str, &str, &str); 6] = [
     ),
 ];
 
-pub(crate) fn routes(operate: &Operate) -> Router {
-    let mut router = Router::new()
+/// Returns the routes that serve data.
+pub(crate) fn api(operate: &Operate) -> Router {
+    Router::new()
         .route("/api/state", get(state))
         .route("/api/stream", get(stream::stream))
         .route("/api/events", get(events))
-        .route("/api/audit", get(audit));
+        .route("/api/audit", get(audit))
+        .with_state(operate.clone())
+}
+
+/// Returns the routes of the static files, which contain no data of the service.
+pub(crate) fn assets() -> Router {
+    let mut router = Router::new();
     for (path, kind, text) in FILES {
         let file = async move || {
             let head = [
@@ -87,7 +94,7 @@ pub(crate) fn routes(operate: &Operate) -> Router {
         };
         router = router.route(path, get(file));
     }
-    router.with_state(operate.clone())
+    router
 }
 
 /// What a reader wants to see of the tree.

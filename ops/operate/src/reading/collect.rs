@@ -9,7 +9,7 @@ use tokio::runtime::Handle;
 use treewarden_runtime::{Criticality, DeadLetterReason, NodeReading, System};
 
 use super::{
-    ClusterNode, ProcessReading, Reading, WorkersReading,
+    Census, ClusterNode, ProcessReading, Reading, WorkersReading,
     groups::{Found, Groups},
 };
 
@@ -33,6 +33,7 @@ impl Collector {
     pub(crate) fn read(&mut self, system: &System, runtime: &Handle, lag: Duration) -> Reading {
         let (at, instant) = (SystemTime::now(), Instant::now());
         let mut found = Found::default();
+        let mut census = Census::default();
         let mut nodes: Vec<ClusterNode> = Vec::new();
         for mut slice in system.read() {
             // A worker that was woken on this processor would wait for the rest of this thread's time slice, which is some milliseconds.
@@ -57,6 +58,7 @@ impl Collector {
                     }));
                     slice.nodes.retain(|node| !is_node(node));
                     found.add(&slice);
+                    census.add(&slice);
                 }
             }
         }
@@ -87,6 +89,7 @@ impl Collector {
             events_forgotten: 0,
             workers: Some(WorkersReading::take(runtime, lag)),
             process: ProcessReading::take(),
+            census,
         };
         reading.took = instant.elapsed();
         reading

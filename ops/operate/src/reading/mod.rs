@@ -8,6 +8,7 @@
 //! | `process`, `workers` | what the operating system and tokio say |
 //! | `collect` | how a reading is taken |
 
+mod census;
 mod collect;
 mod groups;
 mod process;
@@ -25,6 +26,7 @@ use treewarden_runtime::{
 
 use crate::requests::RequestsReading;
 
+pub(crate) use census::Census;
 pub(crate) use collect::Collector;
 pub use process::ProcessReading;
 pub use workers::WorkersReading;
@@ -71,6 +73,7 @@ pub struct Reading {
     pub workers: Option<WorkersReading>,
     /// What the operating system says of this process; Linux only.
     pub process: Option<ProcessReading>,
+    pub(crate) census: Census,
 }
 
 /// This process in a cluster, and whom it sees.
@@ -170,5 +173,6 @@ pub(crate) fn nothing() -> Reading {
         events_forgotten: 0,
         workers: None,
         process: None,
+        census: Census::default(),
     }
 }

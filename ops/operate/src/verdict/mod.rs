@@ -70,7 +70,7 @@ impl Diagnosis {
     /// Judges a moment. `events` are all that are kept, by number.
     pub fn of(reading: &Reading, events: &[Event], ready: &HealthReport, now: SystemTime) -> Self {
         let mut findings = health_problems(ready, true, now);
-        let mut others = trouble::findings(events, now);
+        let mut others = trouble::findings(events, reading, now);
         others.extend(figures::findings(reading, now));
         if ready.status == HealthStatus::Down {
             others.extend(not_ready(ready, &others, now));

@@ -1,6 +1,6 @@
 use std::time::{Duration, UNIX_EPOCH};
 
-use treewarden_runtime::{Occurrence, Severity};
+use treewarden_runtime::{NodeReading, Occurrence, Severity, Slice};
 
 use super::*;
 use crate::{Cursor, event::EventLog, health::HealthReport as Report};
@@ -13,11 +13,23 @@ fn at(seconds: u64) -> SystemTime {
     UNIX_EPOCH + Duration::from_secs(1_000_000 + seconds)
 }
 
+fn reading(second: u64) -> Reading {
+    let mut reading = crate::reading::nothing();
+    reading.at = at(second);
+    reading
+}
+
 impl Scene {
     fn tell(&mut self, second: u64, path: &str, kind: &'static str, reason: &'static str) {
         let severity = match kind {
             "child.exited" | "child.start_failed" => Severity::Warn,
-            "child.escalated" | "tree.ended" | "member.unreachable" => Severity::Error,
+            "child.escalated"
+            | "tree.ended"
+            | "member.unreachable"
+            | "member.down"
+            | "self.down"
+            | "partition.undecided"
+            | "voter.damaged" => Severity::Error,
             _ => Severity::Info,
         };
         let text = format!("{kind} {reason}");
@@ -28,13 +40,13 @@ impl Scene {
     }
 
     fn verdict(&self, second: u64) -> Diagnosis {
+        // A reading from before all events cannot correct them.
+        self.verdict_with(second, &reading(0))
+    }
+
+    fn verdict_with(&self, second: u64, reading: &Reading) -> Diagnosis {
         let events = self.0.since(Cursor::default()).events;
-        Diagnosis::of(
-            &crate::reading::nothing(),
-            &events,
-            &Report::ok(),
-            at(second),
-        )
+        Diagnosis::of(reading, &events, &Report::ok(), at(second))
     }
 
     fn findings(&self, second: u64) -> Vec<(String, String)> {
@@ -68,7 +80,7 @@ fn who_crashes_again_and_again_is_told_though_it_runs_and_for_five_minutes() {
         scene.tell(20 * round, "/app/a", "child.exited", "failed");
         scene.tell(20 * round + 1, "/app/a", "child.started", "");
     }
-    let expected = "crashed 31 times, and runs again";
+    let expected = "crashed 31 times and is no longer down";
     assert_eq!(scene.findings(700), [("/app/a".into(), expected.into())]);
     assert_eq!(scene.verdict(700).since(), Some(at(0)));
     assert!(scene.verdict(600 + 301).is_well());
@@ -110,4 +122,85 @@ fn a_node_that_wants_no_work_is_told_unless_it_is_known_why() {
     let verdict = Diagnosis::of(&crate::reading::nothing(), &[], &report, at(0));
     assert!(verdict.findings[0].what.contains("taken out of service"));
     assert!(scene.verdict(0).is_well());
+}
+
+#[test]
+fn finding_clears_with_the_event_that_ends_its_cause() {
+    for (path, failure, recovery) in [
+        ("member/b", "member.down", "member.joined"),
+        ("member/b", "member.unreachable", "member.reachable"),
+        ("node", "self.down", "self.rejoined"),
+        ("consensus", "voter.damaged", "voter.recovered"),
+        ("/app/a", "child.escalated", "child.started"),
+        ("/app", "tree.ended", "tree.started"),
+    ] {
+        let mut scene = Scene::default();
+        scene.tell(1, path, failure, "");
+        assert!(!scene.verdict(2).is_well(), "{failure}");
+        scene.tell(3, path, recovery, "");
+        assert_eq!(scene.findings(4), [], "{failure}");
+    }
+}
+
+#[test]
+fn cluster_finding_follows_the_membership_without_a_recovery_event() {
+    let cluster = |own: &str, of_b: &str| {
+        let mut reading = reading(2);
+        reading.nodes = vec![crate::ClusterNode {
+            name: "a".into(),
+            state: own.into(),
+            members: vec![("b".into(), of_b.into())],
+        }];
+        reading
+    };
+    for (path, failure, failing) in [
+        ("member/b", "member.down", cluster("alive", "down")),
+        (
+            "member/b",
+            "member.unreachable",
+            cluster("alive", "unreachable"),
+        ),
+        (
+            "node",
+            "partition.undecided",
+            cluster("alive", "unreachable"),
+        ),
+        ("node", "self.down", cluster("down", "alive")),
+    ] {
+        let mut scene = Scene::default();
+        scene.tell(1, path, failure, "");
+        assert!(!scene.verdict_with(2, &failing).is_well(), "{failure}");
+        assert!(
+            scene.verdict_with(2, &cluster("alive", "alive")).is_well(),
+            "{failure}"
+        );
+    }
+}
+
+#[test]
+fn crashed_child_is_down_only_while_it_exists_and_does_not_run() {
+    let mut scene = Scene::default();
+    scene.tell(1, "/app/a", "child.exited", "failed");
+    for (state, is_well) in [
+        (Some("restarting"), false),
+        (Some("running"), true),
+        (None, true),
+    ] {
+        let (mut roots, mut app) = (Slice::of("/".into()), Slice::of("/app".into()));
+        roots
+            .nodes
+            .push(NodeReading::new("/app", "supervisor", "running"));
+        app.nodes
+            .extend(state.map(|state| NodeReading::new("/app/a", "actor", state)));
+        let mut reading = reading(2);
+        reading.census.add(&roots);
+        reading.census.add(&app);
+        assert_eq!(
+            scene.verdict_with(2, &reading).is_well(),
+            is_well,
+            "{state:?}"
+        );
+    }
+    // Its tree has ended.
+    assert!(!scene.verdict_with(2, &reading(2)).is_well());
 }

@@ -12,7 +12,7 @@ use std::{
 use treewarden_runtime::Severity;
 
 use super::Finding;
-use crate::Event;
+use crate::{Event, Reading};
 
 /// Crashes that are longer ago do not matter for whether something fails again and again.
 const RECENT: Duration = Duration::from_secs(5 * 60);
@@ -33,8 +33,10 @@ struct Course<'e> {
 impl<'e> Course<'e> {
     fn note(&mut self, event: &'e Event) {
         match event.kind {
-            "child.started" | "tree.started" | "member.reachable" | "member.joined"
-            | "self.rejoined" => self.is_down = false,
+            "child.started" | "tree.started" => self.is_down = false,
+            kind if is_recovery(kind) => *self = Self::default(),
+            // A health check reports this for exactly as long as it lasts.
+            "volume.log_damaged" => {}
             // It was told to end, or was done.
             "child.stopped" | "child.ignored" => *self = Self::default(),
             "child.exited" | "tree.ended" | "member.down" if !event.is_trouble() => {
@@ -67,23 +69,83 @@ impl<'e> Course<'e> {
         }
     }
 
-    /// The first and the latest trouble, if somebody should know of it now.
+    /// Corrects the course with the current state.
+    ///
+    /// Events alone can be misleading: a recovery may have been evicted from the log or merged with
+    /// other events, and a child that is removed after a crash never starts again.
+    fn check_against(&mut self, reading: &Reading) {
+        let Some((_, latest)) = self
+            .trouble
+            .filter(|(_, latest)| latest.last_at < reading.at)
+        else {
+            return;
+        };
+        let path = &*latest.path;
+        let members = || reading.nodes.iter().flat_map(|node| &node.members);
+        let is_over = match latest.kind {
+            "member.unreachable" | "member.down" => {
+                let name = path.strip_prefix("member/").unwrap_or(path);
+                let states = || {
+                    members()
+                        .filter(|(it, _)| it == name)
+                        .map(|(_, state)| state)
+                };
+                // The cluster eventually forgets a member that does not come back.
+                self.is_down = states().next().is_some();
+                states().any(|state| state == "alive" || state == "suspect")
+            }
+            "partition.undecided" => !members().any(|(_, state)| state == "unreachable"),
+            "self.down" => !reading.nodes.iter().any(|node| node.state == "down"),
+            _ if path.starts_with('/') => {
+                let tree = path[1..].find('/').map_or(path, |end| &path[..=end]);
+                // The failure that ended a tree remains its explanation.
+                if reading.census.is_tree_running(tree) {
+                    self.is_down &= reading.census.may_be_down(path);
+                }
+                false
+            }
+            _ => false,
+        };
+        if is_over {
+            *self = Self::default();
+        }
+    }
+
+    /// Returns the first and the latest failure, if an operator should know of them now.
     fn that_matters(&self, now: SystemTime) -> Option<(&'e Event, &'e Event)> {
         let (first, latest) = self.trouble?;
         let ago = now.duration_since(latest.last_at).unwrap_or_default();
-        let repeats = self.crashes >= CRASHES_MIN || latest.severity == Severity::Error;
-        (self.is_down || (ago < RECENT && repeats)).then_some((first, latest))
+        // These errors are over once the child runs again. Nothing marks the end of other errors.
+        let ends_with_restart = matches!(
+            latest.kind,
+            "child.escalated" | "child.exited" | "child.start_failed" | "tree.ended"
+        );
+        let lingers = self.crashes >= CRASHES_MIN
+            || (latest.severity == Severity::Error && !ends_with_restart);
+        (self.is_down || (ago < RECENT && lingers)).then_some((first, latest))
     }
 }
 
+/// Returns whether an event of this kind ends the earlier failures of its subject.
+fn is_recovery(kind: &str) -> bool {
+    let verb = kind.rsplit('.').next().unwrap_or(kind);
+    matches!(
+        verb,
+        "joined" | "rejoined" | "reachable" | "recovered" | "repaired"
+    )
+}
+
 /// By the time at which each began.
-pub(super) fn findings(events: &[Event], now: SystemTime) -> Vec<Finding> {
+pub(super) fn findings(events: &[Event], reading: &Reading, now: SystemTime) -> Vec<Finding> {
     let mut courses: BTreeMap<&Arc<str>, Course<'_>> = BTreeMap::new();
     // What happens again and again is one event, so the last time decides what was later.
     let mut in_time: Vec<_> = events.iter().collect();
     in_time.sort_by_key(|event| (event.last_at, event.number));
     for event in in_time {
         courses.entry(&event.path).or_default().note(event);
+    }
+    for course in courses.values_mut() {
+        course.check_against(reading);
     }
     let by_number: HashMap<u64, &Event> =
         events.iter().map(|event| (event.number, event)).collect();
@@ -163,42 +225,42 @@ fn in_words(course: &Course<'_>, latest: &Event) -> (String, &'static str) {
         crashes => format!("crashed {crashes} times"),
     };
     match latest.kind {
-        "tree.ended" => (
-            "the tree has ended, and nothing starts it again".into(),
-            "read the first event; mend the cause, then restart this process",
+        "tree.ended" if course.is_down => (
+            "has stopped, and nothing restarts it".into(),
+            "Fix the cause in the first event, then restart this process.",
         ),
-        "child.escalated" => (
-            format!("{crashes}: its supervisor has given up"),
-            "mend the cause named in the error; the supervisor above starts all of it again, or has given up as well",
+        "child.escalated" if course.is_down => (
+            format!("{crashes}, and its supervisor has given up"),
+            "Fix the cause in the error. The parent supervisor restarts the subtree, unless it has given up too.",
         ),
         "child.hung" | "child.overran" => (
-            "a handler blocks its thread or takes too long".into(),
-            "the text names the message; if it does not come back, restart this process",
+            "has a handler that blocks its thread or takes too long".into(),
+            "The error names the message. Restart this process if the handler does not return.",
         ),
         "child.stalled" | "child.stopped_badly" => (
-            "did not start or stop in its time".into(),
-            "see what it waits for, or give it more time",
+            "did not start or stop within its timeout".into(),
+            "Find out what it waits for, or raise the timeout.",
         ),
         "member.unreachable" => (
-            "does not answer this cluster".into(),
-            "check its process, host and network; it comes back by itself if it is alive",
+            "is unreachable".into(),
+            "Check its process, host and network. It rejoins automatically if it is still running.",
         ),
         "member.down" => (
-            "is gone; its work goes on elsewhere".into(),
-            "start it again",
+            "is down, and other nodes have taken over its work".into(),
+            "Start it again, unless it was removed on purpose.",
         ),
         "self.down" => (
-            "the others go on without this node".into(),
-            "it rejoins by itself unless it was told not to; see docs/concepts/partitions.md",
+            "was declared down by the cluster".into(),
+            "It rejoins automatically unless that is disabled; see docs/concepts/partitions.md.",
         ),
         _ if course.is_down => (
             format!("is down: {crashes}"),
-            "it is started again after its backoff; mend what the error names",
+            "It restarts after its backoff. Fix the cause in the error.",
         ),
         _ if course.crashes >= CRASHES_MIN => (
-            format!("{crashes}, and runs again"),
-            "the same input or setting makes it fail: mend what the error names",
+            format!("{crashes} and is no longer down"),
+            "The same input or setting probably causes each crash. Fix the cause in the error.",
         ),
-        _ => (latest.text.to_string(), "read the events around it"),
+        _ => (latest.text.to_string(), "Read the events around this one."),
     }
 }

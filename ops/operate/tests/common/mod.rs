@@ -1,12 +1,14 @@
 //! What the tests share: a service to look at, and a client that says what it sends.
 
 pub(crate) mod browser;
+pub(crate) mod counter;
 
 use std::{
     collections::BTreeMap,
     env, fs,
     net::SocketAddr,
     path::{Path, PathBuf},
+    process::Command,
     time::Duration,
 };
 
@@ -14,10 +16,14 @@ use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,
 };
+use treewarden_cluster::{
+    NodeConfig,
+    node::{Key, Preset},
+};
 use treewarden_operate::{Listen, Operate, Server};
 use treewarden_runtime::{Actor, Context, Failure, System};
 use treewarden_supervisor::{Child, Supervisor, Tree};
-use treewarden_test_support::{TempDir, free_port, skip, soon};
+use treewarden_test_support::{TempDir, free_port, skip, soon, this_test};
 
 /// An answer of a server.
 #[derive(Debug)]
@@ -78,6 +84,14 @@ fn joined(mut body: &str) -> String {
         }
     }
     all
+}
+
+/// Returns the configuration of a node on loopback.
+pub(crate) fn node_config(name: &str) -> NodeConfig {
+    NodeConfig::new("test", name)
+        .preset(Preset::Local)
+        .key(Key::from_bytes([7; 32]))
+        .plaintext_links_on_loopback()
 }
 
 /// Any free ports of loopback.
@@ -190,4 +204,28 @@ pub(crate) fn write(dir: &TempDir, name: &str, text: &str) -> PathBuf {
     let path = dir.path().join(name);
     fs::write(&path, text).expect("it can be written");
     path
+}
+
+const IS_CHILD: &str = "TREEWARDEN_OPERATE_TEST_CHILD";
+
+/// Returns whether this process was started by [`run_child`].
+pub(crate) fn is_child() -> bool {
+    env::var_os(IS_CHILD).is_some()
+}
+
+/// Runs the current test in a process that `prepare` configures, and asserts that it passes.
+///
+/// The test cannot change its own environment or limits, because other tests share its process.
+pub(crate) fn run_child(prepare: impl FnOnce(&mut Command) -> &mut Command) {
+    let mut command = this_test();
+    let output = prepare(&mut command)
+        .env(IS_CHILD, "1")
+        .output()
+        .expect("it starts");
+    let text = [output.stdout, output.stderr].concat();
+    let text = String::from_utf8_lossy(&text);
+    assert!(
+        output.status.success() && text.contains("1 passed"),
+        "{text}"
+    );
 }

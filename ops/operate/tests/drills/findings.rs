@@ -22,7 +22,7 @@ use treewarden_runtime::{
 use treewarden_supervisor::{Child, Pool, Supervisor, Tree};
 use treewarden_test_support::until_async;
 
-use crate::common::worker;
+use crate::common::{serve, worker};
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -69,6 +69,35 @@ async fn a_tree_that_two_crashes_end_endures_more_with_another_intensity() {
     expect(&system, "CrashesEndAll", "/app/mail").await;
     tree.change(app()).await.expect("it takes it");
     expect_nothing(&system).await;
+}
+
+#[tokio::test]
+async fn fragile_tasks_are_one_finding_until_the_intensity_is_raised() {
+    let system = System::new("shop");
+    let tasks = ["a", "b"].map(|id| Child::future(id, std::future::pending::<()>));
+    let tree = start(&system, Supervisor::one_for_one("app").children(tasks)).await;
+    expect(&system, "LowIntensity", "/app").await;
+    tree.change(app()).await.expect("it takes it");
+    expect_nothing(&system).await;
+}
+
+#[tokio::test]
+async fn open_dashboard_is_a_finding_until_it_is_moved_to_loopback() {
+    let system = System::new("shop");
+    // Tests listen only on loopback, so this stands in for a server on a network address.
+    let public = Arc::new(Setup::new("dashboard", "dashboard").with("public", true));
+    let weak = Arc::downgrade(&public);
+    system
+        .setups()
+        .add(move || Some(vec![(*weak.upgrade()?).clone()]));
+    expect(&system, "OpenDashboard", "dashboard").await;
+    drop(public);
+    let (server, ..) = serve(&Operate::attach(&system));
+    let is_known = || system.read_setups().iter().any(|it| it.kind == "dashboard");
+    assert!(is_known());
+    expect_nothing(&system).await;
+    server.stop().await;
+    until_async("the stopped server is forgotten", async || !is_known()).await;
 }
 
 #[tokio::test]

@@ -67,7 +67,7 @@ impl Kubelet {
             dir: root.path().join("issued"),
             cluster: Some("shop".into()),
             nodes: (0..3).map(|ordinal| format!("shop-{ordinal}")).collect(),
-            days: 30,
+            days: 90,
         };
         certs::write(&plan).expect("certificates are issued");
 
@@ -225,6 +225,12 @@ impl Pod {
     pub(super) async fn probe(&self, name: &str) -> Answer {
         let probe = &self.container[name]["httpGet"];
         get(self.address(text(&probe["port"])), text(&probe["path"])).await
+    }
+
+    pub(super) async fn audit(&self) -> serde_json::Value {
+        let request = "GET /api/audit HTTP/1.0\r\nHost: localhost\r\n\r\n";
+        let answer = ask((self.ip, 9465).into(), request).await;
+        serde_json::from_str(&answer.body).expect("it is JSON")
     }
 
     pub(super) async fn request(&self, method: &str, key: &str) -> Answer {

@@ -58,6 +58,7 @@ async fn pod_without_peers_starts_and_is_live_but_not_ready() {
     let ready = pod.probe("readinessProbe").await;
     assert_eq!(ready.status, 503);
     assert!(ready.body.contains("consensus"), "{}", ready.body);
+    assert_eq!(pod.audit().await["findings"], serde_json::json!([]));
     assert!(!pod.log().contains(treewarden_base::text::SECRET_IS_OPEN));
 }
 

@@ -2,6 +2,7 @@
 
 use std::{
     fmt,
+    ops::ControlFlow,
     sync::{
         Arc,
         atomic::{AtomicU64, Ordering},
@@ -10,7 +11,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use crossbeam_channel::{Receiver, Sender, bounded};
+use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, bounded};
 use ureq::{Agent, http::Uri};
 
 use super::{
@@ -18,7 +19,7 @@ use super::{
     delivery::{Answer, Next, next},
     payload::payload,
 };
-use crate::client::client;
+use crate::client::{FailureLog, SecretUrl, client, describe};
 
 /// So many alerts may wait.
 const QUEUE_MAX: usize = 256;
@@ -39,6 +40,8 @@ const QUEUE_MAX: usize = 256;
 pub struct Webhook {
     /// None of them blocks the one who tells.
     orders: Sender<Vec<u8>>,
+    /// Disconnects when the webhook is dropped, which interrupts a backoff.
+    _alive: Sender<()>,
     service: String,
     counts: Arc<Counts>,
 }
@@ -62,29 +65,17 @@ struct Counts {
     dropped: AtomicU64,
 }
 
-/// Why alerts cannot be sent.
-#[derive(Debug)]
+/// An error from [`Webhook::start`].
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum WebhookError {
-    /// No address like `https://pager.internal/hooks/shop`.
+    /// The address is not an HTTP or HTTPS URL. The text omits parts that may be credentials.
+    #[error("cannot send alerts to {0}: use a URL like https://pager.internal/hooks/shop")]
     Address(String),
-    /// No thread could be started.
+    /// The sender thread could not be started.
+    #[error("failed to start the thread that sends alerts: {0}")]
     Thread(std::io::Error),
 }
-
-impl fmt::Display for WebhookError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Address(address) => write!(
-                f,
-                "alerts cannot be sent to {address:?}: give an address as https://pager.internal/hooks/shop"
-            ),
-            Self::Thread(error) => write!(f, "no thread for alerts: {error}"),
-        }
-    }
-}
-
-impl std::error::Error for WebhookError {}
 
 impl Webhook {
     /// Sends the alerts of this service to `address`, which begins with `http://` or `https://`.
@@ -93,16 +84,18 @@ impl Webhook {
     ///
     /// [`WebhookError`]. Whether somebody is there is not looked at.
     pub fn start(service: impl Into<String>, address: &str) -> Result<Self, WebhookError> {
-        let parsed = address.parse::<Uri>().ok();
-        let parsed = parsed.filter(|uri| {
-            matches!(uri.scheme_str(), Some("http" | "https")) && uri.host().is_some()
-        });
-        let address = parsed.ok_or_else(|| WebhookError::Address(address.to_owned()))?;
+        let url = SecretUrl::new(address);
+        let address = url
+            .expose()
+            .ok_or_else(|| WebhookError::Address(url.to_string()))?;
+        let (alive, dropped) = bounded(0);
         let (orders, taken) = bounded(QUEUE_MAX);
         let counts = Arc::new(Counts::default());
-        let sender = Sending {
+        let mut sender = Sending {
             address,
-            client: client(Duration::from_secs(10)),
+            client: client(Duration::from_secs(10), &[]),
+            log: FailureLog::new("alerts", url),
+            dropped,
             taken,
             counts: counts.clone(),
         };
@@ -111,6 +104,7 @@ impl Webhook {
         started.map_err(WebhookError::Thread)?;
         Ok(Self {
             orders,
+            _alive: alive,
             service: service.into(),
             counts,
         })
@@ -124,7 +118,10 @@ impl Webhook {
             .is_err()
         {
             self.counts.dropped.fetch_add(1, Ordering::Relaxed);
-            tracing::error!(alert = notice.rule, "an alert was not sent: too many wait");
+            tracing::error!(
+                alert = notice.rule,
+                "dropped an alert because the webhook queue is full"
+            );
         }
     }
 
@@ -152,47 +149,65 @@ impl fmt::Debug for Webhook {
 struct Sending {
     address: Uri,
     client: Agent,
+    log: FailureLog,
+    dropped: Receiver<()>,
     taken: Receiver<Vec<u8>>,
     counts: Arc<Counts>,
 }
 
 impl Sending {
-    fn send_all(&self) {
+    fn send_all(&mut self) {
         while let Ok(payload) = self.taken.recv() {
-            self.send(&payload);
+            if self.send(&payload).is_break() {
+                let alerts = 1 + self.taken.len();
+                tracing::error!(
+                    alerts,
+                    "the webhook was dropped before its alerts were delivered"
+                );
+                return;
+            }
         }
     }
 
-    fn send(&self, payload: &[u8]) {
+    /// Delivers one alert, with retries. Breaks if the webhook is dropped while a retry is due.
+    fn send(&mut self, payload: &[u8]) -> ControlFlow<()> {
         let began = Instant::now();
         for attempt in 1.. {
             let post = self.client.post(self.address.clone());
-            let answer = post
-                .header("content-type", "application/json")
-                .send(payload);
-            let answer = match &answer {
-                Ok(answer) => Answer::Status(answer.status().as_u16()),
-                Err(_) => Answer::None,
+            let (answer, error) = match post.content_type("application/json").send(payload) {
+                Ok(response) => {
+                    let status = response.status();
+                    (
+                        Answer::Status(status.as_u16()),
+                        format!("the server responded with {status}"),
+                    )
+                }
+                Err(error) => (Answer::None, describe(&error)),
             };
-            match next(answer, attempt, began.elapsed()) {
+            let next = next(answer, attempt, began.elapsed());
+            self.log.record((next != Next::Done).then_some(&error));
+            match next {
                 Next::Done => {
                     self.counts.sent.fetch_add(1, Ordering::Relaxed);
-                    return;
+                    break;
                 }
                 Next::Again(pause) => {
                     self.counts.repeated.fetch_add(1, Ordering::Relaxed);
-                    thread::sleep(pause);
+                    if self.dropped.recv_timeout(pause) != Err(RecvTimeoutError::Timeout) {
+                        return ControlFlow::Break(());
+                    }
                 }
                 Next::GiveUp => {
                     self.counts.dropped.fetch_add(1, Ordering::Relaxed);
                     tracing::error!(
-                        ?answer,
+                        error,
                         attempt,
-                        "an alert was not taken by its address, and is given up"
+                        "dropped an alert that the webhook did not accept"
                     );
-                    return;
+                    break;
                 }
             }
         }
+        ControlFlow::Continue(())
     }
 }

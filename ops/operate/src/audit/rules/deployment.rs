@@ -35,3 +35,11 @@ pub(super) fn short_grace(picture: &Picture) -> Found {
     });
     late.collect()
 }
+
+pub(super) fn open_dashboard(picture: &Picture) -> Found {
+    let found = picture.public_dashboards.iter().map(|address| {
+        let reason = format!("it listens on {address} and requires no token for reads");
+        ("dashboard".into(), reason)
+    });
+    found.collect()
+}

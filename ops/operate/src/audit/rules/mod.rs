@@ -149,6 +149,20 @@ const RULES: &[Rule] = &[
         find: cluster::no_headroom,
     },
     Rule {
+        name: "OpenDashboard",
+        risk: Risk::Medium,
+        then: "Every client that can reach this address can read actor names and error messages, which may contain user data.",
+        remedy: "Set Listen::token and Listen::require_token, or keep the dashboard on loopback.",
+        find: deployment::open_dashboard,
+    },
+    Rule {
+        name: "LowIntensity",
+        risk: Risk::Medium,
+        then: "A brief failure of one task stops the whole tree, and the process must be restarted.",
+        remedy: "Raise the intensity of the root supervisor, for example to 10 restarts in 10 seconds, or give the task a backoff.",
+        find: tree::low_intensity,
+    },
+    Rule {
         name: "CertificatesTogether",
         risk: Risk::Medium,
         then: "If that day is missed, no two of these nodes make a new link any more, and nothing is left to go on with.",

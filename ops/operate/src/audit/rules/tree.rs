@@ -6,17 +6,44 @@ use crate::audit::picture::{Child, Picture};
 /// Whoever endures fewer crashes in a row is told: a message that is sent again a few times is enough.
 const CRASHES_MIN: u64 = 10;
 
-pub(super) fn crashes_end_all(picture: &Picture) -> Found {
-    let weak = picture.children.iter().filter_map(|child| {
+/// Returns the children that can stop their tree, with the tree and the number of crashes.
+fn fragile(picture: &Picture) -> impl Iterator<Item = (&Child, &str, u64)> {
+    picture.children.iter().filter_map(|child| {
         let crashes = child.crashes.filter(|crashes| *crashes < CRASHES_MIN)?;
-        let tree = child.path.split('/').nth(1).unwrap_or_default();
+        Some((child, child.path.split('/').nth(1)?, crashes))
+    })
+}
+
+pub(super) fn crashes_end_all(picture: &Picture) -> Found {
+    let actors = fragile(picture).filter(|(child, ..)| !child.is_task);
+    let found = actors.map(|(child, tree, crashes)| {
         let reason = match crashes {
             1 => format!("its first crash ends the tree /{tree}"),
             crashes => format!("{crashes} crashes in a row end the tree /{tree}"),
         };
-        Some((child.path.clone(), reason))
+        (child.path.clone(), reason)
     });
-    weak.collect()
+    found.collect()
+}
+
+/// Reports each tree once, with its most fragile task, because one setting fixes all of them.
+pub(super) fn low_intensity(picture: &Picture) -> Found {
+    let mut tasks: Vec<_> = fragile(picture)
+        .filter(|(child, ..)| child.is_task)
+        .collect();
+    tasks.sort_by_key(|(child, tree, crashes)| (*tree, *crashes, &child.path));
+    tasks.dedup_by_key(|(_, tree, _)| *tree);
+    let found = tasks.into_iter().map(|(child, tree, crashes)| {
+        let reason = match crashes {
+            1 => format!("it stops when {} fails once", child.path),
+            crashes => format!(
+                "it stops when {} fails {crashes} times in a row",
+                child.path
+            ),
+        };
+        (format!("/{tree}"), reason)
+    });
+    found.collect()
 }
 
 pub(super) fn no_bound(picture: &Picture) -> Found {

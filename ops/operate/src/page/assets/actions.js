@@ -13,12 +13,12 @@ function showDialog(title, ...content) {
 }
 
 async function openActions(path) {
-  const answer = await fetch(`api/actions?${new URLSearchParams({ path })}`).catch(() => null);
+  const answer = await api(`actions?${new URLSearchParams({ path })}`);
   if (!answer?.ok) return showDialog(path || "Actions", make("p", { class: "error" }, "No answer from this process."));
   const { actions, token } = await answer.json();
   const lines = actions.map((action) => {
     const button = make("button", { type: "button" }, action.verb);
-    button.onclick = () => confirmAction(action, token);
+    button.onclick = () => confirmAction(action, token && !sessionStorage.getItem("required-token"));
     const whom = path === "" && action.path !== "/" ? make("b", {}, `${action.path} `) : "";
     return make("li", {}, button, make("p", {}, whom, action.effect));
   });
@@ -55,7 +55,7 @@ async function act(action, { value = "", by, token }) {
     headers.Authorization = `Bearer ${token}`;
   }
   const body = JSON.stringify({ path: action.path, verb: action.verb, value, by });
-  const answer = await fetch("api/actions", { method: "POST", headers, body }).catch(() => null);
+  const answer = await api("actions", { method: "POST", headers, body });
   const said = await answer?.json().catch(() => null);
   const title = `${action.verb} ${action.path}`;
   if (said?.done == null) {

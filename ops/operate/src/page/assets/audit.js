@@ -1,7 +1,7 @@
 "use strict";
 // Weak places of the service, below the verdict: asked for when the page is opened, and now and then while somebody looks.
 
-const AUDIT_EVERY = 10 * 60e3;
+const AUDIT_EVERY = 60e3;
 let auditedAt = 0;
 
 function weakPlace(it) {
@@ -16,7 +16,7 @@ function weakPlace(it) {
 async function audit() {
   if (document.hidden || Date.now() - auditedAt < AUDIT_EVERY) return;
   auditedAt = Date.now();
-  const answer = await fetch("api/audit").catch(() => null);
+  const answer = await api("audit");
   if (!answer?.ok) {
     auditedAt = 0;
     return;
@@ -30,5 +30,5 @@ async function audit() {
 }
 
 document.addEventListener("visibilitychange", audit);
-setInterval(audit, 60e3);
+setInterval(audit, 10e3);
 audit();

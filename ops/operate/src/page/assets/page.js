@@ -18,6 +18,33 @@ function actButton(path) {
   return make("button", { type: "button", class: "act", "data-act": path, "aria-label": `Act on ${path}` }, "⋯");
 }
 
+/** Calls the API. Resolves to null if the process does not respond. */
+async function api(path, options = {}) {
+  const token = sessionStorage.getItem("required-token");
+  const headers = { ...(token && { Authorization: `Bearer ${token}` }), ...options.headers };
+  return fetch(`api/${path}`, { ...options, headers }).catch(() => null);
+}
+
+/** Shows the form for the token, which `Listen::require_token` demands. */
+function promptForToken() {
+  $("#login .error").hidden = !sessionStorage.getItem("required-token");
+  sessionStorage.removeItem("required-token");
+  setOffline(false);
+  $("#login").hidden = false;
+  $("main").hidden = true;
+  $("#login input").focus();
+}
+
+$("#login").addEventListener("submit", (event) => {
+  event.preventDefault();
+  sessionStorage.setItem("required-token", $("#login input").value.trim());
+  $("#login").reset();
+  $("#login").hidden = true;
+  $("main").hidden = false;
+  listen();
+  audit();
+});
+
 const two = (number) => String(number).padStart(2, "0");
 const clock = (at) => {
   const time = new Date(at);
@@ -212,8 +239,9 @@ function fillRow(line, row) {
   const name = place.search ? row.path : row.path.split("/").at(-1);
   const target = isGroup ? { below: row.path } : { search: row.path };
   const note = isGroup ? `${count(row.below)} below` : row.kind === "actor" ? "" : row.kind;
-  const isWell = row.state === "running" && !row.waiting;
-  const state = isWell || row.state !== "running" ? row.state : `${row.waiting} not running`;
+  const isUp = row.state === "running" || row.state === "alive";
+  const isWell = isUp && !row.waiting;
+  const state = isWell || !isUp ? row.state : `${row.waiting} not running`;
   const link = line.querySelector("a") ?? make("a");
   link.href = linkTo(target);
   link.textContent = name;
@@ -276,7 +304,7 @@ function eventLine(event) {
 async function askEvents(before) {
   const wanted = new URLSearchParams({ text: $("#filter").value, severity: $("#severity").value });
   if (before) wanted.set("before", before);
-  const answer = await fetch(`api/events?${wanted}`).catch(() => null);
+  const answer = await api(`events?${wanted}`);
   if (!answer?.ok) return;
   const page = await answer.json();
   for (const event of page.events) events.set(event.number, event);
@@ -286,22 +314,40 @@ async function askEvents(before) {
 
 // The stream.
 
-let source = null;
+let connection = null;
+let lastEventId = null;
 let heardAt = Date.now();
 let boot = null;
 
-function listen() {
-  source?.close();
-  source = null;
+/** Follows the server-sent events. `EventSource` cannot send the token, so this uses `fetch`. */
+async function listen({ resume = false } = {}) {
+  connection?.abort();
+  connection = new AbortController();
+  const { signal } = connection;
   if (document.hidden) return;
-  source = new EventSource(`api/stream?${new URLSearchParams(place)}`);
-  source.onopen = () => setOffline(false);
-  source.onmessage = ({ data }) => tell(JSON.parse(data));
-  source.onerror = () => {
-    setOffline(true);
-    // The browser tries again by itself, unless it was refused.
-    if (source?.readyState === EventSource.CLOSED) setTimeout(listen, 3000);
-  };
+  const headers = resume && lastEventId ? { "Last-Event-ID": lastEventId } : {};
+  const response = await api(`stream?${new URLSearchParams(place)}`, { headers, signal });
+  if (signal.aborted) return;
+  if (response?.headers.get("WWW-Authenticate")?.includes('realm="treewarden"')) return promptForToken();
+  if (response?.ok) await readEvents(response.body);
+  if (signal.aborted) return;
+  setOffline(true);
+  setTimeout(() => signal.aborted || listen({ resume: true }), 3000);
+}
+
+async function readEvents(body) {
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  let pending = "";
+  for (;;) {
+    const { value, done } = await reader.read().catch(() => ({ done: true }));
+    if (done) return;
+    const lines = (pending + value).split("\n");
+    pending = lines.pop();
+    for (const line of lines) {
+      if (line.startsWith("id:")) lastEventId = line.slice(3).trim();
+      if (line.startsWith("data:")) tell(JSON.parse(line.slice(5)));
+    }
+  }
 }
 
 function setOffline(isOffline) {
@@ -395,7 +441,7 @@ document.addEventListener("keydown", (event) => {
     $("#search").focus();
   }
 });
-document.addEventListener("visibilitychange", listen);
+document.addEventListener("visibilitychange", () => listen());
 addEventListener("hashchange", go);
 setInterval(() => {
   if (document.hidden) return;

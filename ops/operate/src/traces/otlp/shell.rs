@@ -10,15 +10,19 @@ use std::{
 
 use opentelemetry::{InstrumentationScope, KeyValue};
 use opentelemetry_otlp::{SpanExporter, WithExportConfig, WithHttpConfig};
-use opentelemetry_sdk::{Resource, trace::SpanExporter as _};
+use opentelemetry_sdk::{Resource, resource::TelemetryResourceDetector, trace::SpanExporter as _};
 use treewarden_base::sync::MutexExt;
 
 use super::{
     batches::{BATCH_MAX, Batches, Next},
     convert,
-    http::Client,
+    http::{Client, LastError, PLACEHOLDER_URL},
 };
-use crate::{client::client, traces::FinishedSpan};
+use crate::{
+    client::{FailureLog, SecretUrl},
+    otlp::{Protocol, Settings, Signal},
+    traces::FinishedSpan,
+};
 
 /// Sends spans to a collector (OpenTelemetry Collector, Jaeger, Tempo and others), over OTLP/HTTP with protobuf.
 ///
@@ -45,9 +49,7 @@ pub struct Otlp(Arc<Handle>);
 #[derive(Clone, Debug)]
 #[must_use = "it sends nothing until it is started"]
 pub struct OtlpBuilder {
-    service: String,
-    node: Option<String>,
-    endpoint: Option<String>,
+    settings: Settings,
     timeout: Duration,
     queue_max: usize,
 }
@@ -65,16 +67,9 @@ pub struct OtlpCounts {
 }
 
 /// Why nothing can be sent: an address or a setting that does not make sense, or no thread.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("cannot export traces: {0}")]
 pub struct OtlpError(String);
-
-impl fmt::Display for OtlpError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "traces cannot be exported: {}", self.0)
-    }
-}
-
-impl std::error::Error for OtlpError {}
 
 /// Ends the thread with its last owner.
 struct Handle(Arc<Shared>);
@@ -107,14 +102,14 @@ struct State {
 impl OtlpBuilder {
     /// The name of this node, `service.instance.id`.
     pub fn node(mut self, node: impl Into<String>) -> Self {
-        self.node = Some(node.into());
+        self.settings.node = Some(node.into());
         self
     }
 
     /// Where the collector listens, for example `http://localhost:4318`; `/v1/traces` is added. Without it, the environment variables of
     /// OpenTelemetry apply (`OTEL_EXPORTER_OTLP_ENDPOINT` and so on), and their default is `http://localhost:4318`.
     pub fn endpoint(mut self, endpoint: impl Into<String>) -> Self {
-        self.endpoint = Some(endpoint.into());
+        self.settings.endpoint = Some(SecretUrl::new(&endpoint.into()));
         self
     }
 
@@ -136,25 +131,33 @@ impl OtlpBuilder {
     ///
     /// [`OtlpError`], if the address or a variable of the environment is wrong.
     pub fn start(self) -> Result<Otlp, OtlpError> {
-        let mut exporter = SpanExporter::builder()
+        let resolved = self.settings.resolve(Signal::Traces, self.timeout);
+        let resolved = resolved.map_err(|invalid| OtlpError(invalid.to_string()))?;
+        let protocol = match resolved.protocol {
+            None | Some(Protocol::Protobuf) => opentelemetry_otlp::Protocol::HttpBinary,
+            Some(Protocol::Json) => opentelemetry_otlp::Protocol::HttpJson,
+        };
+        let attributes = resolved.resource.iter().cloned();
+        let attributes = attributes.map(|(name, value)| KeyValue::new(name, value));
+        let resource = Resource::builder_empty()
+            .with_detector(Box::new(TelemetryResourceDetector))
+            .with_attributes(attributes)
+            .build();
+        let log = FailureLog::new("spans", resolved.url.clone());
+        let last_error = LastError::default();
+        let client = Client {
+            exporter: resolved,
+            last_error: last_error.clone(),
+        };
+        let exporter = SpanExporter::builder()
             .with_http()
-            .with_http_client(Client(client(self.timeout)))
-            .with_timeout(self.timeout);
-        if let Some(endpoint) = self.endpoint {
-            let endpoint = endpoint.trim_end_matches('/');
-            exporter = exporter.with_endpoint(format!("{endpoint}/v1/traces"));
-        }
-        let exporter = exporter
-            .build()
-            .map_err(|error| OtlpError(error.to_string()));
-        let mut exporter = exporter?;
-        let node = self
-            .node
-            .map(|node| KeyValue::new("service.instance.id", node));
-        let resource = Resource::builder()
-            .with_service_name(self.service)
-            .with_attributes(node);
-        exporter.set_resource(&resource.build());
+            .with_http_client(client)
+            .with_endpoint(PLACEHOLDER_URL)
+            .with_protocol(protocol)
+            .with_timeout(self.timeout)
+            .build();
+        let mut exporter = exporter.map_err(|error| OtlpError(error.to_string()))?;
+        exporter.set_resource(&resource);
         let shared = Arc::new(Shared {
             queue_max: self.queue_max,
             state: Mutex::default(),
@@ -162,8 +165,8 @@ impl OtlpBuilder {
         });
         let thread = thread::Builder::new().name("treewarden-otlp".to_owned());
         let sender = shared.clone();
-        let started = thread.spawn(move || sender.send_all(&exporter));
-        started.map_err(|error| OtlpError(format!("no thread: {error}")))?;
+        let started = thread.spawn(move || sender.send_all(&exporter, &last_error, log));
+        started.map_err(|error| OtlpError(format!("failed to start a thread: {error}")))?;
         Ok(Otlp(Arc::new(Handle(shared))))
     }
 }
@@ -172,9 +175,7 @@ impl Otlp {
     /// Sends spans of this service, `service.name`.
     pub fn builder(service: impl Into<String>) -> OtlpBuilder {
         OtlpBuilder {
-            service: service.into(),
-            node: None,
-            endpoint: None,
+            settings: Settings::new(service.into()),
             timeout: Duration::from_secs(10),
             queue_max: 2048,
         }
@@ -230,7 +231,7 @@ impl Shared {
         }
     }
 
-    fn send_all(&self, exporter: &SpanExporter) {
+    fn send_all(&self, exporter: &SpanExporter, last_error: &LastError, mut log: FailureLog) {
         let scope = InstrumentationScope::builder("treewarden")
             .with_version(env!("CARGO_PKG_VERSION"))
             .build();
@@ -240,6 +241,12 @@ impl Shared {
                 .into_iter()
                 .map(|span| convert::span(span, scope.clone()));
             let sent = futures_executor::block_on(exporter.export(batch.collect()));
+            let cause = last_error.locked().take();
+            let failure = sent
+                .as_ref()
+                .err()
+                .map(|error| cause.unwrap_or_else(|| error.to_string()));
+            log.record(failure.as_deref());
             let mut state = self.state.locked();
             match &sent {
                 Ok(()) => state.counts.sent += count,
@@ -249,9 +256,6 @@ impl Shared {
             state.is_sending = false;
             drop(state);
             self.changed.notify_all();
-            if let Err(error) = sent {
-                tracing::warn!(%error, spans = count, "the collector did not take spans; they are dropped");
-            }
         }
     }
 
