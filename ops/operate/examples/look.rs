@@ -76,7 +76,7 @@ async fn main() -> Result<(), Failure> {
             Ok(()) if !number.is_multiple_of(97) => Outcome::Ok,
             _ => Outcome::Error,
         };
-        shop.note(outcome, took);
+        shop.record(outcome, took);
         for other in &others {
             let _ = other.try_tell(());
         }

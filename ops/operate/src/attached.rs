@@ -1,4 +1,4 @@
-//! [`Operate`]: what listens to a system, and answers whoever asks about it.
+//! [`Operate`], which observes a system.
 
 use std::{
     collections::HashMap,
@@ -19,7 +19,9 @@ use treewarden_runtime::{
 
 use crate::{
     event::{Cursor, EventLog, EventPage},
-    health::{Change, HealthReport, HealthStatus, Misdirected, Problems, Pulse, Readiness, Why},
+    health::{
+        Change, HealthReason, HealthReport, HealthStatus, Misdirected, Problems, Pulse, Readiness,
+    },
     history::{History, Point},
     reading::{Collector, Reading, SHARED_FOR, lag_of},
     requests::Requests,
@@ -29,12 +31,13 @@ use crate::{
 /// How many services may count requests.
 const SERVICES_MAX: usize = 8;
 
-/// How long a probe waits for the guards of calls to say how they are, if nobody has asked them lately.
+/// How long a probe waits for a fresh snapshot of the protections.
 const GUARDS_PATIENCE: Duration = Duration::from_millis(5);
 
-/// What listens to a [`System`], and answers whoever asks about it: events, figures, health.
+/// A handle to the events, metrics and health of a [`System`].
 ///
-/// Cheap to clone. A system has one: attach it as often as you like, and drop it when you like.
+/// It is cheap to clone. All handles of one system share their state, which the system keeps, so
+/// you can attach and drop handles at any time.
 #[derive(Clone)]
 pub struct Operate {
     system: System,
@@ -67,12 +70,12 @@ pub(crate) struct Shared {
 #[derive(Default)]
 struct Guards {
     asked: Option<Instant>,
-    blocked: Vec<Why>,
+    blocked: Vec<HealthReason>,
     /// What each let pass when it was last looked at, by kind and name.
     known: HashMap<String, Passage>,
 }
 
-/// What the system tells its events.
+/// Receives the system's events.
 struct Sink(Arc<Shared>);
 
 impl EventSink for Sink {
@@ -82,17 +85,19 @@ impl EventSink for Sink {
 }
 
 impl Operate {
-    /// Listens to a system from now on. Do it before you start the first tree, and the events of its start are kept as well.
+    /// Starts to observe a system. Call this before the first tree starts, to record its startup.
+    ///
+    /// The liveness probe checks the runtime on which the system was first attached.
     ///
     /// # Panics
     ///
-    /// Outside a tokio runtime. The one that it is called on is the one whose liveness is asked for.
+    /// Panics outside a tokio runtime.
     pub fn attach(system: &System) -> Self {
         let sink = system.event_sink_or(|| Arc::new(Sink(Arc::new(Shared::new()))));
         let sink: &dyn std::any::Any = &**sink;
         let shared = match sink.downcast_ref::<Sink>() {
             Some(sink) => sink.0.clone(),
-            // Somebody else listens to the events. All the rest works.
+            // Another sink receives the events. Everything else still works.
             None => Arc::new(Shared::new()),
         };
         let operate = Self {
@@ -103,7 +108,7 @@ impl Operate {
         operate
     }
 
-    /// Tells of the trees that were there before.
+    /// Registers the trees that already exist.
     fn look_at_trees(&self) {
         let now = Instant::now();
         let trees = self
@@ -120,17 +125,18 @@ impl Operate {
         }
     }
 
-    /// The system to which it listens.
+    /// Returns the observed system.
     pub fn system(&self) -> &System {
         &self.system
     }
 
     // Health.
 
-    /// This child has to run for the node to be ready. Without any core child, all trees have to.
+    /// Marks a child as core: the node is ready only while it runs.
     ///
-    /// Name what this node needs for its own work and what a restart brings back. Not what stands for something that all nodes share, as a
-    /// database: if that is away, all nodes would be taken out of service together.
+    /// If no child is marked, all trees must run. Mark children that this node needs and that a
+    /// restart can repair. Do not mark the client of a shared dependency such as a database,
+    /// because its outage would make all nodes unready at once.
     pub fn core(&self, path: impl Into<Arc<str>>) -> &Self {
         let path = path.into();
         self.shared.has_core.store(true, Ordering::SeqCst);
@@ -150,25 +156,36 @@ impl Operate {
         self.shared.readiness.locked().core_children()
     }
 
-    /// This tree has to have started once before `/startupz` says so, also if nobody has begun to start it yet.
+    /// Makes `/startupz` wait for this tree, even if it has not begun to start yet.
     pub fn expect_tree(&self, path: impl Into<Arc<str>>) -> &Self {
         self.shared.apply(Change::TreeStarts(path.into()));
         self
     }
 
-    /// This program has started, whatever trees it has: from now on `/startupz` says so, and `/readyz` unless something is wrong. For programs
-    /// without trees, which are never ready otherwise, and for those that know better when they are.
-    pub fn has_started(&self) {
+    /// Marks the startup as complete, regardless of the state of any tree.
+    ///
+    /// A program without trees must call this, or it never becomes ready.
+    pub fn mark_started(&self) {
         self.shared.apply(Change::Started);
     }
 
-    /// Takes this node out of service, or back: `/readyz` says so, and nothing else changes. A node of a cluster is also told to the others with
-    /// `Node::cordon`, which calls this.
+    /// The former name of [`mark_started`](Self::mark_started).
+    #[deprecated(since = "0.1.0", note = "renamed to `mark_started`")]
+    pub fn has_started(&self) {
+        self.mark_started()
+    }
+
+    /// Takes this node out of service, or puts it back. This only affects `/readyz`.
+    ///
+    /// In a cluster, use `Node::cordon`, which has the same effect and also informs the other
+    /// nodes.
     pub fn cordon(&self, cordoned: bool) {
         self.shared.apply(Change::Cordoned(cordoned));
     }
 
-    /// This node is about to end: `/readyz` says so from now on, for good. Go on serving until everybody has noticed.
+    /// Makes the node permanently unready because it is about to exit.
+    ///
+    /// Keep serving requests until the load balancers have noticed.
     pub fn retire(&self) {
         self.shared.apply(Change::Retires);
     }
@@ -178,17 +195,17 @@ impl Operate {
         self.shared.apply(Change::EdgeLeaves(leaves));
     }
 
-    /// Whether the runtime turns: what `/livez` answers. Each call leaves an empty task with it.
+    /// Returns the result of `/livez`, which checks that the runtime polls an empty task in time.
     pub fn live(&self) -> HealthReport {
         self.shared.pulse.ask(&self.shared.runtime)
     }
 
-    /// Whether all trees have started once: what `/startupz` answers.
+    /// Returns the result of `/startupz`: whether all trees have started once.
     pub fn started(&self) -> HealthReport {
         self.shared.readiness.locked().startup(Instant::now())
     }
 
-    /// Whether this node wants new work: what `/readyz` answers.
+    /// Returns the result of `/readyz`: whether this node should receive new work.
     ///
     /// The report includes the problems of the system's [health checks](System::health).
     pub async fn ready(&self) -> HealthReport {
@@ -215,7 +232,7 @@ impl Operate {
     }
 
     /// Asked at most once a second, in a thread that may block: they are others' code.
-    async fn blocked_guards(&self) -> Vec<Why> {
+    async fn blocked_guards(&self) -> Vec<HealthReason> {
         let is_due = {
             let mut guards = self.shared.guards.locked();
             let is_due = guards
@@ -240,16 +257,18 @@ impl Operate {
 
     // Events.
 
-    /// What is new for somebody who has read so far. [`Cursor::default`] is the beginning.
+    /// Returns the events after a cursor. Pass [`Cursor::default`] for all retained events.
     pub fn events(&self, since: Cursor) -> EventPage {
         self.shared.events.locked().since(since)
     }
 
-    // Figures.
+    // Metrics.
 
-    /// All figures. Whoever asks within a second of somebody else is given the same.
+    /// Returns the current metrics. Calls within one second share the same reading.
     ///
-    /// Cancel safe.
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe.
     pub async fn reading(&self) -> Arc<Reading> {
         let mut latest = self.shared.latest.lock().await;
         if let Some(reading) = &*latest
@@ -301,7 +320,7 @@ impl Operate {
         reading
     }
 
-    /// What the figures were: a point of each reading of the last hour or more.
+    /// Returns the counters of earlier readings, covering at least the last hour.
     pub fn history(&self) -> Vec<Point> {
         self.shared.history.locked().points()
     }
@@ -310,15 +329,17 @@ impl Operate {
         self.shared.runtime.metrics().num_workers()
     }
 
-    /// Whether anything is broken, since when, and what to do.
+    /// Returns the current problems, each with its start time and a remedy.
     pub async fn verdict(&self) -> Diagnosis {
         let reading = self.reading().await;
         let events = self.events(Cursor::default()).events;
         Diagnosis::of(&reading, &events, &self.ready().await, SystemTime::now())
     }
 
-    /// Counts the requests of a service: call [`Requests::note`] for each. The same name gives the same counts; beyond eight services, all
-    /// further ones are counted together as `other`.
+    /// Returns the request counters of a service. Call [`Requests::record`] for each request.
+    ///
+    /// The same name returns the same counters. After seven names, all further services are counted
+    /// together as `other`.
     pub fn requests(&self, service: &str) -> Requests {
         let mut all = self.shared.requests.locked();
         let service = match all.iter().any(|known| **known.service() == *service) {
@@ -402,7 +423,7 @@ impl Shared {
     fn note_guards(&self, seen: &[ProtectionSnapshot]) {
         let path = |seen: &ProtectionSnapshot| format!("{}/{}", seen.kind, seen.name);
         let why = |seen: &ProtectionSnapshot| {
-            Why::new(path(seen), seen.since, format!("is {}", seen.state))
+            HealthReason::new(path(seen), seen.since, format!("is {}", seen.state))
         };
         let blocked = seen.iter().filter(|seen| seen.passage == Passage::Blocked);
         let known = seen.iter().map(|seen| (path(seen), seen.passage)).collect();
@@ -414,7 +435,7 @@ impl Shared {
                 known,
             },
         );
-        // Only what lets nothing pass, or does so no longer: those at their limit come and go all the time.
+        // Only blocking is recorded, because a protection often reaches its limit briefly.
         for seen in seen {
             let path = path(seen);
             let is_blocked = seen.passage == Passage::Blocked;

@@ -1,5 +1,6 @@
-//! What the figures were: a point of each reading, for the time axis of the page. Prometheus scrapes anyway, so there is a past when somebody
-//! opens the page at night, and nothing runs for it.
+//! The history for the dashboard's charts.
+//!
+//! Each reading adds a point, so Prometheus's scrapes fill it without a background task.
 
 use std::{
     collections::VecDeque,
@@ -13,23 +14,23 @@ const POINTS_MAX: usize = 720;
 /// Of points that are closer, the latest is kept.
 const SPACING: Duration = Duration::from_secs(5);
 
-/// Counts since the start, at one moment. The difference of two is what happened in between.
+/// Cumulative counters at one moment. Subtract two points to get the activity between them.
 #[derive(Clone, Copy, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct Point {
-    /// When.
+    /// When the counters were read.
     pub at: SystemTime,
-    /// Messages that were taken into a handler.
+    /// Messages passed to a handler.
     pub handled: u64,
-    /// Ends of children other than in order.
+    /// Abnormal exits of children.
     pub crashes: u64,
-    /// Requests that were answered.
+    /// Completed requests.
     pub requests: u64,
-    /// Of these, failed ones.
+    /// Requests that ended in a server error.
     pub errors: u64,
-    /// How many requests took how long, by [`BOUNDS`].
+    /// The latency histogram, with the buckets of [`BOUNDS`].
     pub buckets: [u64; BOUNDS.len() + 1],
-    /// How long all worker threads together were busy.
+    /// The total busy time of all worker threads.
     pub busy: Duration,
 }
 

@@ -1,4 +1,4 @@
-//! Shows a service, and lets people act on it.
+//! Metrics, health probes, logs, traces, alerts and a live dashboard for a Treewarden service.
 //!
 //! **Maturity: beta.** It is complete, but still being hardened.
 //!
@@ -12,30 +12,27 @@
 //! # Ok(()) }
 //! ```
 //!
-//! From then on, `http://127.0.0.1:9465/` is a page for people, and port 9464 has what machines ask for: `/metrics`, `/livez`, `/startupz` and
-//! `/readyz`. Nothing runs while nobody asks, and a message costs nothing more than before.
+//! This serves the dashboard at `http://127.0.0.1:9465/`, and `/metrics`, `/livez`, `/startupz` and
+//! `/readyz` on port 9464. Metrics are computed on request, and add no cost to sending a message.
 //!
-//! [`Operate::attach`] has the same without a server: [events](Operate::events), [figures](Operate::reading), [health](Operate::ready).
+//! [`Operate::attach`] provides [events](Operate::events), [metrics](Operate::reading) and
+//! [health](Operate::ready) without a server, and can [notify systemd](Operate::notify_systemd).
 //!
-//! Beside that, each usable alone:
+//! Each of these modules can be used alone:
 //!
-//! | module | what |
-//! |---|---|
-//! | [`traces`] | who asked whom for what, also on other nodes |
-//! | [`logs`] | JSON lines that name actor, request and trace; levels that change for a time |
-//! | [`edge`] | HTTP requests, and nodes that leave without losing one |
-//! | [`alerts`] | when somebody is woken, with Prometheus or without |
-//! | [`audit`] | weak places of a service, before they are felt |
+//! - [`traces`]: distributed tracing of requests, across actors and nodes.
+//! - [`logs`]: JSON logs that identify the actor, request and trace, with temporary level changes.
+//! - [`edge`]: an HTTP server that shuts down without losing requests.
+//! - [`alerts`]: alert rules, with or without Prometheus.
+//! - [`audit`]: a check for single points of failure and risky settings.
 //!
 //! # Features
 //!
-//! None is on by default.
+//! No feature is enabled by default.
 //!
-//! | feature | adds |
-//! |---|---|
-//! | `otlp` | sends [traces] and [metrics] to a collector |
-//! | `tls` | serves the page over TLS: [`Listen::tls`] |
-//! | `webhook` | sends [alerts] to an address |
+//! - `otlp` exports [traces] and [metrics] to an OpenTelemetry collector.
+//! - `tls` serves the dashboard over TLS; see [`Listen::tls`].
+//! - `webhook` sends [alerts] to a URL.
 
 #![forbid(unsafe_code)]
 
@@ -67,9 +64,13 @@ mod verdict;
 pub use actions::ActError;
 pub use attached::Operate;
 pub use event::{Cursor, Event, EventPage};
-pub use health::{HealthReport, HealthStatus, Why};
+pub use health::{HealthReason, HealthReport, HealthStatus};
 pub use history::Point;
 pub use http::{Listen, Server, child, serve};
 pub use reading::{ClusterNode, GroupReading, ProcessReading, Reading, WorkersReading};
 pub use requests::{BOUNDS, Outcome, Requests, RequestsReading};
 pub use verdict::{Diagnosis, Finding};
+
+/// The former name of [`HealthReason`].
+#[deprecated(since = "0.1.0", note = "renamed to `HealthReason`")]
+pub type Why = HealthReason;

@@ -1,5 +1,7 @@
-//! The tree for people: what is directly below one path, by trouble and then by load, each with all that is below it; or who has a text in its
-//! path. At most 50 rows leave here, however many actors there are.
+//! The rows of the dashboard's tree: the children of one path, or the results of a search.
+//!
+//! Each row includes the totals of its subtree. At most 50 rows are returned, ordered by failures
+//! and then by load.
 
 use std::{
     borrow::Cow,
@@ -20,7 +22,7 @@ pub(crate) const ROWS_MAX: usize = 50;
 pub(crate) struct Wanted {
     /// The path of a supervisor; empty or `/` for all trees.
     pub(crate) below: String,
-    /// If it is not empty: all that have this in their path, wherever they are. Small letters stand for both.
+    /// If not empty, selects all paths that contain it. Lower-case letters match both cases.
     pub(crate) search: String,
 }
 
@@ -30,7 +32,7 @@ pub(crate) struct Row {
     pub(crate) path: Arc<str>,
     pub(crate) kind: Cow<'static, str>,
     pub(crate) state: Cow<'static, str>,
-    /// How many are below it, and how many of them are neither running nor stopped for good.
+    /// The number of descendants, and how many are neither running nor permanently stopped.
     pub(crate) below: u64,
     pub(crate) waiting: u64,
     pub(crate) queued: u64,
@@ -101,7 +103,7 @@ pub(crate) struct Rows {
     pub(crate) all: u64,
 }
 
-/// Remembers what each had handled, to know who is busy now. Only while somebody looks.
+/// Remembers the message counts between reads, to compute rates for an open dashboard.
 #[derive(Default)]
 pub(crate) struct Lookout {
     before: Option<(Instant, HashMap<u64, u64>)>,

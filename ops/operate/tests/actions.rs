@@ -80,7 +80,11 @@ async fn a_child_is_stopped_and_started_and_it_is_written_down_who_did_it() {
     // It cannot be stopped twice, and the answer says what can be done instead.
     let answer = order(page, &own(page), &stop).await;
     assert_eq!(answer.status, 404);
-    assert!(answer.body.contains("there is: start"), "{}", answer.body);
+    assert!(
+        answer.body.contains("available actions: start"),
+        "{}",
+        answer.body
+    );
     let start = json!({ "path": "/app/mail", "verb": "start", "by": "eve" });
     assert_eq!(order(page, &own(page), &start).await.status, 200);
     tell(&tree, "mail", Order::Work).await;
@@ -226,7 +230,7 @@ async fn people_change_a_level_for_a_time_and_end_it_before() {
     let operate = Operate::attach(&system);
     let logs = Logs::builder("shop").to(std::io::sink()).start();
     let logs = logs.expect("it starts");
-    logs.show(&system);
+    logs.register(&system);
     let effect = || {
         let offered = operate.actions("log").pop();
         offered.map(|action| action.effect)

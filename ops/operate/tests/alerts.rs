@@ -96,7 +96,7 @@ fn firing(history: &History) -> Vec<Firing> {
     let firing = (0..steps).map(|step| {
         let now = SystemTime::UNIX_EPOCH + Duration::from_secs(step as u64 * STEP);
         evaluator.read(now, None, &text_at(history, step));
-        evaluator.judge(now);
+        evaluator.evaluate(now);
         let firing = evaluator.firing();
         firing
             .map(|(name, labels)| (name, labels.clone()))
@@ -364,7 +364,7 @@ fn an_alert_is_told_once_when_it_begins_and_once_when_it_is_over() {
             None,
             &format!("# TYPE x gauge\ntreewarden_handlers_hung {hung}\n"),
         );
-        let notices = evaluator.judge(now);
+        let notices = evaluator.evaluate(now);
         told.extend(
             notices
                 .into_iter()

@@ -91,7 +91,7 @@ async fn who_does_not_end_a_connection_is_waited_for_only_so_long_and_a_request_
 {
     let edge = Edge::new()
         .notice(Duration::ZERO)
-        .patience(Duration::from_millis(300));
+        .drain_timeout(Duration::from_millis(300));
     let [arrived, goes_on] = [(); 2].map(|()| Arc::new(Semaphore::new(0)));
     let slow = {
         let (arrived, goes_on) = (arrived.clone(), goes_on.clone());

@@ -79,7 +79,7 @@ async fn figures() -> BTreeSet<String> {
     let tree = app.start(&system).await.expect("it starts");
     let _workers = pool.find::<Order>(&tree).expect("it is there").show();
     let requests = operate.requests("shop");
-    requests.note(treewarden_operate::Outcome::Ok, Duration::from_millis(1));
+    requests.record(treewarden_operate::Outcome::Ok, Duration::from_millis(1));
     system.protections().add(|| {
         Some(ProtectionSnapshot::new(
             "bank",

@@ -115,7 +115,7 @@ fn push(push: Push) {
     let operate = Operate::attach(&System::new("shop"));
     operate
         .requests("shop")
-        .note(Outcome::Ok, Duration::from_millis(20));
+        .record(Outcome::Ok, Duration::from_millis(20));
     tokio::spawn(async move { operate.push_metrics(push).await });
 }
 

@@ -236,7 +236,7 @@ async fn in_a_browser_weak_places_are_below_the_verdict_with_what_to_do() {
     let (_server, _, page) = serve(&operate);
     browser.open(&format!("http://{page}/")).await;
     until_async("it is told", async || {
-        browser.text("#audit summary").await == "One weak place"
+        browser.text("#audit summary").await == "1 audit finding"
     })
     .await;
     browser

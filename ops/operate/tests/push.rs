@@ -44,7 +44,7 @@ async fn a_collector_is_sent_the_same_figures_as_prometheus_reads() {
     let operate = Operate::attach(&system);
     operate
         .requests("shop")
-        .note(Outcome::Error, Duration::from_millis(20));
+        .record(Outcome::Error, Duration::from_millis(20));
     let _tree = Supervisor::one_for_one("app").start(&system).await.unwrap();
     let push = Push::new("shop")
         .node("a")

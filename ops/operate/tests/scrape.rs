@@ -215,7 +215,7 @@ async fn promtool_has_nothing_to_say_against_it() {
     let _tree = shop(&system).await;
     operate
         .requests("shop")
-        .note(treewarden_operate::Outcome::Ok, Duration::from_millis(7));
+        .record(treewarden_operate::Outcome::Ok, Duration::from_millis(7));
     let (_server, probes, _) = serve(&operate);
     let text = get(probes, "/metrics").await.body;
     let check = Command::new(promtool)

@@ -47,7 +47,7 @@ pub(crate) fn notices() -> Vec<Notice> {
             None,
             &format!("treewarden_escalations_total{group} {gave_up}\n"),
         );
-        evaluator.judge(now)
+        evaluator.evaluate(now)
     });
     notices.collect()
 }

@@ -1,24 +1,23 @@
-//! Who may act, and who it is. Pure: a request's head in, a name or a refusal out.
+//! Decides who may run actions, from the headers of a request.
 //!
-//! Three dangers, and what is against each:
+//! It defends against three threats:
 //!
-//! | danger | what is against it |
-//! |---|---|
-//! | a web page that somebody on this machine looks at sends a request here | a header that browsers let no foreign page send; `Origin` has to be the page itself |
-//! | its name is made to resolve to this machine | only names of this machine are served: see `http::guard` |
-//! | somebody elsewhere reaches the port, or a proxy before it | only over TLS, and with a token |
+//! - A website sends a request through the operator's browser. Actions need a custom header, which
+//!   browsers do not send across origins, and `Origin` must be the dashboard itself.
+//! - A website's name resolves to this machine (DNS rebinding). See `http::guard`.
+//! - A remote client reaches the port or a proxy. It needs TLS and the token.
 
 use std::{fmt, sync::Arc};
 
 use axum::http::{HeaderMap, StatusCode, header};
 
-/// What a request has to have. No page of another origin can send it without being asked for leave first, and nobody gives that.
+/// The header that every action needs. A cross-origin page would need a CORS preflight to send it.
 pub(super) const HEADER: &str = "treewarden-action";
 
 /// The shortest token, in bytes.
 pub(crate) const TOKEN_MIN: usize = 16;
 
-/// What somebody has to know to act from elsewhere.
+/// The bearer token for remote clients.
 #[derive(Clone)]
 pub(crate) struct Token(Arc<str>);
 
@@ -57,15 +56,15 @@ impl fmt::Debug for Token {
     }
 }
 
-/// Tells who sends a request. `None`: nobody who may act.
+/// Returns the user of a request, or `None` if the user may not run actions.
 type Who = dyn Fn(&HeaderMap) -> Option<String> + Send + Sync;
 
 /// Who may act.
 #[derive(Clone)]
 pub(crate) enum Access {
-    /// Whoever reaches this machine's own address; with a token, whoever comes through a proxy on it as well.
+    /// Clients on loopback. With a token, also clients behind a local proxy.
     Local(Option<Token>),
-    /// The port can be reached from elsewhere, over TLS alone: whoever has the token.
+    /// The port is reachable from the network over TLS, and clients need the token.
     Remote(Token),
     /// The port can be reached from elsewhere, in the clear.
     Open,
@@ -94,28 +93,28 @@ impl Access {
     pub(super) fn check(&self, head: &HeaderMap) -> Result<Option<String>, Refused> {
         check_origin(head)?;
         match self {
-            Self::Nobody => Err(forbidden("this page only shows; actions are off here")),
+            Self::Nobody => Err(forbidden("this dashboard is read-only")),
             Self::Open => Err(forbidden(
-                "actions are not taken in the clear from other machines: keep the page on loopback, and reach it with ssh -L, kubectl \
-                 port-forward, or a proxy with TLS on this machine; or give it TLS and a token",
+                "actions from other machines need TLS and a token; set both, or keep the dashboard on loopback and reach it with ssh -L, \
+                 kubectl port-forward or a local TLS proxy",
             )),
             Self::Remote(token) => check_bearer(head, token).map(|()| None),
             Self::Asked(who) => match who(head) {
                 Some(name) => Ok(Some(name)),
                 None => Err(Refused {
                     status: StatusCode::UNAUTHORIZED,
-                    why: "the application does not let you act",
+                    why: "the application does not allow this user to run actions",
                 }),
             },
             Self::Local(_) if is_from_here(head) => Ok(None),
             Self::Local(None) => Err(forbidden(
-                "whoever comes through a proxy needs a token to act, and none is set: Listen::token",
+                "actions through a proxy need a token; set one with Listen::token",
             )),
             Self::Local(Some(token)) => check_token(head, token).map(|()| None),
         }
     }
 
-    /// Whether somebody who sends this has to give a token.
+    /// Returns whether an action with these headers needs the token.
     pub(super) fn wants_token(&self, head: &HeaderMap) -> bool {
         match self {
             Self::Remote(_) => true,
@@ -153,12 +152,12 @@ fn check_origin(head: &HeaderMap) -> Result<(), Refused> {
     match comes_from_here && head.contains_key(HEADER) {
         true => Ok(()),
         false => Err(forbidden(
-            "another web page may not act here; a program sends the header `Treewarden-Action: 1`",
+            "cross-origin actions are not allowed; a program must send the header `Treewarden-Action: 1`",
         )),
     }
 }
 
-/// Whether nobody stands between the sender and this machine's own address.
+/// Returns whether the request came directly to loopback, without a proxy.
 fn is_from_here(head: &HeaderMap) -> bool {
     let host = text(head, header::HOST).unwrap_or("").to_ascii_lowercase();
     let is_local = ["localhost", "127.0.0.1", "[::1]"].iter().any(|name| {
@@ -184,7 +183,7 @@ fn check_token(head: &HeaderMap, token: &Token) -> Result<(), Refused> {
             .any(|part| matches!(part.trim(), "proto=https" | "proto=\"https\""));
     if !is_tls {
         return Err(forbidden(
-            "actions are taken through a proxy only over TLS: it has to send `X-Forwarded-Proto: https`",
+            "actions through a proxy need TLS; the proxy must send `X-Forwarded-Proto: https`",
         ));
     }
     check_bearer(head, token)
@@ -195,7 +194,7 @@ fn check_bearer(head: &HeaderMap, token: &Token) -> Result<(), Refused> {
         true => Ok(()),
         false => Err(Refused {
             status: StatusCode::UNAUTHORIZED,
-            why: "the token is missing, or is another one",
+            why: "the token is missing or wrong",
         }),
     }
 }

@@ -1,15 +1,10 @@
-//! What people do to a service: restart a child, resize a pool, take a node out of service. What there is to do is offered by the parts of the
-//! system themselves, see [`System::actions`](treewarden_runtime::System::actions); here it is asked for, carried out and written down.
+//! Operator actions, such as restarting a child, resizing a pool or cordoning a node.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `access` | who may, and who it is: pure |
-//! | `routes` | the same over HTTP |
+//! Components register their actions with [`System::actions`](treewarden_runtime::System::actions).
+//! This module lists, runs and records them.
 
 mod access;
 mod routes;
-
-use std::fmt;
 
 use treewarden_runtime::{Action, ActionOrder, Failure, Occurrence, Severity, System};
 
@@ -21,45 +16,36 @@ pub(crate) use routes::routes;
 /// The longest name of a person, in characters.
 const NAME_MAX: usize = 64;
 
-/// Why an action was not done.
-#[derive(Debug)]
+/// An error from [`Operate::act`].
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ActError {
-    /// Nobody offers it, or no longer.
+    /// The action does not exist at this path, or is not available now.
+    #[error(
+        "the action {verb:?} is not available for {path:?}; {}",
+        alternatives(offered)
+    )]
     Unknown {
-        /// To whom.
+        /// The requested path.
         path: String,
-        /// What.
+        /// The requested action.
         verb: String,
-        /// What can be done there instead.
+        /// The actions that are available at the path.
         offered: Vec<&'static str>,
     },
-    /// It was tried. The text says what has come of it.
+    /// The action ran and failed.
+    #[error("{0:#}")]
     Failed(Failure),
 }
 
-impl fmt::Display for ActError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unknown {
-                path,
-                verb,
-                offered,
-            } => {
-                write!(f, "{verb:?} cannot be done to {path:?} now; ")?;
-                match &offered[..] {
-                    [] => f.write_str("nothing can: it may be gone, or have another path"),
-                    offered => write!(f, "there is: {}", offered.join(", ")),
-                }
-            }
-            Self::Failed(failure) => write!(f, "{failure:#}"),
-        }
+fn alternatives(offered: &[&str]) -> String {
+    match offered {
+        [] => "nothing can be done at this path, so check that it exists".to_owned(),
+        offered => format!("available actions: {}", offered.join(", ")),
     }
 }
 
-impl std::error::Error for ActError {}
-
-/// What kinds of entities and shardings say of themselves. Those whose hosts are stuck keep nobody waiting.
+/// Collects the reports of all entity types and shardings. A stuck host times out.
 async fn entities_of(system: &System) -> String {
     const ANSWER_MAX: std::time::Duration = std::time::Duration::from_secs(1);
     let tells_of_entities = |action: &Action| {
@@ -75,7 +61,7 @@ async fn entities_of(system: &System) -> String {
         let said = match said.await {
             Ok(Ok(said)) => said,
             Ok(Err(error)) => error.to_string(),
-            Err(_) => "it gives no answer".into(),
+            Err(_) => "no response within one second".into(),
         };
         format!("\n{}:\n{}\n", action.path, said.trim_end())
     });
@@ -83,8 +69,10 @@ async fn entities_of(system: &System) -> String {
 }
 
 impl Operate {
-    /// What people can do at this path now, each with what it will do in words. Empty: to the service as a whole, its node, members, pools and
-    /// guards of calls.
+    /// Returns the actions that are available at `path`, each with a description of its effect.
+    ///
+    /// An empty path returns the actions of the whole service, its node, members, pools and
+    /// protections.
     pub fn actions(&self, path: &str) -> Vec<Action> {
         let system = self.system();
         match path {
@@ -99,7 +87,7 @@ impl Operate {
 
     fn snapshot(&self) -> Action {
         let system = self.system().clone();
-        let effect = "Writes down what all trees do at this moment, one line for each child, and where the entities are. Nothing changes.";
+        let effect = "Lists the current state of every child in every tree, and the location of the entities. Nothing changes.";
         Action::new("/", "snapshot", effect, move |_| {
             let system = system.clone();
             async move {
@@ -110,12 +98,17 @@ impl Operate {
         })
     }
 
-    /// Does something that is [offered](Self::actions), and says what was done. That it begins, who wants it and what has come of it are
-    /// [events](Self::events). It is done as a whole, also if this future is dropped.
+    /// Runs one of the available [actions](Self::actions), and returns its result as text.
+    ///
+    /// The start, the operator's name and the outcome are recorded as [events](Self::events).
     ///
     /// # Errors
     ///
-    /// [`ActError`].
+    /// Returns an error if the action is not available or fails.
+    ///
+    /// # Cancel safety
+    ///
+    /// The action runs to completion even if this future is dropped.
     pub async fn act(
         &self,
         path: &str,
@@ -170,7 +163,7 @@ fn name_of(by: &str) -> String {
     let by = by.chars().filter(|character| !character.is_control());
     let by: String = by.take(NAME_MAX).collect();
     match by.trim() {
-        "" => "somebody without a name".into(),
+        "" => "an anonymous operator".into(),
         by => by.into(),
     }
 }

@@ -1,9 +1,7 @@
-//! Actions over HTTP.
+//! The HTTP API for actions.
 //!
-//! | route | does |
-//! |---|---|
-//! | `GET /api/actions?path=` | says what can be done there, and what each will do |
-//! | `POST /api/actions` | does one: `{"path", "verb", "value", "by"}` |
+//! `GET /api/actions?path=` lists the actions at a path. `POST /api/actions` runs one, and takes a
+//! JSON body with `path`, `verb`, `value` and `by`.
 
 use axum::{
     Json, Router,

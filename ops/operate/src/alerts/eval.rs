@@ -1,4 +1,4 @@
-//! Expressions over the history, with the results that Prometheus has for the same series.
+//! Evaluates expressions over the history, with the same results as Prometheus.
 
 use std::{borrow::Cow, collections::BTreeMap, time::SystemTime};
 
@@ -69,14 +69,14 @@ fn rise(series: &Series, range: f64, history: &History, now: f64) -> BTreeMap<La
         .collect()
 }
 
-/// How much a counter has risen in the whole range, although it was read only now and then. `None`: it was read less than twice.
+/// Extrapolates a counter's increase to the whole range. Returns `None` for fewer than two samples.
 fn extrapolated(points: &[Point], range: f64, now: f64) -> Option<f64> {
     let ([first, .., last], count) = (points, points.len()) else {
         return None;
     };
     let rises = points.windows(2).map(|pair| match pair[1].1 - pair[0].1 {
         rise if rise >= 0.0 => rise,
-        // It began anew.
+        // The counter was reset.
         _ => pair[1].1,
     });
     let risen: f64 = rises.sum();

@@ -1,39 +1,39 @@
-//! What is measured for a rule: an expression that Prometheus understands, and that is evaluated here in the same way.
+//! The subset of PromQL that the alert rules need.
 //!
-//! Only what the rules need. Vectors match on all their labels, as in Prometheus without `on` and `ignoring`.
+//! Vectors match on all their labels, as in Prometheus without `on` and `ignoring`.
 
 use std::{borrow::Cow, fmt, time::Duration};
 
-/// An expression over the series of a service.
+/// A PromQL expression over the metrics of a service.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub enum Expr {
-    /// The newest value of each series of this metric, without the prefix `treewarden_`.
+    /// The latest value of each series.
     Last(Series),
-    /// How much counters have risen within a time.
+    /// The increase of each counter within a time range.
     Increase(Series, Duration),
-    /// The same for each second.
+    /// The per-second increase of each counter within a time range.
     Rate(Series, Duration),
-    /// One value of those that are equal in these labels.
+    /// An aggregation of the series that have the same values for these labels.
     By(Fold, Vec<Cow<'static, str>>, Box<Self>),
-    /// A quantile from 0 to 1 of the buckets of a histogram.
+    /// A quantile, from 0 to 1, of a histogram's buckets.
     Quantile(f64, Box<Self>),
-    /// Two sides, with an operator between them.
+    /// A binary operation.
     Pair(Box<Self>, Operator, Box<Self>),
-    /// The same for all.
+    /// A constant.
     Number(f64),
-    /// Now, in seconds since 1970.
+    /// The current Unix time, in seconds.
     Time,
 }
 
-/// The series of a metric whose labels have certain values.
+/// A selector for the series of one metric.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Series {
     pub(super) name: Cow<'static, str>,
     pub(super) labels: Vec<(Cow<'static, str>, Vec<Cow<'static, str>>)>,
 }
 
-/// How several values become one.
+/// An aggregation operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(missing_docs)]
 pub enum Fold {
@@ -43,7 +43,7 @@ pub enum Fold {
     Count,
 }
 
-/// What stands between two sides. A comparison keeps what is on its left side where it is true.
+/// A binary operator. A comparison keeps the left-hand series for which it is true.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(missing_docs)]
 pub enum Operator {
@@ -54,11 +54,11 @@ pub enum Operator {
     AtLeast,
     Equals,
     Differs,
-    /// Keeps what there is on both sides.
+    /// Keeps the series that exist on both sides.
     And,
 }
 
-/// All series of a metric, by its name without the prefix `treewarden_`.
+/// Selects all series of a metric. Give its name without the prefix `treewarden_`.
 pub fn series(name: impl Into<Cow<'static, str>>) -> Series {
     Series {
         name: name.into(),
@@ -67,7 +67,7 @@ pub fn series(name: impl Into<Cow<'static, str>>) -> Series {
 }
 
 impl Series {
-    /// Those where `label` is one of `values`.
+    /// Restricts the selector to series whose `label` has one of `values`.
     #[must_use]
     pub fn with(mut self, label: &'static str, values: &[&'static str]) -> Self {
         let values = values.iter().map(|value| (*value).into());
@@ -75,19 +75,19 @@ impl Series {
         self
     }
 
-    /// The newest value of each.
+    /// Returns the latest value of each series.
     #[must_use]
     pub fn last(self) -> Expr {
         Expr::Last(self)
     }
 
-    /// How much each has risen within `range`.
+    /// Returns the increase of each series within `range`.
     #[must_use]
     pub fn increase(self, range: Duration) -> Expr {
         Expr::Increase(self, range)
     }
 
-    /// How much each has risen in a second, on average within `range`.
+    /// Returns the average per-second increase of each series within `range`.
     #[must_use]
     pub fn rate(self, range: Duration) -> Expr {
         Expr::Rate(self, range)
@@ -103,44 +103,44 @@ impl Series {
 }
 
 impl Expr {
-    /// One value for all that are equal in `labels`.
+    /// Aggregates the series that have the same values for `labels`.
     #[must_use]
     pub fn by(self, fold: Fold, labels: &[&'static str]) -> Self {
         let labels = labels.iter().map(|label| (*label).into());
         Self::By(fold, labels.collect(), Box::new(self))
     }
 
-    /// A quantile of a histogram whose buckets these are.
+    /// Returns a quantile of the histogram whose buckets this expression selects.
     #[must_use]
     pub fn quantile(self, quantile: f64) -> Self {
         Self::Quantile(quantile, Box::new(self))
     }
 
-    /// This, `operator`, the other.
+    /// Applies a binary operator to this expression and `other`.
     #[must_use]
     pub fn pair(self, operator: Operator, other: impl Into<Self>) -> Self {
         Self::Pair(Box::new(self), operator, Box::new(other.into()))
     }
 
-    /// Where this is above `other`.
+    /// Keeps the series whose value is greater than `other`.
     #[must_use]
     pub fn above(self, other: impl Into<Self>) -> Self {
         self.pair(Operator::Above, other)
     }
 
-    /// Where this is below `other`.
+    /// Keeps the series whose value is less than `other`.
     #[must_use]
     pub fn below(self, other: impl Into<Self>) -> Self {
         self.pair(Operator::Below, other)
     }
 
-    /// Where both are.
+    /// Keeps the series that `other` also has.
     #[must_use]
     pub fn and(self, other: impl Into<Self>) -> Self {
         self.pair(Operator::And, other)
     }
 
-    /// The names of all metrics in it, in full.
+    /// Returns the full names of all metrics in the expression.
     #[must_use]
     pub fn metrics(&self) -> Vec<String> {
         match self {

@@ -1,4 +1,4 @@
-//! The rules as a file for Prometheus.
+//! Formats the alert rules for Prometheus.
 
 use std::fmt::Write;
 
@@ -7,7 +7,9 @@ use super::{Rule, expr::short, rules};
 /// Where the runbook is; the section has the name of the alert.
 const RUNBOOK: &str = "https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md";
 
-/// The [rules](super::rules()) in the format of Prometheus 2.42 and later: the content of `ops/operate/alerts/treewarden.rules.yml`.
+/// Returns the [rules](super::rules()) as a rule file for Prometheus 2.42 or later.
+///
+/// This is the content of `ops/operate/alerts/treewarden.rules.yml`.
 #[must_use]
 pub fn prometheus_rules() -> String {
     let mut file = "\
@@ -51,7 +53,7 @@ fn add(file: &mut String, rule: &Rule) {
     line(format_args!("    runbook_url: {}", runbook_url(rule.name)));
 }
 
-/// The section of the runbook about this alert.
+/// Returns the URL of the runbook section for an alert.
 #[must_use]
 pub fn runbook_url(rule: &str) -> String {
     format!("{RUNBOOK}#{}", rule.to_lowercase())

@@ -1,4 +1,4 @@
-//! What was read lately: series with their values, as a scrape has them.
+//! The recent samples of each series.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -8,7 +8,7 @@ use std::{
 /// Names and values, without the name of the metric.
 pub(super) type Labels = BTreeMap<String, String>;
 
-/// So many series are kept; further ones are counted.
+/// The maximum number of series. Further ones are counted.
 pub(super) const SERIES_MAX: usize = 20_000;
 
 /// A value that is older counts as none.
@@ -30,7 +30,7 @@ pub(super) fn seconds(at: SystemTime) -> f64 {
 }
 
 impl History {
-    /// Adds what `/metrics` of one node said at `now`, in the text format of Prometheus. `node` becomes the label `instance`.
+    /// Adds a scrape in the Prometheus text format. `node` becomes the `instance` label.
     pub(super) fn add(&mut self, now: SystemTime, node: Option<&str>, text: &str) {
         let now = seconds(now);
         for line in text.lines().filter(|line| !line.starts_with('#')) {

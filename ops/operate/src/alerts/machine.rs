@@ -1,4 +1,4 @@
-//! Which alerts fire. Pure: the history and `now` in, what has changed out. An alert fires and ends as in Prometheus.
+//! The sans-I/O state machine that fires and resolves alerts as Prometheus does.
 
 use std::{
     collections::BTreeMap,
@@ -11,27 +11,28 @@ use super::{
     history::{History, Labels},
 };
 
-/// An alert that began to fire, or ended.
+/// A notification that an alert has fired or resolved.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct Notice {
     /// The name of the rule.
     pub rule: &'static str,
-    /// For which series, with `severity`.
+    /// The labels of the affected series, and `severity`.
     pub labels: BTreeMap<String, String>,
-    /// What was measured when it began.
+    /// The latest value of the rule's expression.
     pub value: f64,
-    /// One sentence.
+    /// A one-sentence description of the alert.
     pub summary: &'static str,
-    /// Since when it has fired.
+    /// When the alert fired.
     pub since: SystemTime,
-    /// When it was over. `None`: it fires.
+    /// When the alert resolved, or `None` if it is still firing.
     pub over: Option<SystemTime>,
 }
 
-/// Evaluates [rules](super::rules()) over what `/metrics` says, for services without Prometheus.
+/// An evaluator of alert [rules](super::rules()), for services without Prometheus.
 ///
-/// Give it the text of `/metrics` every 15 s, and then let it [judge](Self::judge).
+/// Every 15 seconds, pass the text of `/metrics` to [`read`](Self::read), and then call
+/// [`evaluate`](Self::evaluate).
 #[derive(Debug)]
 pub struct Evaluator {
     rules: Vec<Rule>,
@@ -50,7 +51,7 @@ struct Active {
 }
 
 impl Evaluator {
-    /// For those rules that do not need more than is there: figures of one node, those of all, or also what Prometheus itself has.
+    /// Creates an evaluator for those `rules` that need no more data than `has`.
     #[must_use]
     pub fn new(rules: Vec<Rule>, has: Needs) -> Self {
         let is_known = |rule: &Rule| rule.needs <= has;
@@ -64,31 +65,31 @@ impl Evaluator {
         }
     }
 
-    /// Keeps what is read for at least so long, for expressions that are not those of a rule.
+    /// Retains samples for at least `time`, for expressions with longer ranges than the rules.
     #[must_use]
     pub fn keep(mut self, time: Duration) -> Self {
         self.keep = self.keep.max(time);
         self
     }
 
-    /// Forgets the figures of a node that does not answer any more.
+    /// Removes the series of a node that no longer responds.
     pub fn forget(&mut self, node: &str) {
         self.history.forget_node(node);
     }
 
-    /// What an expression is now, for each series that it has.
+    /// Evaluates an expression at `now`, and returns its value for each label set.
     #[must_use]
     pub fn value(&self, expr: &Expr, now: SystemTime) -> BTreeMap<BTreeMap<String, String>, f64> {
         evaluate(expr, &self.history, now)
     }
 
-    /// Adds what `/metrics` said at `now`; of one of several nodes with its name.
+    /// Adds a scrape that was taken at `now`. If `node` is given, it becomes the `instance` label.
     pub fn read(&mut self, now: SystemTime, node: Option<&str>, metrics: &str) {
         self.history.add(now, node, metrics);
     }
 
-    /// What has changed.
-    pub fn judge(&mut self, now: SystemTime) -> Vec<Notice> {
+    /// Evaluates all rules, and returns the alerts that have fired or resolved since the last call.
+    pub fn evaluate(&mut self, now: SystemTime) -> Vec<Notice> {
         self.history.forget(now, self.keep);
         let mut notices = Vec::new();
         for rule in &self.rules {
@@ -127,7 +128,13 @@ impl Evaluator {
         notices
     }
 
-    /// The names and series of all alerts that fire.
+    /// The former name of [`evaluate`](Self::evaluate).
+    #[deprecated(since = "0.1.0", note = "renamed to `evaluate`")]
+    pub fn judge(&mut self, now: SystemTime) -> Vec<Notice> {
+        self.evaluate(now)
+    }
+
+    /// Returns the name and labels of each firing alert.
     pub fn firing(&self) -> impl Iterator<Item = (&'static str, &BTreeMap<String, String>)> {
         let firing = self
             .active
@@ -136,7 +143,7 @@ impl Evaluator {
         firing.map(|((name, labels), _)| (*name, labels))
     }
 
-    /// How many values were left out, because there were more than 20 000 series.
+    /// Returns how many samples were dropped because of the limit of 20,000 series.
     #[must_use]
     pub fn left_out(&self) -> u64 {
         self.history.left_out()

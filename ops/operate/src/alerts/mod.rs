@@ -1,23 +1,14 @@
-//! Alerts: the same rules for Prometheus and for services without it.
+//! Alert rules that work both with and without Prometheus.
 //!
-//! - **With Prometheus**: take `ops/operate/alerts/treewarden.rules.yml`, or what [`prometheus_rules`] returns.
-//! - **Without**: [`Operate::watch_alerts`](crate::Operate::watch_alerts) says which alerts begin and end, and a `Webhook` (feature `webhook`) sends them
-//!   on. Rules that need days of history, or notice that a node is gone, need Prometheus. Below it is an [`Evaluator`], which also takes the figures of
-//!   several nodes.
+//! With Prometheus, load `ops/operate/alerts/treewarden.rules.yml` or the output of
+//! [`prometheus_rules`].
 //!
-//! Each alert has a section of its name in `docs/RUNBOOK.md`.
+//! Without Prometheus, [`Operate::watch_alerts`](crate::Operate::watch_alerts) evaluates the rules
+//! in the process, and a `Webhook` (feature `webhook`) delivers the alerts. This skips the rules
+//! that need days of history or detect a missing node. An [`Evaluator`] can also combine the
+//! metrics of several nodes.
 //!
-//! # Files
-//!
-//! | file | subject |
-//! |---|---|
-//! | `rules` | all rules |
-//! | `expr`, `parse` | what is measured, and how Prometheus writes it |
-//! | `history`, `eval` | the same, evaluated here |
-//! | `machine` | which alerts fire |
-//! | `file` | the rules for Prometheus |
-//! | `watch` | the shell: reads, judges, tells |
-//! | `webhook/` | sends alerts to an address |
+//! Each alert has a section with its name in `docs/RUNBOOK.md`.
 
 mod eval;
 mod expr;

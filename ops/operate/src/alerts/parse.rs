@@ -1,28 +1,21 @@
-//! Expressions as Prometheus writes them, read: the same that [`Display`](std::fmt::Display) gives.
+//! Parses the PromQL that [`Expr`] formats.
 //!
-//! What is read is what an [`Expr`] can be: series with labels, `rate`, `increase`, `sum`, `max`, `min`, `count`, `histogram_quantile`, and
-//! `- / > < >= == != and`. The prefix `treewarden_` may be left out.
+//! It accepts selectors, `rate`, `increase`, `sum`, `max`, `min`, `count`, `histogram_quantile` and
+//! the operators `- / > < >= == != and`. The prefix `treewarden_` is optional.
 
-use std::{fmt, str::FromStr, time::Duration};
+use std::{str::FromStr, time::Duration};
 
 use super::{Expr, Fold, Operator, Series};
 
-/// Why a text is no expression.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// A syntax error in an expression.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("at character {at}: {why}")]
 pub struct ExprError {
-    /// Where, in characters from 1.
+    /// The position of the error, in characters, starting at 1.
     pub at: usize,
-    /// What is wrong there.
+    /// A description of the error.
     pub why: String,
 }
-
-impl fmt::Display for ExprError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "at character {}: {}", self.at, self.why)
-    }
-}
-
-impl std::error::Error for ExprError {}
 
 /// How tightly an operator binds.
 const OPERATORS: [(&str, Operator, u8); 8] = [
@@ -51,7 +44,7 @@ impl FromStr for Expr {
         let expr = reader.operation(0)?;
         match reader.trimmed() {
             "" => Ok(expr),
-            _ => Err(reader.wrong("this is one expression too many, or an operator is missing")),
+            _ => Err(reader.wrong("expected an operator or the end of the expression")),
         }
     }
 }
@@ -88,7 +81,7 @@ impl<'t> Reader<'t> {
     fn needs(&mut self, wanted: &str) -> Result<(), ExprError> {
         match self.takes(wanted) {
             true => Ok(()),
-            false => Err(self.wrong(format!("{wanted:?} has to come here"))),
+            false => Err(self.wrong(format!("expected {wanted:?}"))),
         }
     }
 
@@ -108,7 +101,7 @@ impl<'t> Reader<'t> {
     fn operation(&mut self, binds: u8) -> Result<Expr, ExprError> {
         self.depth += 1;
         if self.depth > DEPTH_MAX {
-            return Err(self.wrong("there is too much in each other"));
+            return Err(self.wrong("the expression is nested more than 32 levels deep"));
         }
         let mut expr = self.side()?;
         loop {
@@ -141,7 +134,7 @@ impl<'t> Reader<'t> {
         let before = self.left;
         let name = self.name();
         let fold = match name {
-            "" => return Err(self.wrong("a figure, a number or a parenthesis has to come here")),
+            "" => return Err(self.wrong("expected a metric, a number or a parenthesis")),
             "time" if self.takes("(") => {
                 self.needs(")")?;
                 return Ok(Expr::Time);
@@ -180,7 +173,7 @@ impl<'t> Reader<'t> {
             self.needs("(")?;
             while !self.takes(")") {
                 match self.name() {
-                    "" => return Err(self.wrong("a label has to come here")),
+                    "" => return Err(self.wrong("expected a label")),
                     label => labels.push(label.to_owned().into()),
                 }
                 self.takes(",");
@@ -197,7 +190,7 @@ impl<'t> Reader<'t> {
         let text = self.word(|letter| letter.is_ascii_alphanumeric() || letter == '.');
         text.parse().map_err(|_| {
             self.left = before;
-            self.wrong("this is no number")
+            self.wrong("expected a number")
         })
     }
 
@@ -215,14 +208,14 @@ impl<'t> Reader<'t> {
         let seconds = seconds.and_then(|(number, unit)| number.checked_mul(unit));
         seconds.map(Duration::from_secs).ok_or_else(|| {
             self.left = before;
-            self.wrong("a time has to come here, as 30s or 5m")
+            self.wrong("expected a duration such as 30s or 5m")
         })
     }
 
     fn series(&mut self) -> Result<Series, ExprError> {
         let name = self.name();
         if name.is_empty() {
-            return Err(self.wrong("the name of a figure has to come here"));
+            return Err(self.wrong("expected a metric name"));
         }
         let name = name.strip_prefix("treewarden_").unwrap_or(name);
         let mut series = super::series(name.to_owned());
@@ -232,7 +225,7 @@ impl<'t> Reader<'t> {
         while !self.takes("}") {
             let label = self.name();
             if label.is_empty() {
-                return Err(self.wrong("a label has to come here"));
+                return Err(self.wrong("expected a label"));
             }
             let has_several = self.takes("=~");
             if !has_several {
@@ -270,7 +263,7 @@ impl<'t> Reader<'t> {
                 other => value.push(other),
             }
         }
-        Err(self.wrong("this quote is never closed"))
+        Err(self.wrong("unterminated string"))
     }
 }
 

@@ -1,23 +1,23 @@
-//! When somebody is woken, and when a ticket will do.
+//! The built-in alert rules.
 //!
-//! Rules. Page for what users feel or soon will, and what somebody can do something about; the rest is a ticket. A range covers four scrapes of
-//! 15 s. Each rule has a section of its name in `docs/RUNBOOK.md`.
+//! A rule pages if users are or will soon be affected and an operator can act; otherwise it opens a
+//! ticket. A range covers at least four scrapes of 15 s. Each rule has a section in the runbook.
 
 use std::time::Duration;
 
 use super::{Expr, Fold, Operator, expr::series};
 
-/// How soon somebody has to look.
+/// The urgency of an alert.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Severity {
-    /// Now: wake somebody.
+    /// Wake the on-call engineer.
     Page,
-    /// On the next working day.
+    /// Handle it on the next working day.
     Ticket,
 }
 
 impl Severity {
-    /// The value of the label `severity`.
+    /// Returns the value of the `severity` label.
     #[must_use]
     pub fn kind(self) -> &'static str {
         match self {
@@ -27,34 +27,34 @@ impl Severity {
     }
 }
 
-/// Whose figures a rule needs: each has those before it, too.
+/// The data that a rule needs. Each variant includes the ones before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Needs {
-    /// Those of one node.
+    /// The metrics of one node.
     Node,
-    /// Those of all nodes.
+    /// The metrics of all nodes.
     Cluster,
-    /// Those of days, or of a node that is gone: Prometheus has them.
+    /// Days of history, or the knowledge that a node cannot be scraped.
     Prometheus,
 }
 
-/// An alert, and when it fires.
+/// An alert rule.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Rule {
-    /// The name, and that of its section in the runbook.
+    /// The name of the alert and of its runbook section.
     pub name: &'static str,
-    /// How soon somebody has to look.
+    /// The urgency of the alert.
     pub severity: Severity,
-    /// Fires for each series that this has.
+    /// The condition. The alert fires for each series that it returns.
     pub expr: Expr,
-    /// Only after it was so for this long.
+    /// How long the condition must hold before the alert fires (`for` in Prometheus).
     pub lasts: Duration,
-    /// It goes on for this long when it is not so any more.
+    /// How long the alert keeps firing after the condition has ended (`keep_firing_for`).
     pub stays: Duration,
-    /// One sentence for the one who is woken.
+    /// A one-sentence description for the on-call engineer.
     pub summary: &'static str,
-    /// Whose figures it needs.
+    /// The data that the rule needs.
     pub needs: Needs,
 }
 
@@ -72,8 +72,8 @@ fn failed(outcomes: &[&'static str], range: Duration) -> Expr {
     by(bad).pair(Operator::DividedBy, by(all))
 }
 
-/// More than `part` of the requests has failed for long, and still does. One of a thousand may fail within 30 days: at `0.001` that budget lasts for
-/// just so long.
+/// More than the fraction `part` of the requests failed over both ranges. At `0.001`, the error
+/// budget lasts exactly 30 days.
 fn burns(long: Duration, short: Duration, part: f64) -> Expr {
     let fast = |range| failed(&["error", "refused"], range).above(part);
     fast(long).and(fast(short))
@@ -109,7 +109,7 @@ impl Rule {
     }
 }
 
-/// All rules, the most urgent first.
+/// Returns all built-in rules, the most urgent first.
 #[must_use]
 pub fn rules() -> Vec<Rule> {
     use Severity::{Page, Ticket};
@@ -129,7 +129,7 @@ pub fn rules() -> Vec<Rule> {
             "ErrorRate",
             Page,
             5 * MINUTE,
-            // Without the second part, one failed request at night would wake somebody.
+            // Without the second condition, one failed request at night would page.
             failed(&["error"], MINUTE).above(0.05).and(busy.above(1.0)),
             "More than 5% of the requests to a service are failing.",
         )

@@ -1,4 +1,4 @@
-//! The shell of the evaluator.
+//! The driver of the evaluator.
 
 use std::time::{Duration, SystemTime};
 
@@ -11,9 +11,11 @@ use crate::{Operate, metrics::text};
 const INTERVAL: Duration = Duration::from_secs(15);
 
 impl Operate {
-    /// Watches this node without Prometheus: reads its figures every 15 s, and calls `tell` for each alert that begins or ends. `tell` must not block.
+    /// Evaluates the alert rules for this node every 15 seconds, without Prometheus.
     ///
-    /// Never returns: run it as a task, or as a child of a tree. If it is dropped and begun again, alerts that fire are told once more.
+    /// `tell` is called for each alert that fires or resolves, and must not block. This method
+    /// never returns, so run it as a task or as a child of a tree. After a restart, alerts that are
+    /// still firing are reported again.
     pub async fn watch_alerts(&self, mut tell: impl FnMut(Notice)) {
         let mut evaluator = Evaluator::new(rules(), Needs::Node);
         let mut interval = interval(INTERVAL);
@@ -23,7 +25,7 @@ impl Operate {
             let reading = self.reading().await;
             evaluator.read(reading.at, None, &text(&reading));
             let now = SystemTime::now().max(reading.at);
-            evaluator.judge(now).into_iter().for_each(&mut tell);
+            evaluator.evaluate(now).into_iter().for_each(&mut tell);
         }
     }
 }

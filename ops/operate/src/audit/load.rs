@@ -1,4 +1,4 @@
-//! How busy this node was at its busiest: from the figures that somebody has asked for during the last hour. Without those, nobody knows.
+//! The peak load of this node, from the readings of the last hour. It is unknown without them.
 
 use std::time::Duration;
 
@@ -6,17 +6,17 @@ use treewarden_runtime::Setup;
 
 use crate::{Operate, Point};
 
-/// What is shorter is over before anybody minds.
+/// Shorter peaks are ignored.
 const SPAN: Duration = Duration::from_secs(5 * 60);
 
-/// The load of the worker threads, as parts tell of theirs.
+/// Returns the load of the worker threads, in the form in which components report theirs.
 pub(super) fn of(operate: &Operate) -> Option<Setup> {
     let threads = operate.worker_threads();
     let percent = busiest(&operate.history(), threads)?;
     Some(Setup::new("load", "node").with("percent", percent))
 }
 
-/// Of all that so many threads can do, in the busiest five minutes. `None`: there are no five minutes yet.
+/// Returns the utilization in the busiest five minutes, or `None` if the history is shorter.
 fn busiest(points: &[Point], threads: usize) -> Option<u64> {
     let mut first = 0;
     let spans = points.iter().enumerate().filter_map(|(number, last)| {
@@ -41,7 +41,7 @@ mod tests {
 
     use super::*;
 
-    /// A reading each 15 s; in each minute, two threads are busy for so many percent.
+    /// Returns a reading every 15 s of two threads, whose utilization is given by minute.
     fn hour(percent: impl Fn(u64) -> u64) -> Vec<Point> {
         let mut point = Point::of(&crate::reading::nothing());
         point.at = SystemTime::UNIX_EPOCH;

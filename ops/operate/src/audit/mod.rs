@@ -1,16 +1,8 @@
-//! The audit: single points of failure and careless settings of a running service, found before they are felt.
+//! An audit that finds single points of failure and risky settings in a running service.
 //!
-//! Pure but for the reading: what parts say of how they are [set up](treewarden_runtime::Setup) becomes a typed `Picture`, and each rule is a function
-//! of that. Nothing is tried out, and nothing changes.
-//!
-//! Rules. A finding names one part, why it is one, what will happen, and what to do. What a service does not know of itself is never guessed: no finding
-//! then. A rule that most services would break by intent is none.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `picture` | what is known of a service |
-//! | `load` | how busy this node was |
-//! | `rules/` | all rules: of trees, calls, clusters, backups, deployments and practice |
+//! The audit applies rules to the [setup](treewarden_runtime::Setup) that components report. It
+//! changes nothing. A finding names the component, the reason, the consequence and a remedy.
+//! Missing information never produces a finding.
 
 mod load;
 mod picture;
@@ -27,22 +19,22 @@ use crate::Operate;
 pub(crate) use picture::Picture;
 pub use rules::{Rule, rules};
 
-/// How many findings of one rule are told.
+/// The maximum number of findings per rule.
 const FINDINGS_MAX: usize = 50;
 
-/// How much is at stake, the least first.
+/// The severity of a finding, in increasing order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Risk {
-    /// It makes an outage longer.
+    /// It can prolong an outage.
     Low,
-    /// One more thing has to go wrong.
+    /// It causes harm in combination with another fault.
     Medium,
-    /// One fault is enough for an outage, or for data that is lost.
+    /// A single fault causes an outage or data loss.
     High,
 }
 
 impl Risk {
-    /// One word: `low`, `medium`, `high`.
+    /// Returns `low`, `medium` or `high`.
     #[must_use]
     pub fn kind(self) -> &'static str {
         match self {
@@ -53,27 +45,27 @@ impl Risk {
     }
 }
 
-/// A weak place of a service.
+/// A single point of failure or a risky setting.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Finding {
-    /// Which rule has found it: what follows, and what to do.
+    /// The violated rule, with the consequence and the remedy.
     pub rule: &'static Rule,
-    /// Whom it is about: the path of a child, `singleton/cron`, `backup/orders`.
+    /// The affected component: the path of a child, `singleton/cron` or `backup/orders`.
     pub path: String,
-    /// Why it is one, with its figures.
+    /// Why the rule applies, with the relevant values.
     pub reason: String,
 }
 
-/// What an audit has found.
+/// The result of an audit.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Audit {
-    /// When.
+    /// When the audit ran.
     pub at: SystemTime,
-    /// The worst first.
+    /// The findings, the most serious first.
     pub findings: Vec<Finding>,
-    /// How many more there are: of each rule, at most 50 are told.
+    /// The number of findings that were omitted because of the limit of 50 per rule.
     pub left_out: usize,
 }
 
@@ -99,7 +91,7 @@ impl Audit {
 }
 
 impl Operate {
-    /// Looks for single points of failure and careless settings: what `treewarden audit` shows.
+    /// Finds single points of failure and risky settings, as `treewarden audit` does.
     ///
     /// ```no_run
     /// # async fn run(operate: treewarden_operate::Operate) {
@@ -112,7 +104,7 @@ impl Operate {
         self.audit_with(None).await
     }
 
-    /// The same with what somebody else knows of this process.
+    /// Runs the audit with additional information from the caller.
     pub(crate) async fn audit_with(&self, known: Option<Setup>) -> Audit {
         let operate = self.clone();
         let look = move || {

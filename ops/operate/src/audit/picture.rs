@@ -1,4 +1,4 @@
-//! What is known of a service, in types: the rules look at nothing else.
+//! The typed description of a service that is the only input of the rules.
 
 use std::{
     collections::BTreeSet,
@@ -32,7 +32,7 @@ pub(crate) struct Picture {
     pub(super) public_dashboards: Vec<String>,
 }
 
-/// How whoever runs the process treats it.
+/// The settings of the process's orchestrator.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Deployment {
     /// How long it has to end.
@@ -54,7 +54,7 @@ pub(super) struct Child {
     /// Whether it has no mailbox, so that no message can crash it.
     pub(super) is_task: bool,
     pub(super) is_unbounded: bool,
-    /// Whether somebody notices when a handler does not end.
+    /// Whether it has a handler budget.
     pub(super) is_watched: bool,
     pub(super) start_timeout: Option<Duration>,
     /// After that it is killed.

@@ -274,7 +274,7 @@ fn certificates_may_end_together_as_long_as_more_than_half_of_the_nodes_go_on() 
     let three = five([60, 70, 70, 80, 70]);
     assert_eq!(
         reason(&three, "CertificatesTogether"),
-        "those of 3 of 5 nodes end within 12 hours, in 70 days"
+        "the certificates of 3 of 5 nodes expire within 12 hours of each other, in 70 days"
     );
     // Of whom nothing is known, nothing is said.
     let mut unknown = three;

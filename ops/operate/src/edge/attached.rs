@@ -1,4 +1,4 @@
-//! An edge that tells its system what it sees.
+//! Connects an edge to the metrics and the readiness of a system.
 
 use std::sync::Arc;
 
@@ -6,13 +6,14 @@ use super::{Edge, presence::Presence};
 use crate::{Operate, Outcome};
 
 impl Operate {
-    /// An edge whose requests are counted as those of `service` ([`Operate::requests`]), and with which the node retires: when the edge begins to
-    /// leave, `/readyz` says so.
+    /// Creates an edge whose [requests](Operate::requests) are counted under the name `service`.
+    ///
+    /// The node becomes unready when the edge starts to shut down.
     #[must_use]
     pub fn edge(&self, service: &str) -> Edge {
         let (requests, operate) = (self.requests(service), self.clone());
         let mut edge = Edge::new()
-            .on_answer(move |status, took| requests.note(Outcome::of_status(status), took));
+            .on_answer(move |status, took| requests.record(Outcome::of_status(status), took));
         edge.presence = Arc::new(Presence::new(move |leaves| operate.edge_leaves(leaves)));
         edge
     }

@@ -1,4 +1,4 @@
-//! Each request in a span, and in a context that asks inherit.
+//! Runs each request in a span, and in a message context that its asks inherit.
 
 use std::{
     fmt,
@@ -32,7 +32,10 @@ const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 
 static REQUEST_IDS: LazyLock<SharedRandom> = LazyLock::new(|| SharedRandom::new(fresh_seed()));
 
-/// Takes the trace of the request or message that is being handled along to another service: sets `traceparent`. Outside of one it does nothing.
+/// Sets `traceparent` and `tracestate` for a call to another service.
+///
+/// The values come from the request or message that is being handled. Outside of one, this does
+/// nothing.
 pub fn trace_headers(headers: &mut HeaderMap) {
     let Some(context) = MessageContext::inherited() else {
         return;
@@ -46,11 +49,11 @@ pub fn trace_headers(headers: &mut HeaderMap) {
     }
 }
 
-/// The layer of an [`Edge`](super::Edge).
+/// The tower layer of an [`Edge`](super::Edge).
 #[derive(Clone)]
 pub struct EdgeLayer(pub(super) Arc<Shared>);
 
-/// A service in the [layer](EdgeLayer) of an edge.
+/// A service wrapped by an [`EdgeLayer`].
 #[derive(Clone)]
 pub struct EdgeService<S> {
     inner: S,
@@ -94,7 +97,7 @@ where
             let states = request.headers().get_all(TRACE_STATE).into_iter();
             context = context.with_trace_state(states.filter_map(|state| state.to_str().ok()));
         }
-        // Without a layer that gives identities to spans, what was asked for goes on to those who have one.
+        // Without the `Traces` layer, the caller's trace is propagated unchanged.
         if let Some(parent) = own.or_else(|| arrived.map(Into::into)) {
             context = context.with_trace_parent(parent);
         }
@@ -159,11 +162,11 @@ impl Answer {
         }
         self.measured.end(status.as_u16());
         let headers = response.headers_mut();
-        // Whoever answered may have an id of its own.
+        // The handler may have set its own ID.
         if let Ok(id) = HeaderValue::from_str(&self.id.to_string()) {
             headers.entry(REQUEST_ID).or_insert(id);
         }
-        // HTTP/2 has no such header; its connections are told by the server when the edge has left.
+        // HTTP/2 has no such header. The server closes those connections after the shutdown.
         if self.is_http_1 && *self.shared.stage.borrow() > Stage::Serves {
             headers.insert(CONNECTION, HeaderValue::from_static("close"));
         }
@@ -171,7 +174,7 @@ impl Answer {
     }
 }
 
-/// A request that is being handled. If it is dropped because of a panic, it has failed; otherwise its client has gone.
+/// A request in progress. If it is dropped without a panic, its client has disconnected.
 struct Measured {
     began: Instant,
     note: Option<Arc<Note>>,

@@ -1,4 +1,4 @@
-//! The order in which an edge leaves.
+//! The graceful shutdown of an edge.
 
 use std::{
     collections::HashMap,
@@ -31,7 +31,7 @@ pub(super) enum Stage {
     Left,
 }
 
-/// The edge of one node: see [the module](crate::edge). Clones are the same edge.
+/// The HTTP entry point of a node; see [the module](crate::edge). Clones share their state.
 #[derive(Clone)]
 pub struct Edge {
     pub(super) shared: Arc<Shared>,
@@ -39,10 +39,10 @@ pub struct Edge {
     /// Where it was bound last.
     address: Arc<Mutex<Option<SocketAddr>>>,
     notice: Duration,
-    patience: Duration,
+    drain_timeout: Duration,
 }
 
-/// Is told of each answer.
+/// The callback for each response.
 pub(super) type Note = Box<dyn Fn(u16, Duration) + Send + Sync>;
 
 #[derive(Default)]
@@ -62,11 +62,12 @@ pub(super) struct Open {
     pub(super) connections: usize,
 }
 
-/// How an edge left.
+/// The result of [`Edge::leave`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Left {
-    /// Connections that were still open after the patience, and were ended by this side: after the request that they had, if any.
+    /// Connections that were still open at the drain timeout. The server closes each of them after
+    /// its current request.
     pub connections_left: usize,
 }
 
@@ -77,7 +78,7 @@ impl Default for Edge {
 }
 
 impl Edge {
-    /// An edge that gives 5 s notice, and waits for at most 15 s for connections to end.
+    /// Creates an edge with a notice period of 5 seconds and a drain timeout of 15 seconds.
     #[must_use]
     pub fn new() -> Self {
         Self {
@@ -85,51 +86,64 @@ impl Edge {
             presence: Arc::default(),
             address: Arc::default(),
             notice: Duration::from_secs(5),
-            patience: Duration::from_secs(15),
+            drain_timeout: Duration::from_secs(15),
         }
     }
 
-    /// How long it goes on as before after it has said that it leaves. Longer than those who send requests take to notice: with checks every
-    /// 2 s of which 2 have to fail, 5 s. 0 if somebody else has waited already, as `preStop` in Kubernetes.
+    /// Sets how long the edge keeps accepting connections after it has announced its shutdown.
+    ///
+    /// This must be longer than the load balancer takes to notice. The default of 5 seconds suits
+    /// health checks every 2 seconds with a failure threshold of 2. Use zero if something else has
+    /// already waited, such as a Kubernetes `preStop` hook.
     #[must_use]
     pub fn notice(mut self, notice: Duration) -> Self {
         self.notice = notice;
         self
     }
 
-    /// How long it waits for connections to end. Longer than the longest request, and than an idle connection of a proxy is kept.
+    /// Sets how long the edge waits for connections to close. The default is 15 seconds.
+    ///
+    /// This must be longer than the slowest request, and than the proxy keeps an idle connection.
     #[must_use]
-    pub fn patience(mut self, patience: Duration) -> Self {
-        self.patience = patience;
+    pub fn drain_timeout(mut self, drain_timeout: Duration) -> Self {
+        self.drain_timeout = drain_timeout;
         self
     }
 
-    /// Calls `told` with status and duration of each answer. The last call counts.
+    /// The former name of [`drain_timeout`](Self::drain_timeout).
+    #[deprecated(since = "0.1.0", note = "renamed to `drain_timeout`")]
+    #[must_use]
+    pub fn patience(self, patience: Duration) -> Self {
+        self.drain_timeout(patience)
+    }
+
+    /// Calls `told` with the status and duration of each response. It replaces an earlier callback.
     #[must_use]
     pub fn on_answer(self, told: impl Fn(u16, Duration) + Send + Sync + 'static) -> Self {
         *self.shared.notes.locked() = Some(Arc::new(Box::new(told)));
         self
     }
 
-    /// Calls `told` when it begins to leave, to have `/readyz` say so.
+    /// Calls `told` when the shutdown starts, for example to fail your own readiness probe.
     #[must_use]
     pub fn on_leave(self, told: impl FnOnce() + Send + 'static) -> Self {
         self.shared.on_leave.locked().push(Box::new(told));
         self
     }
 
-    /// Binds an address, for `axum::serve`.
+    /// Binds an address, and returns a listener for `axum::serve`.
     ///
     /// # Errors
     ///
-    /// If it cannot be bound.
+    /// Returns an error if the address cannot be bound.
     pub async fn listen(&self, address: impl ToSocketAddrs) -> io::Result<EdgeListener> {
         let port = TcpListener::bind(address).await?;
         *self.address.locked() = Some(port.local_addr()?);
         EdgeListener::new(port, self.shared.clone())
     }
 
-    /// The address that was [bound](Self::listen) last, with the port that the system chose for port 0.
+    /// Returns the most recently [bound](Self::listen) address, with the actual port if 0 was
+    /// given.
     #[must_use]
     pub fn address(&self) -> Option<SocketAddr> {
         *self.address.locked()
@@ -145,21 +159,27 @@ impl Edge {
         }
     }
 
-    /// The layer for the routes of the service. Put it on last, so that it is outside of the others.
+    /// Returns the layer for the service's routes. Add it last, so that it wraps all other layers.
     #[must_use]
     pub fn layer(&self) -> EdgeLayer {
         EdgeLayer(self.shared.clone())
     }
 
-    /// Whether it leaves, or has left.
+    /// Returns whether the shutdown has started or finished.
     #[must_use]
     pub fn is_leaving(&self) -> bool {
         *self.shared.stage.borrow() > Stage::Serves
     }
 
-    /// Leaves: see [the module](crate::edge#leaving). Then the server ends that was given [`left`](Self::left).
+    /// Shuts the edge down [gracefully](crate::edge#graceful-shutdown), and then resolves
+    /// [`left`](Self::left).
     ///
-    /// If it is called twice, both wait until it has left. If this future is dropped, it stays where it is: call it again to go on.
+    /// Concurrent calls all wait until the shutdown is complete.
+    ///
+    /// # Cancel safety
+    ///
+    /// If this future is dropped, the shutdown pauses at its current step. Call it again to
+    /// continue.
     pub async fn leave(&self) -> Left {
         let shared = &self.shared;
         self.presence.leaves();
@@ -169,13 +189,13 @@ impl Edge {
         shared.reach(Stage::Closes);
         let mut open = shared.open.subscribe();
         let all_ended = open.wait_for(|open| *open == Open::default());
-        // What is left is told below.
-        let _ = timeout(self.patience, all_ended).await;
+        // Remaining connections are logged below.
+        let _ = timeout(self.drain_timeout, all_ended).await;
         let connections_left = shared.open.borrow().connections;
         if connections_left > 0 {
             tracing::info!(
                 connections_left,
-                "connections are still open after the patience of the edge; each ends after its request"
+                "connections are still open at the drain timeout; each is closed after its current request"
             );
         }
         shared.reach(Stage::Left);
@@ -192,14 +212,15 @@ impl Edge {
             .for_each(|connection| connection.abort());
     }
 
-    /// Each is told once.
+    /// Runs each `on_leave` callback once.
     pub(super) fn tell_of_leaving(&self) {
         for tell in std::mem::take(&mut *self.shared.on_leave.locked()) {
             tell();
         }
     }
 
-    /// For `with_graceful_shutdown`: resolves when [`leave`](Self::leave) is done.
+    /// Returns a future for `with_graceful_shutdown` that resolves when [`leave`](Self::leave) is
+    /// done.
     pub fn left(&self) -> impl Future<Output = ()> + Send + 'static {
         let mut stage = self.shared.stage.subscribe();
         let shared = self.shared.clone();
@@ -210,10 +231,13 @@ impl Edge {
         }
     }
 
-    /// How long leaving takes at most. Whoever ends the process has to allow more than this, and the time that its actors need to stop.
+    /// Returns the maximum duration of [`leave`](Self::leave).
+    ///
+    /// The process needs a grace period longer than this plus the time that its actors take to
+    /// stop.
     #[must_use]
     pub fn leaves_within(&self) -> Duration {
-        self.notice + super::listener::SETTLE + self.patience
+        self.notice + super::listener::SETTLE + self.drain_timeout
     }
 }
 

@@ -1,9 +1,10 @@
-//! A port that closes without breaking a connection.
+//! A port that closes without resetting a connection.
 //!
-//! When a listening socket is closed, the kernel resets all connections that it had established and nobody had accepted. Their requests may have been
-//! sent, and then no proxy repeats a POST. So new connections are kept away first: the kernel drops their first packet, and the client tries again a
-//! second later and is refused, which is safe to repeat elsewhere. Those that were being established meanwhile are accepted. Then the port is closed.
-//! Outside of Linux, what waits is accepted and the port is closed at once after that: a few connections may be reset.
+//! Closing a listening socket resets the connections that were established but not yet accepted.
+//! Their requests may already have been sent, and proxies do not retry a POST. So the listener
+//! first drops new SYN packets; those clients retry after a second and are refused, which is safe
+//! to retry elsewhere. It then accepts the pending connections and closes the port. Only Linux can
+//! drop the packets, so other systems may reset a few connections.
 
 use std::{
     fmt, io,
@@ -32,7 +33,8 @@ pub(super) const SETTLE: Duration = Duration::from_millis(200);
 /// After an error of the system, as when there are no more file descriptors.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// Accepts connections until its [`Edge`](super::Edge) leaves. For `axum::serve`.
+/// A listener for `axum::serve` that accepts connections until its [`Edge`](super::Edge) shuts
+/// down.
 pub struct EdgeListener {
     /// `None`: closed.
     port: Option<TcpListener>,
@@ -69,7 +71,7 @@ impl EdgeListener {
                 }
                 self.is_shut = true;
                 if let Err(error) = shut_out(port) {
-                    tracing::debug!(%error, "new connections cannot be kept away while the port closes");
+                    tracing::debug!(%error, "failed to block new connections while the port closes");
                 }
             }
             // Each one that is accepted may be followed by another.
@@ -108,7 +110,7 @@ impl Listener for EdgeListener {
                 // The client has gone before it was its turn.
                 Err(error) if is_of_the_client(&error) => {}
                 Err(error) => {
-                    tracing::warn!(%error, "a connection cannot be accepted");
+                    tracing::warn!(%error, "failed to accept a connection");
                     sleep(PAUSE).await;
                 }
             }
@@ -132,7 +134,7 @@ fn is_of_the_client(error: &io::Error) -> bool {
 #[cfg(target_os = "linux")]
 fn shut_out(port: &TcpListener) -> io::Result<()> {
     use socket2::{SockFilter, SockRef};
-    // Classic BPF. A filter of a TCP socket sees the segment from its header on, whose byte 13 has the flags.
+    // Classic BPF. The filter of a TCP socket starts at the TCP header, with the flags in byte 13.
     const LOAD_BYTE: u16 = 0x30;
     const AND: u16 = 0x54;
     const JUMP_IF_EQUAL: u16 = 0x15;
@@ -154,7 +156,7 @@ fn shut_out(_: &TcpListener) -> io::Result<()> {
     Err(io::ErrorKind::Unsupported.into())
 }
 
-/// A connection that its edge knows of.
+/// A TCP connection that its edge tracks.
 pub struct Connection {
     stream: TcpStream,
     abort: Arc<Abort>,

@@ -1,4 +1,4 @@
-//! The edge of a service: where HTTP requests come in, and how a node leaves without losing one.
+//! The HTTP entry point of a service, with a graceful shutdown that loses no request.
 //!
 //! ```no_run
 //! # async fn run(system: treewarden_runtime::System) -> Result<(), Box<dyn std::error::Error>> {
@@ -16,34 +16,26 @@
 //! # Ok(()) }
 //! ```
 //!
-//! # Leaving
+//! # Graceful shutdown
 //!
-//! [`Edge::leave`] does this, in this order:
+//! [`Edge::leave`] takes three steps:
 //!
-//! | | what | why |
-//! |---|---|---|
-//! | 1 | says that it leaves (`/readyz` answers 503), and **goes on answering**, now with `Connection: close` | whoever sends requests has to notice first, and no connection is to be left over |
-//! | 2 | after [`notice`](Edge::notice), takes no new connections: new ones are not answered, those under way are accepted, and only then the port is closed | a port that is closed at once breaks connections whose request is on its way |
-//! | 3 | waits until all connections have ended, for at most [`patience`](Edge::patience) | the client ends those that are idle; a request could be on its way |
+//! 1. It makes `/readyz` return 503, so that load balancers stop sending requests. It keeps serving
+//!    in the meantime, and adds `Connection: close` to each response.
+//! 2. After the [`notice`](Edge::notice) period, it ignores new connection attempts, accepts those
+//!    in progress, and closes the port. Closing it at once would reset requests in transit.
+//! 3. It waits for clients to close their connections, up to the
+//!    [`drain_timeout`](Edge::drain_timeout). Closing an idle connection could lose a request in
+//!    transit, so a proxy must close idle connections sooner. Those in `ops/operate/deploy` do.
 //!
-//! In a tree, [`Edge::child`] is a server that does this when it is stopped.
-//!
-//! A proxy must therefore end idle connections earlier than `patience`: the files in `ops/operate/deploy` do.
+//! [`Edge::child`] runs a server in a tree, and takes these steps when the child is stopped.
 //!
 //! # Requests
 //!
-//! [`Edge::layer`] puts each request into a span and a [`MessageContext`](treewarden_runtime::MessageContext) with a request id and the trace of the
-//! header `traceparent`, which all asks in its handler inherit. Answers have the id in `x-request-id`. [`trace_headers`] takes the trace along to
-//! other services.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `leave` | the order of leaving |
-//! | `server` | a server as a child of a tree |
-//! | `listener` | connections, and a port that closes without breaking any |
-//! | `layer` | spans and contexts of requests |
-//! | `presence` | who is told that a server leaves, and that it is back |
-//! | `attached` | counts requests, and has `/readyz` say that the node leaves |
+//! [`Edge::layer`] runs each request in a span and a
+//! [`MessageContext`](treewarden_runtime::MessageContext), which all asks in its handler inherit.
+//! The context has a request ID, and the trace from the `traceparent` and `tracestate` headers. The
+//! response has the ID in `x-request-id`. [`trace_headers`] propagates the trace to other services.
 
 mod attached;
 mod layer;

@@ -1,4 +1,4 @@
-//! Whether a server is there, for those who send requests: it leaves, and may be back after a restart.
+//! Reports when a server shuts down, and when it is back after a restart.
 
 use std::{
     fmt,
@@ -10,10 +10,10 @@ use std::{
 
 type Tell = dyn Fn(bool) + Send + Sync;
 
-/// Tells each change once.
+/// Reports each change once.
 #[derive(Default)]
 pub(super) struct Presence {
-    /// Is told whether it leaves.
+    /// Called with `true` when the server shuts down, and with `false` when it is back.
     tell: Option<Arc<Tell>>,
     is_away: AtomicBool,
 }
@@ -26,7 +26,7 @@ impl Presence {
         }
     }
 
-    /// That of another server, which is told to the same.
+    /// Returns the presence of another server with the same callback.
     pub(super) fn of_another(&self) -> Self {
         Self {
             tell: self.tell.clone(),

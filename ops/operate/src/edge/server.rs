@@ -1,7 +1,7 @@
 //! An HTTP server as a child of a tree.
 //!
-//! The address is bound in the task of the child, in each incarnation: a listener that was kept outside would go on taking connections that nobody
-//! answers. Each incarnation has an edge of its own, because one that has left never comes back.
+//! Each incarnation binds the address in its own task, because a listener that outlived it would
+//! accept connections that get no response. Each also has its own edge, whose shutdown is final.
 
 use std::{fmt, io, sync::Arc, time::Duration};
 
@@ -12,14 +12,17 @@ use treewarden_supervisor::{Child, Shutdown, Siblings, TaskContext};
 
 use super::Edge;
 
-/// How long requests may go on that are still under way after the patience of the edge.
+/// How long requests may continue after the drain timeout.
 const LAST_ANSWERS: Duration = Duration::from_secs(10);
 
 impl Edge {
-    /// An axum server as a child of a tree. `routes` makes its routes for each incarnation, and can look up the actors that started before it.
+    /// Returns a child that runs an axum server.
     ///
-    /// Add it last: it starts last, and when the tree stops, it [leaves](Self::leave) first, while all that its requests need is still there. Its
-    /// [`shutdown`](Child::shutdown) time is set accordingly. When it is restarted, `/readyz` is 503 from its leaving until it is back.
+    /// `routes` builds the router for each incarnation, and can look up actors that started
+    /// earlier. Add the child last, so that it [shuts down](Self::leave) first, while its
+    /// dependencies still run. Its [`shutdown`](Child::shutdown) timeout allows for that. During a
+    /// restart, `/readyz` returns 503. If the child is killed, its port and its connections close
+    /// immediately.
     ///
     /// ```no_run
     /// # async fn run(system: treewarden_runtime::System) -> Result<(), treewarden_runtime::Failure> {
@@ -50,8 +53,10 @@ impl Edge {
         self.with_time_to_leave(child)
     }
 
-    /// A server that uses others of its tree, named as for [`Child::using`]: `routes` is given them. A name or type that is wrong is an error of the start
-    /// of the tree, before anything has started.
+    /// Creates a server that depends on siblings, which are named as for [`Child::using`].
+    ///
+    /// The siblings are passed to `routes`. A wrong name or type fails the start of the tree before
+    /// any child has started.
     ///
     /// ```no_run
     /// # use treewarden_runtime::{Actor, ActorRef, Context, Failure, System};
@@ -98,7 +103,7 @@ impl Edge {
     }
 }
 
-/// The edge of a server that uses others of its tree: see [`Edge::using`].
+/// An edge whose server depends on siblings; see [`Edge::using`].
 #[derive(Clone, Debug)]
 #[must_use = "a child does nothing until a supervisor starts it"]
 pub struct EdgeUsing<S> {
@@ -107,7 +112,7 @@ pub struct EdgeUsing<S> {
 }
 
 impl<S> EdgeUsing<S> {
-    /// [`Edge::child`], whose `routes` are given what the server uses.
+    /// Returns a child like [`Edge::child`], and passes the siblings to `routes`.
     #[track_caller]
     pub fn child<Given, A, F, Fut>(self, id: impl Into<Arc<str>>, address: A, routes: F) -> Child
     where

@@ -1,4 +1,4 @@
-//! Which event led to another, as far as paths tell it.
+//! Infers from their paths which event caused another.
 
 use super::Event;
 

@@ -1,6 +1,7 @@
-//! What is kept: 4096 events or 2 MiB, of which trouble goes last.
+//! The event buffer, which holds up to 4096 events or 2 MiB.
 //!
-//! Some of the room is for trouble alone, so that a thousand children that start do not push out the crash that led to it.
+//! Part of it is reserved for warnings and errors, so that a thousand restarts do not evict the
+//! crash that caused them.
 
 use std::{
     collections::VecDeque,
@@ -20,10 +21,10 @@ use super::{
 const EVENTS_MAX: usize = 4096;
 /// How much memory they may take.
 const BYTES_MAX: usize = 2 << 20;
-/// So many events that are trouble are not pushed out by others.
+/// The number of slots that are reserved for warnings and errors.
 const TROUBLE_KEPT: usize = 1024;
 
-/// How far somebody has read. Text, for headers and links: `{cursor}` and `parse`.
+/// A position in the event log. It converts to and from text with `Display` and `FromStr`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Cursor {
     /// The last number that was given out.
@@ -50,15 +51,15 @@ impl std::str::FromStr for Cursor {
     }
 }
 
-/// What a reader is given.
+/// The result of [`Operate::events`](crate::Operate::events).
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct EventPage {
-    /// What is new since the cursor, and what has happened again since, by number.
+    /// The events that are new or have recurred since the cursor, ordered by number.
     pub events: Vec<Event>,
-    /// How many were forgotten before they could be read.
+    /// The number of events that were evicted before they could be read.
     pub missed: u64,
-    /// Where to go on.
+    /// The cursor for the next call.
     pub next: Cursor,
 }
 
@@ -153,7 +154,7 @@ impl EventLog {
         }
     }
 
-    /// What is new for somebody who has read so far.
+    /// Returns the events after `cursor`.
     pub(crate) fn since(&self, cursor: Cursor) -> EventPage {
         // A cursor of another process is ahead of this one, or of nothing: everything is new then.
         let cursor = match cursor.number > self.last.number || cursor.change > self.last.change {

@@ -1,10 +1,4 @@
-//! What has happened, kept in order: so that "what broke first" has an answer afterwards.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `log` | what is kept, and what readers are given |
-//! | `repeats` | the same again, and many at a time, are one event |
-//! | `cause` | which event led to another |
+//! The event log, which records what failed first. Repeats are merged, and causes are linked.
 
 mod cause;
 mod log;
@@ -22,38 +16,38 @@ pub use log::{Cursor, EventPage};
 /// How much of a text is kept, in bytes.
 const TEXT_BYTES_MAX: usize = 512;
 
-/// Something that happened in a system: to a child of a tree, a link, a member, a breaker, or by the hand of an operator.
+/// An event of a child, link, member or circuit breaker, or an operator's action.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct Event {
-    /// Rises by one with each event of this process.
+    /// The sequence number of the event in this process.
     pub number: u64,
-    /// When it happened first.
+    /// When the event first occurred.
     pub at: SystemTime,
-    /// When it happened last.
+    /// When the event last occurred.
     pub last_at: SystemTime,
-    /// How often: the same again within ten seconds is counted here.
+    /// How often it occurred. A repeat within ten seconds increments this count.
     pub count: u64,
-    /// To whom: the path of a child, `member/b`, `breaker/card provider`. `/app/sessions/*` stands for many below one supervisor, to whom the
-    /// same happened at about the same time.
+    /// The subject: the path of a child, `member/b` or `breaker/card provider`. A path such as
+    /// `/app/sessions/*` stands for many children of one supervisor with the same event.
     pub path: Arc<str>,
-    /// What, as `subject.verb`: `child.exited`, `member.down`.
+    /// The type of the event, as `subject.verb`, such as `child.exited` or `member.down`.
     pub kind: &'static str,
-    /// Whether anybody needs to look.
+    /// The severity of the event.
     pub severity: Severity,
-    /// Why, in one word; may be empty.
+    /// A one-word reason, which may be empty.
     pub reason: &'static str,
-    /// What happened, in words, at most 512 bytes. It may quote errors, and so what users sent.
+    /// A description of at most 512 bytes. It may quote errors, and therefore user input.
     pub text: Arc<str>,
-    /// The incarnation of the child; 0 if there is none.
+    /// The incarnation of the child, or 0 if there is none.
     pub incarnation: u64,
-    /// The label of the message that was in the handler.
+    /// The label of the message that was being handled.
     pub handling: Option<&'static str>,
-    /// The id of the request to which that message belonged.
+    /// The ID of the request that the message belonged to.
     pub request_id: Option<NonZeroU64>,
-    /// The trace parent of that message, as in the header `traceparent`.
+    /// The W3C `traceparent` of the message.
     pub trace_parent: Option<Arc<str>>,
-    /// The number of the event that led to this one, if it is known.
+    /// The number of the event that caused this one, if it is known.
     pub cause: Option<u64>,
 }
 
@@ -78,7 +72,7 @@ impl Event {
         }
     }
 
-    /// Whether somebody should look.
+    /// Returns whether the event is a warning or an error.
     pub fn is_trouble(&self) -> bool {
         self.severity >= Severity::Warn
     }

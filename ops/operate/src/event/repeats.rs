@@ -1,9 +1,11 @@
-//! The same again is counted, not written down anew; and what happens to many at a time is one event.
+//! Merges repeated and similar events.
 //!
-//! - The same to the same within ten seconds: one event. Of trouble, the text has to be the same as well.
-//! - What people do is one event only if the same person does the same again, and is always told by name.
-//! - The same below one supervisor: eight are told by name in ten seconds, and the rest as `/app/sessions/*`. So the first are there, and nothing
-//!   that happens to a hundred thousand children fills the log.
+//! - The same event for the same path within ten seconds is counted. For a warning or an error, the
+//!   text must also be the same.
+//! - Operator actions are merged only if the same operator repeats them, and always keep their
+//!   path.
+//! - Under one supervisor, eight children per ten seconds get their own event, and the rest are
+//!   merged as `/app/sessions/*`. A mass failure therefore cannot fill the log.
 
 use std::{
     collections::HashMap,
@@ -18,7 +20,7 @@ use super::log::since;
 
 /// How soon the same has to happen again to be one event.
 const WINDOW: Duration = Duration::from_secs(10);
-/// How many below one supervisor are told by name in that time.
+/// How many children of one supervisor get their own event within the window.
 const BY_NAME_MAX: u32 = 8;
 /// How many are remembered. If more is new in ten seconds, some of it is written down twice.
 const REMEMBERED_MAX: usize = 4096;
@@ -37,7 +39,7 @@ pub(super) enum Seen {
 pub(super) struct Repeats {
     /// By what happened to whom.
     events: HashMap<u64, Last>,
-    /// How many were told by name below one supervisor, and since when.
+    /// By supervisor: how many children got their own event, and since when.
     siblings: HashMap<u64, (u32, SystemTime)>,
 }
 
@@ -96,7 +98,7 @@ impl Repeats {
             Seen::New(key) | Seen::Many { key, .. } => {
                 self.events.insert(key, Last { number, at });
             }
-            // Its event has been forgotten. The next one begins anew.
+            // The earlier event was evicted.
             Seen::Again(_) => {}
         }
     }

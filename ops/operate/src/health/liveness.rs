@@ -1,5 +1,8 @@
-//! Does the runtime turn? Each probe leaves an empty task with it, unless the last one still waits; if one has waited for ten seconds, it
-//! does not. So a probe is answered at once, and nothing runs between two.
+//! Checks that the runtime polls tasks.
+//!
+//! Each probe spawns an empty task, unless the previous one is still pending. The process is not
+//! live if a task has waited for ten seconds. Probes thus return at once, and nothing runs between
+//! them.
 
 use std::{
     sync::{Arc, Mutex, Weak},
@@ -9,7 +12,7 @@ use std::{
 use tokio::runtime::Handle;
 use treewarden_base::sync::MutexExt;
 
-use super::{HealthReport, Why};
+use super::{HealthReason, HealthReport};
 
 /// How long an empty task may wait until it is polled.
 const WAIT_MAX: Duration = Duration::from_secs(10);
@@ -28,7 +31,7 @@ enum Wait {
 }
 
 impl Liveness {
-    /// Somebody asks. True beside the report: a task is to be spawned.
+    /// Returns the report, and whether the caller must spawn a task.
     pub(crate) fn ask(&mut self, now: Instant) -> (HealthReport, bool) {
         match &self.waits {
             None => {
@@ -38,17 +41,17 @@ impl Liveness {
             Some(Wait::Since(since)) => {
                 let waited = now.saturating_duration_since(*since);
                 let report = match waited >= WAIT_MAX {
-                    true => HealthReport::down(vec![Why::new(
+                    true => HealthReport::down(vec![HealthReason::new(
                         "runtime",
                         Some(waited),
-                        "no worker thread gets to an empty task: all are blocked, or far too busy",
+                        "no worker thread has polled an empty task; all are blocked or overloaded",
                     )]),
                     false => HealthReport::ok(),
                 };
                 (report, false)
             }
             Some(Wait::Void) => {
-                let why = Why::new("runtime", None, "the runtime of the actors has ended");
+                let why = HealthReason::new("runtime", None, "the tokio runtime has shut down");
                 (HealthReport::down(vec![why]), false)
             }
         }

@@ -4,7 +4,7 @@ use std::{collections::HashMap, time::Instant};
 
 use treewarden_runtime::HealthProblem;
 
-use super::{HealthReport, HealthStatus, Why};
+use super::{HealthReason, HealthReport, HealthStatus};
 
 /// Remembers when each current problem was first seen.
 ///
@@ -33,7 +33,7 @@ impl Problems {
                 false => HealthStatus::Degraded,
             };
             let since = now.saturating_duration_since(since);
-            report.why.push(Why::of_problem(problem, since));
+            report.why.push(HealthReason::of_problem(problem, since));
         }
     }
 }
@@ -62,7 +62,8 @@ mod tests {
 
     #[test]
     fn degraded_problem_does_not_make_an_unready_node_ready() {
-        let mut report = HealthReport::down(vec![Why::new("node", None, "it is about to end")]);
+        let mut report =
+            HealthReport::down(vec![HealthReason::new("node", None, "it is about to end")]);
         let found = vec![HealthProblem::degraded("mail", "slow")];
         Problems::default().add_to(&mut report, found, Instant::now());
         assert_eq!((report.status, report.why.len()), (HealthStatus::Down, 2));

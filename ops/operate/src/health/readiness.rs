@@ -1,9 +1,11 @@
-//! Is anything wrong that is this node's own fault? A pure machine: changes and `now` in, a report out.
+//! The sans-I/O state machine for startup and readiness.
 //!
-//! - It has started when all trees that it knows have started once, or when the program says so. That stays so.
-//! - It is ready while all core children run; or all trees, if no child was called core. One that is away for less than three seconds does no harm: a restart takes less.
-//!   After a longer absence, all have to be there for three seconds before it is ready again.
-//! - Who is taken out of service or retires is not ready at once.
+//! - Startup is complete, permanently, when all known trees have started once or the program says
+//!   so.
+//! - The node is ready while all core children run, or all trees if there is no core child. An
+//!   outage of less than three seconds is ignored, because restarts take less. After a longer one,
+//!   all must run for three seconds.
+//! - A cordoned or retiring node is unready immediately.
 
 use std::{
     collections::BTreeMap,
@@ -11,9 +13,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::{HealthReport, Why};
+use super::{HealthReason, HealthReport};
 
-/// How long a core child may be away, and how long all have to be back after it was away for longer.
+/// How long a core child may be down, and how long all must run after a longer outage.
 const PATIENCE: Duration = Duration::from_secs(3);
 
 /// What has changed.
@@ -24,12 +26,12 @@ pub(crate) enum Change {
     TreeStarted(Arc<str>),
     /// The program says so itself: it has no trees, or does not wait for them.
     Started,
-    /// `orderly`: it was told to, or was done.
+    /// `orderly` means that the tree was stopped or had finished.
     TreeEnded {
         path: Arc<str>,
         orderly: bool,
     },
-    /// This child has to run for the node to be ready. Told twice: before somebody looks whether it runs, and with what was seen.
+    /// Marks a core child. It is sent before the child's state is read, and again with that state.
     CoreChild {
         path: Arc<str>,
         runs: Option<bool>,
@@ -53,7 +55,7 @@ pub(crate) struct Readiness {
     cordoned: bool,
     retires: bool,
     edges_leaving: usize,
-    /// Somebody was away for too long, and not all have been back for long enough.
+    /// A part was down for too long, and not all parts have run for long enough since.
     unwell: bool,
     /// When the last one came back.
     complete_since: Option<Instant>,
@@ -61,7 +63,7 @@ pub(crate) struct Readiness {
 
 #[derive(Clone, Copy, Debug)]
 enum Part {
-    /// Nobody has looked yet.
+    /// Its state has not been read yet.
     Unknown,
     /// It has never run.
     Expected(Instant),
@@ -185,8 +187,8 @@ impl Readiness {
         }
         let mut why = self.missing(&self.trees, now);
         if why.is_empty() {
-            let text = "no tree has been started yet; a program without trees says by `Operate::has_started` that it is ready";
-            why.push(Why::new("/", None, text));
+            let text = "has no started tree yet; a program without trees must call `Operate::mark_started`";
+            why.push(HealthReason::new("/", None, text));
         }
         HealthReport::down(why)
     }
@@ -196,13 +198,17 @@ impl Readiness {
         self.judge(now);
         let mut why = Vec::new();
         if self.retires {
-            why.push(Why::new("node", None, "it is about to end"));
+            why.push(HealthReason::new("node", None, "is shutting down"));
         }
         if self.edges_leaving > 0 {
-            why.push(Why::new("node", None, "its server is about to end"));
+            why.push(HealthReason::new(
+                "node",
+                None,
+                "has an HTTP server that is stopping or stopped",
+            ));
         }
         if self.cordoned {
-            why.push(Why::new("node", None, "it was taken out of service"));
+            why.push(HealthReason::new("node", None, "is cordoned"));
         }
         if !self.has_started {
             why.extend(self.startup(now).why);
@@ -215,10 +221,10 @@ impl Readiness {
             let since = self
                 .complete_since
                 .map(|since| now.saturating_duration_since(since));
-            why.push(Why::new(
+            why.push(HealthReason::new(
                 "/",
                 since,
-                "all that was away is back, and has to stay for 3 s",
+                "has recovered, and must stay up for 3 s",
             ));
         }
         match why.is_empty() {
@@ -227,7 +233,7 @@ impl Readiness {
         }
     }
 
-    fn missing(&self, parts: &BTreeMap<Arc<str>, Part>, now: Instant) -> Vec<Why> {
+    fn missing(&self, parts: &BTreeMap<Arc<str>, Part>, now: Instant) -> Vec<HealthReason> {
         let why = |(path, part): (&Arc<str>, &Part)| {
             let (since, text) = match part {
                 Part::Runs | Part::Unknown => return None,
@@ -235,7 +241,7 @@ impl Readiness {
                 Part::AwaySince(since) => (*since, "is away"),
             };
             let since = now.saturating_duration_since(since);
-            Some(Why::new(path.clone(), Some(since), text))
+            Some(HealthReason::new(path.clone(), Some(since), text))
         };
         parts.iter().filter_map(why).collect()
     }
@@ -340,7 +346,7 @@ mod tests {
         scene.tell(100, Change::ChildEnded("/app/db/pool".into()));
         scene.tell(140, Change::ChildStarted("/app/db/pool".into()));
         assert!(!scene.ready(169) && scene.ready(170));
-        // A short absence in between begins the time anew.
+        // A short outage restarts the waiting period.
         scene.tell(200, Change::ChildEnded("/app/db/pool".into()));
         scene.tell(240, Change::ChildStarted("/app/db/pool".into()));
         scene.tell(250, Change::ChildEnded("/app/db/pool".into()));
@@ -357,7 +363,7 @@ mod tests {
         assert!(scene.ready(2));
         scene.tell(3, Change::Retires);
         let report = scene.readiness.ready(scene.begin);
-        assert_eq!(report.why[0].text, "it is about to end");
+        assert_eq!(report.why[0].text, "is shutting down");
     }
 
     #[test]

@@ -1,22 +1,23 @@
-//! What a probe is answered.
+//! The result of a health probe.
 
 use std::{sync::Arc, time::Duration};
 
 use treewarden_runtime::HealthProblem;
 
-/// How a node is.
+/// The health of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum HealthStatus {
-    /// All is well.
+    /// The node is healthy.
     Ok,
-    /// Something is away that others share, as a database behind an open breaker. To take this node out of service would help nobody.
+    /// The node has a problem but should still receive work, for example because a database that
+    /// all nodes share is unavailable.
     Degraded,
-    /// It is not to be given work.
+    /// The node should receive no work.
     Down,
 }
 
 impl HealthStatus {
-    /// One word: `ok`, `degraded`, `down`.
+    /// Returns `ok`, `degraded` or `down`.
     pub fn kind(self) -> &'static str {
         match self {
             Self::Ok => "ok",
@@ -26,21 +27,21 @@ impl HealthStatus {
     }
 }
 
-/// One reason for a status.
+/// One reason for a [`HealthStatus`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Why {
-    /// Whom it is about: the path of a child or tree, `breaker/card provider`, `node`, `runtime`.
+pub struct HealthReason {
+    /// The subject: the path of a child or tree, `breaker/card provider`, `node` or `runtime`.
     pub path: Arc<str>,
-    /// For how long, if that is known.
+    /// How long the problem has lasted, if that is known.
     pub since: Option<Duration>,
-    /// What is wrong. It never quotes errors.
+    /// A description of the problem, which never quotes an error.
     pub text: String,
     /// The problem, if a health check reported one. Its detail must not reach a probe.
     pub(crate) problem: Option<HealthProblem>,
 }
 
-impl Why {
+impl HealthReason {
     pub(crate) fn new(
         path: impl Into<Arc<str>>,
         since: Option<Duration>,
@@ -63,14 +64,14 @@ impl Why {
     }
 }
 
-/// What a probe is answered.
+/// The result of a health probe.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct HealthReport {
-    /// How it is.
+    /// The overall status.
     pub status: HealthStatus,
-    /// Why, if it is not well.
-    pub why: Vec<Why>,
+    /// The reasons for a status other than [`HealthStatus::Ok`].
+    pub why: Vec<HealthReason>,
 }
 
 impl HealthReport {
@@ -81,14 +82,14 @@ impl HealthReport {
         }
     }
 
-    pub(crate) fn down(why: Vec<Why>) -> Self {
+    pub(crate) fn down(why: Vec<HealthReason>) -> Self {
         Self {
             status: HealthStatus::Down,
             why,
         }
     }
 
-    /// Whether it is to be given work: also if it is degraded.
+    /// Returns whether the node should receive work, which includes a degraded node.
     pub fn is_ready(&self) -> bool {
         self.status != HealthStatus::Down
     }

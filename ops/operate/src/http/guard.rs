@@ -1,7 +1,7 @@
-//! Who may see the page: whoever asks for it by a name that is this machine's.
+//! Checks the host name and the token of requests to the dashboard.
 //!
-//! Loopback alone is not enough. Any page on the web can have its own name resolve to 127.0.0.1, and would then read this one through the
-//! browser of whoever looks at it.
+//! Listening on loopback is not enough. With DNS rebinding, any website could make its name resolve
+//! to 127.0.0.1 and read the dashboard through the operator's browser.
 
 use axum::{
     Json,
@@ -40,7 +40,7 @@ pub(super) async fn guard(State(hosts): State<Hosts>, request: Request, next: Ne
     let mut response = match hosts.has(host) {
         true => next.run(request).await,
         false => {
-            let text = "this page is not served under that name; use localhost, or allow it with Listen::host\n";
+            let text = "the dashboard is not served under this host name; use localhost, or allow the name with Listen::host\n";
             (StatusCode::MISDIRECTED_REQUEST, text).into_response()
         }
     };

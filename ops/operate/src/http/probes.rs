@@ -1,4 +1,4 @@
-//! Health and metrics: what machines ask for.
+//! The routes for health probes and metrics.
 
 use axum::{
     Router,

@@ -1,6 +1,6 @@
-//! What a connection runs over: TCP as it is, or TLS (feature `tls`).
+//! The transport of a connection: plain TCP, or TLS (feature `tls`).
 //!
-//! Hands are shaken when somebody reads or writes, so a caller who is slow with it holds up no other.
+//! The TLS handshake runs on the first read or write, so a slow client does not delay others.
 
 use std::{
     io,
@@ -55,7 +55,7 @@ impl Wire {
             *self = match ready!(Pin::new(&mut **greets).poll(cx)) {
                 Ok(stream) => Self::Tls(Box::new(stream)),
                 Err(error) => {
-                    tracing::debug!(%error, "a connection to the page came to nothing");
+                    tracing::debug!(%error, "a TLS handshake with the dashboard failed");
                     Self::Over
                 }
             };

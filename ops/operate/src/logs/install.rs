@@ -1,4 +1,4 @@
-//! The log as that of the whole program.
+//! Installs the logger as the global `tracing` subscriber.
 
 use std::{ops::Deref, time::Duration};
 
@@ -9,16 +9,19 @@ use treewarden_runtime::record_panic_locations;
 use super::{Logs, LogsBuilder, LogsError};
 use crate::traces::Traces;
 
-/// How long the end of a program waits for whoever reads its log.
+/// How long an exiting program waits for the reader of its log.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// The log of a program: see [`LogsBuilder::install`]. When it is dropped, it writes what there is to write, for two seconds at most.
+/// The guard that [`LogsBuilder::install`] returns. Dropping it flushes the log for up to two
+/// seconds.
 #[derive(Debug)]
 #[must_use = "keep it until the program ends, or its last lines may be missing"]
 pub struct InstalledLogs(Logs);
 
 impl LogsBuilder {
-    /// Starts the log, and has it write whatever this program says through `tracing`, with [traces](crate::traces) and with file and line of panics.
+    /// Starts the logger and installs it as the global `tracing` subscriber.
+    ///
+    /// This also enables [trace IDs](crate::traces), and records the file and line of panics.
     ///
     /// ```no_run
     /// # fn main() -> Result<(), treewarden_operate::logs::LogsError> {
@@ -31,7 +34,8 @@ impl LogsBuilder {
     ///
     /// # Errors
     ///
-    /// [`LogsError::Thread`]; [`LogsError::Installed`] if there is a subscriber already.
+    /// Returns an error if the writer thread cannot start, or if a global subscriber is already
+    /// set.
     pub fn install(self) -> Result<InstalledLogs, LogsError> {
         let logs = self.start()?;
         let subscriber = tracing_subscriber::registry()

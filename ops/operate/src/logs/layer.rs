@@ -1,4 +1,4 @@
-//! The layer that writes events, and the filter before it.
+//! The layer that writes events, and its filter.
 
 use std::{
     fmt,
@@ -29,7 +29,7 @@ use super::{
 };
 use crate::traces::{Attributes, Value, trace_of};
 
-/// The log of a service: see [the module](crate::logs). Clones are the same log.
+/// A JSON logger; see [the module](crate::logs). Clones share their state.
 #[derive(Clone)]
 pub struct Logs(pub(super) Arc<Shared>);
 
@@ -39,7 +39,7 @@ pub(super) struct Shared {
     writer: Writer,
 }
 
-/// Where a [log](Logs) goes, and what it says.
+/// The configuration of [`Logs`].
 #[must_use = "it writes nothing until it is started"]
 pub struct LogsBuilder {
     service: Service,
@@ -48,58 +48,44 @@ pub struct LogsBuilder {
     queue_bytes_max: usize,
 }
 
-/// Why there is no log.
-#[derive(Debug)]
+/// An error from configuring or starting the logger.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum LogsError {
-    /// The levels are not like `info,treewarden_remote=debug`.
+    /// The filter is not of the form `info,treewarden_remote=debug`.
+    #[error("invalid log filter {given:?}: {why}; use the form \"info,treewarden_remote=debug\"")]
     Levels {
-        /// What was given.
+        /// The invalid filter.
         given: String,
-        /// What is wrong with it.
+        /// The parser's error.
         why: String,
     },
-    /// No thread could be started.
+    /// The writer thread could not be started.
+    #[error("failed to start the log writer thread: {0}")]
     Thread(io::Error),
-    /// The program has a `tracing` subscriber already.
+    /// A global `tracing` subscriber is already set.
+    #[error("a global tracing subscriber is already set; add `Logs::layer` to it instead")]
     Installed,
 }
 
-impl fmt::Display for LogsError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Levels { given, why } => write!(
-                f,
-                "the log levels {given:?} make no sense: {why}; write them as \"info,treewarden_remote=debug\""
-            ),
-            Self::Thread(error) => write!(f, "no thread for the log: {error}"),
-            Self::Installed => f.write_str(
-                "the program has a tracing subscriber already: add `Logs::layer` to that one",
-            ),
-        }
-    }
-}
-
-impl std::error::Error for LogsError {}
-
 impl LogsBuilder {
-    /// The version of the service.
+    /// Sets `service.version`.
     pub fn version(mut self, version: impl Into<String>) -> Self {
         self.service.version = Some(version.into());
         self
     }
 
-    /// The name of this node.
+    /// Sets `service.node.name`.
     pub fn node(mut self, node: impl Into<String>) -> Self {
         self.service.node = Some(node.into());
         self
     }
 
-    /// What is written, as `info,treewarden_remote=debug`. `info` by default.
+    /// Sets the level filter, such as `info,treewarden_remote=debug`. The default is `info`.
     ///
     /// # Errors
     ///
-    /// [`LogsError::Levels`].
+    /// Returns [`LogsError::Levels`] if the filter is invalid.
     pub fn levels(mut self, levels: &str) -> Result<Self, LogsError> {
         self.levels = levels.parse().map_err(|error| LogsError::Levels {
             given: levels.to_owned(),
@@ -108,23 +94,23 @@ impl LogsBuilder {
         Ok(self)
     }
 
-    /// Where the lines go. Standard output by default.
+    /// Sets the destination. The default is standard output.
     pub fn to(mut self, to: impl Write + Send + 'static) -> Self {
         self.to = Box::new(to);
         self
     }
 
-    /// How much may wait to be written, in bytes. 8 MiB by default.
+    /// Sets the size of the buffer for unwritten lines, in bytes. The default is 8 MiB.
     pub fn queue_bytes_max(mut self, bytes: usize) -> Self {
         self.queue_bytes_max = bytes;
         self
     }
 
-    /// Starts the thread that writes.
+    /// Starts the writer thread.
     ///
     /// # Errors
     ///
-    /// [`LogsError::Thread`].
+    /// Returns [`LogsError::Thread`] if the thread cannot start.
     pub fn start(self) -> Result<Logs, LogsError> {
         let levels = Arc::new(RwLock::new(Levels::new(self.levels)));
         let expiring = levels.clone();
@@ -155,7 +141,7 @@ impl fmt::Debug for LogsBuilder {
 }
 
 impl Logs {
-    /// The log of this service.
+    /// Creates a builder for a logger with this `service.name`.
     pub fn builder(service: impl Into<String>) -> LogsBuilder {
         LogsBuilder {
             service: Service {
@@ -168,7 +154,8 @@ impl Logs {
         }
     }
 
-    /// For the subscriber of the program, behind [`Traces`](crate::traces::Traces) if there is one.
+    /// Returns the layer for your subscriber. Add it after [`Traces`](crate::traces::Traces), if
+    /// any.
     pub fn layer<S>(&self) -> impl Layer<S> + Send + Sync + 'static
     where
         S: Subscriber + for<'l> LookupSpan<'l> + 'static,
@@ -176,11 +163,12 @@ impl Logs {
         Ecs(self.0.clone()).with_filter(ByLevel(self.0.clone()))
     }
 
-    /// Writes events of `scope` up to `level` from now on, and goes back by itself after `lasts`. An earlier change for the same scope ends.
+    /// Sets the level of `scope` for the duration `lasts`. It replaces an earlier change of that
+    /// scope.
     ///
     /// # Errors
     ///
-    /// [`ChangeError`]; nothing has changed.
+    /// Returns an error if the scope is invalid or too many changes are active.
     pub fn change(
         &self,
         scope: Scope,
@@ -193,26 +181,27 @@ impl Logs {
         changed
     }
 
-    /// Ends a [change](Self::change) before its time. False: there is none for this scope.
+    /// Ends a [change](Self::change) early. Returns `false` if the scope has none.
     pub fn end_change(&self, scope: &Scope) -> bool {
         let ended = written(&self.0.levels).end(scope);
         rebuild_interest_cache();
         ended
     }
 
-    /// The changes that hold at present.
+    /// Returns the active level changes.
     #[must_use]
     pub fn changes(&self) -> Vec<LevelChange> {
         read(&self.0.levels).changes().to_vec()
     }
 
-    /// What became of the lines so far.
+    /// Returns the numbers of written and dropped lines.
     #[must_use]
     pub fn counts(&self) -> LogCounts {
         self.0.writer.counts()
     }
 
-    /// Blocks until everything up to now has been written, or for `at_most`. False: it was not. For the end of a program.
+    /// Blocks until all earlier lines are written. Returns `false` if that takes longer than
+    /// `at_most`.
     pub fn flush(&self, at_most: Duration) -> bool {
         self.0.writer.flush(at_most)
     }
@@ -348,7 +337,7 @@ where
         event.record(&mut fields);
         let message = fields.take_text("message").unwrap_or_default();
         let trace = span.as_ref().and_then(trace_of).or_else(|| {
-            // Without a layer that gives identities, the span that sent the message is the next one that is known.
+            // Without the `Traces` layer, the sender's span is the nearest known one.
             match fields.get("trace_parent")? {
                 Value::Text(parent) => parent.parse().ok(),
                 _ => None,

@@ -1,71 +1,61 @@
-//! Which events are written. No clock: `now` is given.
+//! Decides which events are written. It has no clock.
 //!
-//! The settings of the start hold for good. A change holds for a time, for a module or for a subtree, and goes before them; of two changes for
-//! the same event the one with the longer name holds, and one for a subtree goes before one for a module.
+//! A temporary change for a module or a subtree overrides the initial filter. If two changes match
+//! an event, a subtree wins over a module, and a longer name wins over a shorter one.
 
-use std::{
-    fmt,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use tracing::{Level, Metadata, level_filters::LevelFilter};
 use tracing_subscriber::filter::Targets;
 
-/// So many changes hold at a time.
+/// The maximum number of active level changes.
 pub const CHANGES_MAX: usize = 64;
 
-/// What a change of the level is for.
+/// The events that a level change applies to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Scope {
-    /// A module and those below it, as `treewarden_remote` or `shop::payments`.
+    /// A module and its submodules, such as `treewarden_remote` or `shop::payments`.
     Target(String),
-    /// The actor or supervisor at this path and all below it, as `/app/payments`: what they log in their handlers if they are
-    /// [`Observed`](treewarden_runtime::Observed), and what is logged about them.
+    /// The actor or supervisor at this path, such as `/app/payments`, and its descendants. This
+    /// covers what is logged about them, and what [`Observed`](treewarden_runtime::Observed) actors
+    /// log in their handlers.
     Subtree(String),
 }
 
-/// A change of the level that holds at present.
+/// An active level change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct LevelChange {
-    /// What it is for.
+    /// The events that it applies to.
     pub scope: Scope,
-    /// Events up to this level are written.
+    /// The most verbose level that is written.
     pub level: LevelFilter,
-    /// When it ends.
+    /// When the change expires.
     pub until: Instant,
 }
 
-/// Why the level was not changed.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// An error from [`Logs::change`](super::Logs::change).
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ChangeError {
-    /// The path of a subtree begins with `/`, and a module has a name.
+    /// The subtree's path does not start with `/`, or the module's name is invalid.
+    #[error("{}", invalid_scope(.0))]
     NoScope(Scope),
-    /// There are [`CHANGES_MAX`] changes: wait until one ends, or end one.
+    /// [`CHANGES_MAX`] changes are already active.
+    #[error("{CHANGES_MAX} level changes are already active; end one first")]
     TooMany,
 }
 
-impl fmt::Display for ChangeError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NoScope(Scope::Subtree(path)) => write!(
-                f,
-                "{path:?} is no path of a subtree: it has to begin with \"/\", as \"/app/payments\""
-            ),
-            Self::NoScope(Scope::Target(name)) => write!(
-                f,
-                "{name:?} is no module: give its name, as \"treewarden_remote\" or \"shop::payments\""
-            ),
-            Self::TooMany => write!(
-                f,
-                "{CHANGES_MAX} changes hold already: end one of them first"
-            ),
-        }
+fn invalid_scope(scope: &Scope) -> String {
+    match scope {
+        Scope::Subtree(path) => format!(
+            "invalid subtree {path:?}: the path must begin with \"/\", like \"/app/payments\""
+        ),
+        Scope::Target(name) => format!(
+            "invalid module {name:?}: use a name like \"treewarden_remote\" or \"shop::payments\""
+        ),
     }
 }
-
-impl std::error::Error for ChangeError {}
 
 #[derive(Clone, Debug)]
 pub(super) struct Levels {

@@ -1,4 +1,4 @@
-//! An event as one line of JSON, with the fields of the Elastic Common Schema.
+//! Formats an event as one line of JSON, with the fields of the Elastic Common Schema.
 
 use std::time::SystemTime;
 

@@ -1,4 +1,4 @@
-//! Logs: one JSON line for each event, with the fields of the Elastic Common Schema, so that a trace, a request and an actor are found again.
+//! Structured logs: one JSON line per event, with the fields of the Elastic Common Schema.
 //!
 //! ```
 //! use tracing_subscriber::layer::SubscriberExt;
@@ -11,34 +11,24 @@
 //! # Ok(()) }
 //! ```
 //!
-//! A program without other layers writes [`install`](LogsBuilder::install) instead.
+//! If you need no other layers, call [`install`](LogsBuilder::install) instead of `start`.
 //!
-//! | field | what |
+//! | Field | Content |
 //! |---|---|
-//! | `@timestamp`, `log.level`, `message`, `ecs.version` | first in each line |
-//! | `log.logger` | the target: the module that logs |
-//! | `service.name`, `service.version`, `service.node.name` | as given to the builder |
-//! | `trace.id`, `span.id` | of the innermost span that belongs to a [trace](crate::traces) |
-//! | `error.message`, `error.type`, `error.stack_trace` | the fields `error` (or `failure`), `error.type` and `backtrace` of the event |
-//! | `treewarden.path`, `treewarden.incarnation`, `treewarden.request_id` | which actor, which life of it, which request |
-//! | `labels.NAME` | all other fields of the event and of the spans around it |
+//! | `@timestamp`, `log.level`, `message`, `ecs.version` | The first fields of each line |
+//! | `log.logger` | The event's target, usually its module |
+//! | `service.name`, `service.version`, `service.node.name` | The values given to the builder |
+//! | `trace.id`, `span.id` | The innermost span that belongs to a [trace](crate::traces) |
+//! | `error.message`, `error.type`, `error.stack_trace` | The event's `error` (or `failure`), `error.type` and `backtrace` |
+//! | `treewarden.path`, `treewarden.incarnation`, `treewarden.request_id` | The actor, its incarnation and the request |
+//! | `labels.NAME` | All other fields of the event and its enclosing spans |
 //!
-//! A thread of its own writes the lines. If the program that reads them stands still, the service goes on: lines beyond
-//! [`queue_bytes_max`](LogsBuilder::queue_bytes_max) are dropped and counted, and a line says how many as soon as one can be written.
+//! A dedicated thread writes the lines, so a blocked reader does not block the service. Lines
+//! beyond [`queue_bytes_max`](LogsBuilder::queue_bytes_max) are dropped, and their number is logged
+//! later.
 //!
-//! Levels are [changed](Logs::change) while the service runs, for a module or for a subtree of actors, and change back by themselves;
-//! people can do that too, if the log is [shown](Logs::show).
-//!
-//! # Files
-//!
-//! | file | subject |
-//! |---|---|
-//! | `line` | an event as a line |
-//! | `levels` | which events are written: the decisions |
-//! | `layer` | the layer and its filter |
-//! | `install` | the log as that of the whole program |
-//! | `offer` | levels that people change |
-//! | `writer` | the queue and the thread |
+//! The level of a module or a subtree of actors can be [changed](Logs::change) temporarily at run
+//! time. Operators can do that too, once the logger is [registered](Logs::register).
 
 mod install;
 mod layer;

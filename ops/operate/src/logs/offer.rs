@@ -1,4 +1,4 @@
-//! Levels that people change while the service runs, beside the other [actions](treewarden_runtime::System::actions).
+//! The operator [action](treewarden_runtime::System::actions) that changes log levels.
 
 use std::{sync::Arc, time::Duration};
 
@@ -8,14 +8,16 @@ use treewarden_runtime::{Action, ActionOrder, Failure, System};
 
 use super::{Logs, Scope};
 
-/// A change for which no time is given holds for so long.
+/// The default duration of a change.
 const LASTS: Duration = Duration::from_secs(3600);
 
-const LABEL: &str = "whom, and up to which level: /app/payments=debug 10m, or treewarden_remote=trace; =default ends it";
+const LABEL: &str = "SCOPE=LEVEL [DURATION], such as /app/payments=debug 10m or treewarden_remote=trace; the level `default` ends a change";
 
 impl Logs {
-    /// Lets people change levels on the page and with `treewarden act log level`, for as long as this log is used.
-    pub fn show(&self, system: &System) {
+    /// Lets operators change levels on the dashboard and with `treewarden act log level`.
+    ///
+    /// The action is available for as long as this logger exists.
+    pub fn register(&self, system: &System) {
         let weak = Arc::downgrade(&self.0);
         system.actions().add(move || {
             let changes = Logs(weak.upgrade()?).changes();
@@ -28,30 +30,38 @@ impl Logs {
                 changes => format!(" Changed at present: {changes}."),
             };
             let effect = format!(
-                "Writes more or less of the log of a module, or of an actor with all below it. It goes back by itself, after an hour if no time is \
-                 given.{holds}"
+                "Changes the log level of a module, or of an actor and its descendants. The change expires after an hour \
+                 unless you give a duration.{holds}"
             );
             let weak = weak.clone();
             let level = Action::new("log", "level", effect, move |order: ActionOrder| {
                 let logs = weak.upgrade().map(Logs);
-                let logs = logs.ok_or_else(|| Failure::msg("the log has ended"));
+                let logs = logs.ok_or_else(|| Failure::msg("the logger has been dropped"));
                 std::future::ready(logs.and_then(|logs| change(&logs, &order.value)))
             });
             Some(vec![level.input(LABEL, "")])
         });
     }
+
+    /// The former name of [`register`](Self::register).
+    #[deprecated(since = "0.1.0", note = "renamed to `register`")]
+    pub fn show(&self, system: &System) {
+        self.register(system)
+    }
 }
 
 fn change(logs: &Logs, text: &str) -> Result<String, Failure> {
     let (scope, level, lasts) = parsed(text)
-        .ok_or_else(|| Failure::msg(format!("{text:?} makes no sense; write {LABEL}")))?;
+        .ok_or_else(|| Failure::msg(format!("invalid value {text:?}; expected {LABEL}")))?;
     let lasts = lasts.map_or(Ok(LASTS), duration::parse);
     let lasts =
         lasts.map_err(|error| Failure::msg(format!("invalid duration in {text:?}: {error}")))?;
     let Some(level) = level else {
         return match logs.end_change(&scope) {
-            true => Ok("is as it was before".into()),
-            false => Err(Failure::msg(format!("nothing was changed for {text:?}"))),
+            true => Ok("restored the previous level".into()),
+            false => Err(Failure::msg(format!(
+                "there is no active change for {text:?}"
+            ))),
         };
     };
     logs.change(scope, level, lasts)?;
@@ -73,7 +83,7 @@ fn parsed(text: &str) -> Option<(Scope, Option<LevelFilter>, Option<&str>)> {
     let level = match level {
         "" => return None,
         "default" => None,
-        // A number would be a level as well, and nobody knows which.
+        // `LevelFilter` also parses numbers, whose meaning is not obvious.
         level if level.chars().all(char::is_alphabetic) => Some(level.parse().ok()?),
         _ => return None,
     };

@@ -1,7 +1,7 @@
 //! The queue of lines, and the thread that writes them.
 //!
-//! Rules. Who logs never waits: a line that finds no room is dropped and counted. The thread also ends changes of levels when their time is over,
-//! because it is there anyway; otherwise it sleeps.
+//! Logging never waits: a line that does not fit is dropped and counted. The same thread expires
+//! level changes, and sleeps otherwise.
 
 use std::{
     io::Write,
@@ -19,13 +19,13 @@ use tracing::Level;
 use super::line::{Entry, Service};
 use crate::traces::Attributes;
 
-/// What became of the lines.
+/// Line counters of a logger.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct LogCounts {
-    /// Written.
+    /// Lines that were written.
     pub written: u64,
-    /// Dropped: there was no room in the queue, or they could not be written.
+    /// Lines that did not fit in the queue or could not be written.
     pub dropped: u64,
 }
 
@@ -123,7 +123,7 @@ impl Shared {
                 }
                 Ok(Order::Look) | Err(RecvTimeoutError::Timeout) => next = expire(Instant::now()),
                 Ok(Order::Flush(done)) => {
-                    // Whoever waited may have gone.
+                    // The caller may have timed out.
                     let _ = to
                         .flush()
                         .and_then(|()| done.send(()).map_err(std::io::Error::other));
@@ -154,7 +154,7 @@ impl Shared {
             trace: None,
             fields: Attributes::default(),
             message: format!(
-                "{} lines of the log are missing here: they came faster than they could be written",
+                "{} lines of the log are missing here: they were produced faster than they could be written",
                 dropped - told
             ),
         });

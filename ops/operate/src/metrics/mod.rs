@@ -1,13 +1,9 @@
-//! A [`Reading`] as metrics, in the text format of Prometheus.
+//! Formats a [`Reading`] as Prometheus metrics.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `table` | which figure has which name |
-//! | `text` | how they are written |
-//! | `push` | the same, sent to a collector (feature `otlp`) |
-//!
-//! There are at most 1000 series however many actors there are, and each is there from the first scrape on. What is beyond that is
-//! left out from the end, and counted.
+//! A scrape has at most 1000 series, however many actors exist, and each series is present from the
+//! first scrape. Series beyond the limit are omitted and counted. Samples with the same name and
+//! labels are summed, except for flags, ratios, durations and states, where the worst value is
+//! used.
 
 mod merge;
 #[cfg(feature = "otlp")]
@@ -29,8 +25,10 @@ pub(crate) const SERIES_MAX: usize = 1000;
 /// How many of these are our own, and written last.
 const OWN: usize = 3;
 
-/// All figures of a reading, by the names they have in `/metrics` without their prefix `treewarden_`. Histograms of requests are in
-/// [`Reading::requests`].
+/// Returns the metrics of a reading, with their names in `/metrics` without the prefix
+/// `treewarden_`.
+///
+/// Request counters and histograms are not included; they are in [`Reading::requests`].
 pub fn families(reading: &Reading) -> Vec<MetricFamily> {
     let mut left = SERIES_MAX - OWN - text::series_of_requests(reading);
     let mut left_out = 0;
@@ -46,7 +44,7 @@ pub fn families(reading: &Reading) -> Vec<MetricFamily> {
     families
 }
 
-/// What `/metrics` answers: the text format, version 0.0.4.
+/// Returns the response of `/metrics`, in version 0.0.4 of the Prometheus text format.
 pub fn text(reading: &Reading) -> String {
     let mut text = Text::default();
     for family in families(reading) {

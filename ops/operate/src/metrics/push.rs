@@ -1,7 +1,7 @@
-//! Figures on their way to a collector, over OTLP/HTTP with JSON, for services that nobody scrapes.
+//! Pushes metrics to a collector over OTLP/HTTP, for services that are not scraped.
 //!
-//! Rules. Nothing waits: a push that fails is forgotten, as the next one says all that it would have said. Names are those of `/metrics` without
-//! their last words: the collector makes `treewarden_runtime_lag_seconds` again from `treewarden.runtime_lag` and its unit.
+//! A failed push is not retried, because the next one has the same cumulative values. Names omit
+//! their unit: the collector turns `treewarden.runtime_lag` into `treewarden_runtime_lag_seconds`.
 
 use std::{
     convert::Infallible,

@@ -1,4 +1,4 @@
-//! Which figure has which name.
+//! The names and help texts of the built-in metrics.
 
 use std::borrow::Cow;
 
@@ -17,29 +17,26 @@ pub(super) fn families(reading: &Reading) -> Vec<MetricFamily> {
     families.push(single(
         MetricFamily::gauge(
             "handlers_hung",
-            "Handlers that were given up and still hold a thread.",
+            "Abandoned handlers that still block a thread.",
         ),
         reading.handlers_hung as f64,
     ));
     families.push(single(
-        MetricFamily::gauge(
-            "ready",
-            "Whether this node wants new work: 1 if /readyz says so.",
-        ),
+        MetricFamily::gauge("ready", "1 if /readyz returns 200."),
         f64::from(u8::from(reading.ready)),
     ));
     families.push(health_problems(reading));
     families.push(single(
         MetricFamily::counter(
             "events_total",
-            "Events of trees, links, members and guards of calls.",
+            "Recorded events of trees, links, members and protections.",
         ),
         reading.events as f64,
     ));
     families.push(single(
         MetricFamily::counter(
             "events_lost_total",
-            "Events that were forgotten to make room for others.",
+            "Events that were evicted from the buffer.",
         ),
         reading.events_forgotten as f64,
     ));
@@ -60,21 +57,21 @@ fn health_problems(reading: &Reading) -> MetricFamily {
     family
 }
 
-/// Figures of the scrape itself.
+/// Returns the metrics about the scrape itself.
 pub(super) fn own(reading: &Reading, series: usize, left_out: usize) -> [MetricFamily; 3] {
     [
         single(
-            MetricFamily::gauge("scrape_seconds", "How long it took to read these figures."),
+            MetricFamily::gauge("scrape_seconds", "Time taken to read the metrics."),
             reading.took.as_secs_f64(),
         ),
         single(
-            MetricFamily::gauge("series", "How many series this scrape has."),
+            MetricFamily::gauge("series", "Series in this scrape."),
             series as f64,
         ),
         single(
             MetricFamily::gauge(
                 "series_left_out",
-                "How many series were left out: there are more than 1000.",
+                "Series omitted because of the limit of 1000.",
             ),
             left_out as f64,
         ),
@@ -105,7 +102,7 @@ fn groups(groups: &[GroupReading]) -> Vec<MetricFamily> {
     };
     vec![
         by(
-            MetricFamily::gauge("children", "Children of supervisors, by what they do."),
+            MetricFamily::gauge("children", "Supervised children, by state."),
             "state",
             &|group| {
                 vec![
@@ -116,7 +113,7 @@ fn groups(groups: &[GroupReading]) -> Vec<MetricFamily> {
             },
         ),
         of(
-            MetricFamily::counter("handled_total", "Messages that were taken into a handler."),
+            MetricFamily::counter("handled_total", "Messages passed to a handler."),
             &|group| group.totals.handled as f64,
         ),
         of(
@@ -124,17 +121,14 @@ fn groups(groups: &[GroupReading]) -> Vec<MetricFamily> {
             &|group| group.totals.restarts as f64,
         ),
         by(
-            MetricFamily::counter(
-                "exits_total",
-                "Ends of children other than in order, by reason.",
-            ),
+            MetricFamily::counter("exits_total", "Abnormal exits of children, by reason."),
             "reason",
             &|group| group.totals.exits.by_reason().to_vec(),
         ),
         of(
             MetricFamily::counter(
                 "escalations_total",
-                "How often a supervisor gave up, because its children failed too often.",
+                "Supervisors that exceeded their restart intensity.",
             ),
             &|group| group.totals.escalations as f64,
         ),
@@ -146,20 +140,20 @@ fn groups(groups: &[GroupReading]) -> Vec<MetricFamily> {
             &|group| group.totals.overruns as f64,
         ),
         of(
-            MetricFamily::gauge("queued", "Messages that wait in mailboxes."),
+            MetricFamily::gauge("queued", "Messages queued in mailboxes."),
             &|group| group.queued as f64,
         ),
         of(
             MetricFamily::gauge(
                 "queue_fullness_ratio",
-                "The fullest mailbox of a child: 1 is full.",
+                "Fill ratio of the fullest mailbox, where 1 is full.",
             ),
             &|group| group.queue_fullness,
         ),
         of(
             MetricFamily::gauge(
                 "oldest_wait_seconds",
-                "How long the oldest message has waited, in mailboxes that shed.",
+                "Age of the oldest message in mailboxes with load shedding.",
             ),
             &|group| group.oldest_wait.as_secs_f64(),
         ),
@@ -204,14 +198,14 @@ fn workers(workers: &WorkersReading) -> Vec<MetricFamily> {
         main(
             MetricFamily::gauge(
                 "runtime_lag_seconds",
-                "How long an empty task waited to be polled; a second at most.",
+                "Scheduling delay of an empty task, capped at one second.",
             ),
             workers.lag.as_secs_f64(),
         ),
         main(
             MetricFamily::counter(
                 "runtime_busy_seconds_total",
-                "How long all worker threads together were busy.",
+                "Total busy time of all worker threads.",
             ),
             workers.busy.as_secs_f64(),
         ),
@@ -220,14 +214,11 @@ fn workers(workers: &WorkersReading) -> Vec<MetricFamily> {
             workers.threads as f64,
         ),
         main(
-            MetricFamily::gauge("runtime_tasks", "Tasks that exist."),
+            MetricFamily::gauge("runtime_tasks", "Live tasks."),
             workers.tasks as f64,
         ),
         main(
-            MetricFamily::gauge(
-                "runtime_queue",
-                "Tasks that wait for a thread, in the common queue.",
-            ),
+            MetricFamily::gauge("runtime_queue", "Tasks in the global run queue."),
             workers.queued as f64,
         ),
     ]
@@ -237,14 +228,11 @@ fn workers(workers: &WorkersReading) -> Vec<MetricFamily> {
 fn process(process: &ProcessReading) -> Vec<MetricFamily> {
     vec![
         single(
-            MetricFamily::counter(
-                "process_cpu_seconds_total",
-                "Processor time of this process.",
-            ),
+            MetricFamily::counter("process_cpu_seconds_total", "CPU time of this process."),
             process.cpu.as_secs_f64(),
         ),
         single(
-            MetricFamily::gauge("process_resident_memory_bytes", "Memory in use."),
+            MetricFamily::gauge("process_resident_memory_bytes", "Resident memory."),
             process.resident_bytes as f64,
         ),
         single(
@@ -252,22 +240,25 @@ fn process(process: &ProcessReading) -> Vec<MetricFamily> {
             process.open_fds as f64,
         ),
         single(
-            MetricFamily::gauge("process_max_fds", "How many files may be open."),
+            MetricFamily::gauge("process_max_fds", "Limit on open file descriptors."),
             process.max_fds as f64,
         ),
         single(
             MetricFamily::gauge(
                 "process_start_time_seconds",
-                "When this process began, since 1970.",
+                "Start of this process, as a Unix time.",
             ),
             process.start_time,
         ),
-        MetricFamily::gauge("build_info", "1, with the version of Treewarden.")
-            .sample([("version", env!("CARGO_PKG_VERSION").into())], 1.0),
+        MetricFamily::gauge(
+            "build_info",
+            "Always 1; the label has the Treewarden version.",
+        )
+        .sample([("version", env!("CARGO_PKG_VERSION").into())], 1.0),
     ]
 }
 
-/// `breaker_state`, `limiter_in_flight`, ...: by kind and figure, with the name as the only label.
+/// Returns metrics such as `breaker_state`, with the protection's name as the only label.
 fn protections(protections: &[ProtectionSnapshot]) -> Vec<MetricFamily> {
     let mut families: Vec<MetricFamily> = Vec::new();
     let mut add = |family: MetricFamily, name: &str, value: f64| {
@@ -277,7 +268,7 @@ fn protections(protections: &[ProtectionSnapshot]) -> Vec<MetricFamily> {
     for seen in protections {
         let state = MetricFamily::gauge(
             format!("{}_state", seen.kind),
-            "What it lets pass: 0 all, 1 some (half-open, at its limit), 2 nothing (open).",
+            "0 if all calls pass, 1 if some do (half-open or at its limit), 2 if none do (open).",
         );
         add(state, &seen.name, f64::from(seen.passage as u8));
         for (figure, value) in &seen.figures {
@@ -285,12 +276,12 @@ fn protections(protections: &[ProtectionSnapshot]) -> Vec<MetricFamily> {
             match value {
                 Figure::Count(count) => {
                     let name = format!("{}_total", name.trim_end_matches("_total"));
-                    let family = MetricFamily::counter(name, "Since the start.");
+                    let family = MetricFamily::counter(name, "A counter of this protection.");
                     add(family, &seen.name, *count as f64);
                 }
                 Figure::Gauge(value) => {
                     add(
-                        MetricFamily::gauge(name, "As it is now."),
+                        MetricFamily::gauge(name, "A current value of this protection."),
                         &seen.name,
                         *value,
                     );

@@ -121,7 +121,7 @@ fn a_histogram_adds_up_from_bound_to_bound() {
         (Outcome::Error, 30),
         (Outcome::of_status(503), 20_000),
     ] {
-        requests.note(outcome, Duration::from_millis(millis));
+        requests.record(outcome, Duration::from_millis(millis));
     }
     let mut reading = nothing();
     reading.requests = vec![requests.reading()];

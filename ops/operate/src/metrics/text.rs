@@ -1,4 +1,4 @@
-//! The text format of Prometheus, version 0.0.4.
+//! Version 0.0.4 of the Prometheus text format.
 
 use std::fmt::Write;
 

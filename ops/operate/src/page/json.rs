@@ -1,4 +1,4 @@
-//! What the page is told. Times are milliseconds since 1970, so that nothing changes by itself.
+//! The JSON for the dashboard. Times are Unix milliseconds, so that they do not change with age.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 

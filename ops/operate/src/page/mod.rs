@@ -1,18 +1,7 @@
-//! The page for people, and its data.
+//! The dashboard's static files and its read API.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `assets/` | the page: plain HTML, CSS and JavaScript |
-//! | `json` | what the page is told, section by section |
-//! | `stream` | sections are sent when they have changed, as long as somebody looks |
-//!
-//! | route | answers |
-//! |---|---|
-//! | `/` | the page |
-//! | `/api/state` | everything once, as JSON |
-//! | `/api/stream` | the same, and then what changes (server-sent events) |
-//! | `/api/events` | events that are kept, by text and severity |
-//! | `/api/audit` | weak places of the service |
+//! `/api/state` returns all sections once, and `/api/stream` then sends their changes as
+//! server-sent events. `/api/events` filters the retained events, and `/api/audit` runs the audit.
 
 mod json;
 mod stream;
@@ -113,7 +102,7 @@ impl View {
                 below: self.below,
                 search: self.search,
             }),
-            false => Err("`search` has at most 200 bytes, and `below` 4096"),
+            false => Err("`search` is limited to 200 bytes and `below` to 4096 bytes"),
         }
     }
 }
@@ -145,7 +134,7 @@ async fn state(State(operate): State<Operate>, Query(view): Query<View>) -> Resp
     }
 }
 
-/// What the manifest of this process says, if whoever asks has it. In seconds.
+/// The values from the process's manifest, in seconds, if the client has it.
 #[derive(Debug, Deserialize)]
 struct Deployment {
     grace: Option<u32>,

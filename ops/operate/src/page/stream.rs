@@ -1,7 +1,7 @@
-//! What a page is told as long as it looks: the sections that have changed since it was told last.
+//! Streams the changed sections to an open dashboard, until the browser disconnects.
 //!
-//! Events are looked at each second, which costs next to nothing. Figures and the tree are read less often the longer that takes, so that a page
-//! costs less than a hundredth of a core however many actors there are. When the browser goes away, all of it ends.
+//! Events are polled every second. Metrics and the tree are read less often the longer that takes,
+//! so a dashboard uses less than 1% of a core, however many actors exist.
 
 use std::{
     convert::Infallible,
@@ -33,13 +33,13 @@ use crate::{
 const VIEWERS_MAX: usize = 32;
 /// How often events are looked at.
 const TICK: Duration = Duration::from_secs(1);
-/// Figures are read at most as often.
+/// The minimum interval between readings.
 const FIGURES_EVERY: Duration = Duration::from_secs(1);
 /// The tree is read at most as often.
 const ROWS_EVERY: Duration = Duration::from_secs(2);
-/// It is judged anew at least as often, also if nothing has happened.
+/// The maximum interval between verdicts.
 const VERDICT_EVERY: Duration = Duration::from_secs(5);
-/// Browsers and proxies are told so often that all is well.
+/// The interval of keep-alive comments.
 const COMMENT_EVERY: Duration = Duration::from_secs(15);
 
 static VIEWERS: AtomicUsize = AtomicUsize::new(0);
@@ -71,7 +71,7 @@ pub(super) async fn stream(
         Err(wrong) => return bad(wrong),
     };
     let Some(place) = ViewerPermit::take() else {
-        let text = "32 pages are open already; close one\n";
+        let text = "32 dashboards are already open; close one\n";
         return (StatusCode::SERVICE_UNAVAILABLE, text).into_response();
     };
     // A browser that was cut off goes on from there.
@@ -92,15 +92,15 @@ pub(super) async fn stream(
     Sse::new(told).keep_alive(comment).into_response()
 }
 
-/// Somebody who looks.
+/// The state of one open dashboard.
 pub(super) struct Viewer {
     operate: Operate,
     wanted: Wanted,
     cursor: Cursor,
     is_first: bool,
-    /// Whether the figures were others at the last look.
+    /// Whether the counters had changed at the previous reading.
     has_changed: bool,
-    /// By section, as it was told.
+    /// The last value that was sent for each section.
     told: Map<String, Value>,
     reading: Option<Arc<Reading>>,
     figures_due: Instant,
@@ -135,7 +135,7 @@ impl Viewer {
             sections.insert("system".into(), name.into());
             let since = json::time(self.operate.shared.since);
             sections.insert("boot".into(), since.into());
-            // The last point comes with the figures.
+            // The latest point is sent with the metrics.
             let history = self.operate.history();
             sections.insert("history".into(), history.iter().map(json::point).collect());
         } else {
@@ -163,7 +163,7 @@ impl Viewer {
         self.figures_due = Instant::now() + json::pause(reading.took, 250, FIGURES_EVERY);
         let point = Point::of(&reading);
         let before = self.reading.as_deref().map(Point::of);
-        // Time alone is no news: the page draws it by itself.
+        // The dashboard advances the time axis without an update.
         let has_changed = before.is_none_or(|before| {
             (before.handled, before.crashes, before.requests)
                 != (point.handled, point.crashes, point.requests)
@@ -190,7 +190,7 @@ impl Viewer {
                 serde_json::json!({ "events": events, "missed": page.missed, "skipped": skipped }),
             );
         }
-        // Age and figures change it as well, and need not be seen at once.
+        // Time and metrics also change the verdict, but less urgently.
         if !is_new && Instant::now() < self.verdict_due {
             return;
         }
@@ -215,7 +215,7 @@ impl Viewer {
             let rows = lookout.look(&system, &wanted);
             (lookout, rows)
         });
-        // It panics only if a child's own figures do; then the tree is not told any more.
+        // This panics only if a child's metrics do. The tree is then no longer updated.
         if let Ok((lookout, rows)) = looked.await {
             self.lookout = Some(lookout);
             self.rows_due = Instant::now() + json::pause(begin.elapsed(), 300, ROWS_EVERY);

@@ -1,4 +1,4 @@
-//! How a [`Reading`] is taken.
+//! Takes a [`Reading`].
 
 use std::{
     sync::Arc,
@@ -36,7 +36,8 @@ impl Collector {
         let mut census = Census::default();
         let mut nodes: Vec<ClusterNode> = Vec::new();
         for mut slice in system.read() {
-            // A worker that was woken on this processor would wait for the rest of this thread's time slice, which is some milliseconds.
+            // A worker that was woken on this CPU would otherwise wait for the rest of the time
+            // slice.
             std::thread::yield_now();
             // Nodes of a cluster are roots, with their members below them.
             match slice.path.strip_prefix(NODE) {

@@ -1,8 +1,8 @@
-//! Which groups are shown: the largest at the first reading, and then whoever comes first.
+//! Selects the groups that get their own series: the largest at the first reading, then new ones.
 //!
-//! A group keeps its place for good, or what it has counted would move to another series, and both would be wrong. What was counted below a
-//! child that has left is told to its group by the supervisor, so counts do not fall; should one do so all the same (more than 64 groups
-//! below children that leave), the last value stands.
+//! A group keeps its series permanently, because moving its counts would corrupt two series.
+//! Supervisors add the counts of removed children to their group, so counters do not decrease. If
+//! one still does (beyond 64 groups under removed children), its last value is kept.
 
 use std::{cmp::Reverse, collections::HashMap, sync::Arc};
 

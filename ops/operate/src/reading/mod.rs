@@ -1,12 +1,6 @@
-//! A [`Reading`]: all figures of a system at about one moment, taken when somebody asks.
+//! A [`Reading`] is a snapshot of a system's metrics, which is taken on request.
 //!
-//! It is taken slice by slice in a thread that may block, holds sums and no names of actors, and is shared for a second by all who ask.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `groups` | sums by supervisor: a bounded number, none of which falls |
-//! | `process`, `workers` | what the operating system and tokio say |
-//! | `collect` | how a reading is taken |
+//! It is read slice by slice on a blocking thread, and shared by all callers for one second.
 
 mod census;
 mod collect;
@@ -35,79 +29,79 @@ pub(crate) use workers::lag_of;
 /// Who asks within this time is given what others were.
 pub(crate) const SHARED_FOR: Duration = Duration::from_secs(1);
 
-/// All figures of a system at about one moment. Parts of it are read one after the other, so compare no two figures exactly.
+/// A snapshot of a system's metrics. Its values are read one after the other, not atomically.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Reading {
-    /// When it was begun.
+    /// When the reading started.
     pub at: SystemTime,
-    /// The same for measuring: the difference of two of these is the time between two readings.
+    /// The same moment on the monotonic clock, to measure the time between readings.
     pub instant: Instant,
-    /// How long it took.
+    /// How long the reading took.
     pub took: Duration,
     /// The name of the system.
     pub system: Arc<str>,
-    /// The children of all supervisors, by [group](GroupReading::name); at most 30.
+    /// The children of all supervisors, in at most 30 [groups](GroupReading::name).
     pub groups: Vec<GroupReading>,
-    /// The nodes of clusters that this system has, mostly one or none.
+    /// The cluster nodes of this system, usually one or none.
     pub nodes: Vec<ClusterNode>,
-    /// Messages that were not handled, by reason and class.
+    /// The number of unhandled messages, by reason and criticality.
     pub dead_letters: Vec<(DeadLetterReason, Criticality, u64)>,
-    /// Handlers that were given up and still hold their thread.
+    /// Abandoned handlers that still block a thread.
     pub handlers_hung: usize,
-    /// Breakers, limiters and other guards of calls.
+    /// The states of circuit breakers, limiters and other protections.
     pub protections: Vec<ProtectionSnapshot>,
-    /// What parts of the system show: links, members, pools.
+    /// The metrics that components have registered, such as links, members and pools.
     pub parts: Vec<MetricFamily>,
-    /// Requests that the application measures.
+    /// The request counters of each service.
     pub requests: Vec<RequestsReading>,
-    /// Whether this node wants new work: what `/readyz` says.
+    /// Whether `/readyz` returns 200.
     pub ready: bool,
     /// The problems that the system's health checks report.
     pub problems: Vec<HealthProblem>,
-    /// How many events there were.
+    /// The number of recorded events.
     pub events: u64,
-    /// How many of them were forgotten to make room.
+    /// The number of events that were evicted from the buffer.
     pub events_forgotten: u64,
-    /// What tokio says of its worker threads.
+    /// Tokio's runtime metrics.
     pub workers: Option<WorkersReading>,
-    /// What the operating system says of this process; Linux only.
+    /// The operating system's metrics for this process, on Linux.
     pub process: Option<ProcessReading>,
     pub(crate) census: Census,
 }
 
-/// This process in a cluster, and whom it sees.
+/// A cluster node in this process, and its view of the membership.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct ClusterNode {
-    /// Its name.
+    /// The name of the node.
     pub name: String,
-    /// `alive`, or `down` if the others go on without it.
+    /// `alive`, or `down` if the cluster has removed it.
     pub state: String,
-    /// The other members by name, with `alive`, `suspect`, `unreachable` or `down`.
+    /// The name and state of each other member: `alive`, `suspect`, `unreachable` or `down`.
     pub members: Vec<(String, String)>,
 }
 
-/// The children of one supervisor, or of all that were started alike.
+/// The metrics for the children of one supervisor, or of similar dynamic supervisors.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct GroupReading {
-    /// The path of the supervisor, with `*` for each dynamic child in it: `/app/sessions/*/carts`. `/` for trees and for actors outside any tree,
-    /// `other` for all groups beyond the first 29.
+    /// The supervisor's path, with `*` for each dynamic child, as in `/app/sessions/*/carts`. The
+    /// group `/` has trees and unsupervised actors, and `other` has all groups after the first 29.
     pub name: Arc<str>,
-    /// Children that run.
+    /// Running children.
     pub running: u64,
-    /// Children that are being started, restarted or stopped, or wait for that.
+    /// Children that are starting, restarting or stopping, or waiting to.
     pub waiting: u64,
-    /// Children that do not run, and will not by themselves.
+    /// Children that are stopped and will not restart automatically.
     pub stopped: u64,
-    /// Messages that wait.
+    /// Queued messages.
     pub queued: u64,
-    /// The fullest mailbox of a child: 1 is full.
+    /// The fill ratio of the fullest mailbox, where 1 is full.
     pub queue_fullness: f64,
-    /// How long the oldest message has waited, in mailboxes that shed.
+    /// The age of the oldest message in mailboxes with load shedding.
     pub oldest_wait: Duration,
-    /// What has been counted since the start, also by children that have left. None of it falls.
+    /// Cumulative counters, which include removed children and never decrease.
     pub totals: Totals,
 }
 
@@ -125,7 +119,7 @@ impl GroupReading {
         }
     }
 
-    /// How many there are.
+    /// Returns the number of children in all states.
     pub fn children(&self) -> u64 {
         self.running + self.waiting + self.stopped
     }
@@ -142,7 +136,7 @@ impl GroupReading {
 }
 
 impl Reading {
-    /// All groups together.
+    /// Returns the sum of all groups.
     pub fn sum(&self) -> GroupReading {
         let mut sum = GroupReading::new("".into());
         for group in &self.groups {

@@ -1,23 +1,23 @@
-//! What the operating system says of this process. Linux tells it in files; elsewhere it is left out.
+//! Process metrics from Linux's `/proc`. They are omitted on other systems.
 
 use std::{fs, time::Duration};
 
 /// Ticks of a second in `/proc`: 100 on every Linux that Rust runs on.
 const TICKS_PER_SECOND: f64 = 100.0;
 
-/// This process, as the operating system sees it.
+/// The operating system's metrics for this process.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[non_exhaustive]
 pub struct ProcessReading {
-    /// Processor time, of all threads.
+    /// The CPU time of all threads.
     pub cpu: Duration,
-    /// Memory in use, in bytes.
+    /// Resident memory, in bytes.
     pub resident_bytes: u64,
-    /// Open files, sockets included.
+    /// Open file descriptors, including sockets.
     pub open_fds: u64,
-    /// How many may be open.
+    /// The limit on open file descriptors.
     pub max_fds: u64,
-    /// When it began, in seconds since 1970.
+    /// When the process started, as a Unix time in seconds.
     pub start_time: f64,
 }
 

@@ -1,25 +1,25 @@
-//! What tokio says of the threads on which actors run, and how soon they get to something new.
+//! Tokio's runtime metrics, and the scheduling delay.
 
 use std::time::Duration;
 
 use tokio::{runtime::Handle, time::Instant};
 
-/// Nobody waits longer for the answer.
+/// The longest wait for the empty task.
 const LAG_MAX: Duration = Duration::from_secs(1);
 
-/// The worker threads of the runtime on which the system was attached.
+/// The metrics of the runtime on which the system was attached.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[non_exhaustive]
 pub struct WorkersReading {
-    /// How many threads there are.
+    /// The number of worker threads.
     pub threads: usize,
-    /// How long all of them together have been busy since the start.
+    /// The total busy time of all worker threads.
     pub busy: Duration,
-    /// Tasks that exist.
+    /// The number of live tasks.
     pub tasks: usize,
-    /// Tasks that wait for a thread, in the common queue.
+    /// The number of tasks in the global run queue.
     pub queued: usize,
-    /// How long an empty task waited until it was polled; a second at most.
+    /// How long an empty task waited to be polled, capped at one second.
     pub lag: Duration,
 }
 

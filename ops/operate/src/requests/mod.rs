@@ -1,5 +1,6 @@
-//! Requests from outside: how many, with which outcome, and how long they took. The only figures that are counted as they happen, and only for
-//! services that ask for it.
+//! Counts requests by outcome and latency.
+//!
+//! These are the only metrics that are updated on a hot path, and only for services that opt in.
 
 use std::{
     sync::{
@@ -9,26 +10,27 @@ use std::{
     time::Duration,
 };
 
-/// The bounds of the histogram, in seconds.
+/// The upper bounds of the latency histogram's buckets, in seconds.
 pub const BOUNDS: [f64; 10] = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 10.0];
 
-/// What became of a request.
+/// The outcome of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Outcome {
-    /// It was answered.
+    /// The request succeeded.
     Ok,
-    /// It was turned away, because there is too much to do.
+    /// The request was rejected because of overload.
     Refused,
-    /// It failed here, or behind this service.
+    /// The service or one of its dependencies failed.
     Error,
-    /// It was wrong itself.
+    /// The request was invalid.
     ClientError,
 }
 
 impl Outcome {
     const ALL: [Self; 4] = [Self::Ok, Self::Refused, Self::Error, Self::ClientError];
 
-    /// That of an HTTP status: 429 and 503 are refused, 5xx errors, 4xx errors of the client.
+    /// Classifies an HTTP status: 429 and 503 are refused, other 5xx are errors, and other 4xx are
+    /// client errors.
     pub fn of_status(status: u16) -> Self {
         match status {
             429 | 503 => Self::Refused,
@@ -38,7 +40,7 @@ impl Outcome {
         }
     }
 
-    /// One word for labels.
+    /// Returns the value of the `outcome` label.
     pub fn kind(self) -> &'static str {
         match self {
             Self::Ok => "ok",
@@ -49,7 +51,7 @@ impl Outcome {
     }
 }
 
-/// Counts the requests of one service. Cheap to clone.
+/// The request counters of one service. It is cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Requests(Arc<Counted>);
 
@@ -71,8 +73,8 @@ impl Requests {
         }))
     }
 
-    /// A request has been answered.
-    pub fn note(&self, outcome: Outcome, took: Duration) {
+    /// Records a completed request.
+    pub fn record(&self, outcome: Outcome, took: Duration) {
         let seconds = took.as_secs_f64();
         let bucket = BOUNDS.iter().position(|bound| seconds <= *bound);
         let add = |count: &AtomicU64, by| count.fetch_add(by, Ordering::Relaxed);
@@ -81,12 +83,18 @@ impl Requests {
         add(&self.0.micros, took.as_micros() as u64);
     }
 
-    /// The name of the service.
+    /// The former name of [`record`](Self::record).
+    #[deprecated(since = "0.1.0", note = "renamed to `record`")]
+    pub fn note(&self, outcome: Outcome, took: Duration) {
+        self.record(outcome, took)
+    }
+
+    /// Returns the name of the service.
     pub fn service(&self) -> &Arc<str> {
         &self.0.service
     }
 
-    /// What has been counted so far.
+    /// Returns the current values.
     pub fn reading(&self) -> RequestsReading {
         let load = |count: &AtomicU64| count.load(Ordering::Relaxed);
         RequestsReading {
@@ -98,21 +106,22 @@ impl Requests {
     }
 }
 
-/// The requests of one service since the start.
+/// The cumulative request counters of one service.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct RequestsReading {
-    /// Its name.
+    /// The name of the service.
     pub service: Arc<str>,
     outcomes: [u64; 4],
-    /// How many took how long, by [`BOUNDS`]; the last is for all that took longer.
+    /// The number of requests in each bucket of [`BOUNDS`]. The last bucket has all slower
+    /// requests.
     pub buckets: [u64; BOUNDS.len() + 1],
-    /// All together.
+    /// The total duration of all requests.
     pub took: Duration,
 }
 
 impl RequestsReading {
-    /// How many had this outcome.
+    /// Returns the number of requests with this outcome.
     pub fn count(&self, outcome: Outcome) -> u64 {
         self.outcomes[outcome as usize]
     }

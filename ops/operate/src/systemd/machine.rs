@@ -69,13 +69,13 @@ fn status(ready: &HealthReport) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::health::Why;
+    use crate::health::HealthReason;
 
     #[test]
     fn ready_is_sent_once_and_the_watchdog_only_while_live() {
         let mut notifier = Notifier::new(true);
         let ok = HealthReport::ok();
-        let down = HealthReport::down(vec![Why::new("disk", None, "full\nREADY=1")]);
+        let down = HealthReport::down(vec![HealthReason::new("disk", None, "full\nREADY=1")]);
         assert_eq!(
             notifier.update(&down, true),
             "WATCHDOG=1\nSTATUS=not ready; disk: full READY=1\n"

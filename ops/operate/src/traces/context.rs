@@ -1,31 +1,26 @@
-//! The identity of a span as it travels: W3C Trace Context, header `traceparent`, level 1.
+//! The `traceparent` header of W3C Trace Context, level 1.
 
 use std::{fmt, str::FromStr, sync::LazyLock};
 
 use treewarden_base::random::{SharedRandom, fresh_seed};
 
-/// Which span of which trace somebody belongs to, and whether the trace is kept.
+/// The identity of a span, and its trace's sampling decision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct TraceContext {
-    /// The trace; never 0.
+    /// The trace ID, which is never 0.
     pub trace_id: u128,
-    /// The span; never 0.
+    /// The span ID, which is never 0.
     pub span_id: u64,
-    /// Whether whoever began the trace wants its spans to be kept.
+    /// Whether the service that started the trace has sampled it.
     pub is_sampled: bool,
 }
 
-/// No `traceparent`: it is passed over, as the standard demands, and a new trace begins.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The error for an invalid `traceparent`. The standard requires starting a new trace in this case.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "invalid W3C traceparent; expected a value like 00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
+)]
 pub struct NoTraceParent;
-
-impl fmt::Display for NoTraceParent {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("no W3C traceparent, which looks like 00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
-    }
-}
-
-impl std::error::Error for NoTraceParent {}
 
 /// Where a process begins to count its traces, so that no two processes walk through the same ones.
 struct Ids {
@@ -44,7 +39,7 @@ fn id() -> u64 {
 }
 
 impl TraceContext {
-    /// The first span of a new trace.
+    /// Creates the first span of a new trace.
     #[must_use]
     pub fn root(is_sampled: bool) -> Self {
         Self {
@@ -54,7 +49,7 @@ impl TraceContext {
         }
     }
 
-    /// Another span of the same trace.
+    /// Creates another span in the same trace.
     #[must_use]
     pub fn child(self) -> Self {
         Self {

@@ -1,7 +1,7 @@
-//! The layer that gives identities to spans, and hands on those that have ended.
+//! The layer that assigns trace and span IDs, and exports finished spans.
 //!
-//! Rules. A span belongs to a trace if the span around it does, if it has a `trace_parent`, or if it is a server's or consumer's: there traces
-//! begin. No other span costs more than a look at its fields. What is logged in a span is kept with it.
+//! A span belongs to a trace if its parent does or if it has a `trace_parent`. A server or consumer
+//! span without either starts a trace. Other spans cost only one pass over their fields.
 
 use std::{fmt, sync::Arc, time::SystemTime};
 
@@ -23,7 +23,7 @@ use super::{
 
 type Keep = Arc<dyn Fn(FinishedSpan) + Send + Sync>;
 
-/// A layer for `tracing-subscriber` that makes traces of spans.
+/// A `tracing-subscriber` layer that assembles spans into distributed traces.
 ///
 /// ```
 /// use tracing_subscriber::layer::SubscriberExt;
@@ -34,7 +34,7 @@ type Keep = Arc<dyn Fn(FinishedSpan) + Send + Sync>;
 /// # tracing::subscriber::with_default(subscriber, || ());
 /// ```
 ///
-/// Without [`keep`](Self::keep) spans have identities, for logs and for other nodes, and are forgotten.
+/// Without [`keep`](Self::keep), spans get IDs for logs and for other nodes, but are not exported.
 pub struct Traces {
     share: f64,
     random: SharedRandom,
@@ -48,7 +48,7 @@ impl Default for Traces {
 }
 
 impl Traces {
-    /// All traces that begin here are kept.
+    /// Creates a layer that samples all traces that start in this process.
     #[must_use]
     pub fn new() -> Self {
         Self {
@@ -58,14 +58,23 @@ impl Traces {
         }
     }
 
-    /// Keeps this share, from 0 to 1, of the traces that begin here. Whether one that began elsewhere is kept was decided there.
+    /// Sets the fraction, from 0 to 1, of new traces that are sampled.
+    ///
+    /// A trace that started in another process keeps that process's decision.
     #[must_use]
-    pub fn share(mut self, share: f64) -> Self {
+    pub fn sample_ratio(mut self, share: f64) -> Self {
         self.share = share;
         self
     }
 
-    /// Calls `keep` with each span that has ended, on the thread where it did: it must not block.
+    /// The former name of [`sample_ratio`](Self::sample_ratio).
+    #[deprecated(since = "0.1.0", note = "renamed to `sample_ratio`")]
+    #[must_use]
+    pub fn share(self, share: f64) -> Self {
+        self.sample_ratio(share)
+    }
+
+    /// Calls `keep` with each finished span, on the thread where the span ended. It must not block.
     #[must_use]
     pub fn keep(mut self, keep: impl Fn(FinishedSpan) + Send + Sync + 'static) -> Self {
         self.keep = Some(Arc::new(keep));
@@ -154,7 +163,7 @@ where
         let is_consumer = origin.kind == SpanKind::Consumer;
         let (context, parent, follows) = match (outer, origin.trace_parent) {
             (Some(outer), _) => (outer.child(), Some(outer.span_id), None),
-            // Whoever sent it does not wait: its span may be over before this one begins.
+            // The sender does not wait, so its span may end before this one starts.
             (None, Some(sender)) if is_consumer => {
                 (TraceContext::root(sender.is_sampled), None, Some(sender))
             }

@@ -1,23 +1,16 @@
-//! Traces: what was done for one request, by whom, on which nodes, and who waited for whom.
+//! Distributed tracing of requests across actors and nodes.
 //!
-//! - [`Traces`] is a layer of the program's `tracing` subscriber. It gives an identity to each span that belongs to a trace.
-//! - The handler of an [`Observed`](treewarden_runtime::Observed) actor is a span. What it **asks** is inside it, also on other nodes. What it
-//!   **tells** with a context (`tell_with(message, MessageContext::inherited().unwrap_or_default())`) begins a trace of its own, with a link
-//!   back: nobody waits for it. Spans of the program's own that are entered in a handler are inside it, too.
-//! - Requests bring their context in the header `traceparent` (W3C) and take it along to other services: see [`edge`](crate::edge).
-//! - `Otlp` (feature `otlp`) sends spans to a collector.
+//! - [`Traces`] is a layer for your `tracing` subscriber. It assigns IDs to the spans of a trace.
+//! - Each handler of an [`Observed`](treewarden_runtime::Observed) actor is a span. Your own spans
+//!   in the handler and the handlers that it **asks** are its children, even on other nodes.
+//! - A **tell** with a context,
+//!   `tell_with(message, MessageContext::inherited().unwrap_or_default())`, starts a new trace with
+//!   a link to the sender, because the sender does not wait for it.
+//! - An [`edge`](crate::edge) reads and forwards the W3C headers `traceparent` and `tracestate`.
+//! - `Otlp` (feature `otlp`) exports spans to a collector.
 //!
-//! A program without the layer pays nothing. With it, only spans that belong to a trace cost more than a look.
-//!
-//! # Files
-//!
-//! | file | subject |
-//! |---|---|
-//! | `context` | the identity of a span, as text |
-//! | `layer` | which span belongs where |
-//! | `span` | what is kept of a span, and its limits |
-//! | `names` | the semantic conventions |
-//! | `otlp/` | the way to a collector |
+//! Tracing costs nothing without the layer. With it, spans outside a trace cost one pass over their
+//! fields.
 
 mod context;
 mod layer;

@@ -1,4 +1,4 @@
-//! How spans and attributes are called, after the semantic conventions of OpenTelemetry.
+//! Names spans and attributes according to OpenTelemetry's semantic conventions.
 
 use std::borrow::Cow;
 

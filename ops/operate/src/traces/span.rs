@@ -1,4 +1,4 @@
-//! What is kept of a span until it is exported, and its limits.
+//! The data that is recorded for a span, and its limits.
 
 use std::{borrow::Cow, fmt, time::SystemTime};
 
@@ -6,68 +6,68 @@ use tracing::field::{Field, Visit};
 
 use super::TraceContext;
 
-/// So many attributes of a span or event are kept, and the rest is counted.
+/// The maximum number of attributes of a span or event. Further ones are dropped and counted.
 pub const ATTRIBUTES_MAX: usize = 64;
-/// So many events of a span are kept, the first ones, and the rest is counted.
+/// The maximum number of events of a span. Later ones are dropped and counted.
 pub const EVENTS_MAX: usize = 64;
-/// A longer text is cut, in bytes.
+/// The length in bytes at which text values are truncated.
 pub const TEXT_BYTES_MAX: usize = 16 * 1024;
 
-/// A span that has ended and is to be kept.
+/// A sampled span that has ended.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct FinishedSpan {
-    /// Its identity.
+    /// The span's IDs.
     pub context: TraceContext,
-    /// The span that waited for it. `None`: the trace begins here.
+    /// The ID of the parent span, or `None` for the root of a trace.
     pub parent: Option<u64>,
-    /// Whether that one was in another process.
+    /// Whether the parent is in another process.
     pub is_parent_remote: bool,
-    /// The span that caused it without waiting, in another trace.
+    /// A link to the span in another trace that caused this one without waiting for it.
     pub follows: Option<TraceContext>,
-    /// What was done, in few different words.
+    /// The name of the operation, which has low cardinality.
     pub name: Cow<'static, str>,
-    /// Which side of a call it is.
+    /// The span's role in a call.
     pub kind: SpanKind,
-    /// When it began.
+    /// When the span started.
     pub began: SystemTime,
-    /// When it ended.
+    /// When the span ended.
     pub ended: SystemTime,
-    /// What is known of it, after the semantic conventions of OpenTelemetry.
+    /// The attributes, named according to OpenTelemetry's semantic conventions.
     pub attributes: Attributes,
-    /// What was logged in it.
+    /// The events that were logged in the span.
     pub events: Vec<SpanEvent>,
-    /// How many events were beyond [`EVENTS_MAX`].
+    /// The number of events that exceeded [`EVENTS_MAX`].
     pub events_dropped: u32,
-    /// Whether it has failed.
+    /// Whether the operation failed.
     pub is_error: bool,
 }
 
-/// Something that was logged in a span.
+/// An event that was logged in a span.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct SpanEvent {
-    /// When.
+    /// When the event was logged.
     pub at: SystemTime,
     /// The message.
     pub name: Cow<'static, str>,
-    /// Its fields, with `level` and `target`.
+    /// The event's fields, including `level` and `target`.
     pub attributes: Attributes,
 }
 
-/// Which side of a call a span is, as OpenTelemetry sees it.
+/// The role of a span in a call, as OpenTelemetry defines it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum SpanKind {
-    /// Neither.
+    /// An operation within this process.
     #[default]
     Internal,
-    /// It answers somebody elsewhere who waits.
+    /// Handles a remote request whose caller waits.
     Server,
-    /// It asks somebody elsewhere, and waits.
+    /// Sends a remote request and waits for the response.
     Client,
-    /// It sends, and does not wait.
+    /// Sends a message without waiting.
     Producer,
-    /// It handles what was sent by somebody who does not wait.
+    /// Handles a message whose sender does not wait.
     Consumer,
 }
 
@@ -87,13 +87,13 @@ impl SpanKind {
 /// The value of an attribute.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Value {
-    /// Yes or no.
+    /// A boolean.
     Bool(bool),
-    /// A whole number.
+    /// An integer.
     Int(i64),
-    /// Another number.
+    /// A floating-point number.
     Float(f64),
-    /// A text, of at most [`TEXT_BYTES_MAX`].
+    /// A string of at most [`TEXT_BYTES_MAX`] bytes.
     Text(String),
 }
 
@@ -107,7 +107,7 @@ impl From<&str> for Value {
     }
 }
 
-/// At most [`ATTRIBUTES_MAX`] names with their values, each name once.
+/// A set of at most [`ATTRIBUTES_MAX`] attributes with unique names.
 #[derive(Clone, Debug, Default)]
 pub struct Attributes {
     pairs: Vec<(Cow<'static, str>, Value)>,
@@ -115,19 +115,19 @@ pub struct Attributes {
 }
 
 impl Attributes {
-    /// Names and values, in the order in which they came.
+    /// Returns the names and values in insertion order.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &Value)> {
         self.pairs.iter().map(|(name, value)| (&**name, value))
     }
 
-    /// The value under this name.
+    /// Returns the value of an attribute.
     #[must_use]
     pub fn get(&self, name: &str) -> Option<&Value> {
         self.iter()
             .find_map(|(other, value)| (other == name).then_some(value))
     }
 
-    /// How many were too many.
+    /// Returns the number of attributes that exceeded the limit.
     #[must_use]
     pub fn dropped(&self) -> u32 {
         self.dropped

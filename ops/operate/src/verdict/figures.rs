@@ -1,4 +1,4 @@
-//! What the figures say, without any event: blocked threads, full mailboxes, open breakers.
+//! Findings from metrics: blocked threads, full mailboxes and open circuit breakers.
 
 use std::time::{Duration, SystemTime};
 
@@ -11,7 +11,7 @@ use crate::Reading;
 const LAG_MAX: Duration = Duration::from_millis(500);
 /// A mailbox that is fuller is about to hold up or lose messages.
 const FULLNESS_MAX: f64 = 0.9;
-/// How many mailboxes are told.
+/// The maximum number of full mailboxes that are listed.
 const GROUPS_TOLD: usize = 3;
 
 pub(super) fn findings(reading: &Reading, now: SystemTime) -> Vec<Finding> {
@@ -22,18 +22,18 @@ pub(super) fn findings(reading: &Reading, now: SystemTime) -> Vec<Finding> {
         let lag = workers.lag.as_millis();
         findings.push(Finding::new(
             "runtime",
-            format!("worker threads are blocked or far too busy: an empty task waited {lag} ms"),
-            "look for handlers that block, and set a handler_budget: the log then names the message",
+            format!("has blocked or overloaded worker threads: an empty task waited {lag} ms"),
+            "Look for handlers that block. With a handler_budget, the log names the message.",
         ));
     }
     if reading.handlers_hung > 0 {
         findings.push(Finding::new(
             "runtime",
             format!(
-                "{} handlers were given up and still hold a thread",
+                "has {} abandoned handlers that still block a thread",
                 reading.handlers_hung
             ),
-            "the events name the messages; restart this process before there are 8",
+            "The events name the messages. Restart this process before there are 8.",
         ));
     }
     let blocked = reading
@@ -42,8 +42,8 @@ pub(super) fn findings(reading: &Reading, now: SystemTime) -> Vec<Finding> {
         .filter(|seen| seen.passage == Passage::Blocked);
     findings.extend(blocked.map(|seen| {
         let path = format!("{}/{}", seen.kind, seen.name);
-        let what = format!("nothing gets through: it is {}", seen.state);
-        let remedy = "look at what is behind it; do not force it closed";
+        let what = format!("is {} and rejects all calls", seen.state);
+        let remedy = "Check the dependency that it protects. Do not force it closed.";
         let mut finding = Finding::new(path, what, remedy);
         finding.since = seen.since.and_then(|since| now.checked_sub(since));
         finding
@@ -59,10 +59,10 @@ pub(super) fn findings(reading: &Reading, now: SystemTime) -> Vec<Finding> {
         Finding::new(
             group.name.clone(),
             format!(
-                "a mailbox is {percent} % full; {} messages wait in all",
+                "has a mailbox that is {percent}% full, and {} queued messages in total",
                 group.queued
             ),
-            "more workers, or shed what matters less: docs/concepts/overload.md",
+            "Add workers or shed less important messages; see docs/concepts/overload.md.",
         )
     }));
     findings

@@ -1,11 +1,6 @@
-//! The verdict: is anything broken, since when, what does it drag along, and what is to be done?
+//! The verdict: what is broken, since when, what else it affects, and how to fix it.
 //!
-//! Pure: events and figures in, findings out, the one that broke first before those that it led to.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `trouble` | who is down or fails again and again, from the events |
-//! | `figures` | what the figures say: blocked threads, full mailboxes, open breakers |
+//! It is a pure function of events, metrics and health. A root cause precedes its consequences.
 
 mod figures;
 #[cfg(test)]
@@ -16,38 +11,38 @@ use std::{sync::Arc, time::SystemTime};
 
 use crate::{Event, HealthReport, HealthStatus, Reading};
 
-/// How many findings are told.
+/// The maximum number of findings.
 const FINDINGS_MAX: usize = 20;
 
-/// What is wrong at present.
+/// The current problems of a system.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[non_exhaustive]
 pub struct Diagnosis {
-    /// The most important first. Empty: all is well.
+    /// The problems, the most important first. It is empty if the system is healthy.
     pub findings: Vec<Finding>,
-    /// The latest trouble that is over, if there is none now.
+    /// The most recent resolved failure, if there is no current problem.
     pub last: Option<Event>,
 }
 
-/// One thing that is wrong.
+/// One current problem.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct Finding {
-    /// Whom it is about.
+    /// The affected child or component.
     pub path: Arc<str>,
-    /// What is wrong, with its figure.
+    /// A description of the problem.
     pub what: String,
-    /// The error itself. It may quote what users sent.
+    /// The underlying error, which may quote user input.
     pub error: Option<Arc<str>>,
-    /// Since when, if that is known.
+    /// When the problem started, if that is known.
     pub since: Option<SystemTime>,
-    /// Whom it drags along.
+    /// Other children that failed as a result.
     pub drags: Vec<Arc<str>>,
-    /// What to do.
+    /// The recommended action.
     pub remedy: &'static str,
-    /// The first event that tells of it.
+    /// The number of the first event of this problem.
     pub event: Option<u64>,
-    /// What changed shortly before: a release, a member that came or went, an action.
+    /// A change shortly before the problem, such as a release, a membership change or an action.
     pub before: Option<Event>,
 }
 
@@ -67,7 +62,7 @@ impl Finding {
 }
 
 impl Diagnosis {
-    /// Judges a moment. `events` are all that are kept, by number.
+    /// Derives the diagnosis at `now`. `events` must be all retained events, ordered by number.
     pub fn of(reading: &Reading, events: &[Event], ready: &HealthReport, now: SystemTime) -> Self {
         let mut findings = health_problems(ready, true, now);
         let mut others = trouble::findings(events, reading, now);
@@ -89,12 +84,12 @@ impl Diagnosis {
         Self { findings, last }
     }
 
-    /// Whether nothing is wrong.
+    /// Returns whether there are no problems.
     pub fn is_well(&self) -> bool {
         self.findings.is_empty()
     }
 
-    /// Since when something is wrong.
+    /// Returns when the oldest current problem started.
     pub fn since(&self) -> Option<SystemTime> {
         self.findings
             .iter()
@@ -108,11 +103,11 @@ fn health_problems(ready: &HealthReport, blocking: bool, now: SystemTime) -> Vec
     let (status, remedy) = match blocking {
         true => (
             "is not ready",
-            "stop no other node until this clears; if it lasts, read this node's log",
+            "Do not stop another node until this clears. If it lasts, read this node's log.",
         ),
         false => (
             "is degraded",
-            "the node still serves requests; if this lasts, read its log",
+            "The node is still ready. If this lasts, read its log.",
         ),
     };
     let findings = ready.why.iter().filter_map(|why| {
@@ -127,7 +122,7 @@ fn health_problems(ready: &HealthReport, blocking: bool, now: SystemTime) -> Vec
     findings.collect()
 }
 
-/// This node gets no work for a reason that nothing else has told.
+/// Returns the reasons for being unready that no other finding covers.
 fn not_ready(ready: &HealthReport, known: &[Finding], now: SystemTime) -> Vec<Finding> {
     let is_new = |path: &str| !known.iter().any(|finding| *finding.path == *path);
     let why = ready
@@ -135,8 +130,8 @@ fn not_ready(ready: &HealthReport, known: &[Finding], now: SystemTime) -> Vec<Fi
         .iter()
         .filter(|why| why.problem.is_none() && is_new(&why.path));
     let findings = why.map(|why| {
-        let what = format!("this node gets no new work: {} {}", why.path, why.text);
-        let remedy = "nothing, if it is meant to be so; else see what it waits for";
+        let what = format!("{}, so this node is not ready", why.text);
+        let remedy = "If this is not intended, check the events for the cause.";
         let mut finding = Finding::new(why.path.clone(), what, remedy);
         finding.since = why.since.and_then(|since| now.checked_sub(since));
         finding

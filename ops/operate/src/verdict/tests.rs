@@ -114,7 +114,7 @@ fn who_was_stopped_by_hand_or_is_done_is_no_trouble() {
 #[test]
 fn a_node_that_wants_no_work_is_told_unless_it_is_known_why() {
     let scene = Scene::default();
-    let report = Report::down(vec![crate::Why::new(
+    let report = Report::down(vec![crate::HealthReason::new(
         "node",
         None,
         "it was taken out of service",

@@ -1,7 +1,7 @@
-//! Who is down, and who fails again and again: from the events.
+//! Findings from events: what is down, and what crashes repeatedly.
 //!
-//! A child is down from its first trouble on until it has started again. What failed because of something else is told with that: it is what
-//! was dragged along.
+//! A child is down from its first failure until it starts again. A failure that another one caused
+//! is reported as part of that one.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -16,9 +16,9 @@ use crate::{Event, Reading};
 
 /// Crashes that are longer ago do not matter for whether something fails again and again.
 const RECENT: Duration = Duration::from_secs(5 * 60);
-/// So many crashes in that time are told, though it runs again each time.
+/// This many recent crashes are a finding, even if the child restarts each time.
 const CRASHES_MIN: u64 = 3;
-/// What changed so long before the first trouble may have to do with it.
+/// A change within this time before a failure may have caused it.
 const SHORTLY_BEFORE: Duration = Duration::from_secs(5 * 60);
 
 /// What has happened to one path since it was last well for longer.
@@ -37,7 +37,7 @@ impl<'e> Course<'e> {
             kind if is_recovery(kind) => *self = Self::default(),
             // A health check reports this for exactly as long as it lasts.
             "volume.log_damaged" => {}
-            // It was told to end, or was done.
+            // It was stopped or had finished.
             "child.stopped" | "child.ignored" => *self = Self::default(),
             "child.exited" | "tree.ended" | "member.down" if !event.is_trouble() => {
                 *self = Self::default();
@@ -155,7 +155,7 @@ pub(super) fn findings(events: &[Event], reading: &Reading, now: SystemTime) -> 
             roots.insert(*path, root_of(first, &by_number));
         }
     }
-    // Whoever fails because of another that is told is told with that one.
+    // A failure that another listed failure caused is reported with that one.
     let is_dragged =
         |path: &Arc<str>, root: &Event| *path != root.path && roots.contains_key(&root.path);
     let mut findings = Vec::new();

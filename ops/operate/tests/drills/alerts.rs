@@ -78,7 +78,7 @@ async fn requests_that_fail_or_take_long_wake_somebody_until_the_release_is_take
                     true => (Outcome::Error, 3 * SECOND),
                     false => (Outcome::Ok, SECOND / 100),
                 };
-                requests.note(outcome, took);
+                requests.record(outcome, took);
             }
             let mut now = (*reading).clone();
             now.requests = vec![requests.reading()];

@@ -50,7 +50,7 @@ impl Watch {
             let node = Some(*node).filter(|node| !node.is_empty());
             self.evaluator.read(self.now, node, text);
         }
-        self.evaluator.judge(self.now);
+        self.evaluator.evaluate(self.now);
     }
 
     pub(super) fn fires(&self, name: &str) -> bool {

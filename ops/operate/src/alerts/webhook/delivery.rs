@@ -1,4 +1,4 @@
-//! What is done after an attempt to send an alert. Pure.
+//! Decides whether to retry the delivery of an alert.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use treewarden_base::backoff::grown;
 
 const PAUSE_FIRST: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(60);
-/// An alert that could not be sent for so long is given up: those after it are newer.
+/// How long an alert is retried before it gives way to newer ones.
 const PATIENCE: Duration = Duration::from_secs(10 * 60);
 
 /// What came of an attempt.
@@ -14,7 +14,7 @@ const PATIENCE: Duration = Duration::from_secs(10 * 60);
 pub(super) enum Answer {
     /// An HTTP status.
     Status(u16),
-    /// None: nobody there, or not in time.
+    /// The request failed or timed out.
     None,
 }
 
@@ -26,7 +26,7 @@ pub(super) enum Next {
     GiveUp,
 }
 
-/// After the `attempt`th attempt, counted from 1, to send an alert that has been tried for so long.
+/// Decides what follows an attempt. The first attempt has the number 1.
 pub(super) fn next(answer: Answer, attempt: u32, tried_for: Duration) -> Next {
     match answer {
         Answer::Status(200..=299) => return Next::Done,

@@ -1,10 +1,4 @@
-//! Sends alerts to an address, when they begin and when they are over.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `payload` | what is sent: the format of Alertmanager |
-//! | `delivery` | what is done after an answer: the decisions |
-//! | `shell` | the queue and the thread |
+//! Sends alerts to a webhook when they fire and when they resolve.
 
 mod delivery;
 mod payload;

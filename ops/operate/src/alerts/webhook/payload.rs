@@ -1,4 +1,4 @@
-//! What is sent: the format of Alertmanager's webhooks, version 4, because many programs take it.
+//! The request body, in the widely supported format of Alertmanager's webhooks (version 4).
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The queue of alerts, and the thread that sends them, one after the other.
+//! The queue of alerts, and the thread that sends them in order.
 
 use std::{
     fmt,
@@ -21,10 +21,10 @@ use super::{
 };
 use crate::client::{FailureLog, SecretUrl, client, describe};
 
-/// So many alerts may wait.
+/// The capacity of the queue.
 const QUEUE_MAX: usize = 256;
 
-/// Sends alerts with POST to an address, in the format of Alertmanager's webhooks.
+/// A sender that posts alerts to a URL, in the format of Alertmanager's webhooks.
 ///
 /// ```no_run
 /// # async fn run(operate: treewarden_operate::Operate) -> Result<(), Box<dyn std::error::Error>> {
@@ -35,10 +35,14 @@ const QUEUE_MAX: usize = 256;
 /// # Ok(()) }
 /// ```
 ///
-/// What cannot be sent is tried again for ten minutes, and then given up; 256 alerts may wait meanwhile. What is dropped is
-/// [counted](Self::counts) and logged. The thread ends when this is dropped; what waits then is dropped.
+/// A failed delivery is retried for ten minutes, and up to 256 alerts are queued in the meantime.
+/// Dropped alerts are [counted](Self::counts) and logged. After the webhook is dropped, its thread
+/// sends the queued alerts until one fails, and then exits.
+///
+/// HTTPS trusts Mozilla's roots and those of the system, or of `SSL_CERT_FILE` and `SSL_CERT_DIR`.
+/// Logs and errors show only the scheme, host and port of the URL.
 pub struct Webhook {
-    /// None of them blocks the one who tells.
+    /// The queue of encoded alerts.
     orders: Sender<Vec<u8>>,
     /// Disconnects when the webhook is dropped, which interrupts a backoff.
     _alive: Sender<()>,
@@ -46,15 +50,15 @@ pub struct Webhook {
     counts: Arc<Counts>,
 }
 
-/// What became of the alerts.
+/// Delivery counters of a [`Webhook`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct WebhookCounts {
-    /// Taken by the other side.
+    /// Alerts that the server accepted.
     pub sent: u64,
-    /// Attempts that were made again.
+    /// Retries.
     pub repeated: u64,
-    /// Refused, given up after ten minutes, or too many at a time.
+    /// Alerts that were rejected, failed for ten minutes, or did not fit in the queue.
     pub dropped: u64,
 }
 
@@ -78,11 +82,12 @@ pub enum WebhookError {
 }
 
 impl Webhook {
-    /// Sends the alerts of this service to `address`, which begins with `http://` or `https://`.
+    /// Starts a thread that sends this service's alerts to an `http://` or `https://` URL.
     ///
     /// # Errors
     ///
-    /// [`WebhookError`]. Whether somebody is there is not looked at.
+    /// Returns an error if the URL is invalid or the thread cannot start. The server is not
+    /// contacted.
     pub fn start(service: impl Into<String>, address: &str) -> Result<Self, WebhookError> {
         let url = SecretUrl::new(address);
         let address = url
@@ -110,7 +115,7 @@ impl Webhook {
         })
     }
 
-    /// Puts an alert into the queue, without blocking.
+    /// Queues an alert without blocking.
     pub fn send(&self, notice: Notice) {
         if self
             .orders
@@ -125,7 +130,7 @@ impl Webhook {
         }
     }
 
-    /// What became of the alerts so far.
+    /// Returns the delivery counters.
     #[must_use]
     pub fn counts(&self) -> WebhookCounts {
         let read = |count: &AtomicU64| count.load(Ordering::Relaxed);

@@ -1,4 +1,4 @@
-//! Rules about who waits for whom. Calls are those that parts have told of themselves.
+//! Rules about the calls that components have registered.
 
 use std::collections::VecDeque;
 
@@ -6,7 +6,7 @@ use super::{Found, in_words};
 use crate::audit::picture::{Call, Picture};
 
 impl Call {
-    /// Whether the other call is made while this one waits: by whom it calls, or by somebody below that.
+    /// Returns whether `other` is made by this call's callee or one of its descendants.
     fn leads_to(&self, other: &Call) -> bool {
         let below = other.from.strip_prefix(&*self.to);
         below.is_some_and(|below| below.is_empty() || below.starts_with('/'))
@@ -23,7 +23,7 @@ pub(super) fn no_deadline(picture: &Picture) -> Found {
         .map(|call| {
             (
                 call.from.clone(),
-                format!("it waits for {} without an end", call.to),
+                format!("it calls {} without a timeout", call.to),
             )
         })
         .collect()
@@ -68,7 +68,7 @@ pub(super) fn retries_multiply(picture: &Picture) -> Found {
             found.push((attempts, last.from.clone(), reason));
         }
     }
-    // Each caller is told once, with the most attempts.
+    // Each caller is reported once, with its highest number of attempts.
     found.sort_by(|a, b| (&a.1, b.0).cmp(&(&b.1, a.0)));
     found.dedup_by(|a, b| a.1 == b.1);
     found
@@ -77,7 +77,7 @@ pub(super) fn retries_multiply(picture: &Picture) -> Found {
         .collect()
 }
 
-/// Calls that are made while `first` waits and retry as well, each with those between. Whoever can be reached in several ways is told by the shortest.
+/// Returns the shortest chain of calls from `first` to each nested call that also retries.
 fn chains<'p>(calls: &'p [Call], first: &'p Call) -> Vec<Vec<&'p Call>> {
     let mut left: Vec<&Call> = calls
         .iter()

@@ -1,4 +1,4 @@
-//! Rules about a cluster: where work runs, and who votes.
+//! Rules about the placement of work and voters in a cluster.
 
 use std::{
     collections::BTreeSet,
@@ -9,7 +9,7 @@ use super::{DAY, Found, in_words};
 use crate::audit::picture::{Member, Picture};
 
 pub(super) fn one_node(picture: &Picture) -> Found {
-    // Alone, a node has nobody to share with, and may be about to find others.
+    // A single node cannot spread its work, and may be about to find its peers.
     if picture.members.len() < 2 {
         return Found::new();
     }
@@ -19,8 +19,8 @@ pub(super) fn one_node(picture: &Picture) -> Found {
             return None;
         };
         let reason = match group.nodes.len() {
-            1 => format!("there is one, on {node}"),
-            all => format!("all {all} are on {node}"),
+            1 => format!("its only actor is on {node}"),
+            all => format!("all {all} actors are on {node}"),
         };
         Some((group.path.clone(), reason))
     });
@@ -35,8 +35,8 @@ pub(super) fn one_zone(picture: &Picture) -> Found {
     let groups = picture.groups.iter().filter_map(|group| {
         let nodes: BTreeSet<_> = group.nodes.iter().collect();
         let zone = one_of(picture, &group.nodes, |member| &member.zone)?;
-        // On one node it is told as that.
-        let reason = format!("all nodes with it are in zone {zone}");
+        // A group on one node is reported by another rule.
+        let reason = format!("all its actors are in zone {zone}");
         (nodes.len() > 1).then(|| (group.path.clone(), reason))
     });
     groups.collect()
@@ -81,7 +81,7 @@ pub(super) fn one_seed(picture: &Picture) -> Found {
         .seeds
         .is_some_and(|seeds| seeds.fixed == 1 && !seeds.looks_up);
     // Of two nodes, each has only the other.
-    let reason = "it knows one address of its cluster";
+    let reason = "it has only one seed address";
     match has_one && picture.members.len() > 2 {
         true => vec![("node".into(), reason.into())],
         false => Found::new(),
@@ -89,20 +89,20 @@ pub(super) fn one_seed(picture: &Picture) -> Found {
 }
 
 pub(super) fn certificate_ends(picture: &Picture) -> Found {
-    // That of this node: the others tell of their own.
+    // Each node reports its own certificate.
     let this = picture.members.first();
     let Some(ends) = this.and_then(|this| this.certificate_ends) else {
         return Found::new();
     };
     let reason = match ends.duration_since(picture.now) {
         Ok(left) if left > 30 * DAY => return Found::new(),
-        Ok(left) => format!("its certificate ends in {}", in_words(left)),
-        Err(_) => "its certificate has ended".into(),
+        Ok(left) => format!("its certificate expires in {}", in_words(left)),
+        Err(_) => "its certificate has expired".into(),
     };
     vec![("node".into(), reason)]
 }
 
-/// What ends further apart leaves somebody the time to act.
+/// Expiry dates that are further apart leave an operator time to act.
 const TOGETHER: Duration = Duration::from_secs(12 * 3600);
 
 pub(super) fn certificates_together(picture: &Picture) -> Found {
@@ -124,10 +124,10 @@ pub(super) fn certificates_together(picture: &Picture) -> Found {
     let count = ends.iter().filter(|end| (first..until).contains(end));
     let when = match first.duration_since(picture.now) {
         Ok(left) => format!("in {}", in_words(left)),
-        Err(_) => "and the first has ended".into(),
+        Err(_) => "and the first has expired".into(),
     };
     let reason = format!(
-        "those of {} of {all} nodes end within 12 hours, {when}",
+        "the certificates of {} of {all} nodes expire within 12 hours of each other, {when}",
         count.count()
     );
     vec![("certificates".into(), reason)]
@@ -156,8 +156,8 @@ pub(super) fn no_headroom(picture: &Picture) -> Found {
 pub(super) fn few_voters(picture: &Picture) -> Found {
     let reason = match picture.voters.len() {
         0 => return Found::new(),
-        1 => "there is one".to_owned(),
-        count if count % 2 == 0 => format!("there are {count}, an even number"),
+        1 => "there is only one voter".to_owned(),
+        count if count % 2 == 0 => format!("there are {count} voters, an even number"),
         _ => return Found::new(),
     };
     vec![("voters".into(), reason)]
@@ -169,11 +169,11 @@ pub(super) fn voters_together(picture: &Picture) -> Found {
         return Found::new();
     }
     let reason = if let Some(host) = one_of(picture, voters, |member| &member.host) {
-        format!("all are on the host {host}")
+        format!("all voters are on the host {host}")
     } else if let Some(zone) = one_of(picture, voters, |member| &member.zone)
         && picture.zones().len() > 1
     {
-        format!("all are in zone {zone}")
+        format!("all voters are in zone {zone}")
     } else {
         return Found::new();
     };

@@ -1,4 +1,4 @@
-//! Rules about whoever runs the process: what its manifest says, if it was given.
+//! Rules about the deployment: the dashboard's address, and the manifest if one was given.
 
 use super::{Found, in_words};
 use crate::audit::picture::Picture;
@@ -9,9 +9,9 @@ pub(super) fn strict_liveness(picture: &Picture) -> Found {
     };
     let times = (deployment.killed_after, deployment.left_alone_after);
     let reason = match times {
-        _ if deployment.is_killed_unready => "it is killed when /readyz says no".to_owned(),
+        _ if deployment.is_killed_unready => "its liveness probe uses /readyz".to_owned(),
         (Some(killed), Some(left_alone)) if killed <= left_alone => format!(
-            "it is killed after {} without an answer, and gets requests for {}",
+            "its liveness probe fails after {}, and its readiness probe after {}",
             in_words(killed),
             in_words(left_alone)
         ),

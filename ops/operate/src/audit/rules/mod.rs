@@ -1,13 +1,4 @@
-//! All rules of the audit, each with a section of its name in `docs/RUNBOOK.md`.
-//!
-//! | file | rules about |
-//! |---|---|
-//! | `tree` | children of trees, and workers that stand in for each other |
-//! | `calls` | who waits for whom |
-//! | `cluster` | where work runs, who votes, and what is left when a node is lost |
-//! | `backups` | data that is to survive its disk |
-//! | `deployment` | probes, and the time to end |
-//! | `practice` | what people have tried before they need it |
+//! All audit rules. Each has a section with its name in `docs/RUNBOOK.md`.
 
 mod backups;
 mod calls;
@@ -29,22 +20,22 @@ pub(super) type Found = Vec<(String, String)>;
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
-/// What the audit looks for.
+/// An audit rule.
 #[non_exhaustive]
 pub struct Rule {
-    /// The name, and that of its section in the runbook.
+    /// The name of the rule and of its runbook section.
     pub name: &'static str,
-    /// How much is at stake.
+    /// The severity of its findings.
     pub risk: Risk,
-    /// What will happen.
+    /// The consequence of a violation.
     pub then: &'static str,
-    /// What to do.
+    /// How to fix a violation.
     pub remedy: &'static str,
     pub(super) find: fn(&Picture) -> Found,
 }
 
 impl Rule {
-    /// Its section of the runbook.
+    /// Returns the URL of the rule's runbook section.
     #[must_use]
     pub fn runbook(&self) -> String {
         runbook_url(self.name)
@@ -57,7 +48,7 @@ impl fmt::Debug for Rule {
     }
 }
 
-/// All rules, the worst first.
+/// Returns all audit rules, the most serious first.
 #[must_use]
 pub fn rules() -> &'static [Rule] {
     RULES
@@ -67,85 +58,85 @@ const RULES: &[Rule] = &[
     Rule {
         name: "CrashesEndAll",
         risk: Risk::High,
-        then: "One message that crashes it each time ends the whole tree, also what is well.",
-        remedy: "Give it a backoff, put it below a supervisor of its own, or raise the intensity of those above it.",
+        then: "One message that crashes it repeatedly stops the whole tree, including its healthy children.",
+        remedy: "Give it a backoff, put it under its own supervisor, or raise the intensity of the supervisors above it.",
         find: tree::crashes_end_all,
     },
     Rule {
         name: "NoBound",
         risk: Risk::High,
-        then: "When more arrives than it handles, memory runs out, and the process is killed with all that waits.",
-        remedy: "Give it a bounded mailbox, with the overflow policy that fits its senders.",
+        then: "If messages arrive faster than it handles them, the process runs out of memory and all queued messages are lost.",
+        remedy: "Give it a bounded mailbox with an overflow policy that suits its senders.",
         find: tree::no_bound,
     },
     Rule {
         name: "NoDeadline",
         risk: Risk::High,
-        then: "When what it calls hangs, the caller hangs as well, and then those who wait for it.",
-        remedy: "Give the call a timeout, shorter than that of whoever waits for the caller.",
+        then: "If the callee hangs, the caller hangs too, and so do its own callers.",
+        remedy: "Give the call a timeout that is shorter than that of the caller's own callers.",
         find: calls::no_deadline,
     },
     Rule {
         name: "RetriesMultiply",
         risk: Risk::High,
-        then: "When the last one has trouble, it gets many times its usual load, and does not recover.",
-        remedy: "Retry in one place, the outermost, or let all layers share one budget.",
+        then: "If the last callee starts to fail, it receives many times its usual load and cannot recover.",
+        remedy: "Retry only in the outermost layer, or share one retry budget among all layers.",
         find: calls::retries_multiply,
     },
     Rule {
         name: "OneNode",
         risk: Risk::High,
-        then: "When that node is lost, or restarted for an upgrade, nobody in the cluster does this work.",
+        then: "If that node fails or restarts for an upgrade, no node does this work.",
         remedy: "Run it on at least two nodes.",
         find: cluster::one_node,
     },
     Rule {
         name: "NoSuccessor",
         risk: Risk::High,
-        then: "When its node is lost, its work stands still until somebody starts the node again.",
-        remedy: "Give a second node the role, or start one that has it.",
+        then: "If its node fails, the singleton does not run until that node is restarted.",
+        remedy: "Give the role to a second node, or start a node that has it.",
         find: cluster::no_successor,
     },
     Rule {
         name: "VotersTogether",
         risk: Risk::High,
-        then: "When that host or zone is lost, nobody agrees on anything any more: no leases, no map.",
-        remedy: "Put the voters on different hosts, and in three zones if there are as many.",
+        then: "If that host or zone fails, the Raft store loses its quorum, and leases and the key-value map stop working.",
+        remedy: "Put the voters on different hosts, and in three zones if possible.",
         find: cluster::voters_together,
     },
     Rule {
         name: "FewVoters",
         risk: Risk::High,
-        then: "With one voter, or two, the loss of a single one stops all. With an even number one more has to agree, and no more may be lost.",
-        remedy: "Have three voters, or five.",
+        then: "With one or two voters, losing one stops the Raft store. An even number needs a larger quorum without tolerating more failures.",
+        remedy: "Use three or five voters.",
         find: cluster::few_voters,
     },
     Rule {
         name: "BackupUnproven",
         risk: Risk::High,
-        then: "Whether it can be restored will be known when it has to be.",
-        remedy: "Run `treewarden store drill` on the newest backup, each week.",
+        then: "A backup that cannot be restored would be discovered only when it is needed.",
+        remedy: "Run `treewarden store drill` on the newest backup every week.",
         find: backups::unproven,
     },
     Rule {
         name: "BackupOld",
         risk: Risk::High,
-        then: "All that is younger than the newest backup is lost with the disk.",
-        remedy: "Look why the job that makes backups does not run, and watch its exit code.",
+        then: "If the disk fails, all data written since the newest backup is lost.",
+        remedy: "Find out why the backup job is not running, and monitor its exit code.",
         find: backups::old,
     },
     Rule {
         name: "StrictLiveness",
         risk: Risk::High,
-        then: "When all nodes are busy, they are killed one after the other instead of being left alone, and the rest gets their load.",
-        remedy: "Ask /livez whether it lives, and give it several times as long as /readyz.",
+        then: "Under overload, nodes are killed one after another instead of being taken out of service, which adds load to the rest.",
+        remedy: "Probe /livez for liveness, and allow it several times as long as /readyz.",
         find: deployment::strict_liveness,
     },
     Rule {
         name: "NoHeadroom",
         risk: Risk::High,
-        then: "When a node is lost, or restarted for an upgrade, the others get more than they can do, and may follow it.",
-        remedy: "Add a node, or have each do less: more is refused, or each request costs less.",
+        then: "If a node fails or restarts for an upgrade, the other nodes are overloaded and may fail too.",
+        remedy: "Add a node, shed more load, or make requests cheaper.",
         find: cluster::no_headroom,
     },
     Rule {
@@ -165,71 +156,71 @@ const RULES: &[Rule] = &[
     Rule {
         name: "CertificatesTogether",
         risk: Risk::Medium,
-        then: "If that day is missed, no two of these nodes make a new link any more, and nothing is left to go on with.",
-        remedy: "Renew some of them now; `treewarden certs` has each end on a day of its own.",
+        then: "If that renewal is missed, these nodes cannot open new links, and too few nodes remain.",
+        remedy: "Renew some of them now. `treewarden certs` staggers the expiry dates.",
         find: cluster::certificates_together,
     },
     Rule {
         name: "CertificateEnds",
         risk: Risk::Medium,
-        then: "After that no new link with this node is made; it looks well until the next restart.",
-        remedy: "Issue a new certificate, and restart the node.",
+        then: "After it expires, new links to this node fail. The node appears healthy until its next restart.",
+        remedy: "Issue a new certificate and restart the node.",
         find: cluster::certificate_ends,
     },
     Rule {
         name: "OneZone",
         risk: Risk::Medium,
-        then: "When that zone is lost, nobody in the cluster does this work.",
-        remedy: "Run some of it in another zone.",
+        then: "If that zone fails, no node does this work.",
+        remedy: "Run some of these actors in another zone.",
         find: cluster::one_zone,
     },
     Rule {
         name: "ShortGrace",
         risk: Risk::Medium,
-        then: "At each release it is cut off in the middle of its work.",
-        remedy: "Raise terminationGracePeriodSeconds above all that the end of the process takes, or give the child less time.",
+        then: "Each deployment can kill it in the middle of its work.",
+        remedy: "Raise terminationGracePeriodSeconds above the total shutdown time, or shorten the child's shutdown timeout.",
         find: deployment::short_grace,
     },
     Rule {
         name: "OneSeed",
         risk: Risk::Medium,
-        then: "When that seed is away while this node starts, the node finds nobody, and stays alone.",
-        remedy: "Name two seeds or more, or one name that stands for all nodes.",
+        then: "If that seed is down when this node starts, the node cannot join the cluster.",
+        remedy: "List two or more seeds, or one DNS name that resolves to all nodes.",
         find: cluster::one_seed,
     },
     Rule {
         name: "OneWorker",
         risk: Risk::Medium,
-        then: "While it restarts, or is busy with one slow message, nobody takes the others.",
-        remedy: "Have at least two workers.",
+        then: "While the worker restarts or handles a slow message, all other messages wait.",
+        remedy: "Use at least two workers.",
         find: tree::one_worker,
     },
     Rule {
         name: "WaitsTooLong",
         risk: Risk::Medium,
-        then: "It works on for somebody who has given up, most of all when there is too much to do.",
-        remedy: "Give the inner call less time than the outer one.",
+        then: "It keeps working on requests whose callers have timed out, especially under overload.",
+        remedy: "Make the inner timeout shorter than the outer one.",
         find: calls::waits_too_long,
     },
     Rule {
         name: "NoBudget",
         risk: Risk::Low,
-        then: "When a handler waits for something that never comes, or blocks its thread, nothing crashes, and nobody notices.",
+        then: "A handler that waits forever or blocks its thread does not crash, so it is neither restarted nor logged.",
         remedy: "Give the child a handler_budget.",
         find: tree::no_budget,
     },
     Rule {
         name: "NoStartTimeout",
         risk: Risk::Low,
-        then: "When its start hangs, its supervisor starts and restarts nothing else.",
+        then: "If its start hangs, its supervisor cannot start or restart any other child.",
         remedy: "Give the child a start_timeout.",
         find: tree::no_start_timeout,
     },
     Rule {
         name: "NoGameDay",
         risk: Risk::Low,
-        then: "Whoever is woken does for the first time what an outage needs, and it lasts for as long as that takes.",
-        remedy: "Hold a game day, and keep its report there: `treewarden chaos run FILE --report REPORT.json`.",
+        then: "The on-call engineer performs the recovery steps for the first time during a real outage, which prolongs it.",
+        remedy: "Hold a game day, and save its report there with `treewarden chaos run FILE --report REPORT.json`.",
         find: practice::no_game_day,
     },
 ];

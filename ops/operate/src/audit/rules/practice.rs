@@ -1,17 +1,17 @@
-//! Rules about people: what they have practised, if the service is told where the reports are.
+//! Rules about game days, if the service has registered the directory of their reports.
 
 use super::{DAY, Found, age, in_words};
 use crate::audit::picture::Picture;
 
-/// One in three months, with some days for whoever is ill.
+/// One every three months, with some slack.
 const GAME_DAY_EACH: u32 = 100;
 
 pub(super) fn no_game_day(picture: &Picture) -> Found {
     let long_ago = picture.reports.iter().filter_map(|reports| {
         let reason = match age(picture, reports.game_day) {
-            None => format!("there is no report of one in {}", reports.place),
+            None => format!("there is no game day report in {}", reports.place),
             Some(age) if age > GAME_DAY_EACH * DAY => {
-                format!("the last one was {} ago", in_words(age))
+                format!("the last game day was {} ago", in_words(age))
             }
             Some(_) => return None,
         };

@@ -1,9 +1,9 @@
-//! Rules about children of trees, and about workers that stand in for each other.
+//! Rules about supervised children and pools of workers.
 
 use super::Found;
 use crate::audit::picture::{Child, Picture};
 
-/// Whoever endures fewer crashes in a row is told: a message that is sent again a few times is enough.
+/// Fewer crashes than this are a finding, because a few retries of one message can cause them.
 const CRASHES_MIN: u64 = 10;
 
 /// Returns the children that can stop their tree, with the tree and the number of crashes.
@@ -48,7 +48,7 @@ pub(super) fn low_intensity(picture: &Picture) -> Found {
 
 pub(super) fn no_bound(picture: &Picture) -> Found {
     let unbounded = picture.children.iter().filter(|child| child.is_unbounded);
-    let reason = "any number of messages may wait in its mailbox";
+    let reason = "its mailbox is unbounded";
     unbounded
         .map(|child| (child.path.clone(), reason.into()))
         .collect()
@@ -74,7 +74,7 @@ fn core(picture: &Picture) -> impl Iterator<Item = &Child> {
 }
 
 pub(super) fn no_budget(picture: &Picture) -> Found {
-    let reason = "the node cannot work without it, and nothing limits how long a handler takes";
+    let reason = "it is a core child and has no handler budget";
     core(picture)
         .filter(|child| !child.is_watched)
         .map(|child| (child.path.clone(), reason.into()))
@@ -82,7 +82,7 @@ pub(super) fn no_budget(picture: &Picture) -> Found {
 }
 
 pub(super) fn no_start_timeout(picture: &Picture) -> Found {
-    let reason = "the node cannot work without it, and nothing limits how long it takes to start";
+    let reason = "it is a core child and has no start timeout";
     core(picture)
         .filter(|child| child.start_timeout.is_none())
         .map(|child| (child.path.clone(), reason.into()))

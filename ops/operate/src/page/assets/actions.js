@@ -1,5 +1,5 @@
 "use strict";
-// What people do: each action says first what it will do, and is confirmed once. All texts go through `make`, and so stay text.
+// The actions dialog. Each action shows its effect and needs a confirmation. `make` escapes all text.
 
 const dialog = $("#actions");
 /** So much text is shown at once; more can only be saved. */
@@ -14,7 +14,7 @@ function showDialog(title, ...content) {
 
 async function openActions(path) {
   const answer = await api(`actions?${new URLSearchParams({ path })}`);
-  if (!answer?.ok) return showDialog(path || "Actions", make("p", { class: "error" }, "No answer from this process."));
+  if (!answer?.ok) return showDialog(path || "Actions", make("p", { class: "error" }, "The process did not respond."));
   const { actions, token } = await answer.json();
   const lines = actions.map((action) => {
     const button = make("button", { type: "button" }, action.verb);
@@ -22,7 +22,7 @@ async function openActions(path) {
     const whom = path === "" && action.path !== "/" ? make("b", {}, `${action.path} `) : "";
     return make("li", {}, button, make("p", {}, whom, action.effect));
   });
-  const none = "Nothing can be done here. It may be gone, or belongs to no supervisor.";
+  const none = "No actions are available. The target may no longer exist, or may have no supervisor.";
   showDialog(path || "Actions", lines.length ? make("ul", {}, ...lines) : make("p", {}, none));
 }
 
@@ -34,7 +34,7 @@ function confirmAction(action, token) {
   const form = make("form", {},
     make("p", {}, action.effect),
     action.input && field(action.input.label, "value", { value: action.input.now, required: "" }),
-    field("Your name, for those who read about it later", "by", { value: localStorage.getItem("name") ?? "", required: "", maxlength: 64 }),
+    field("Your name, for the event log", "by", { value: localStorage.getItem("name") ?? "", required: "", maxlength: 64 }),
     token ? field("Token", "token", { type: "password", value: sessionStorage.getItem("token") ?? "", required: "" }) : null,
     make("button", { class: "do" }, `Yes, ${action.verb}`));
   form.onsubmit = (event) => {
@@ -59,7 +59,7 @@ async function act(action, { value = "", by, token }) {
   const said = await answer?.json().catch(() => null);
   const title = `${action.verb} ${action.path}`;
   if (said?.done == null) {
-    const why = said?.error ?? "No answer from this process: whether it was done is not known. Look at the events.";
+    const why = said?.error ?? "The process did not respond, so the action may or may not have run. Check the events.";
     return showDialog(title, make("p", { class: "error", role: "alert" }, why));
   }
   if (!said.done.includes("\n")) return showDialog(title, make("p", { role: "status" }, `Done: ${said.done}.`));

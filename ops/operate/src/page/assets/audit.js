@@ -1,12 +1,12 @@
 "use strict";
-// Weak places of the service, below the verdict: asked for when the page is opened, and now and then while somebody looks.
+// The audit findings below the verdict, which are refreshed every minute while the page is visible.
 
 const AUDIT_EVERY = 60e3;
 let auditedAt = 0;
 
-function weakPlace(it) {
+function auditFinding(it) {
   const facts = make("dl");
-  for (const [name, text] of [["then", it.then], ["do", it.remedy]]) facts.append(make("dt", {}, name), make("dd", {}, text));
+  for (const [name, text] of [["impact", it.then], ["fix", it.remedy]]) facts.append(make("dt", {}, name), make("dd", {}, text));
   const runbook = make("a", { href: it.runbook, rel: "noreferrer", target: "_blank" }, `Runbook: ${it.name}`);
   const known = it.path.startsWith("/") ? make("a", { href: linkTo({ search: it.path.replace(/\*$/, "") }) }, it.path) : it.path;
   return make("div", { class: "finding" },
@@ -24,9 +24,9 @@ async function audit() {
   const { findings, left_out: more } = await answer.json();
   const all = findings.length + more;
   $("#audit").hidden = !all;
-  $("#audit summary").textContent = all === 1 ? "One weak place" : `${count(all)} weak places`;
-  const rest = more ? make("p", { class: "quiet" }, `and ${count(more)} more of the same kinds`) : "";
-  $("#audit div").replaceChildren(...findings.map(weakPlace), rest);
+  $("#audit summary").textContent = all === 1 ? "1 audit finding" : `${count(all)} audit findings`;
+  const rest = more ? make("p", { class: "quiet" }, `and ${count(more)} more findings of the same rules`) : "";
+  $("#audit div").replaceChildren(...findings.map(auditFinding), rest);
 }
 
 document.addEventListener("visibilitychange", audit);

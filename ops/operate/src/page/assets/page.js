@@ -15,7 +15,7 @@ function make(name, attributes = {}, ...children) {
 
 /** Opens the actions of this path; an empty one stands for the service as a whole. */
 function actButton(path) {
-  return make("button", { type: "button", class: "act", "data-act": path, "aria-label": `Act on ${path}` }, "⋯");
+  return make("button", { type: "button", class: "act", "data-act": path, "aria-label": `Actions for ${path}` }, "⋯");
 }
 
 /** Calls the API. Resolves to null if the process does not respond. */
@@ -81,7 +81,7 @@ function showVerdict({ findings, last }) {
   const section = $("#verdict");
   section.className = findings.length ? "bad" : "good";
   if (!findings.length) {
-    const before = last && make("p", { class: "quiet" }, "Last trouble: ", make("a", { href: linkTo({ search: last.path }) }, last.path),
+    const before = last && make("p", { class: "quiet" }, "Last failure: ", make("a", { href: linkTo({ search: last.path }) }, last.path),
       ` ${last.text}, `, make("span", { "data-since": last.last }), " ago");
     section.replaceChildren(make("h2", {}, "✓ All well"), before ?? "");
   } else {
@@ -97,9 +97,9 @@ function finding(it) {
   const facts = make("dl");
   const fact = (name, ...text) => facts.append(make("dt", {}, name), make("dd", {}, ...text));
   if (it.since) fact("since", clock(it.since));
-  if (it.before) fact("before it", `${clock(it.before.at)} ${it.before.path} ${it.before.text}`);
-  if (it.drags.length) fact("drags along", it.drags.join(", "));
-  fact("do", it.remedy);
+  if (it.before) fact("preceded by", `${clock(it.before.at)} ${it.before.path} ${it.before.text}`);
+  if (it.drags.length) fact("also affects", it.drags.join(", "));
+  fact("fix", it.remedy);
   const known = it.path.startsWith("/") ? make("a", { href: linkTo({ search: it.path.replace(/\*$/, "") }) }, it.path) : it.path;
   return make("div", { class: "finding" }, make("h3", {}, known, " ", it.what),
     it.error && it.error !== it.what ? make("p", { class: "error" }, it.error) : null, facts);
@@ -136,7 +136,7 @@ const CHARTS = {
     const all = to[REQUESTS] - from[REQUESTS];
     return all ? 100 * (to[ERRORS] - from[ERRORS]) / all : 0;
   } },
-  latency: { name: "99 % answered within", value: slowest, text: (value) => `${count(value)} ms` },
+  latency: { name: "p99 latency", value: slowest, text: (value) => `${count(value)} ms` },
   crashes: { name: "crashes/min", value: (from, to) => 60 * rate(CRASHES)(from, to), text: count },
   busy: { name: "threads busy", value: (from, to) => Math.min(100, rate(BUSY)(from, to) / 10 / threads), text: percent },
 };
@@ -211,7 +211,7 @@ function showCluster(nodes) {
   const member = (name, state, note) => make("li", {}, name, note ?? "", " ",
     make("span", { class: `state ${state === "alive" ? "alive" : "trouble"}` }, state), " ", actButton(note ? "node" : `member/${name}`));
   $("#cluster ul").replaceChildren(...nodes.flatMap((node) =>
-    [member(node.name, node.state, " (this one)"), ...node.members.map(([name, state]) => member(name, state))]));
+    [member(node.name, node.state, " (this node)"), ...node.members.map(([name, state]) => member(name, state))]));
 }
 
 // The tree. While somebody points at it or is in it with the keyboard, rows stay where they are.
@@ -227,8 +227,8 @@ function showTree({ all, rows }) {
   });
   if (!isSame) body.replaceChildren(...shown);
   const left = all - rows.length;
-  const nobody = place.search ? "Nobody has that in its path." : "Nothing is below this.";
-  $("#more").textContent = left > 0 ? `and ${count(left)} more, with less trouble and load: search for them` : all ? "" : nobody;
+  const nobody = place.search ? "No path contains this text." : "There are no children.";
+  $("#more").textContent = left > 0 ? `and ${count(left)} more with fewer failures and less load; use the search to find them` : all ? "" : nobody;
 }
 
 function fillRow(line, row) {
@@ -286,7 +286,7 @@ function showEvents() {
   const known = new Map([...list.children].map((line) => [line.dataset.key, line]));
   const lines = shown.map((event) => known.get(`${event.number}.${event.count}`) ?? eventLine(event));
   if (lines.length !== list.children.length || lines.some((line, index) => line !== list.children[index])) list.replaceChildren(...lines);
-  if (!lines.length) list.replaceChildren(make("li", { class: "quiet" }, "Nothing has happened that is looked for."));
+  if (!lines.length) list.replaceChildren(make("li", { class: "quiet" }, "No events match the filter."));
   $("#older").hidden = !hasOlder;
   marks = [...events.values()].filter((event) => LEVELS.indexOf(event.severity) > 1 || /^(deploy|member|node|action)\./.test(event.kind))
     .map((event) => ({ at: event.at, trouble: LEVELS.indexOf(event.severity) > 1 }));
@@ -294,7 +294,7 @@ function showEvents() {
 
 function eventLine(event) {
   const times = event.count > 1 ? make("span", { class: "times" }, `${count(event.count)} times until ${clock(event.last)}`) : null;
-  const cause = event.cause && make("a", { href: `#event-${event.cause}`, class: "times" }, "because of");
+  const cause = event.cause && make("a", { href: `#event-${event.cause}`, class: "times" }, "cause");
   const handling = event.handling && !event.text.includes(event.handling) ? `; it was handling ${event.handling}` : "";
   return make("li", { class: event.severity, id: `event-${event.number}`, "data-key": `${event.number}.${event.count}` },
     make("time", { title: `${new Date(event.at).toISOString()}, number ${event.number}` }, clock(event.at)),
@@ -354,7 +354,7 @@ function setOffline(isOffline) {
   if (!isOffline) heardAt = Date.now();
   document.body.classList.toggle("offline", isOffline);
   $("#offline").hidden = !isOffline;
-  $("#offline").textContent = isOffline ? `No answer from this process. What you see is from ${clock(heardAt)}.` : "";
+  $("#offline").textContent = isOffline ? `The process is not responding. This data is from ${clock(heardAt)}.` : "";
 }
 
 function tell(news) {
@@ -385,8 +385,8 @@ function tell(news) {
 
 function showSummary({ running, waiting, queued, memory, threads: all, ready }) {
   threads = all ?? 1;
-  const parts = [`${count(running)} children run`, waiting && `${count(waiting)} do not yet`, `${count(queued)} messages wait`,
-    memory && `${count(memory)} MB`, ready ? "takes new work" : "takes no new work"];
+  const parts = [`${count(running)} children running`, waiting && `${count(waiting)} starting or stopping`, `${count(queued)} messages queued`,
+    memory && `${count(memory)} MB`, ready ? "ready" : "not ready"];
   $("#summary").textContent = parts.filter(Boolean).join(" · ");
 }
 

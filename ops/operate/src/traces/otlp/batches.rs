@@ -1,10 +1,10 @@
-//! When a batch is sent. No clock, no thread: `now` is given.
+//! Decides when to send a batch. It has no clock and no thread.
 
 use std::time::{Duration, Instant};
 
 use treewarden_base::backoff::grown;
 
-/// So many spans at most are sent at a time.
+/// The maximum number of spans in a batch.
 pub(super) const BATCH_MAX: usize = 512;
 /// The first span of a batch waits no longer for others.
 const WAIT_MAX: Duration = Duration::from_secs(1);
@@ -16,7 +16,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(30);
 pub(super) enum Next {
     /// Nothing, until there is a span.
     Sleep,
-    /// Nothing, for so long or until somebody is in a hurry.
+    /// Wait for this long, or until a flush.
     Wait(Duration),
     /// Send up to [`BATCH_MAX`].
     Send,
@@ -37,7 +37,7 @@ impl Batches {
         self.since.get_or_insert(now);
     }
 
-    /// What to do with so many waiting spans. `hurry`: somebody waits until they are gone.
+    /// Decides what to do with the queued spans. `hurry` means that a flush is waiting.
     pub(super) fn next(&self, now: Instant, waiting: usize, hurry: bool) -> Next {
         if waiting == 0 {
             return Next::Sleep;

@@ -1,4 +1,4 @@
-//! Spans as the exporter of OpenTelemetry takes them.
+//! Converts spans to the types of OpenTelemetry's exporter.
 
 use opentelemetry::{
     InstrumentationScope, Key, KeyValue, SpanId, TraceFlags, TraceId,

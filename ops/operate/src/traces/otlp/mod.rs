@@ -1,14 +1,7 @@
-//! Spans on their way to a collector, over OTLP/HTTP.
+//! Exports spans over OTLP/HTTP.
 //!
-//! Rules. Whoever ends a span puts it into a bounded queue and goes on; if there is no room, the span is dropped and counted. One thread takes
-//! batches out and sends them. A batch that the collector does not take is dropped and counted, and the thread pauses, longer each time.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `batches` | when which spans are sent: the decisions |
-//! | `shell` | the queue, the thread, the counters |
-//! | `convert` | spans as the protocol has them |
-//! | `http` | the protocol's requests by way of our client |
+//! A finished span goes into a bounded queue, or is dropped and counted if the queue is full. One
+//! thread sends batches. A failed batch is dropped and counted, and the thread backs off.
 
 mod batches;
 mod convert;

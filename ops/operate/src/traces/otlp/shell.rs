@@ -24,7 +24,8 @@ use crate::{
     traces::FinishedSpan,
 };
 
-/// Sends spans to a collector (OpenTelemetry Collector, Jaeger, Tempo and others), over OTLP/HTTP with protobuf.
+/// An exporter that sends spans over OTLP/HTTP to a collector, such as the OpenTelemetry Collector,
+/// Jaeger or Tempo.
 ///
 /// ```no_run
 /// # fn main() -> Result<(), Box<dyn std::error::Error>> {
@@ -33,19 +34,27 @@ use crate::{
 /// use treewarden_operate::traces::{Otlp, Traces};
 ///
 /// let otlp = Otlp::builder("shop").endpoint("http://collector.internal:4318").start()?;
-/// let traces = Traces::new().share(0.1).keep(otlp.keep());
+/// let traces = Traces::new().sample_ratio(0.1).keep(otlp.keep());
 /// tracing_subscriber::registry().with(traces).init();
 /// // At the end of the program:
 /// otlp.flush(Duration::from_secs(2));
 /// # Ok(()) }
 /// ```
 ///
-/// The queue holds [`queue_max`](OtlpBuilder::queue_max) spans. Those that find no room, and those that the collector does not take, are dropped
-/// and [counted](Self::counts). The thread ends when all clones and layers are dropped.
+/// The queue holds [`queue_max`](OtlpBuilder::queue_max) spans. Spans that do not fit or that the
+/// collector rejects are dropped and [counted](Self::counts). The thread exits when all clones and
+/// layers are dropped.
 #[derive(Clone)]
 pub struct Otlp(Arc<Handle>);
 
-/// How [`Otlp`] sends.
+/// The configuration of [`Otlp`].
+///
+/// These environment variables apply, and the methods of this type override them:
+///
+/// - `OTEL_EXPORTER_OTLP_ENDPOINT`, `_HEADERS`, `_CERTIFICATE` and `_PROTOCOL`, and their
+///   `OTEL_EXPORTER_OTLP_TRACES_*` variants. The protocol is `http/protobuf` (the default) or
+///   `http/json`.
+/// - `OTEL_RESOURCE_ATTRIBUTES`.
 #[derive(Clone, Debug)]
 #[must_use = "it sends nothing until it is started"]
 pub struct OtlpBuilder {
@@ -54,19 +63,19 @@ pub struct OtlpBuilder {
     queue_max: usize,
 }
 
-/// What became of the spans that were to be sent.
+/// Span counters of an exporter.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct OtlpCounts {
-    /// The collector has them.
+    /// Spans that the collector accepted.
     pub sent: u64,
-    /// Dropped, because the queue was full.
+    /// Spans that were dropped because the queue was full.
     pub dropped: u64,
-    /// Dropped, because the collector was away or refused them.
+    /// Spans that were dropped because the collector was unavailable or rejected them.
     pub failed: u64,
 }
 
-/// Why nothing can be sent: an address or a setting that does not make sense, or no thread.
+/// An error from [`OtlpBuilder::start`].
 #[derive(Debug, thiserror::Error)]
 #[error("cannot export traces: {0}")]
 pub struct OtlpError(String);
@@ -100,36 +109,38 @@ struct State {
 }
 
 impl OtlpBuilder {
-    /// The name of this node, `service.instance.id`.
+    /// Sets the name of this node, which is sent as `service.instance.id`.
     pub fn node(mut self, node: impl Into<String>) -> Self {
         self.settings.node = Some(node.into());
         self
     }
 
-    /// Where the collector listens, for example `http://localhost:4318`; `/v1/traces` is added. Without it, the environment variables of
-    /// OpenTelemetry apply (`OTEL_EXPORTER_OTLP_ENDPOINT` and so on), and their default is `http://localhost:4318`.
+    /// Sets the collector's base URL, to which `/v1/traces` is appended.
+    ///
+    /// The default is the environment's endpoint, or else `http://localhost:4318`.
     pub fn endpoint(mut self, endpoint: impl Into<String>) -> Self {
         self.settings.endpoint = Some(SecretUrl::new(&endpoint.into()));
         self
     }
 
-    /// How long one batch may take, with all attempts. 10 s by default.
+    /// Sets the timeout for one batch, including retries. The default is 10 seconds.
     pub fn timeout(mut self, timeout: Duration) -> Self {
         self.timeout = timeout;
         self
     }
 
-    /// How many spans may wait. 2048 by default.
+    /// Sets the capacity of the queue. The default is 2048 spans.
     pub fn queue_max(mut self, spans: usize) -> Self {
         self.queue_max = spans;
         self
     }
 
-    /// Starts the thread that sends. It does not look whether the collector is there.
+    /// Starts the export thread. The collector is not contacted yet.
     ///
     /// # Errors
     ///
-    /// [`OtlpError`], if the address or a variable of the environment is wrong.
+    /// Returns an error if the endpoint or an environment variable is invalid, or if the thread
+    /// cannot start.
     pub fn start(self) -> Result<Otlp, OtlpError> {
         let resolved = self.settings.resolve(Signal::Traces, self.timeout);
         let resolved = resolved.map_err(|invalid| OtlpError(invalid.to_string()))?;
@@ -172,7 +183,7 @@ impl OtlpBuilder {
 }
 
 impl Otlp {
-    /// Sends spans of this service, `service.name`.
+    /// Creates a builder for an exporter with this `service.name`.
     pub fn builder(service: impl Into<String>) -> OtlpBuilder {
         OtlpBuilder {
             settings: Settings::new(service.into()),
@@ -181,19 +192,22 @@ impl Otlp {
         }
     }
 
-    /// For [`Traces::keep`](super::super::Traces::keep).
+    /// Returns the callback for [`Traces::keep`](super::super::Traces::keep).
     pub fn keep(&self) -> impl Fn(FinishedSpan) + Send + Sync + 'static {
         let handle = self.0.clone();
         move |span| handle.0.push(span)
     }
 
-    /// What became of the spans so far.
+    /// Returns the span counters.
     #[must_use]
     pub fn counts(&self) -> OtlpCounts {
         self.0.0.state.locked().counts
     }
 
-    /// Sends what there is, and blocks until that is done, or for `at_most`. False: it was not done; the thread goes on.
+    /// Sends all queued spans, and blocks until that is done.
+    ///
+    /// Returns `false` if it takes longer than `at_most`. The export then continues in the
+    /// background.
     pub fn flush(&self, at_most: Duration) -> bool {
         let shared = &self.0.0;
         let mut state = shared.state.locked();
