@@ -108,10 +108,10 @@ impl Shop {
     async fn serve(self) {
         let begun = Instant::now();
         let Ok(_place) = self.room.try_acquire() else {
-            return self.requests.note(Outcome::Refused, begun.elapsed());
+            return self.requests.record(Outcome::Refused, begun.elapsed());
         };
         let outcome = self.buy().await;
-        self.requests.note(outcome, begun.elapsed());
+        self.requests.record(outcome, begun.elapsed());
     }
 
     async fn buy(&self) -> Outcome {

@@ -219,7 +219,7 @@ async fn a_fault_that_is_left_over_wakes_somebody_until_all_are_ended() {
         for _ in 0..4 * minutes {
             now += Duration::from_secs(15);
             evaluator.read(now, None, text);
-            evaluator.judge(now);
+            evaluator.evaluate(now);
         }
         evaluator.firing().any(|(name, _)| name == "FaultLeft")
     };

@@ -93,7 +93,7 @@ groups:
           summary: 'Nodes disagree on the number of live members; the cluster may be partitioned.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#viewsdiffer
       - alert: MessagesMisdirected
-        expr: 'rate(treewarden_link_events_total{kind="messages_misdirected"}[1m]) > 0.1'
+        expr: 'rate(treewarden_link_events_total{kind="messages_misdirected"}[1m]) > 2'
         for: 5m
         labels: {severity: page}
         annotations:

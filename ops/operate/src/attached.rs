@@ -210,7 +210,9 @@ impl Operate {
     /// The report includes the problems of the system's [health checks](System::health).
     pub async fn ready(&self) -> HealthReport {
         let mut report = self.ready_by_itself();
-        let blocked = self.blocked_guards().await;
+        let mut blocked = self.blocked_guards().await;
+        // A health check of the same component gives a more specific reason.
+        blocked.retain(|guard| !report.why.iter().any(|why| why.path == guard.path));
         if report.status == HealthStatus::Ok && !blocked.is_empty() {
             report.status = HealthStatus::Degraded;
         }

@@ -252,7 +252,7 @@ fn random_history(seed: u64) -> History {
         let name = format!("treewarden_request_seconds_bucket{{service=\"shop\", le={bound:?}}}");
         history.insert(name, sum.clone());
     }
-    let misdirected = (0..steps).map(|step| 20.0 * step.clamp(60, 130) as f64);
+    let misdirected = (0..steps).map(|step| 100.0 * step.clamp(60, 130) as f64);
     let name = "treewarden_link_events_total{kind=\"messages_misdirected\"}";
     history.insert(name.to_owned(), misdirected.collect());
     let faults = (0..steps).map(|step| f64::from(u8::from((40..150).contains(&step))));
@@ -268,7 +268,7 @@ fn random_history(seed: u64) -> History {
         ("volumes_blocks_damaged_total{volumes=\"shop\"}", 0.0, 2.0),
         ("volumes_logs_damaged_total{volumes=\"shop\"}", 0.0, 1.0),
         ("sharding_ranges_stuck{sharding=\"shop\"}", 0.0, 32.0),
-        ("projection_failing{projection=\"totals\"}", 0.0, 1.0),
+        ("projection_failing{name=\"totals\"}", 0.0, 1.0),
         ("regions_lag_seconds{to=\"us\"}", 0.1, 90.0),
     ] {
         let is_bad = |step| (10..15).contains(&step) || (60..130).contains(&step);

@@ -4,6 +4,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair, SanType};
 use serde_json::Value;
+use treewarden::sharding::{Sharding, ShardingConfig};
 use treewarden_chaos::{Chaos, Settings};
 use treewarden_cluster::{
     Node, NodeConfig,
@@ -13,17 +14,21 @@ use treewarden_cluster::{
 };
 use treewarden_consensus::{Consensus, ConsensusConfig};
 use treewarden_operate::{Operate, alerts::rules, metrics};
-use treewarden_persistence::{Store, storage::SimulatedDisk};
+use treewarden_persistence::{
+    Store,
+    follow::{Follow, ProjectionChild},
+    storage::SimulatedDisk,
+};
 use treewarden_placement::singleton;
 use treewarden_regions::{Regions, RegionsConfig};
 use treewarden_runtime::{
     System,
     protection::{Passage, ProtectionSnapshot},
 };
-use treewarden_supervisor::{Pool, Supervisor};
+use treewarden_supervisor::{Child, Pool, Supervisor};
 use treewarden_volumes::{Volumes, VolumesConfig};
 
-use crate::common::{Order, read, worker};
+use crate::common::{Order, counter::Totals, read, worker};
 
 /// As an authority of the cluster issues them.
 fn credentials() -> Credentials {
@@ -69,12 +74,15 @@ async fn figures() -> BTreeSet<String> {
     let store = Store::open(SimulatedDisk::seeded(1).storage()).await;
     let store = store.expect("it is empty");
     store.register_metrics(&system, "orders");
+    let _sharding = Sharding::new(node.clone(), ShardingConfig::new("shop", &consensus));
+    let totals = Child::projection("totals", &store, Follow::all(), || Totals(Arc::default()));
     let pool = Pool::new("pool", 1, |number| worker(&number.to_string()));
     let reports = singleton::child("reports", node.clone(), SingletonConfig::default(), |_| {
         Supervisor::one_for_one("reports")
     });
     let app = Supervisor::one_for_one("app")
         .child(pool.child())
+        .child(totals)
         .child(reports);
     let tree = app.start(&system).await.expect("it starts");
     let _workers = pool.find::<Order>(&tree).expect("it is there").show();

@@ -242,7 +242,7 @@ impl<'e> Run<'e> {
             self.read(number, looked, now, &mut seen);
         }
         // There are no rules; it forgets what is old.
-        self.evaluator.judge(now);
+        self.evaluator.evaluate(now);
         self.measure(now, &mut seen);
         let before = self.machine.phase;
         let commands = self.machine.look(at, &seen);

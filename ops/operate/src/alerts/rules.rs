@@ -244,7 +244,7 @@ pub fn rules() -> Vec<Rule> {
             series("link_events_total")
                 .with("kind", &["messages_misdirected"])
                 .rate(MINUTE)
-                .above(0.1),
+                .above(2.0),
             "A node keeps receiving messages for which it has no recipient.",
         ),
         rule(

@@ -1,7 +1,8 @@
 //! Reports a health problem while other nodes keep sending messages that have no recipient here.
 //!
-//! A few such messages are normal when an actor stops while messages to it are in flight. The
-//! counter is sampled by each reading, so the problem appears with the next scrape.
+//! A few such messages are normal: an actor may stop while messages to it are in flight, and shard
+//! coordinators probe nodes that do not run their sharding. The counter is sampled by each reading,
+//! so the problem appears with the next scrape.
 
 use std::{
     collections::VecDeque,
@@ -12,7 +13,7 @@ use treewarden_runtime::{HealthProblem, MetricFamily};
 
 const WINDOW: Duration = Duration::from_secs(60);
 /// This many messages per window are a problem.
-const THRESHOLD: f64 = 10.0;
+const THRESHOLD: f64 = 120.0;
 
 #[derive(Debug)]
 pub(crate) struct Misdirected {
@@ -51,8 +52,7 @@ impl Misdirected {
         let windows = now
             .saturating_duration_since(since)
             .div_duration_f64(WINDOW);
-        // Scrapes are rarely exactly one window apart, so only longer gaps are averaged.
-        let is_failing = (count - before) / windows.floor().max(1.0) >= THRESHOLD;
+        let is_failing = (count - before) / windows.max(1.0) >= THRESHOLD;
         let was_failing = std::mem::replace(&mut self.is_failing, is_failing);
         self.problem(now).filter(|_| !was_failing)
     }
@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn problem_starts_once_at_ten_messages_a_minute_and_clears() {
+    fn problem_starts_once_at_two_messages_a_second_and_clears() {
         let start = Instant::now();
         let mut misdirected = Misdirected::new(start);
         let mut sample = |second, count| {
@@ -84,8 +84,8 @@ mod tests {
             let started = misdirected.sample(count, now).is_some();
             (started, misdirected.problem(now).is_some())
         };
-        assert_eq!(sample(15, 9.0), (false, false));
-        assert_eq!(sample(30, 10.0), (true, true));
+        assert_eq!(sample(15, 119.0), (false, false));
+        assert_eq!(sample(30, 120.0), (true, true));
         assert_eq!(sample(45, 500.0), (false, true));
         assert_eq!(sample(90, 500.0), (false, true));
         assert_eq!(sample(105, 500.0), (false, false));

@@ -17,7 +17,7 @@ const LOWEST_WINS: [&str; 3] = [
     "store_writable",
 ];
 /// Suffixes of gauges whose highest value is the worst.
-const HIGHEST_WINS: [&str; 3] = ["_ratio", "_seconds", "_state"];
+const HIGHEST_WINS: [&str; 4] = ["_ratio", "_s", "_seconds", "_state"];
 
 /// Combines families with the same name, and samples with the same labels.
 pub(super) fn merged(families: Vec<MetricFamily>) -> Vec<MetricFamily> {

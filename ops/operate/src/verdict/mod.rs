@@ -66,7 +66,15 @@ impl Diagnosis {
     pub fn of(reading: &Reading, events: &[Event], ready: &HealthReport, now: SystemTime) -> Self {
         let mut findings = health_problems(ready, true, now);
         let mut others = trouble::findings(events, reading, now);
-        others.extend(figures::findings(reading, now));
+        // A health check of the same component gives a more specific reason.
+        let has_problem = |path: &str| {
+            ready
+                .why
+                .iter()
+                .any(|why| why.problem.is_some() && *why.path == *path)
+        };
+        let from_metrics = figures::findings(reading, now).into_iter();
+        others.extend(from_metrics.filter(|finding| !has_problem(&finding.path)));
         if ready.status == HealthStatus::Down {
             others.extend(not_ready(ready, &others, now));
         }

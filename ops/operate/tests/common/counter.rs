@@ -1,8 +1,16 @@
-//! A minimal persistent entity.
+//! A minimal persistent entity, and a read model of its state.
+
+use std::sync::{
+    Arc,
+    atomic::{AtomicBool, Ordering},
+};
 
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::remote::RemoteMessage;
-use treewarden_persistence::actor::{CodecError, StateEffects, StateStored, Stored};
+use treewarden_persistence::{
+    actor::{CodecError, StateEffects, StateStored, Stored},
+    follow::{Cursor, Followed, Projection},
+};
 use treewarden_runtime::Failure;
 
 /// Stores the count that it is sent.
@@ -44,5 +52,20 @@ impl Stored for Count {
 
     fn decode(_name: &str, _version: u32, bytes: &[u8]) -> Result<Self, CodecError> {
         Ok(Self(u64::from_le_bytes(bytes.try_into()?)))
+    }
+}
+
+/// A read model whose database is down while the flag is set.
+pub(crate) struct Totals(pub(crate) Arc<AtomicBool>);
+
+impl Projection for Totals {
+    type Event = Count;
+    type Error = Failure;
+
+    async fn handle(&mut self, _: Vec<Followed<Count>>, _: &Cursor) -> Result<(), Failure> {
+        match self.0.load(Ordering::SeqCst) {
+            true => Err(Failure::msg("the database is down")),
+            false => Ok(()),
+        }
     }
 }

@@ -3,6 +3,7 @@
 mod alerts;
 mod events;
 mod findings;
+mod health;
 mod replication;
 mod stores;
 mod watch;
@@ -10,7 +11,8 @@ mod watch;
 use crate::common::read;
 
 /// Where drills are. Those that need certificates, stores or faults are beside what makes them.
-const FILES: [&str; 6] = [
+const FILES: [&str; 7] = [
+    "ops/operate/tests/drills/health.rs",
     "ops/operate/tests/drills/stores.rs",
     "ops/operate/tests/drills/replication.rs",
     "ops/operate/tests/drills/alerts.rs",
