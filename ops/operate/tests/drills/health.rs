@@ -9,7 +9,7 @@ use std::{
 };
 
 use treewarden::{
-    entities::Kind,
+    entities::{Entity, EntityContext, Kind},
     sharding::{Sharding, ShardingConfig, Stores},
 };
 use treewarden_cluster::{Node, remote::LinkCount};
@@ -21,10 +21,7 @@ use treewarden_persistence::{
 };
 use treewarden_runtime::{Actor, Context, Failure, System};
 use treewarden_supervisor::{Child, Supervisor};
-use treewarden_test_support::{
-    lease_server::{Fault, Server},
-    temp_dir, until_async, until_some,
-};
+use treewarden_test_support::{lease_server::Server, temp_dir, until_async, until_some};
 
 use super::watch::{Watch, figures, figures_when, system};
 use crate::common::{
@@ -90,34 +87,37 @@ async fn failing_read_model_is_reported_until_its_database_is_back() {
 }
 
 #[tokio::test]
-async fn ranges_without_an_owner_are_reported_until_the_leases_are_back() {
-    let (system, leases) = (system("shop"), Server::new());
-    leases.set(Some(Fault::Unavailable));
-    let node = Arc::new(Node::start(&system, node_config("a")).await.unwrap());
-    let sharding = Sharding::new(node, ShardingConfig::by_leases("shop", leases.clone())).unwrap();
-    let app = Supervisor::one_for_one("app").child(sharding.child());
-    let _tree = app.start(&system).await.unwrap();
-    tokio::time::pause();
-    tokio::time::sleep(Duration::from_secs(180)).await;
-    tokio::time::resume();
+async fn stuck_ranges_are_reported_until_the_mismatched_node_leaves() {
+    let (system, leases) = (system("a"), Server::new());
+    let start = async |system: &System, config, kind: &str| {
+        let node = Arc::new(Node::start(system, config).await.unwrap());
+        let config = ShardingConfig::by_leases("shop", leases.clone())
+            .hand_over_within(Duration::from_millis(100));
+        let sharding = Sharding::new(node.clone(), config).unwrap();
+        sharding.kind(Kind::new(kind, |_: &u64| Recipient)).unwrap();
+        let app = Supervisor::one_for_one("app").child(sharding.child());
+        (node, app.start(system).await.unwrap())
+    };
+    let (a, _tree) = start(&system, node_config("a"), "counters").await;
+    let owned = "treewarden_sharding_ranges{sharding=\"shop\",owner=\"a\"}";
+    figures_when(&system, owned, |count| count == 256.0).await;
+    // Ranges cannot move to a node that runs another entity type.
+    let b = node_config("b").seeds([a.local_addr()]);
+    let (_b, mismatched) = start(&System::new("b"), b, "others").await;
 
     let stuck = "treewarden_sharding_ranges_stuck{sharding=\"shop\"}";
     let mut watch = Watch::new();
     watch.pass(3, &figures_when(&system, stuck, |count| count > 0.0).await);
     assert!(watch.fires("RangesStuck"));
-    let findings = verdict(&system).await;
-    assert!(
-        findings.iter().any(|it| it.contains("stuck")),
-        "{findings:?}"
-    );
+    until_async("the verdict lists them", async || {
+        verdict(&system).await.iter().any(|it| it.contains("stuck"))
+    })
+    .await;
 
-    leases.set(None);
-    tokio::time::pause();
-    tokio::time::sleep(Duration::from_secs(60)).await;
-    tokio::time::resume();
+    mismatched.shutdown().await;
     watch.pass(1, &figures_when(&system, stuck, |count| count == 0.0).await);
     assert!(!watch.fires("RangesStuck"));
-    until_well(&system).await;
+    assert!(!verdict(&system).await.iter().any(|it| it.contains("stuck")));
 }
 
 #[tokio::test]
@@ -159,6 +159,16 @@ impl Actor for Recipient {
     type Error = Failure;
 
     async fn handle(&mut self, _: Count, _: &mut Context<Self>) -> Result<(), Failure> {
+        Ok(())
+    }
+}
+
+impl Entity for Recipient {
+    type Key = u64;
+    type Msg = Count;
+    type Error = Failure;
+
+    async fn handle(&mut self, _: Count, _: &mut EntityContext<Self>) -> Result<(), Failure> {
         Ok(())
     }
 }
