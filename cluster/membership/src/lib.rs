@@ -1,15 +1,18 @@
-//! Who is in the cluster, and who can be reached. Usable without actors: an application starts an [`Agent`] and hears [`Event`]s.
+//! Cluster membership and failure detection with SWIM and Lifeguard.
 //!
 //! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
 //!
-//! | module | subject |
-//! |---|---|
-//! | [`swim`] | the members as this node believes them to be: a machine without socket and clock |
-//! | [`partition`] | which side of a split network stays; pure |
-//! | [`datagram`] | datagrams that only holders of the cluster's key can write or read; pure |
-//! | [`agent`] | the shell around these: sockets, clocks, seeds, and a handle for the application |
+//! This crate does not need actors: an application starts an [`Agent`] and subscribes to its
+//! [`Event`]s.
 //!
-//! The feature `skewed-clocks` lets tests move clocks. It is no part of the interface.
+//! | Module | Contents |
+//! |---|---|
+//! | [`agent`] | The tokio driver: sockets, clocks, seeds and the application's handle |
+//! | [`swim`] | The protocol, as a sans-I/O state machine |
+//! | [`partition`] | Policies that decide which side of a network partition survives |
+//! | [`datagram`] | Encryption and replay protection for gossip |
+//!
+//! The `skewed-clocks` feature lets tests move clocks. It is not part of the stable API.
 
 #![forbid(unsafe_code)]
 

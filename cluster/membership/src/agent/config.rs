@@ -9,19 +9,19 @@ use crate::datagram::{Key, Keyring};
 use crate::partition::{KeepMajority, Lease, PartitionPolicy};
 use crate::swim::{Config, Metadata};
 
-/// For which kind of network the timing is meant.
+/// The type of network that the membership timing is tuned for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Preset {
     /// Processes on one machine.
     Local,
-    /// Machines in one data centre.
+    /// Machines in one data center.
     Lan,
-    /// Data centres with long lines between them.
+    /// Data centers that are connected over long distances.
     Wan,
 }
 
 impl Preset {
-    /// The membership settings.
+    /// Returns the membership configuration of this preset.
     pub fn membership(self) -> Config {
         match self {
             Self::Local => Config::local(),
@@ -30,7 +30,7 @@ impl Preset {
         }
     }
 
-    /// How long the default policy waits for a view of up to ten members to be stable; see
+    /// Returns how long the default policy waits for a view of up to ten members to be stable. See
     /// [`Patience`](crate::partition::Patience).
     pub fn stable_after(self) -> Duration {
         match self {
@@ -41,61 +41,65 @@ impl Preset {
     }
 }
 
-/// How datagrams are protected.
+/// The protection of gossip datagrams.
 #[derive(Clone, Debug)]
 pub enum Security {
-    /// Sealed with the group's keys.
+    /// Datagrams are encrypted and authenticated with the cluster's keys.
     Keyring(Keyring),
-    /// Not at all: whoever can send to the socket can say anything. Only for loopback, and for networks that protect by themselves.
+    /// Datagrams are not protected, so any sender can forge them. Use this only on loopback or on a
+    /// network that is secured by other means.
     PlaintextForLoopback,
 }
 
-/// What to do after this node was declared down by a partition policy.
+/// What a node does after a partition policy has declared it down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rejoin {
-    /// Come back under a new boot as soon as a part of the cluster that counts can be reached.
+    /// Rejoin under a new boot as soon as the surviving part of the cluster is reachable.
     Automatically,
-    /// Stay down; the application ends the process.
+    /// Stay down. The application is expected to exit.
     Never,
 }
 
-/// Settings of an [`Agent`](super::Agent).
+/// The configuration of an [`Agent`](super::Agent).
 #[derive(Debug)]
 pub struct AgentConfig {
-    /// Name of the cluster. Datagrams of another cluster are refused.
+    /// The name of the cluster. Datagrams of other clusters are rejected.
     pub cluster: String,
-    /// Name of this node, unique in the cluster; 1 to 64 bytes.
+    /// The name of this node. It must be unique in the cluster, and have 1 to 64 bytes.
     pub node: String,
-    /// Address of the UDP socket. Port 0 lets the system choose.
+    /// The address of the UDP socket. Port 0 selects a free port.
     pub bind: SocketAddr,
-    /// Address under which others reach it; by default the one it is bound to. Port 0 stands for the port that it is bound to.
+    /// The address at which other nodes reach this node. The default is the bound address. Port 0
+    /// means the bound port.
     pub advertise: Option<SocketAddr>,
-    /// Where the cluster may be found.
+    /// The addresses at which to find the cluster.
     pub seeds: Vec<Seed>,
-    /// How often names among the seeds are resolved, and files of seeds read, anew. At least 100 ms.
+    /// How often seed names are resolved and seed files are read. The minimum is 100 milliseconds.
     pub resolve_interval: Duration,
-    /// What resolves names among the seeds; by default the operating system.
+    /// The resolver for seed names. The default is the operating system's.
     pub resolver: Arc<dyn Resolver>,
-    /// How datagrams are protected.
+    /// The protection of gossip datagrams.
     pub security: Security,
-    /// Timing and bounds. `packet_bytes_max` is the size of a sealed datagram.
+    /// The timing and limits of the protocol. Here, `packet_bytes_max` is the size of an encrypted
+    /// datagram.
     pub membership: Config,
-    /// What to do about members that stay unreachable.
+    /// The partition policy, which decides about members that stay unreachable.
     pub policy: Box<dyn PartitionPolicy>,
-    /// The third party of a policy that [needs one](PartitionPolicy::needs_lease).
+    /// The arbiter for a policy that [needs a lease](PartitionPolicy::needs_lease).
     pub lease: Option<Arc<dyn Lease>>,
-    /// How long the lease may take before it counts as refused.
+    /// The timeout for acquiring the lease. A timeout counts as a refusal.
     pub lease_timeout: Duration,
-    /// What others shall know of this node.
+    /// The metadata that this node publishes.
     pub metadata: Metadata,
-    /// What to do after being declared down.
+    /// What the node does after it is declared down.
     pub rejoin: Rejoin,
-    /// How many events, and how many notices, wait for a slow subscriber before it misses some.
+    /// How many events, and how many notices, are buffered for a slow subscriber before it misses
+    /// some.
     pub events_waiting_max: usize,
 }
 
 impl AgentConfig {
-    /// Settings for a node of a cluster, sealed with `key`, without seeds.
+    /// Creates a configuration without seeds, which encrypts datagrams with `key`.
     pub fn new(cluster: &str, node: &str, bind: SocketAddr, key: Key, preset: Preset) -> Self {
         Self {
             cluster: cluster.to_owned(),

@@ -1,41 +1,61 @@
-//! What can go wrong at the start, and with a command.
+//! Errors of an agent's start and of its commands.
 
-use std::fmt;
 use std::io;
 use std::net::SocketAddr;
+
+use treewarden_base::drivers::MissingDriver;
 
 use crate::datagram::KeyError;
 use crate::swim::{CommandError, NameError};
 
-/// Why an agent did not start. Nothing is left running.
-#[derive(Debug)]
+/// The reason why an agent did not start. Nothing is left running.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum AgentError {
-    /// The node's name is not valid.
-    Name(NameError),
-    /// Settings or metadata are out of bounds.
-    Settings(CommandError),
+    /// The node's name is invalid.
+    #[error("{0}")]
+    Name(#[source] NameError),
+    /// A configuration value or the metadata is out of bounds.
+    #[error("{0}")]
+    Settings(#[source] CommandError),
     /// The address is in use, probably by another node.
+    #[error(
+        "the address {addr} is in use, for UDP or TCP; choose another port or stop the other program"
+    )]
     AddressInUse {
-        /// Which.
+        /// The address that could not be bound.
         addr: SocketAddr,
     },
     /// The socket could not be opened for another reason.
+    #[error("failed to bind {addr} for UDP and TCP: {source}")]
     Bind {
-        /// Where.
+        /// The address that could not be bound.
         addr: SocketAddr,
-        /// Why.
+        /// The operating system's error.
         source: io::Error,
     },
-    /// It is to be reached at all addresses of its machine, so others cannot be told which one to use.
+    /// The node would advertise a wildcard address, which other nodes cannot connect to.
+    #[error(
+        "{bind} is a wildcard address; set `advertise` to an address that other nodes can reach"
+    )]
     AdvertiseNeeded {
-        /// What it is bound to, or advertises.
+        /// The wildcard address that the node binds or advertises.
         bind: SocketAddr,
     },
-    /// The partition policy needs a lease, and there is none to ask.
+    /// The partition policy needs a lease, and none is configured.
+    #[error(
+        "the partition policy needs a lease; set one with NodeConfig::partition_by_lease, or choose another policy"
+    )]
     LeaseNeeded,
-    /// The operating system gave no randomness.
+    /// The operating system's random number generator failed.
+    #[error("the operating system's random number generator failed")]
     Randomness,
+    /// The tokio runtime was built without timers.
+    #[error("{}", MissingDriver::Timers)]
+    NoTimers,
+    /// The tokio runtime was built without I/O.
+    #[error("{}", MissingDriver::Io)]
+    NoIo,
 }
 
 impl AgentError {
@@ -47,81 +67,20 @@ impl AgentError {
     }
 }
 
-impl fmt::Display for AgentError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Name(error) => error.fmt(f),
-            Self::Settings(error) => error.fmt(f),
-            Self::AddressInUse { addr } => write!(
-                f,
-                "the address {addr} is in use, for UDP or TCP; choose another port or stop the other program"
-            ),
-            Self::Bind { addr, source } => {
-                write!(
-                    f,
-                    "cannot open the address {addr} for UDP and TCP: {source}"
-                )
-            }
-            Self::AdvertiseNeeded { bind } => {
-                write!(
-                    f,
-                    "{bind} stands for all addresses of this machine; set `advertise` to the one that others can reach"
-                )
-            }
-            Self::LeaseNeeded => write!(
-                f,
-                "the partition policy asks a third party: give the node a lease (NodeConfig::partition_by_lease), or choose another policy"
-            ),
-            Self::Randomness => write!(f, "the operating system gave no randomness"),
-        }
-    }
-}
-
-impl std::error::Error for AgentError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match self {
-            Self::Name(error) => Some(error),
-            Self::Settings(error) => Some(error),
-            Self::Bind { source, .. } => Some(source),
-            Self::AddressInUse { .. }
-            | Self::AdvertiseNeeded { .. }
-            | Self::LeaseNeeded
-            | Self::Randomness => None,
-        }
-    }
-}
-
-/// Why a command to a running agent had no effect.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The reason why a command to a running agent had no effect.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CallError {
-    /// The machine refused it.
-    Refused(CommandError),
-    /// The keyring refused it.
-    Key(KeyError),
-    /// There is no keyring: the agent sends plaintext.
+    /// The membership state machine rejected the command.
+    #[error("{0}")]
+    Refused(#[source] CommandError),
+    /// The keyring rejected the change.
+    #[error("{0}")]
+    Key(#[source] KeyError),
+    /// The agent has no keyring, because it sends plaintext.
+    #[error("the agent sends plaintext, so it has no keys")]
     NoKeyring,
-    /// The agent has ended.
+    /// The agent has stopped.
+    #[error("the membership agent has stopped; start a new one")]
     Stopped,
-}
-
-impl fmt::Display for CallError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Refused(error) => error.fmt(f),
-            Self::Key(error) => error.fmt(f),
-            Self::NoKeyring => write!(f, "the agent sends plaintext, so it has no keys"),
-            Self::Stopped => write!(f, "the agent has ended; start a new one"),
-        }
-    }
-}
-
-impl std::error::Error for CallError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match self {
-            Self::Refused(error) => Some(error),
-            Self::Key(error) => Some(error),
-            Self::NoKeyring | Self::Stopped => None,
-        }
-    }
 }

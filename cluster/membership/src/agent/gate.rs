@@ -24,27 +24,29 @@ use super::DatagramTransport;
 /// So many delayed datagrams are under way; a network drops more as well.
 const DELAYED_MAX: usize = 4096;
 
-/// Which addresses a node is cut off from. Clones share it; an open one costs a load for each datagram and each read.
+/// A fault injector that cuts or slows a node's traffic with selected addresses.
+///
+/// Clones share their state. An open gate costs one atomic load for each datagram and each read.
 #[derive(Clone, Debug, Default)]
 pub struct Gate(Arc<Shared>);
 
-/// A direction, as seen from the node that has the gate.
+/// A direction of traffic, from the perspective of the node that has the gate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Direction {
-    /// What it is sent.
+    /// Incoming traffic.
     In,
-    /// What it sends.
+    /// Outgoing traffic.
     Out,
 }
 
-/// What a network does to traffic in one direction. The default does nothing.
+/// A network fault in one direction. The default has no effect.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Impairment {
-    /// Nothing passes.
+    /// Whether all traffic is blocked.
     pub is_cut: bool,
-    /// Everything takes longer by this. For what the node sends.
+    /// The delay that is added to outgoing traffic.
     pub delay: Duration,
-    /// Links carry so many bytes in a second. For what the node sends.
+    /// The bandwidth limit for outgoing traffic on links.
     pub bytes_per_second: Option<u64>,
 }
 
@@ -93,32 +95,32 @@ impl State {
 }
 
 impl Gate {
-    /// A gate that is open for all.
+    /// Creates a gate that lets all traffic pass.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Cuts this node off from the one that listens at `addr`.
+    /// Blocks all traffic with the node that listens at `addr`.
     pub fn cut(&self, addr: SocketAddr) {
         self.change(|state| {
             state.cut.insert(addr);
         });
     }
 
-    /// Lets traffic with `addr` pass again. What was held up goes on.
+    /// Lets traffic with `addr` pass again. Link data that was held back is delivered.
     pub fn heal(&self, addr: SocketAddr) {
         self.change(|state| {
             state.cut.remove(&addr);
         });
     }
 
-    /// Lets all traffic pass again, but for what is [impaired](Self::impair).
+    /// Heals all cuts. [Impairments](Self::impair) stay in effect.
     pub fn heal_all(&self) {
         self.change(|state| state.cut.clear());
     }
 
-    /// Whether this node is cut off from `addr`, in at least one direction.
+    /// Returns whether traffic with `addr` is blocked in at least one direction.
     #[must_use]
     pub fn is_cut(&self, addr: SocketAddr) -> bool {
         [Direction::In, Direction::Out]
@@ -126,8 +128,9 @@ impl Gate {
             .any(|direction| self.impairment(addr, *direction).is_cut)
     }
 
-    /// Does this to traffic with the node that listens at `addr`, in one direction, instead of what was done to it before. The default lets it
-    /// pass. Cuts are apart from that: they last until they are healed.
+    /// Sets the impairment of one direction of traffic with the node that listens at `addr`,
+    /// replacing the previous one. The default impairment removes it. A [cut](Self::cut) is
+    /// independent, and lasts until it is healed.
     pub fn impair(&self, addr: SocketAddr, direction: Direction, impairment: Impairment) {
         self.change(|state| {
             state.impaired.remove(&(addr, direction));
@@ -137,7 +140,7 @@ impl Gate {
         });
     }
 
-    /// What is done to traffic with `addr` now.
+    /// Returns the current impairment of traffic with `addr`.
     #[must_use]
     pub fn impairment(&self, addr: SocketAddr, direction: Direction) -> Impairment {
         match self.0.is_in_use.load(Ordering::Acquire) {
@@ -188,7 +191,7 @@ pub struct GatedDatagrams<T> {
 }
 
 impl<T> GatedDatagrams<T> {
-    /// Behind this gate.
+    /// Wraps a transport so that its datagrams pass through `gate`.
     pub fn new(inner: T, gate: Gate) -> Self {
         let inner = Arc::new(inner);
         Self { inner, gate }

@@ -9,30 +9,34 @@ use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
 use super::error::CallError;
 use super::run::Command;
+use super::socket::SocketsGuard;
 use super::view::{SharedView, View, lock};
 use crate::datagram::{Key, Refusals};
 use crate::swim::{Event, Machine, MemberInfo, Metadata, NodeId, NodeName, Notice, State, Stats};
 
-/// Counters of an agent. They only grow.
+/// The counters of an agent. They never decrease.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct AgentStats {
-    /// Of the membership machine.
+    /// The counters of the membership state machine.
     pub membership: Stats,
-    /// Datagrams that were refused before the machine saw them.
+    /// Datagrams that were rejected before they reached the state machine.
     pub refusals: Refusals,
-    /// Datagrams that the socket did not take.
+    /// Datagrams that could not be sent.
     pub send_errors: u64,
-    /// Errors while receiving.
+    /// Errors while receiving datagrams.
     pub receive_errors: u64,
-    /// Conversations over streams that ended with an error at this node's end: of a stranger, sealed with another key, cut off, or too many
-    /// at a time.
+    /// Incoming gossip streams that failed: the peer was not a member or used another key, the
+    /// connection broke, or too many were open.
     pub streams_refused: u64,
-    /// Names among the seeds that could not be resolved, files of seeds that could not be read, and texts in them that are no seeds. Each
-    /// look at them counts anew.
+    /// Seed names that could not be resolved, seed files that could not be read, and invalid
+    /// entries in them. Each attempt is counted.
     pub seeds_failed: u64,
 }
 
-/// Speaks to a running agent. Cheap to clone. When the last one is dropped the agent ends without leaving.
+/// A handle to a running agent. It is cheap to clone.
+///
+/// Dropping the last handle stops the agent without leaving the cluster, and immediately releases
+/// the ports that [`Agent::start`](super::Agent::start) has opened.
 #[derive(Clone, Debug)]
 pub struct AgentHandle {
     commands: mpsc::Sender<Command>,
@@ -43,6 +47,7 @@ pub struct AgentHandle {
     /// Held by whoever changes the metadata, from reading what there is until it is replaced.
     metadata_turn: Arc<tokio::sync::Mutex<()>>,
     addr: SocketAddr,
+    sockets: Arc<SocketsGuard>,
 }
 
 impl AgentHandle {
@@ -52,6 +57,7 @@ impl AgentHandle {
         notices: broadcast::WeakSender<Notice>,
         machine: &Machine,
         addr: SocketAddr,
+        sockets: SocketsGuard,
     ) -> Self {
         Self {
             commands,
@@ -60,6 +66,7 @@ impl AgentHandle {
             view: Arc::new(Mutex::new(View::new(machine))),
             metadata_turn: Arc::default(),
             addr,
+            sockets: Arc::new(sockets),
         }
     }
 
@@ -67,22 +74,22 @@ impl AgentHandle {
         self.view.clone()
     }
 
-    /// Which process of which node this is. The boot changes with a rejoin.
+    /// Returns the name and boot of this node. The boot changes when the node rejoins.
     pub fn id(&self) -> NodeId {
         lock(&self.view).me.clone()
     }
 
-    /// Where others reach it.
+    /// Returns the address at which other nodes reach this node.
     pub fn addr(&self) -> SocketAddr {
         self.addr
     }
 
-    /// What this node knows of its own boot.
+    /// Returns the state of this node's own boot.
     pub fn state(&self) -> State {
         lock(&self.view).my_state
     }
 
-    /// What this node tells the others about itself.
+    /// Returns the metadata that this node publishes.
     pub fn metadata(&self) -> Metadata {
         lock(&self.view).my_metadata.clone()
     }
@@ -93,13 +100,14 @@ impl AgentHandle {
         lock(&self.view).my_metadata_changed.subscribe()
     }
 
-    /// The other members by name, as they are believed at this moment, with those that are down and not yet forgotten. A copy of them all: who
-    /// wants one alone asks for a [`member`](Self::member), whose cost does not rise with their number.
+    /// Returns a copy of the current view of the other members, sorted by name. It includes members
+    /// that are down but not yet forgotten. Use [`member`](Self::member) to look up one without
+    /// copying all.
     pub fn members(&self) -> Vec<MemberInfo> {
         lock(&self.view).members().cloned().collect()
     }
 
-    /// What is believed of one member.
+    /// Returns the current view of one member.
     pub fn member(&self, name: &str) -> Option<MemberInfo> {
         lock(&self.view).member(name).cloned()
     }
@@ -113,7 +121,8 @@ impl AgentHandle {
         look(&mut lock(&self.view).by_age())
     }
 
-    /// Events from now on, until the agent ends. A subscriber that falls behind misses the oldest, and is told how many.
+    /// Subscribes to future events until the agent stops. A subscriber that falls behind misses the
+    /// oldest events, and can query how many.
     pub fn subscribe(&self) -> Events {
         let receiver = match self.events.upgrade() {
             Some(events) => events.subscribe(),
@@ -125,16 +134,18 @@ impl AgentHandle {
         }
     }
 
-    /// Tells all other members something small, and returns the notice's number. They hear it through [`notices`](Self::notices), within a few
-    /// rounds of gossip: about a second in a data centre. Good for hints that are worth little later, such as "the cache of this key is void"
-    /// or "the configuration has a new version": best effort, without order, and each member hears it once or, if it was cut off meanwhile,
-    /// never. This node is not told its own notices.
+    /// Broadcasts a small notice to all other members, and returns its number.
     ///
-    /// A notice that still waits to be sent gives way to a later one of the same `name`; an empty name replaces nothing. Names have at most
-    /// [`NOTICE_NAME_BYTES_MAX`](crate::swim::NOTICE_NAME_BYTES_MAX) bytes and payloads at most
-    /// [`NOTICE_BYTES_MAX`](crate::swim::NOTICE_BYTES_MAX). Members whose version of the protocol has no notices hear none.
+    /// Members receive it through [`notices`](Self::notices) within a few rounds of gossip, which
+    /// is about a second in a data center. Delivery is best effort and unordered. Each member
+    /// receives a notice once, or never if it was cut off at the time. This suits short-lived
+    /// hints, such as a cache invalidation or a new configuration version. A node does not receive
+    /// its own notices.
     ///
-    /// If this future is dropped before it is ready, the notice may have been posted or not.
+    /// A notice replaces a queued one with the same `name`, unless the name is empty. A name has at
+    /// most [`NOTICE_NAME_BYTES_MAX`](crate::swim::NOTICE_NAME_BYTES_MAX) bytes, and a payload at
+    /// most [`NOTICE_BYTES_MAX`](crate::swim::NOTICE_BYTES_MAX). Members whose protocol version has
+    /// no notices do not receive them.
     ///
     /// ```
     /// # use treewarden_membership::agent::{Agent, AgentConfig, AgentHandle, CallError, Preset, Seed};
@@ -159,16 +170,24 @@ impl AgentHandle {
     /// ```
     ///
     /// # Errors
-    /// [`CallError`]; nothing was posted. [`NoticeError::TooManyWaiting`](crate::swim::NoticeError::TooManyWaiting) is a reason to try
-    /// again later.
+    ///
+    /// After a [`CallError`], nothing was posted. Retry later after
+    /// [`NoticeError::TooManyWaiting`](crate::swim::NoticeError::TooManyWaiting).
+    ///
+    /// # Cancel safety
+    ///
+    /// If the future is dropped, the notice may or may not have been posted.
     pub async fn post(&self, name: &str, payload: &[u8]) -> Result<u64, CallError> {
         let (name, payload) = (name.to_owned(), payload.to_vec());
         self.call(|reply| Command::Post(name, payload, reply))
             .await?
     }
 
-    /// Notices of others from now on, until the agent ends. They have a queue of their own, so that many of them hide no change of the view. A
-    /// subscriber that falls behind misses the oldest, and is told how many; nobody else waits for it.
+    /// Subscribes to future notices from other members until the agent stops.
+    ///
+    /// Notices have a separate queue, so they cannot displace membership events. A subscriber that
+    /// falls behind misses the oldest notices, can query how many, and does not delay other
+    /// subscribers.
     pub fn notices(&self) -> Notices {
         let receiver = match self.notices.upgrade() {
             Some(notices) => notices.subscribe(),
@@ -180,18 +199,21 @@ impl AgentHandle {
         }
     }
 
-    /// Replaces what others know of this node.
+    /// Replaces the metadata that this node publishes.
     ///
     /// # Errors
-    /// [`CallError`]; the old metadata stays.
+    ///
+    /// After a [`CallError`], the old metadata stays in effect.
     pub async fn set_metadata(&self, metadata: Metadata) -> Result<(), CallError> {
         self.change_metadata(|old| *old = metadata).await
     }
 
-    /// Changes a part of what others know of this node. Of changes that are made at the same time none is lost.
+    /// Modifies the metadata that this node publishes. Concurrent changes are applied one after the
+    /// other, so none is lost.
     ///
     /// # Errors
-    /// [`CallError`]; the old metadata stays.
+    ///
+    /// After a [`CallError`], the old metadata stays in effect.
     pub async fn change_metadata(
         &self,
         change: impl FnOnce(&mut Metadata),
@@ -203,50 +225,65 @@ impl AgentHandle {
             .await?
     }
 
-    /// Declares a member down for good, as far as its process is concerned.
+    /// Declares the current process of a member permanently down.
     ///
     /// # Errors
-    /// [`CallError`]; nothing has changed.
+    ///
+    /// After a [`CallError`], nothing has changed.
     pub async fn down(&self, member: &NodeName) -> Result<(), CallError> {
         self.call(|reply| Command::Down(member.clone(), reply))
             .await?
     }
 
-    /// Says good-bye and waits until the word is spread; then the agent has ended. If this future is dropped the node leaves all the same.
+    /// Leaves the cluster, waits until the leave has been gossiped, and stops the agent.
     ///
     /// # Errors
-    /// [`CallError`] when there is nothing to leave.
+    ///
+    /// Returns a [`CallError`] if the node has already left, stopped or been declared down.
+    ///
+    /// # Cancel safety
+    ///
+    /// If the future is dropped, the node still leaves, as long as a handle exists.
     pub async fn leave(&self) -> Result<(), CallError> {
         self.call(Command::Leave).await?
     }
 
-    /// Ends the agent without a word. Others find it unreachable.
+    /// Stops the agent without leaving. Other members will find this node unreachable.
     pub async fn shutdown(&self) {
         if self.commands.send(Command::Shutdown).await.is_ok() {
             self.commands.closed().await;
         }
     }
 
-    /// Opens datagrams with `key` too.
+    /// Stops the agent and closes its sockets immediately, whichever other handles exist.
+    #[doc(hidden)]
+    pub fn abort(&self) {
+        self.sockets.0.close();
+    }
+
+    /// Adds a key with which incoming datagrams are accepted.
     ///
     /// # Errors
-    /// [`CallError`].
+    ///
+    /// See [`CallError`].
     pub async fn add_key(&self, key: Key) -> Result<(), CallError> {
         self.call(|reply| Command::AddKey(key, reply)).await?
     }
 
-    /// Seals datagrams with `key`, which has been added before, here and everywhere.
+    /// Encrypts outgoing datagrams with `key`. Add the key on this and all other nodes first.
     ///
     /// # Errors
-    /// [`CallError`]; the key in use stays.
+    ///
+    /// After a [`CallError`], the previous key stays in use.
     pub async fn use_key(&self, key: Key) -> Result<(), CallError> {
         self.call(|reply| Command::UseKey(key, reply)).await?
     }
 
-    /// No longer opens datagrams with `key`.
+    /// Stops accepting datagrams that are encrypted with `key`.
     ///
     /// # Errors
-    /// [`CallError`]; the key stays.
+    ///
+    /// After a [`CallError`], the key stays in the keyring.
     pub async fn remove_key(&self, key: Key) -> Result<(), CallError> {
         self.call(|reply| Command::RemoveKey(key, reply)).await?
     }
@@ -284,10 +321,11 @@ impl AgentHandle {
         let _ = self.commands.send(Command::Epoch(epoch)).await; // an agent that has ended tells nobody
     }
 
-    /// Counters.
+    /// Returns the agent's counters.
     ///
     /// # Errors
-    /// [`CallError::Stopped`].
+    ///
+    /// Returns [`CallError::Stopped`] if the agent has stopped.
     pub async fn stats(&self) -> Result<AgentStats, CallError> {
         self.call(Command::Stats).await
     }
@@ -305,7 +343,7 @@ impl AgentHandle {
     }
 }
 
-/// A subscription. Dropping it ends it.
+/// A subscription to membership events. Drop it to unsubscribe.
 #[derive(Debug)]
 pub struct Events {
     receiver: broadcast::Receiver<Event>,
@@ -313,15 +351,16 @@ pub struct Events {
 }
 
 impl Events {
-    /// The next event; `None` when the agent has ended. Cancel safe.
+    /// Returns the next event, or `None` when the agent has stopped. Cancel safe.
     ///
-    /// If this subscriber fell behind, the events that it missed are counted in [`missed`](Self::missed) and it goes on with the oldest
-    /// that is left: a reader that keeps a view of its own should then read [`AgentHandle::members`] anew.
+    /// If the subscriber has fallen behind, [`missed`](Self::missed) increases, and it continues
+    /// with the oldest remaining event. A subscriber that maintains its own view should then read
+    /// [`AgentHandle::members`] again.
     pub async fn next(&mut self) -> Option<Event> {
         next(&mut self.receiver, &mut self.missed).await
     }
 
-    /// How many events were missed so far.
+    /// Returns how many events this subscriber has missed.
     pub fn missed(&self) -> u64 {
         self.missed
     }
@@ -336,7 +375,7 @@ impl Events {
     }
 }
 
-/// A subscription to notices. Dropping it ends it.
+/// A subscription to notices. Drop it to unsubscribe.
 #[derive(Debug)]
 pub struct Notices {
     receiver: broadcast::Receiver<Notice>,
@@ -344,15 +383,15 @@ pub struct Notices {
 }
 
 impl Notices {
-    /// The next notice; `None` when the agent has ended. Cancel safe.
+    /// Returns the next notice, or `None` when the agent has stopped. Cancel safe.
     ///
-    /// If this subscriber fell behind, the notices that it missed are counted in [`missed`](Self::missed) and it goes on with the oldest
-    /// that is left.
+    /// If the subscriber has fallen behind, [`missed`](Self::missed) increases, and it continues
+    /// with the oldest remaining notice.
     pub async fn next(&mut self) -> Option<Notice> {
         next(&mut self.receiver, &mut self.missed).await
     }
 
-    /// How many notices were missed so far.
+    /// Returns how many notices this subscriber has missed.
     pub fn missed(&self) -> u64 {
         self.missed
     }

@@ -7,10 +7,10 @@ pub(super) fn log(event: &Event) {
     match event {
         Event::MemberUnreachable { id, accuser } => tracing::warn!(
             member = %id, %accuser,
-            "a member is unreachable: nobody gets an answer from it; it may be back"
+            "a member is unreachable: it responds to no probes, but may still return"
         ),
         Event::MemberReachable { id } => {
-            tracing::info!(member = %id, "a member that was unreachable is back")
+            tracing::info!(member = %id, "an unreachable member is reachable again")
         }
         Event::MemberDown {
             id,
@@ -30,35 +30,37 @@ pub(super) fn log(event: &Event) {
             reason: DownReason::Replaced,
             ..
         } => tracing::warn!(
-            "this node is out: another process of its name has a later boot; stop one of the two"
+            "this node is down: another process with the same name has a newer boot; stop one of the two"
         ),
         Event::PredecessorAhead { id } => tracing::warn!(
             remembered = %id,
-            "an earlier process of this node had a clock that was ahead; this one goes on above it"
+            "the clock of an earlier process of this node was ahead; switching to a greater boot"
         ),
         Event::SelfDown { reason, decider } => tracing::warn!(
             ?reason, %decider,
-            "this node is down: the others go on without it"
+            "this node is down: the cluster continues without it"
         ),
-        Event::Rejoined { id } => tracing::info!(node = %id, "this node is back, as another boot"),
+        Event::Rejoined { id } => {
+            tracing::info!(node = %id, "this node has rejoined under a new boot")
+        }
         Event::Paused { late } => tracing::warn!(
             ?late,
-            "this process did not run for a while; others may take it for dead"
+            "this process was paused; other members may declare it down"
         ),
         Event::PartitionUndecided { reason } => tracing::warn!(
             ?reason,
-            "the partition policy leaves the unreachable to an operator"
+            "the partition policy cannot decide about the unreachable members, so an operator must decide"
         ),
         Event::AnsweredByStreamAlone { id } => tracing::warn!(
             member = %id,
-            "it answers over TCP and not over UDP: something between here and there drops datagrams"
+            "a member responds over TCP but not over UDP; check for a firewall that drops datagrams"
         ),
         Event::MemberJoined(info) => tracing::debug!(member = %info.id, "a member has joined"),
         Event::MemberSuspected { id, accuser } => {
             tracing::debug!(member = %id, %accuser, "a member is suspected")
         }
         Event::Refuted { accuser, .. } => {
-            tracing::debug!(%accuser, "this node was suspected, and has said that it lives")
+            tracing::debug!(%accuser, "this node was suspected, and has refuted the suspicion")
         }
         Event::MemberUpdated(_)
         | Event::SuspicionRefuted { .. }

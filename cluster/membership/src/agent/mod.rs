@@ -1,13 +1,15 @@
-//! The membership machine on tokio: a UDP socket, the clock, and a handle for the application.
+//! The membership agent, which runs the [`swim`](crate::swim) state machine on tokio.
 //!
-//! [`Agent::start`] opens the socket and spawns one task, which alone owns the machine. The application holds an [`AgentHandle`]: it reads
-//! the members without waiting for the task, subscribes to events through a bounded queue that never slows the task down, and sends
-//! commands. The task ends when the member has left, on [`AgentHandle::shutdown`], or when the last handle is dropped; in the last two
-//! cases the others find this node unreachable, as after a crash.
+//! [`Agent::start`] opens a UDP socket and spawns a task that owns the state machine. The
+//! application gets an [`AgentHandle`], with which it reads the members, subscribes to events and
+//! sends commands. Reading the members does not wait for the task, and a slow subscriber never
+//! delays it.
 //!
-//! Beside the socket it listens with TCP on the same port, so that others can speak with it when datagrams do not get through.
+//! The agent also listens with TCP on the same port, as a fallback when datagrams are lost.
 //!
-//! What is not here: links and remote references, and the decisions, which are those of [`swim`](crate::swim).
+//! The task stops when the member has left, on [`AgentHandle::shutdown`], or when the last handle
+//! is dropped. In the last two cases, the other members find this node unreachable, as after a
+//! crash.
 
 mod config;
 mod error;
@@ -20,6 +22,7 @@ mod refusals;
 mod run;
 mod seeds;
 mod shared_port;
+mod socket;
 mod solitude;
 mod streams;
 #[cfg(test)]
@@ -34,6 +37,9 @@ use tokio::sync::{broadcast, mpsc};
 
 use lease::LeaseDesk;
 use prepared::Prepared;
+#[doc(hidden)]
+pub use socket::{Closable, check_runtime};
+use socket::{Sockets, SocketsGuard};
 #[doc(hidden)]
 pub use streams::Incoming;
 use streams::Streams;
@@ -65,23 +71,30 @@ const PORT_ATTEMPTS_MAX: usize = 16;
 pub struct Agent;
 
 impl Agent {
-    /// Opens the socket and begins to look for the cluster. Does not wait until others are found: [`Event::Joined`] tells.
-    ///
-    /// Has to be called within a tokio runtime with time and I/O.
+    /// Opens the sockets, and starts joining the cluster in the background. [`Event::Joined`]
+    /// reports the first contact with another member.
     ///
     /// # Errors
-    /// [`AgentError`]; nothing is left running.
+    ///
+    /// See [`AgentError`]. Nothing is left running after an error.
+    ///
+    /// # Panics
+    ///
+    /// Panics outside a tokio runtime.
     ///
     /// [`Event::Joined`]: crate::swim::Event::Joined
     pub async fn start(config: AgentConfig) -> Result<AgentHandle, AgentError> {
+        check_runtime()?;
         let (socket, listener) = bind(config.bind).await?;
-        Self::start_with(socket, Incoming::Listener(listener), config)
+        Self::start_on_socket(socket, None, Incoming::Listener(listener), config)
     }
 
-    /// The same on a transport that is open already, for example one that a test can disturb. It can then not be called over streams.
+    /// Starts an agent on an open transport, for example one that injects faults in a test. The
+    /// agent does not accept TCP streams.
     ///
     /// # Errors
-    /// [`AgentError`]; nothing is left running.
+    ///
+    /// See [`AgentError`]. Nothing is left running after an error.
     pub fn start_on<T: DatagramTransport>(
         transport: T,
         config: AgentConfig,
@@ -89,10 +102,12 @@ impl Agent {
         Self::start_with(transport, Incoming::None, config)
     }
 
-    /// The same, and callable over streams: `listener` has to be where others look for it, at the transport's address.
+    /// Like [`start_on`](Self::start_on), but also accepts TCP streams. `listener` must have the
+    /// same address as the transport.
     ///
     /// # Errors
-    /// [`AgentError`]; nothing is left running.
+    ///
+    /// See [`AgentError`]. Nothing is left running after an error.
     pub fn start_on_both<T: DatagramTransport>(
         transport: T,
         listener: TcpListener,
@@ -101,10 +116,12 @@ impl Agent {
         Self::start_with(transport, Incoming::Listener(listener), config)
     }
 
-    /// Whether it would start with these settings, once it listens at `local`. Nothing is started, and nobody hears of it.
+    /// Validates the configuration of an agent that would listen at `local`. Nothing is started or
+    /// sent.
     ///
     /// # Errors
-    /// [`AgentError`], as a start would say it.
+    ///
+    /// Returns the error that the start would return.
     pub fn check(config: AgentConfig, local: SocketAddr) -> Result<(), AgentError> {
         Prepared::new(config, local).map(drop)
     }
@@ -116,6 +133,32 @@ impl Agent {
         incoming: Incoming,
         config: AgentConfig,
     ) -> Result<AgentHandle, AgentError> {
+        Self::spawn(transport, None, incoming, config)
+    }
+
+    /// Starts an agent on a UDP socket that it closes as soon as it is dropped or aborted.
+    #[doc(hidden)]
+    pub fn start_on_socket(
+        socket: UdpSocket,
+        gate: Option<Gate>,
+        incoming: Incoming,
+        config: AgentConfig,
+    ) -> Result<AgentHandle, AgentError> {
+        let socket = Closable::new(socket);
+        let owned = Some(socket.clone());
+        match gate {
+            Some(gate) => Self::spawn(GatedDatagrams::new(socket, gate), owned, incoming, config),
+            None => Self::spawn(socket, owned, incoming, config),
+        }
+    }
+
+    fn spawn<T: DatagramTransport>(
+        transport: T,
+        socket: Option<Closable<UdpSocket>>,
+        incoming: Incoming,
+        config: AgentConfig,
+    ) -> Result<AgentHandle, AgentError> {
+        socket::check_timers()?;
         let local = transport.local_addr().map_err(|source| AgentError::Bind {
             addr: config.bind,
             source,
@@ -151,7 +194,13 @@ impl Agent {
             machine.config().packet_bytes_max,
             commands.downgrade(),
         );
+        let sockets = Sockets {
+            datagrams: socket,
+            streams: streams.listener(),
+            closed: Default::default(),
+        };
         let conduct = run::Conduct {
+            sockets: SocketsGuard(sockets.clone()),
             streams,
             rejoin: config.rejoin,
             solitude,
@@ -167,6 +216,7 @@ impl Agent {
             notices.downgrade(),
             &machine,
             advertised,
+            SocketsGuard(sockets),
         );
         let shell = run::Shell::new(
             transport,

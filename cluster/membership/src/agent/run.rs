@@ -14,6 +14,7 @@ use super::config::Rejoin;
 use super::fresh_boot;
 use super::handle::AgentStats;
 use super::lease::LeaseDesk;
+use super::socket::SocketsGuard;
 use super::solitude::Solitude;
 use super::streams::Streams;
 use super::transport::DatagramTransport;
@@ -35,6 +36,7 @@ const IDLE: Duration = Duration::from_secs(3600);
 
 /// What the shell does by itself about partitions.
 pub(super) struct Conduct {
+    pub(super) sockets: SocketsGuard,
     pub(super) rejoin: Rejoin,
     pub(super) lease: LeaseDesk,
     pub(super) streams: Streams,
@@ -98,6 +100,7 @@ impl<T: DatagramTransport> Shell<T> {
                 .map_or_else(|| Instant::now() + IDLE, |due| self.clock.instant(due));
             tokio::select! {
                 biased;
+                () = self.conduct.sockets.0.closed.notified() => break,
                 command = commands.recv() => match command {
                     Some(command) => self.obey(command),
                     None => break,
@@ -113,6 +116,7 @@ impl<T: DatagramTransport> Shell<T> {
         // The sockets are closed before anybody is told, so that its address can be used again.
         let leaving = std::mem::take(&mut self.leaving);
         drop(self.transport);
+        drop(self.conduct.sockets);
         self.conduct.streams.end().await;
         drop(commands);
         for waiting in leaving {
@@ -138,7 +142,7 @@ impl<T: DatagramTransport> Shell<T> {
         if self.conduct.solitude.due().is_some_and(|due| due <= now)
             && let Some(reason) = self.conduct.solitude.look(now, self.stats())
         {
-            tracing::warn!(node = %self.machine.id(), %reason, "this node finds no other");
+            tracing::warn!(node = %self.machine.id(), %reason, "this node has not found any other member");
         }
     }
 

@@ -13,20 +13,25 @@ mod lookup;
 #[cfg(test)]
 mod lookup_tests;
 
-use std::{fmt, net::SocketAddr, path::PathBuf, str::FromStr};
+use std::{net::SocketAddr, path::PathBuf, str::FromStr};
 
 pub(super) use lookup::{Found, look_again_and_again};
 pub use lookup::{ResolveFuture, Resolver, SystemResolver};
 
-/// An address, a name with a port, or a file with a list of them.
+/// A place at which to find the cluster: an address, a host name with a port, or a file that lists
+/// them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Seed {
     /// A fixed address.
     Addr(SocketAddr),
-    /// `host:port`. A name may stand for many addresses, as that of a headless service of Kubernetes does: all of them are tried.
+    /// A `host:port` pair. If the name resolves to several addresses, as a headless Kubernetes
+    /// service does, all are tried.
     Host(String),
-    /// A file of seeds, written as `file:PATH`: separated by commas or white space, `#` begins a comment. It is read anew at each
-    /// [`resolve_interval`](super::AgentConfig::resolve_interval), at most 256 KiB of it, and need not exist yet. It cannot name other files.
+    /// A file of seeds, written as `file:PATH`. Entries are separated by commas or white space, and
+    /// `#` starts a comment.
+    ///
+    /// The file is read at each [`resolve_interval`](super::AgentConfig::resolve_interval), and
+    /// does not have to exist yet. It can have at most 256 KiB, and cannot refer to other files.
     File(PathBuf),
 }
 
@@ -69,29 +74,20 @@ impl FromStr for Seed {
     }
 }
 
-/// A text that is none of `address:port`, `host:port` and `file:path`.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The error for a seed that is not `address:port`, `host:port` or `file:path`.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("a seed must be address:port, host:port or file:path, not {text:?}")]
 pub struct SeedError {
-    /// The text.
+    /// The invalid text.
     pub text: String,
 }
 
-impl fmt::Display for SeedError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "a seed is written as address:port, host:port or file:path, not {:?}",
-            self.text
-        )
-    }
-}
-
-impl std::error::Error for SeedError {}
-
-/// Seeds from an environment variable, separated by commas or white space; none if it is not set.
+/// Reads seeds from an environment variable, separated by commas or white space. Returns an empty
+/// list if the variable is not set.
 ///
 /// # Errors
-/// [`SeedError`] for the first that cannot be read.
+///
+/// Returns a [`SeedError`] for the first invalid seed.
 pub fn seeds_from_env(variable: &str) -> Result<Vec<Seed>, SeedError> {
     parse_list(
         &std::env::var_os(variable)
@@ -140,6 +136,7 @@ mod tests {
         );
         check("file:/etc/seeds", Some(Seed::File("/etc/seeds".into())));
         check(" 10.0.0.1:7946\t", "10.0.0.1:7946".parse().ok());
+        check("\u{feff}10.0.0.1:7946\r\n", "10.0.0.1:7946".parse().ok());
         check("file:", None);
         check("nodes.internal", None);
         check("10.0.0.1", None);

@@ -30,8 +30,8 @@ impl SharedPort {
             return Ok(stream);
         }
         let said = match self.0.try_send(stream) {
-            Ok(()) => "it is a conversation of membership",
-            Err(_) => "it is a conversation of membership, and too many wait",
+            Ok(()) => "the connection is a gossip stream",
+            Err(_) => "the connection is a gossip stream, and too many are queued",
         };
         Err(io::Error::other(said))
     }

@@ -58,19 +58,19 @@ impl Solitude {
     fn reason(&self, before: &AgentStats, now: &AgentStats) -> Option<String> {
         let refused = |count: fn(&AgentStats) -> u64| count(now) - count(before);
         let reason = if refused(|stats| stats.refusals.unauthentic) > 0 {
-            "what arrives was sealed with another key, or for a cluster of another name"
+            "incoming datagrams were sealed with another key, or for a cluster with another name"
         } else if let Some(error) = &self.send_error {
             return Some(format!("datagrams cannot be sent: {error}"));
         } else if refused(|stats| stats.refusals.malformed + stats.membership.packets_refused) > 0 {
-            "what arrives is not understood: it is of another version, sealed at one end alone, or of another program"
+            "incoming datagrams are not understood: they have another version, only one end encrypts them, or they come from another program"
         } else if refused(|stats| stats.refusals.unproven + stats.refusals.replayed) > 0 {
-            "datagrams arrive, but the answers to them do not: something on the way changes addresses or drops UDP"
+            "datagrams arrive, but the responses to them do not: a device on the path rewrites addresses or drops UDP"
         } else if !self.has_seeds {
             return None;
         } else if refused(|stats| stats.seeds_failed) > 0 {
             "seeds could not be resolved or read"
         } else {
-            "nothing is answered at the seeds: nobody is there yet, their addresses or ports are wrong, or a firewall drops UDP"
+            "nothing is answered at the seeds: they are not running yet, their addresses or ports are wrong, or a firewall drops UDP"
         };
         Some(reason.to_owned())
     }

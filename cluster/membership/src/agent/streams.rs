@@ -18,6 +18,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use super::run::Command;
+use super::socket::Closable;
 use crate::datagram::{
     Keyring, NONCE_BYTES, OPENING_BYTES, SEAL_BYTES, SecureStream, opening, read_opening,
 };
@@ -48,10 +49,15 @@ pub enum Incoming {
     Handed(mpsc::Receiver<TcpStream>),
 }
 
-impl Incoming {
+/// An [`Incoming`] that is in use.
+enum Source {
+    Listener(Closable<TcpListener>),
+    Handed(mpsc::Receiver<TcpStream>),
+}
+
+impl Source {
     async fn next(&mut self) -> Option<TcpStream> {
         match self {
-            Self::None => None,
             Self::Handed(streams) => streams.recv().await,
             Self::Listener(listener) => loop {
                 match listener.accept().await {
@@ -79,6 +85,7 @@ pub(super) struct Streams {
     terms: Terms,
     calls: Arc<Semaphore>,
     tasks: JoinSet<()>,
+    listener: Option<Closable<TcpListener>>,
 }
 
 impl Streams {
@@ -95,12 +102,28 @@ impl Streams {
             refused: Arc::default(),
         };
         let mut tasks = JoinSet::new();
-        tasks.spawn(answer_all(incoming, terms.clone()));
+        let (source, listener) = match incoming {
+            Incoming::None => (None, None),
+            Incoming::Handed(streams) => (Some(Source::Handed(streams)), None),
+            Incoming::Listener(listener) => {
+                let listener = Closable::new(listener);
+                (Some(Source::Listener(listener.clone())), Some(listener))
+            }
+        };
+        if let Some(source) = source {
+            tasks.spawn(answer_all(source, terms.clone()));
+        }
         Self {
             terms,
             calls: Arc::new(Semaphore::new(CALLS_MAX)),
             tasks,
+            listener,
         }
+    }
+
+    /// Returns the agent's own listener, if it has one.
+    pub(super) fn listener(&self) -> Option<Closable<TcpListener>> {
+        self.listener.clone()
     }
 
     /// Begins a conversation, unless too many are under way.
@@ -130,7 +153,7 @@ impl Streams {
     }
 }
 
-async fn answer_all(mut incoming: Incoming, terms: Terms) {
+async fn answer_all(mut incoming: Source, terms: Terms) {
     let permits = Arc::new(Semaphore::new(ANSWERED_MAX));
     let mut tasks = JoinSet::new();
     while let Some(stream) = incoming.next().await {
@@ -144,7 +167,7 @@ async fn answer_all(mut incoming: Incoming, terms: Terms) {
             let _permit = permit;
             if let Ok(Err(error)) = timeout(ANSWER_WITHIN, answer(stream, &terms)).await {
                 terms.refused.fetch_add(1, Ordering::Relaxed);
-                tracing::debug!(%error, "a conversation of membership failed");
+                tracing::debug!(%error, "an incoming gossip stream failed");
             }
         });
     }
@@ -222,7 +245,7 @@ async fn hear(
     while packets.len() <= PACKETS_MAX {
         let length = usize::from(stream.read_u16_le().await?);
         if length > terms.packet_bytes_max + SEAL_BYTES {
-            return Err(io::Error::other("a packet that is longer than allowed"));
+            return Err(io::Error::other("the packet exceeds the size limit"));
         }
         let mut sealed = vec![0; length];
         stream.read_exact(&mut sealed).await?;
@@ -232,7 +255,9 @@ async fn hear(
         }
         packets.push(packet);
     }
-    Err(io::Error::other("more packets than a turn has"))
+    Err(io::Error::other(
+        "the peer sent too many packets in one turn",
+    ))
 }
 
 /// Hands what was heard to the machine, and returns what it says to that.
@@ -248,7 +273,7 @@ async fn ask<R>(
     terms: &Terms,
     command: impl FnOnce(oneshot::Sender<R>) -> Command,
 ) -> io::Result<R> {
-    let ended = || io::Error::other("the agent has ended");
+    let ended = || io::Error::other("the membership agent has stopped");
     let (answer, answered) = oneshot::channel();
     let commands = terms.commands.upgrade().ok_or_else(ended)?;
     commands.send(command(answer)).await.map_err(|_| ended())?;

@@ -8,35 +8,41 @@ use tokio::net::UdpSocket;
 
 use crate::swim::{canonical, for_ipv6_socket};
 
-/// Something that sends and receives datagrams without waiting.
+/// A non-blocking datagram socket.
 ///
-/// The agent names an IPv4 address as such, also to a socket of IPv6 that serves both. A transport around a [`UdpSocket`] passes that on
-/// through the socket's own implementation of this trait.
+/// The agent passes IPv4 addresses in their IPv4 form, even to a dual-stack IPv6 socket. A
+/// transport that wraps a [`UdpSocket`] should call the socket's own implementation of this trait,
+/// which converts them.
 pub trait DatagramTransport: Send + Sync + 'static {
-    /// Waits until there may be something to receive. Cancel safe.
+    /// Waits until a datagram may be available. It must be cancel safe.
     fn readable(&self) -> impl Future<Output = io::Result<()>> + Send;
 
-    /// Takes a datagram that has arrived; longer ones than the buffer are cut, and then refused by whoever reads them.
+    /// Receives a datagram. One that exceeds the buffer is truncated, and later rejected as
+    /// invalid.
     ///
     /// # Errors
-    /// [`io::ErrorKind::WouldBlock`] when there is none.
+    ///
+    /// Returns [`io::ErrorKind::WouldBlock`] if no datagram is available.
     fn try_recv_from(&self, buffer: &mut [u8]) -> io::Result<(usize, SocketAddr)>;
 
-    /// Sends a datagram, or loses it.
+    /// Sends a datagram without waiting.
     ///
     /// # Errors
-    /// Why it was lost.
+    ///
+    /// Returns the reason why the datagram was dropped.
     fn try_send_to(&self, datagram: &[u8], to: SocketAddr) -> io::Result<usize>;
 
-    /// Whether streams to this address may be tried: not while a drill cuts this node off from there.
+    /// Returns whether the agent may open a stream to this address. A fault injector returns
+    /// `false` while the address is cut off.
     fn is_open(&self, _to: SocketAddr) -> bool {
         true
     }
 
-    /// Where it receives.
+    /// Returns the address at which the transport receives datagrams.
     ///
     /// # Errors
-    /// When the transport does not know.
+    ///
+    /// Returns an error if the address is unknown.
     fn local_addr(&self) -> io::Result<SocketAddr>;
 }
 

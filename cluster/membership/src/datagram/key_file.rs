@@ -1,7 +1,7 @@
 //! The key of a cluster in a file.
 
 use std::{
-    fmt, io,
+    io,
     path::{Path, PathBuf},
 };
 
@@ -9,17 +9,31 @@ use super::{Key, KeyError};
 use treewarden_base::text;
 
 impl Key {
-    /// Reads the key from a file, as `treewarden certs` writes `gossip.key`: 64 hexadecimal digits, in UTF-8 or UTF-16, with or without
-    /// blanks and line ends around them. A file that every user of the machine can read is used, and logged as a warning.
+    /// Reads a key from a file such as the `gossip.key` of `treewarden certs`.
+    ///
+    /// The file contains 64 hexadecimal digits in UTF-8 or UTF-16, optionally surrounded by white
+    /// space. A world-readable file is accepted with a warning.
     ///
     /// # Errors
     ///
-    /// [`KeyFileError`], with the file.
+    /// Returns a [`KeyFileError`] that names the file.
     pub fn from_file(path: impl AsRef<Path>) -> Result<Self, KeyFileError> {
         let path = path.as_ref();
-        let text = text::read(path).map_err(|source| KeyFileError::Read {
-            path: path.to_owned(),
-            source,
+        let text = text::read(path).map_err(|source| {
+            // The error quotes the path, which must not be a key that was passed by mistake.
+            match Self::from_hex(&path.to_string_lossy()) {
+                Ok(_) => KeyFileError::Read {
+                    path: "(not shown)".into(),
+                    source: io::Error::new(
+                        source.kind(),
+                        "a key was given as a path; use Key::from_hex",
+                    ),
+                },
+                Err(_) => KeyFileError::Read {
+                    path: path.to_owned(),
+                    source,
+                },
+            }
         })?;
         let key = Self::from_hex(&text).map_err(|source| KeyFileError::Key {
             path: path.to_owned(),
@@ -32,41 +46,23 @@ impl Key {
     }
 }
 
-/// Why there is no key in a file.
-#[derive(Debug)]
+/// The reason why a key could not be read from a file.
+#[derive(Debug, thiserror::Error)]
 pub enum KeyFileError {
-    /// The file cannot be read.
+    /// The file could not be read.
+    #[error("cannot read the key in {}: {source}", path.display())]
     Read {
-        /// Which.
+        /// The path of the file.
         path: PathBuf,
-        /// Why.
+        /// The I/O error.
         source: io::Error,
     },
-    /// What is in it is no key.
+    /// The file does not contain a valid key.
+    #[error("{}: {source}", path.display())]
     Key {
-        /// Which file.
+        /// The path of the file.
         path: PathBuf,
-        /// Why.
+        /// The problem with its contents.
         source: KeyError,
     },
-}
-
-impl fmt::Display for KeyFileError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Read { path, source } => {
-                write!(f, "cannot read the key in {}: {source}", path.display())
-            }
-            Self::Key { path, source } => write!(f, "{}: {source}", path.display()),
-        }
-    }
-}
-
-impl std::error::Error for KeyFileError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match self {
-            Self::Read { source, .. } => Some(source),
-            Self::Key { source, .. } => Some(source),
-        }
-    }
 }

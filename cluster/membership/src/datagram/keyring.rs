@@ -5,7 +5,7 @@ use std::fmt;
 use chacha20poly1305::aead::{Aead, KeyInit};
 use chacha20poly1305::{XChaCha20Poly1305, XNonce};
 
-/// A secret of 32 bytes that all members share.
+/// The cluster key: a secret of 32 bytes that all members share.
 #[derive(Clone)]
 pub struct Key {
     pub(super) cipher: XChaCha20Poly1305,
@@ -14,7 +14,7 @@ pub struct Key {
 }
 
 impl Key {
-    /// A key of 32 bytes, which should come from a source of randomness.
+    /// Creates a key from 32 bytes, which should come from a secure random source.
     pub fn from_bytes(bytes: [u8; 32]) -> Self {
         let cipher = XChaCha20Poly1305::new(&bytes.into());
         let mut key = Self {
@@ -27,7 +27,9 @@ impl Key {
         key
     }
 
-    /// A key written as 64 hexadecimal digits.
+    /// Parses a key of 64 hexadecimal digits.
+    ///
+    /// White space and a byte order mark around the digits are ignored, as they are in a key file.
     ///
     /// # Errors
     /// [`KeyError`] for anything else.
@@ -46,17 +48,18 @@ impl Key {
         Ok(Self::from_bytes(bytes))
     }
 
-    /// A new key from the operating system's randomness.
+    /// Generates a key with the operating system's random number generator.
     ///
     /// # Errors
-    /// [`KeyError::Randomness`] when there is none.
+    ///
+    /// Returns [`KeyError::Randomness`] if the generator fails.
     pub fn generate() -> Result<Self, KeyError> {
         let mut bytes = [0; 32];
         getrandom::fill(&mut bytes).map_err(|_| KeyError::Randomness)?;
         Ok(Self::from_bytes(bytes))
     }
 
-    /// The key as [`from_hex`](Self::from_hex) reads it. Secret.
+    /// Returns the key in the format of [`from_hex`](Self::from_hex). Keep the result secret.
     pub fn to_hex(&self) -> String {
         self.bytes
             .iter()
@@ -94,42 +97,34 @@ impl fmt::Debug for Key {
     }
 }
 
-/// Why a key was refused. The keyring is as before.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The reason why a key was rejected. The keyring is unchanged.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum KeyError {
-    /// Not 64 digits.
+    /// The text does not have 64 digits.
+    #[error("a key must have 64 hexadecimal digits, but this one has {digits}")]
     Length {
-        /// How many.
+        /// The length of the text.
         digits: usize,
     },
-    /// Not a hexadecimal digit.
+    /// The text has a character that is not a hexadecimal digit.
+    #[error("a key can contain only the digits 0-9 and a-f")]
     Digit,
-    /// The operating system gave no randomness.
+    /// The operating system's random number generator failed.
+    #[error("the operating system's random number generator failed")]
     Randomness,
     /// The key is not in the keyring.
+    #[error("the key is not in the keyring; add it first")]
     Unknown,
-    /// The key in use for sealing cannot be removed.
+    /// The key that encrypts outgoing datagrams cannot be removed.
+    #[error("the key encrypts outgoing datagrams; switch to another key first")]
     InUse,
 }
 
-impl fmt::Display for KeyError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Length { digits } => {
-                write!(f, "a key has 64 hexadecimal digits, this one has {digits}")
-            }
-            Self::Digit => write!(f, "a key has only the digits 0-9 and a-f"),
-            Self::Randomness => write!(f, "the operating system gave no randomness"),
-            Self::Unknown => write!(f, "the key is not in the keyring; add it first"),
-            Self::InUse => write!(f, "the key is in use; use another one first"),
-        }
-    }
-}
-
-impl std::error::Error for KeyError {}
-
-/// The keys of a group. To rotate without downtime: add the new key everywhere, then use it everywhere, then remove the old one everywhere.
+/// The keys of a cluster: one encrypts outgoing datagrams, and all decrypt incoming ones.
+///
+/// To rotate a key without downtime, add the new key on all nodes, then use it on all nodes, and
+/// then remove the old key from all nodes.
 #[derive(Clone, Debug)]
 pub struct Keyring {
     keys: Vec<Key>,
@@ -137,7 +132,7 @@ pub struct Keyring {
 }
 
 impl Keyring {
-    /// A keyring that seals and opens with one key.
+    /// Creates a keyring with one key.
     pub fn new(key: Key) -> Self {
         Self {
             keys: vec![key],
@@ -145,17 +140,18 @@ impl Keyring {
         }
     }
 
-    /// Opens with `key` too from now on.
+    /// Adds a key for decrypting.
     pub fn add(&mut self, key: Key) {
         if !self.keys.contains(&key) {
             self.keys.push(key);
         }
     }
 
-    /// Seals with `key` from now on.
+    /// Selects the key for encrypting.
     ///
     /// # Errors
-    /// [`KeyError::Unknown`].
+    ///
+    /// Returns [`KeyError::Unknown`] if the key has not been added.
     pub fn use_key(&mut self, key: &Key) -> Result<(), KeyError> {
         self.in_use = self
             .keys
@@ -165,10 +161,12 @@ impl Keyring {
         Ok(())
     }
 
-    /// No longer opens with `key`.
+    /// Removes a key.
     ///
     /// # Errors
-    /// [`KeyError::Unknown`] and [`KeyError::InUse`].
+    ///
+    /// Returns [`KeyError::Unknown`] if the key is not in the keyring, and [`KeyError::InUse`] if
+    /// it is the key for encrypting.
     pub fn remove(&mut self, key: &Key) -> Result<(), KeyError> {
         let position = self
             .keys
@@ -215,6 +213,15 @@ mod tests {
         assert_eq!(Key::from_hex("abc"), Err(KeyError::Length { digits: 3 }));
         assert_eq!(Key::from_hex(&"g".repeat(64)), Err(KeyError::Digit));
         assert!(!format!("{:?}", key(0xa7)).contains("a7a7"));
+    }
+
+    #[test]
+    fn text_around_a_key_is_ignored_as_in_a_file() {
+        let hex = key(0xa7).to_hex().to_uppercase();
+        for (before, after) in [("\u{feff}", "\r\n"), ("\u{feff} \t", " \n\n"), ("\n", "\r")] {
+            let text = format!("{before}{hex}{after}");
+            assert_eq!(Key::from_hex(&text), Ok(key(0xa7)), "{text:?}");
+        }
     }
 
     #[test]

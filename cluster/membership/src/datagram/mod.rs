@@ -1,17 +1,20 @@
-//! Datagrams that only holders of the group's key can write or read: a pure machine between membership and socket.
+//! Encryption and replay protection for gossip datagrams, as a sans-I/O layer between membership
+//! and its socket.
 //!
-//! Every datagram is sealed with XChaCha20-Poly1305 under a key of the [`Keyring`]. What it is bound to, besides its bytes, is the
-//! cluster's name, the sender's boot, the receiver's boot and a sequence number:
+//! Every datagram is *sealed* (encrypted and authenticated) with XChaCha20-Poly1305 and a key of
+//! the [`Keyring`]. The seal also covers the name of the cluster, the boots of the sender and the
+//! receiver, and a sequence number:
 //!
 //! ```text
 //! datagram = version_and_kind:u8 key_id:u8 sender_boot:u64 receiver_boot:u64 nonce(sequence:u64 random:[u8;16]) ciphertext tag:[u8;16]
 //! ```
 //!
-//! A receiver accepts payloads only if they are bound to its own boot, come from an address that has answered a challenge, and have a
-//! sequence number that it has not seen. So a datagram that was recorded can be replayed neither to another member, nor to a restarted
-//! one, nor to the same one again; and an address that cannot receive cannot make a member send more than it was sent.
+//! A receiver accepts a payload only if it is addressed to its own boot, comes from an address that
+//! has answered a challenge, and has a new sequence number. A recorded datagram therefore cannot be
+//! replayed to the same member, another member or a restarted member. A sender with a forged
+//! address cannot make a member send more bytes than it received.
 //!
-//! First contact, or contact after a restart:
+//! This handshake runs at first contact, and after a restart:
 //!
 //! ```text
 //! A -> B  hello                        "my boot is a"; as long as the answer
@@ -20,9 +23,10 @@
 //! A -> B  payload ...                  once B has answered with a payload of its own, without the cookie
 //! ```
 //!
-//! Where no datagram gets through, members speak over streams ([`SecureStream`]), under the same keys.
+//! If datagrams are lost, members fall back to a [`SecureStream`] with the same keys.
 //!
-//! What is not here: identity. The group's key proves membership alone; a member can speak in the name of another one.
+//! The key proves only membership of the cluster, and not identity: one member can impersonate
+//! another.
 
 mod key_file;
 mod keyring;
@@ -38,10 +42,10 @@ pub use stream::{
     GREETING, NONCE_BYTES, OPENING_BYTES, SEAL_BYTES, SecureStream, opening, read_opening,
 };
 
-/// The earlier name of [`SecureSessions`].
+/// The old name of [`SecureSessions`].
 #[deprecated(since = "0.1.0", note = "renamed to `SecureSessions`")]
 pub type Courier = SecureSessions;
 
-/// The earlier name of [`SecureStream`].
+/// The old name of [`SecureStream`].
 #[deprecated(since = "0.1.0", note = "renamed to `SecureStream`")]
 pub type Line = SecureStream;

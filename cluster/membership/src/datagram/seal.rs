@@ -13,7 +13,7 @@ const TAG_BYTES: usize = 16;
 /// Size of a challenge's cookie.
 pub(super) const COOKIE_BYTES: usize = 16;
 
-/// By how much a datagram is larger than its payload, at most.
+/// The maximum number of bytes that sealing adds to a payload.
 pub const OVERHEAD_BYTES_MAX: usize = HEADER_BYTES + TAG_BYTES + COOKIE_BYTES;
 
 /// What a datagram is for.

@@ -20,42 +20,33 @@ const HELLO_BYTES: usize = COOKIE_BYTES + 8;
 /// A session that was silent for this long can be taken over by a smaller boot at once; before that, one has to answer a hello first.
 const STALE_AFTER: Duration = Duration::from_secs(60);
 
-/// Why a datagram was refused. It had no effect but on the counters.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+/// The reason why a datagram was rejected. It affected only the counters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, thiserror::Error)]
 #[non_exhaustive]
 pub enum Refusal {
-    /// Too short, or not a datagram of ours.
+    /// The datagram is too short, or belongs to another protocol.
+    #[error("the datagram belongs to another protocol")]
     Malformed,
-    /// Of another version.
+    /// The datagram has another protocol version.
+    #[error("the datagram has another protocol version")]
     Version,
-    /// Sealed with no key of this keyring, for another cluster, or changed on the way.
+    /// The datagram was sealed with an unknown key or for another cluster, or was modified in
+    /// transit.
+    #[error("the datagram was sealed with an unknown key or for another cluster, or was modified")]
     Unauthentic,
-    /// Its sequence number has been seen.
+    /// The sequence number was already received.
+    #[error("the datagram's sequence number was already received")]
     Replayed,
-    /// Bound to another boot than this one, or from an address that has yet to prove itself: it was challenged.
+    /// The datagram is addressed to another boot, or comes from an address that has not answered a
+    /// challenge. The sender is challenged.
+    #[error("the datagram is for another boot, or comes from an unverified address")]
     Unproven,
-    /// A challenge that this node has not asked for.
+    /// The datagram is a challenge that this node did not request.
+    #[error("the datagram is a challenge that was not requested")]
     Unasked,
 }
 
-impl fmt::Display for Refusal {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Malformed => "not a datagram of this protocol",
-            Self::Version => "a datagram of another version",
-            Self::Unauthentic => {
-                "sealed with an unknown key, for another cluster, or changed on the way"
-            }
-            Self::Replayed => "a sequence number that was seen before",
-            Self::Unproven => "not bound to this boot, or from an unproven address",
-            Self::Unasked => "a challenge that was not asked for",
-        })
-    }
-}
-
-impl std::error::Error for Refusal {}
-
-/// How many datagrams were refused, by reason.
+/// The numbers of rejected datagrams, by reason.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Refusals {
     /// See [`Refusal::Malformed`] and [`Refusal::Version`].
@@ -68,12 +59,12 @@ pub struct Refusals {
     pub unproven: u64,
 }
 
-/// What came of a datagram that was accepted.
+/// The result of opening a valid datagram.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Opened {
-    /// Something for the machine above.
+    /// A payload for the membership state machine.
     Payload(Vec<u8>),
-    /// Nothing for above; these datagrams go back to where it came from. Perhaps none.
+    /// A handshake step. The caller sends these datagrams, if any, back to the sender.
     Answer(Vec<Vec<u8>>),
 }
 
@@ -97,7 +88,9 @@ struct Peer {
 /// Fills a buffer with unpredictable bytes.
 pub type Entropy = Box<dyn FnMut(&mut [u8]) + Send>;
 
-/// Seals and opens the datagrams of one process. Has no socket and no timer: whoever sends again, knocks again.
+/// Seals and opens the datagrams of one process.
+///
+/// It has no socket and no timer. A lost handshake is repeated when the next payload is sent.
 pub struct SecureSessions {
     cluster: String,
     boot: BootUid,
@@ -121,7 +114,8 @@ impl fmt::Debug for SecureSessions {
 }
 
 impl SecureSessions {
-    /// Without any session. `peers_max` bounds its memory: about 300 bytes for each address.
+    /// Creates an instance without sessions. `peers_max` limits the number of addresses, each of
+    /// which takes about 300 bytes.
     pub fn new(
         cluster: &str,
         boot: BootUid,
@@ -145,34 +139,36 @@ impl SecureSessions {
         }
     }
 
-    /// The keys.
+    /// Returns the keyring.
     pub fn keyring(&self) -> &Keyring {
         &self.keyring
     }
 
-    /// The keys, to be rotated.
+    /// Returns the keyring, for a key rotation.
     pub fn keyring_mut(&mut self) -> &mut Keyring {
         &mut self.keyring
     }
 
-    /// What was refused so far.
+    /// Returns the numbers of rejected datagrams.
     pub fn refusals(&self) -> Refusals {
         self.refusals
     }
 
-    /// The boot that its datagrams are bound to.
+    /// Returns the boot that outgoing datagrams are bound to.
     pub fn boot(&self) -> BootUid {
         self.boot
     }
 
-    /// Begins a new boot: all sessions end, and are opened anew by what is sent next.
+    /// Switches to a new boot. All sessions end, and are reopened by the next payloads.
     pub fn begin_boot(&mut self, boot: BootUid) {
         self.boot = boot;
         self.peers.clear();
     }
 
-    /// The datagram to send so that `payload` arrives. To an address that has not answered yet this is a hello; the payload waits for
-    /// the answer, and the oldest of those that wait is dropped when there are more than two.
+    /// Returns the datagram to send for `payload`.
+    ///
+    /// For an address without a session, the datagram is a hello, and the payload is queued until
+    /// the response arrives. At most two payloads are queued; beyond that, the oldest is dropped.
     #[must_use]
     pub fn seal(&mut self, now: Duration, to: SocketAddr, payload: Vec<u8>) -> Vec<u8> {
         self.make_room(to, now);
@@ -188,10 +184,12 @@ impl SecureSessions {
         self.seal_as(to, Kind::Hello, BootUid(0), &[0; HELLO_BYTES])
     }
 
-    /// Opens what arrived from `from`.
+    /// Opens a datagram that arrived from `from`.
     ///
     /// # Errors
-    /// [`Refusal`], which has been counted. With [`Refusal::Unproven`] comes a challenge to send back, no longer than what arrived.
+    ///
+    /// Returns a [`Refusal`], which has been counted. [`Refusal::Unproven`] comes with a challenge
+    /// to send back, which is no larger than the datagram.
     pub fn open(
         &mut self,
         now: Duration,

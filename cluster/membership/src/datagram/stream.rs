@@ -17,19 +17,19 @@ use chacha20poly1305::aead::{Aead, Payload};
 use super::keyring::Keyring;
 use super::sessions::Refusal;
 
-/// What a conversation of membership begins with. As the length of a frame of links it would be far too large, and TLS begins otherwise, so
-/// all can share a port.
+/// The first bytes of a gossip stream. They are neither a valid frame length of a link nor the
+/// start of TLS, so all three can share a port.
 pub const GREETING: [u8; 4] = *b"TWMS";
-/// Bytes of the caller's first words.
+/// The size of the initiator's opening message in bytes.
 pub const OPENING_BYTES: usize = 4 + 1 + 1 + NONCE_BYTES;
-/// Bytes that each end contributes against replay.
+/// The size of the nonce that each end contributes against replay, in bytes.
 pub const NONCE_BYTES: usize = 16;
-/// By how much a sealed packet is longer.
+/// The number of bytes that sealing adds to a packet.
 pub const SEAL_BYTES: usize = 1 + 24 + 16;
 
 const VERSION: u8 = 1;
 
-/// The caller's first words, with a nonce from the operating system's randomness.
+/// Returns the initiator's opening message. `nonce` must come from a secure random source.
 pub fn opening(sealed: bool, nonce: &[u8; NONCE_BYTES]) -> [u8; OPENING_BYTES] {
     let mut bytes = [0; OPENING_BYTES];
     bytes[..4].copy_from_slice(&GREETING);
@@ -39,10 +39,12 @@ pub fn opening(sealed: bool, nonce: &[u8; NONCE_BYTES]) -> [u8; OPENING_BYTES] {
     bytes
 }
 
-/// Reads the caller's first words: its nonce.
+/// Parses the initiator's opening message, and returns its nonce.
 ///
 /// # Errors
-/// [`Refusal`] when they are no opening, of another version, or not sealed (or sealed) where it has to be otherwise.
+///
+/// Returns a [`Refusal`] if the message is malformed, has another version, or disagrees about
+/// whether the stream is sealed.
 pub fn read_opening(
     bytes: &[u8; OPENING_BYTES],
     sealed: bool,
@@ -61,7 +63,7 @@ pub fn read_opening(
     Ok(nonce)
 }
 
-/// One end of a conversation: seals what it says and opens what it hears.
+/// One end of a gossip stream. It seals outgoing packets and opens incoming ones.
 pub struct SecureStream {
     /// Absent where the network protects by itself.
     keyring: Option<Keyring>,
@@ -72,7 +74,8 @@ pub struct SecureStream {
 }
 
 impl SecureStream {
-    /// An end, once both nonces are known. `keyring` is none where datagrams are in the clear, too.
+    /// Creates one end after the nonces have been exchanged. `keyring` is `None` if datagrams are
+    /// also sent in plaintext.
     pub fn new(
         keyring: Option<Keyring>,
         cluster: &str,
@@ -103,7 +106,7 @@ impl SecureStream {
         bytes
     }
 
-    /// Seals a packet. `nonce` comes from the operating system's randomness.
+    /// Seals a packet. `nonce` must come from a secure random source.
     pub fn seal(&mut self, packet: &[u8], nonce: [u8; 24]) -> Vec<u8> {
         let bound = self.bound(self.is_caller, self.said);
         self.said += 1;
@@ -130,7 +133,9 @@ impl SecureStream {
     /// Opens the next packet from the other end.
     ///
     /// # Errors
-    /// [`Refusal`] for anything else than exactly that. The conversation is over then.
+    ///
+    /// Returns a [`Refusal`] for anything but the next packet in sequence. The stream must then be
+    /// closed.
     pub fn open(&mut self, sealed: &[u8]) -> Result<Vec<u8>, Refusal> {
         let bound = self.bound(!self.is_caller, self.heard);
         self.heard += 1;

@@ -2,14 +2,15 @@
 
 use super::{PartitionPolicy, Patience, Verdict, View};
 
-/// Declares unreachable members down once the view has settled, on every side of a partition.
+/// A policy that declares unreachable members down once the view is stable. Every side of a
+/// partition survives.
 #[derive(Clone, Copy, Debug)]
 pub struct DownAfter {
     patience: Patience,
 }
 
 impl DownAfter {
-    /// Waits so long for the view to settle.
+    /// Creates the policy with this wait for a stable view.
     #[must_use]
     pub fn new(patience: impl Into<Patience>) -> Self {
         Self {

@@ -2,14 +2,15 @@
 
 use super::{PartitionPolicy, Patience, Verdict, View};
 
-/// Every member with an unreachable one in its view declares itself down once the view has settled.
+/// A policy in which every member that sees an unreachable member declares itself down, once its
+/// view is stable.
 #[derive(Clone, Copy, Debug)]
 pub struct DownAll {
     patience: Patience,
 }
 
 impl DownAll {
-    /// Waits so long for the view to settle.
+    /// Creates the policy with this wait for a stable view.
     #[must_use]
     pub fn new(patience: impl Into<Patience>) -> Self {
         Self {

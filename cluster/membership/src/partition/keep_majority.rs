@@ -13,21 +13,22 @@ use std::cmp::Ordering;
 use super::tally::{Tally, Whereabouts};
 use super::{PartitionPolicy, Patience, Undecided, Verdict, View};
 
-/// What to do when there are two members with a vote, and one lost the other.
+/// What [`KeepMajority`] does when there are two voting members and they lose contact.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum OfTwo {
-    /// Nothing, until it comes back or an operator declares it down.
+    /// Wait until the other member returns or an operator declares it down.
     #[default]
     AskOperator,
-    /// The older process stays, the younger yields. When the older one dies, the service ends with it.
+    /// The older process survives, and the younger goes down. If the older one crashes, the service
+    /// stops.
     KeepOldest,
-    /// Each believes the other dead and goes on. In a partition both do.
+    /// Each member declares the other down and continues. In a partition, both continue.
     BothGoOn,
-    /// Each yields. No two ever act, and one crash ends the service.
+    /// Each member goes down. Two members never act at once, but one crash stops the service.
     BothYield,
 }
 
-/// Keeps the majority of the current view.
+/// A policy that keeps the side with the majority of the current view.
 #[derive(Clone, Debug)]
 pub struct KeepMajority {
     patience: Patience,
@@ -36,7 +37,8 @@ pub struct KeepMajority {
 }
 
 impl KeepMajority {
-    /// Waits so long for the view to settle. A plain duration is how long a view of up to ten members has to be stable.
+    /// Creates the policy with this wait for a stable view. A plain duration is how long a view of
+    /// up to ten members must be stable.
     #[must_use]
     pub fn new(patience: impl Into<Patience>) -> Self {
         Self {
@@ -46,14 +48,14 @@ impl KeepMajority {
         }
     }
 
-    /// Counts only members with this role. The others share the fate of their side.
+    /// Counts only members with this role. Other members survive or go down with their side.
     #[must_use]
     pub fn role(mut self, role: impl Into<String>) -> Self {
         self.role = Some(role.into());
         self
     }
 
-    /// What to do when there are only two members to count.
+    /// Sets the behavior for a cluster with only two voting members.
     #[must_use]
     pub fn of_two(mut self, of_two: OfTwo) -> Self {
         self.of_two = of_two;

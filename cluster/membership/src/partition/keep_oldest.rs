@@ -6,7 +6,7 @@
 use super::tally::{Tally, Whereabouts};
 use super::{PartitionPolicy, Patience, Verdict, View};
 
-/// Keeps the side of the oldest process.
+/// A policy that keeps the side with the oldest process.
 #[derive(Clone, Debug)]
 pub struct KeepOldest {
     patience: Patience,
@@ -15,7 +15,8 @@ pub struct KeepOldest {
 }
 
 impl KeepOldest {
-    /// Waits so long for the view to settle. The oldest yields if it is alone.
+    /// Creates the policy with this wait for a stable view. By default, the oldest member goes down
+    /// if it is alone.
     #[must_use]
     pub fn new(patience: impl Into<Patience>) -> Self {
         Self {
@@ -25,14 +26,14 @@ impl KeepOldest {
         }
     }
 
-    /// The oldest of those with this role. The others share the fate of their side.
+    /// Considers only members with this role. Other members survive or go down with their side.
     #[must_use]
     pub fn role(mut self, role: impl Into<String>) -> Self {
         self.role = Some(role.into());
         self
     }
 
-    /// The oldest stays also when it is alone. Then its crash ends the whole cluster.
+    /// Keeps the oldest member even if it is alone. Its crash then stops the whole cluster.
     #[must_use]
     pub fn even_if_alone(mut self) -> Self {
         self.yields_if_alone = false;

@@ -10,31 +10,35 @@ use treewarden_base::lease;
 
 use crate::swim::NodeId;
 
-/// What came of asking for the lease.
+/// The result of a request for the lease.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LeaseAnswer {
-    /// This side has it.
+    /// This side holds the lease.
     Granted,
-    /// Another side has it, or the third party could not be asked.
+    /// Another side holds the lease, or the provider is unavailable.
     Refused,
 }
 
-/// An answer that is still to come.
+/// The future returned by [`Lease::acquire`].
 pub type LeaseFuture<'l> = Pin<Box<dyn Future<Output = LeaseAnswer> + Send + 'l>>;
 
-/// A lease that at most one side of a partition gets.
+/// A lease that at most one side of a partition can acquire.
 ///
-/// What it is worth is up to the implementation: it must grant the lease to one owner at a time, and long enough for the other side to have
-/// given up. All members of a side ask for it, under the name of the cluster, so **members of the same side must all be granted it**: the
-/// owner to present is the side's oldest member, which is the same for all who have the same view.
+/// An implementation must grant the lease to one owner at a time, and for long enough that the
+/// other side goes down. All members of a side request the cluster's lease, and **all members of
+/// the same side must be granted it**. They therefore present the same owner: the oldest member of
+/// their side.
 pub trait Lease: Debug + Send + Sync {
-    /// Asks for the lease in the name of `owner`, the oldest reachable member of the asking side. Dropped when it takes longer than the
-    /// agent's `lease_timeout`. That counts as refused, and so does a panic.
+    /// Requests the lease for `owner`, the oldest reachable member of the requesting side.
+    ///
+    /// The future is dropped after the agent's `lease_timeout`. A timeout or a panic counts as a
+    /// refusal.
     fn acquire(&self, owner: &NodeId) -> LeaseFuture<'_>;
 }
 
-/// A [lease](treewarden_base::lease::Lease) that decides which side of a partition stays. Each member asks for it as the oldest of its side, so
-/// all of a side are granted it together.
+/// An adapter that uses an ordinary [lease](treewarden_base::lease::Lease) to decide which side of
+/// a partition survives. Each member requests it for the oldest member of its side, so a side is
+/// granted it as a whole.
 #[derive(Clone, Debug)]
 pub struct SideLease {
     lease: Arc<dyn lease::Lease>,
@@ -43,8 +47,11 @@ pub struct SideLease {
 }
 
 impl SideLease {
-    /// The lease of this name, which the whole cluster shares and nobody else uses. `ttl` is how long the side that has it keeps it from the other:
-    /// longer than the other needs to give up, and shorter than partitions are apart.
+    /// Creates the adapter. `name` must be the same in the whole cluster, and used for nothing
+    /// else.
+    ///
+    /// `ttl` is how long the winning side holds the lease. It must be longer than the other side
+    /// needs to go down, and shorter than the time between two partitions.
     #[must_use]
     pub fn new(lease: Arc<dyn lease::Lease>, name: impl Into<String>, ttl: Duration) -> Self {
         Self {
@@ -62,7 +69,7 @@ impl Lease for SideLease {
             match self.lease.acquire(&self.name, &owner, self.ttl).await {
                 Ok(_) => LeaseAnswer::Granted,
                 Err(error) => {
-                    tracing::info!(lease = self.name, owner, %error, "this side of a partition has no lease");
+                    tracing::info!(lease = self.name, owner, %error, "this side of the partition failed to acquire the lease");
                     LeaseAnswer::Refused
                 }
             }

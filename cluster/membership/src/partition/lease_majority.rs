@@ -10,7 +10,7 @@ use super::{LeaseAnswer, PartitionPolicy, Patience, Verdict, View};
 /// How many times as long as the view had to be stable a minority waits for, by default, before it asks.
 const MINORITY_WAITS_DEFAULT: Duration = Duration::from_secs(2);
 
-/// Keeps the side that gets the lease.
+/// A policy that keeps the side that acquires a lease.
 #[derive(Clone, Debug)]
 pub struct LeaseMajority {
     patience: Patience,
@@ -19,7 +19,7 @@ pub struct LeaseMajority {
 }
 
 impl LeaseMajority {
-    /// Waits so long for the view to settle, and a minority 2 s more.
+    /// Creates the policy with this wait for a stable view. A minority waits 2 seconds longer.
     #[must_use]
     pub fn new(patience: impl Into<Patience>) -> Self {
         Self {
@@ -36,7 +36,7 @@ impl LeaseMajority {
         self
     }
 
-    /// How much later than a majority everybody else asks for the lease.
+    /// Sets how much later than the majority the other sides request the lease.
     #[must_use]
     pub fn minority_waits(mut self, minority_waits: Duration) -> Self {
         self.minority_waits = minority_waits;

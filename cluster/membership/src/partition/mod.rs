@@ -1,39 +1,36 @@
-//! What to do about members that stay unreachable: pure policies, asked by the membership machine.
+//! Partition policies, which decide about members that stay unreachable. They are also known as
+//! split brain resolvers.
 //!
-//! A policy sees one member's view of the cluster and gives a verdict. It has no memory, clock or network, so the same view gives the same
-//! verdict everywhere; that is all that its safety rests on. Views can differ for as long as news travel, so these policies are best
-//! effort: mutual exclusion is the work of consensus.
+//! A policy is a pure function from one member's view of the cluster to a verdict. Its safety rests
+//! on the same view giving the same verdict on every member. Views can differ while gossip is in
+//! flight, so these policies are best effort. Use consensus for mutual exclusion.
 //!
-//! | policy | who goes on after a split |
+//! | Policy | Surviving side |
 //! |---|---|
-//! | [`KeepMajority`] (default) | the side with more members; of two nodes nobody decides unless told how |
-//! | [`StaticQuorum`] | a side with at least so many members, if there are no more members than such a quorum can rule |
-//! | [`KeepOldest`] | the side with the oldest process |
-//! | [`LeaseMajority`] | the side that gets a lease from a third party; the majority asks first |
-//! | [`DownAll`] | nobody |
-//! | [`DownAfter`] | every side for itself |
+//! | [`KeepMajority`] (default) | The side with more members. With two nodes, it depends on [`OfTwo`]. |
+//! | [`StaticQuorum`] | A side with at least a fixed number of members, if that is a majority of the cluster |
+//! | [`KeepOldest`] | The side with the oldest process |
+//! | [`LeaseMajority`] | The side that acquires an external lease. The majority asks first. |
+//! | [`DownAll`] | None |
+//! | [`DownAfter`] | Every side, as a separate cluster |
 //!
-//! The names and most of the semantics are those of Akka's and Pekko's split brain resolver. What differs is written at each policy.
+//! The names and most of the semantics are those of the split brain resolver in Akka and Pekko.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `view` | what a policy sees |
-//! | `patience` | when a view counts as settled |
-//! | `tally` | counting votes |
-//! | `lease` | the seam to the third party, and [`SideLease`]: any lease decides |
-//! | one file for each policy | its rule as one `match` |
-//! | `tests` | the decisions as a table, side by side |
+//! # Which members vote
 //!
-//! # Who has a vote
+//! After a partition, the lost members are detected one at a time, and an undetected one must not
+//! be counted. So a member counts for a side only if it has responded since the last change *and
+//! has the same view*. Each packet carries a fingerprint of its sender's view for this purpose.
+//! Otherwise both sides would count a member that is in contact with both. If the vote is
+//! undecided, the silent members are pinged.
 //!
-//! After a split the lost members are found one after another, and one that is not found yet must not lend its vote. So a member counts for this side
-//! only if it was heard from after the last change *and saw the cluster in the same way*: each packet carries a fingerprint of its sender's view.
-//! Otherwise both sides would count a member that is in contact with both. If the vote is open, silent members are asked.
+//! Members that joined after the first loss do not vote. Otherwise a process could be counted on
+//! one side, crash, restart on the other side, and be counted again.
 //!
-//! Members that joined after the first loss have no vote: a process counted on one side could crash, start again on the other side, and be counted
-//! there too. A process that found one of the unreachable members lost when it joined is such a newcomer itself. It waits four times as long, because
-//! those who saw the loss decide first and may yield, and then counts all that it knows. Otherwise members that joined through one that then yielded
-//! would have no votes for each other, and would yield and return in turns for ever.
+//! A process is itself such a newcomer if one of the unreachable members was already lost when it
+//! joined. It waits four times as long, so that the members that saw the loss decide first, and
+//! then counts all members that it knows. Otherwise members that joined through a side that then
+//! went down would have no votes for each other, and would go down and rejoin in turns forever.
 
 mod down_after;
 mod down_all;
@@ -65,39 +62,41 @@ pub use view::{Peer, Unreachable, View};
 #[doc(hidden)]
 pub use self::patience::OnFlapping as Restless;
 
-/// What a policy wants done.
+/// The decision of a partition policy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Verdict {
-    /// Nothing before so much more time has passed or the view has changed.
+    /// Do nothing until this much more time has passed or the view has changed.
     WaitFor(Duration),
-    /// Ask the silent members for a sign of life, and then this policy again.
+    /// Ping the silent members, and then consult the policy again.
     Ask,
-    /// Ask for the [`Lease`], and then this policy again, with the answer in the view.
+    /// Request the [`Lease`], and then consult the policy again with the result in the view.
     AskLease,
     /// Declare every unreachable member down.
     DownUnreachable,
-    /// Declare this member itself down: it is on the side that has to yield.
+    /// Declare this member itself down, because it is on the losing side.
     DownMyself,
-    /// Neither: the unreachable stay so until they come back, the view changes, or an operator decides.
+    /// Leave the members unreachable until they return, the view changes, or an operator decides.
     Undecided(Undecided),
 }
 
-/// Why a policy leaves the decision to an operator.
+/// The reason why a policy leaves the decision to an operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Undecided {
-    /// Two nodes, of which one lost the other, have no majority. Say how to decide with [`KeepMajority::of_two`], add a third node, or
-    /// declare the lost one down by hand.
+    /// Two nodes have lost contact, and neither has a majority. Configure [`KeepMajority::of_two`],
+    /// add a third node, or declare the lost node down manually.
     TwoNodes,
 }
 
-/// Decides about unreachable members.
+/// A policy that decides about unreachable members.
 pub trait PartitionPolicy: Debug + Send {
-    /// The verdict on a view. Asked again after a wait and after each change.
+    /// Returns the verdict for a view. It is called again after each wait and each change of the
+    /// view.
     fn decide(&self, view: &View) -> Verdict;
 
-    /// Whether it may say [`Verdict::AskLease`]: then an agent does not start without a lease.
+    /// Returns whether the policy can return [`Verdict::AskLease`]. If so, an agent does not start
+    /// without a lease.
     fn needs_lease(&self) -> bool {
         false
     }

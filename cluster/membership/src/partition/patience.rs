@@ -16,30 +16,35 @@ const NEWCOMER_FACTOR: u32 = 4;
 /// side then that is found out about bit by bit; what is left is time for the others to see the same, whose votes are asked for anyway.
 const REFUSED_DIVISOR: u32 = 20;
 
-/// What to do with a view that never settles.
+/// What a policy does with a view that never becomes stable.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum OnFlapping {
-    /// Decide upon it as it is.
+    /// Decide with the view as it is.
     #[default]
     Decide,
-    /// Every member that has such a view yields. Then no two sides can act on different halves of the news; but a few members with bad
-    /// connections can end the whole cluster, which is why it has to be chosen.
+    /// Every member with such a view goes down. Two sides then cannot act on different views, but a
+    /// few members with bad connections can stop the whole cluster. This is therefore not the
+    /// default.
     DownAll,
 }
 
-/// How long to wait for a view to settle. The same for all policies.
+/// How long a partition policy waits for a stable view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Patience {
-    /// How long a view of up to ten members has to be stable. A view of `n` has to be so `max(1, log10 n)` times as long, because the
-    /// members of a lost side are found over a time that grows alike. A twentieth of that is enough when the host of every lost member
-    /// [says](super::Unreachable::refused) that the process is gone.
+    /// How long a view of up to ten members must be stable.
+    ///
+    /// A view of `n` members must be stable `max(1, log10 n)` times as long, because detecting all
+    /// members of a lost side takes longer in the same proportion. A twentieth of that time is
+    /// enough if the host of every lost member [refuses connections](super::Unreachable::refused).
     pub stable_after: Duration,
-    /// What to do when it has not been so within four times that time after the first loss.
+    /// What to do if the view has not been stable within four times that period after the first
+    /// loss.
     pub restless: OnFlapping,
 }
 
 impl Patience {
-    /// Waits for a view to be stable for `stable_after`, times `max(1, log10 n)`; decides upon a flapping one as it is.
+    /// Waits until the view has been stable for `stable_after` times `max(1, log10 n)`. A flapping
+    /// view is decided as it is.
     #[must_use]
     pub const fn new(stable_after: Duration) -> Self {
         Self {
@@ -48,7 +53,7 @@ impl Patience {
         }
     }
 
-    /// How long a view of `members` has to be stable.
+    /// Returns how long a view with this number of members must be stable.
     #[must_use]
     pub fn stable_after(&self, members: usize) -> Duration {
         let factor = (members as f64).log10().max(1.0);

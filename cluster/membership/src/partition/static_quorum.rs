@@ -12,7 +12,7 @@ use std::cmp::Ordering;
 use super::tally::Tally;
 use super::{PartitionPolicy, Patience, Verdict, View};
 
-/// Keeps a side with at least so many members.
+/// A policy that keeps a side with at least a fixed number of members.
 #[derive(Clone, Debug)]
 pub struct StaticQuorum {
     patience: Patience,
@@ -21,8 +21,8 @@ pub struct StaticQuorum {
 }
 
 impl StaticQuorum {
-    /// A quorum of `size` members, which is to be the majority of the most members that there will ever be: 2 of 3, 3 of 5, 4 of 7. A quorum
-    /// of 0 is taken for 1.
+    /// Creates the policy with a quorum of `size` members. Choose a majority of the largest size
+    /// that the cluster will ever have: 2 of 3, 3 of 5, or 4 of 7. A quorum of 0 counts as 1.
     #[must_use]
     pub fn new(size: usize, patience: impl Into<Patience>) -> Self {
         Self {
@@ -32,7 +32,7 @@ impl StaticQuorum {
         }
     }
 
-    /// Counts only members with this role. The others share the fate of their side.
+    /// Counts only members with this role. Other members survive or go down with their side.
     #[must_use]
     pub fn role(mut self, role: impl Into<String>) -> Self {
         self.role = Some(role.into());

@@ -6,56 +6,59 @@ use std::time::Duration;
 use super::LeaseAnswer;
 use crate::swim::{NodeId, Record};
 
-/// A member, as a policy sees it.
+/// A member in the view of a policy.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Peer {
-    /// Which process.
+    /// The name and boot of the member.
     pub id: NodeId,
-    /// What it tells about itself: roles, zone, free values.
+    /// The member's address and metadata, such as its roles and zone.
     pub record: Arc<Record>,
 }
 
-/// A member that is unreachable.
+/// An unreachable member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unreachable {
-    /// Who.
+    /// The member.
     pub peer: Peer,
-    /// The deciding process has seen that the host of this one refuses connections at its address: the process is gone, and no split hides it.
+    /// Whether the member's host has refused a connection from the deciding process. If so, the
+    /// member's process is gone, and is not hidden by a partition.
     pub refused: bool,
-    /// For how long, in time that the deciding process ran.
+    /// How long the member has been unreachable, excluding pauses of the deciding process.
     pub for_duration: Duration,
 }
 
-/// One member's view of the cluster, without those that are down.
+/// One member's view of the cluster, without the members that are down.
 #[derive(Clone, Debug)]
 pub struct View {
-    /// The deciding member itself, and those that it has heard from since the last change and that see the cluster as it does.
+    /// The deciding member, and the members that have responded since the last change and have the
+    /// same view.
     pub reachable: Vec<Peer>,
-    /// Those that nobody accuses, but that have not agreed with it since the last change: perhaps they are lost as well and merely not
-    /// found out yet.
+    /// Members that are not suspected, but have not confirmed this view since the last change. They
+    /// may be lost but not yet detected.
     pub silent: Vec<Peer>,
-    /// Those that joined after the first of the unreachable was lost. They have no vote: otherwise a process that was counted on one side
-    /// could crash, start again on the other side, and be counted there as well. Losses that are older than the deciding process make nobody a
-    /// newcomer.
+    /// Members that joined after the first unreachable member was lost. They do not vote, so that a
+    /// process cannot be counted on both sides by restarting. Losses from before the start of the
+    /// deciding process are not considered here.
     pub newcomers: Vec<Peer>,
-    /// The others. Never empty when a policy is asked.
+    /// The unreachable members. This is never empty when a policy is called.
     pub unreachable: Vec<Unreachable>,
-    /// Whether the deciding process knew all of the unreachable before they were lost. Otherwise it is a newcomer itself, and others come first.
+    /// Whether the deciding process knew all unreachable members before they were lost. If not, it
+    /// is a newcomer itself, and lets other members decide first.
     pub witnessed: bool,
-    /// For how long no member has become unreachable or come back.
+    /// The time since a member last became unreachable or reachable.
     pub stable_for: Duration,
-    /// What was answered when the lease was last asked for, if that was after the last change.
+    /// The result of the last lease request, if it was made after the last change.
     pub lease: Option<LeaseAnswer>,
 }
 
 impl View {
-    /// How many members it has, whatever their state.
+    /// Returns the number of members in any state.
     #[must_use]
     pub fn len(&self) -> usize {
         self.reachable.len() + self.silent.len() + self.newcomers.len() + self.unreachable.len()
     }
 
-    /// Never true when a policy is asked.
+    /// Returns whether the view has no members, which is never the case when a policy is called.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.len() == 0

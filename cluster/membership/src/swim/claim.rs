@@ -16,67 +16,68 @@ use std::sync::Arc;
 use super::identity::{BootUid, NodeName};
 use super::metadata::Record;
 
-/// Incarnations above this are refused: an accusation must leave room to refute it.
+/// The greatest valid incarnation. Greater ones are rejected, so that a suspected member can always
+/// refute with a higher number.
 pub const INCARNATION_MAX: u64 = 1 << 48;
 
-/// Why a boot is down for good.
+/// The reason why a boot is permanently down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub enum DownReason {
-    /// It said good-bye.
+    /// The member left the cluster.
     Left,
-    /// The partition policy decided after it had been unreachable.
+    /// The partition policy declared the member down after it was unreachable.
     Policy,
-    /// A person or a program asked for it.
+    /// An operator or a program declared the member down.
     Operator,
-    /// A later process of the same name has appeared.
+    /// A newer process with the same name has appeared.
     Replaced,
 }
 
-/// Statement about one boot at one incarnation, with its author.
+/// A statement about one incarnation of a boot, with its author.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Claim {
-    /// It answers.
+    /// The member responds.
     Alive,
-    /// A probe by `accuser` had no answer.
+    /// A probe by `accuser` got no response.
     Suspect {
-        /// Who probed.
+        /// The member that probed.
         accuser: NodeName,
     },
     /// A suspicion was not refuted in time. It can still be refuted.
     Unreachable {
-        /// At whose table the suspicion ended.
+        /// The member on which the suspicion timed out.
         accuser: NodeName,
     },
-    /// It is over for this boot.
+    /// The boot is permanently down.
     Down {
-        /// Why.
+        /// The reason.
         reason: DownReason,
-        /// Who decided.
+        /// The member that decided.
         decider: NodeName,
     },
 }
 
-/// A [`Claim`] without its author.
+/// The state of a member: a [`Claim`] without its author.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum State {
-    /// Answers, as far as is known.
+    /// The member responds, as far as is known.
     Alive,
-    /// Did not answer a probe, and has time to refute.
+    /// The member did not respond to a probe, and has time to refute the suspicion.
     Suspect,
-    /// Did not refute in time; comes back by refuting.
+    /// The member did not refute a suspicion in time. It returns if it refutes later.
     Unreachable,
-    /// Never comes back under this boot.
+    /// The member never returns under this boot.
     Down(DownReason),
 }
 
 impl State {
-    /// True for what counts as a working member: alive or merely suspect.
+    /// Returns whether the member counts as working, which means alive or suspect.
     pub fn is_reachable(self) -> bool {
         matches!(self, Self::Alive | Self::Suspect)
     }
 
-    /// True for the terminal state.
+    /// Returns whether the member is down.
     pub fn is_down(self) -> bool {
         matches!(self, Self::Down(_))
     }
@@ -94,7 +95,7 @@ impl fmt::Display for State {
 }
 
 impl Claim {
-    /// What is claimed, without the author.
+    /// Returns the claimed state.
     pub fn state(&self) -> State {
         match self {
             Self::Alive => State::Alive,
@@ -113,7 +114,8 @@ impl Claim {
         }
     }
 
-    /// Whether this claim at `incarnation` replaces `held` at `held_incarnation`, both about the same boot.
+    /// Returns whether this claim at `incarnation` overrides `held` at `held_incarnation`. Both
+    /// must be about the same boot.
     pub fn beats(&self, incarnation: u64, held: &Self, held_incarnation: u64) -> bool {
         match (self, held) {
             (_, Self::Down { .. }) => false,
@@ -123,20 +125,20 @@ impl Claim {
     }
 }
 
-/// What travels: a claim about a boot, and its record when the receiver may lack it.
+/// A gossiped claim about a boot, with the boot's record if the receiver may lack it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Update {
-    /// Whom it is about.
+    /// The name of the member that the claim is about.
     pub name: NodeName,
-    /// Which of its processes.
+    /// The boot of that member.
     pub boot: BootUid,
-    /// The subject's own counter.
+    /// The incarnation number, which only that member increases.
     pub incarnation: u64,
-    /// What is said.
+    /// The claim.
     pub claim: Claim,
-    /// Its address and metadata, if they travel along.
+    /// The member's address and metadata, if they are included.
     pub record: Option<Arc<Record>>,
-    /// Trailing bytes that a newer version of the protocol added: kept and passed on, not understood.
+    /// Trailing bytes from a newer protocol version. They are forwarded without being parsed.
     pub unknown: Box<[u8]>,
 }
 

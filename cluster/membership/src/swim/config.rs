@@ -2,33 +2,35 @@
 //!
 //! All members should have the same settings. Different ones work, but the most impatient member sets the rate of false suspicions.
 
-use std::fmt;
 use std::time::Duration;
 
 use super::wire::{VERSION_MAX, VERSION_MIN, Versions};
 
-/// Smallest allowed [`Config::packet_bytes_max`]: any header and body leave room for the largest record.
+/// The smallest allowed [`Config::packet_bytes_max`]. It fits the largest record beside any header
+/// and body.
 pub const PACKET_BYTES_MIN: usize = 1100;
 
-/// The parts of Lifeguard (Dadgar, Phillips and Currey, 2018), which experiments switch off one by one.
+/// The components of Lifeguard (Dadgar, Phillips and Currey, 2018), which can be disabled
+/// individually for experiments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Lifeguard {
-    /// LHA-Probe: a member that doubts itself probes slower and waits longer.
+    /// LHA-Probe: a member with poor local health probes less often and waits longer.
     pub local_health: bool,
-    /// LHA-Suspicion: a suspicion starts long and shortens with each independent confirmation.
+    /// LHA-Suspicion: the suspicion timeout starts long, and shrinks with each independent
+    /// confirmation.
     pub dynamic_suspicion: bool,
-    /// Buddy system: whoever is accused hears it first, in every packet sent to it.
+    /// Buddy system: every packet to a suspected member tells it about the suspicion first.
     pub buddy: bool,
 }
 
 impl Lifeguard {
-    /// Everything on: the default.
+    /// All components are enabled. This is the default.
     pub const ALL: Self = Self {
         local_health: true,
         dynamic_suspicion: true,
         buddy: true,
     };
-    /// Everything off: plain SWIM with suspicion.
+    /// All components are disabled, which leaves plain SWIM with suspicion.
     pub const NONE: Self = Self {
         local_health: false,
         dynamic_suspicion: false,
@@ -36,59 +38,70 @@ impl Lifeguard {
     };
 }
 
-/// Settings of the membership machine.
+/// The timing and limits of the membership protocol.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// Time between the starts of two probes, at full health.
+    /// The interval between probes, at full local health.
     pub probe_interval: Duration,
-    /// Time until a direct probe counts as unanswered and others are asked, at full health. Shorter than the interval.
+    /// The timeout of a direct probe at full local health, after which indirect probes are sent. It
+    /// must be shorter than the interval.
     pub probe_timeout: Duration,
     /// How many members are asked to probe indirectly.
     pub indirect_probes: usize,
-    /// Whether a probe that nobody answers is repeated over a stream, beside the indirect ones.
+    /// Whether an unanswered probe is also repeated over TCP, in addition to the indirect probes.
     pub stream_fallback: bool,
-    /// Least time between two rounds of gossip.
+    /// The minimum interval between two rounds of gossip.
     pub gossip_interval: Duration,
     /// How many members each round is sent to.
     pub gossip_fanout: usize,
-    /// Each update is sent `ceil(retransmit_factor * max(1, log10(n + 1)))` times by each member at most: three quarters of that if it is a
-    /// refutation or a verdict, and in one round of gossip if it only confirms a suspicion.
+    /// Each member sends an update at most `ceil(retransmit_factor * max(1, log10(n + 1)))` times.
+    /// A refutation or a verdict is sent three quarters as often, and the confirmation of a
+    /// suspicion in only one round.
     pub retransmit_factor: u32,
     /// Alpha: a confirmed suspicion lasts `alpha * max(1, log10 n)` probe intervals.
     pub suspicion_alpha: f64,
     /// Beta: an unconfirmed suspicion lasts beta times as long.
     pub suspicion_beta: f64,
-    /// K: how many independent confirmations bring a suspicion down to its least length.
+    /// K: the number of independent confirmations that reduce a suspicion to its minimum timeout.
     pub suspicion_confirmations: usize,
-    /// Greatest value of the local health counter; intervals and timeouts grow by up to one more than this.
+    /// The maximum of the local health counter. Intervals and timeouts are multiplied by at most
+    /// one more than this.
     pub health_max: u32,
-    /// Which parts of Lifeguard are used.
+    /// The enabled components of Lifeguard.
     pub lifeguard: Lifeguard,
-    /// Least time between two exchanges of anti-entropy that this member starts.
+    /// The minimum interval between two anti-entropy exchanges that this member starts.
     pub sync_interval: Duration,
-    /// At most so many packets are sent in answer to one request of anti-entropy.
+    /// The maximum number of packets in the response to one anti-entropy request.
     pub sync_packets_max: usize,
-    /// Time between two attempts to reach the dead and the seeds. Who knows nobody tries once in each probe interval, who was declared
-    /// down five times as often while somebody answers, and twice as often otherwise.
+    /// The interval between attempts to contact seeds and members that are down.
+    ///
+    /// A member that knows no other member tries once in each probe interval. A member that was
+    /// declared down tries five times as often as this interval while it gets responses, and
+    /// otherwise twice as often.
     pub contact_interval: Duration,
-    /// A timer that is handled later than this tells that the process did not run.
+    /// A timer that fires later than this indicates that the process was paused.
     pub pause_threshold: Duration,
     /// How long a departed member is remembered.
     pub tombstone_for: Duration,
-    /// How long a leaving member stays to spread the word.
+    /// How long a leaving member keeps running to gossip its leave.
     pub leave_linger: Duration,
-    /// Greatest size of a packet, in bytes.
+    /// The maximum size of a packet in bytes.
     pub packet_bytes_max: usize,
-    /// More rows than this are not taken into the table.
+    /// The maximum number of members in the table. Further members are rejected.
     pub members_max: usize,
-    /// The newest [version](super::wire) of the protocol that is read and written: a member of an older build in every respect. Each two members
-    /// speak the newest that both read, so this need not be set for a rolling upgrade; whoever pins it to the old version meanwhile can go
-    /// back without the new one ever having been spoken. From [`VERSION_MIN`] to [`VERSION_MAX`], which is the default.
+    /// The newest protocol [version](super::wire) that this member reads and writes, from
+    /// [`VERSION_MIN`] to [`VERSION_MAX`], which is the default.
+    ///
+    /// With a lower value, the member behaves exactly like an older build. Each pair of members
+    /// uses the newest version that both support, so a rolling upgrade does not need this. Pin the
+    /// old version during an upgrade if you want to be able to roll back without the new version
+    /// ever having been used.
     pub wire_version_max: u8,
 }
 
 impl Config {
-    /// For processes on one machine: a killed process is found unreachable within about a second.
+    /// Returns the configuration for processes on one machine. A killed process is found
+    /// unreachable within about a second.
     pub fn local() -> Self {
         Self {
             probe_interval: Duration::from_millis(130),
@@ -104,7 +117,7 @@ impl Config {
         }
     }
 
-    /// For machines in one data centre.
+    /// Returns the configuration for machines in one data center.
     pub fn lan() -> Self {
         Self {
             probe_interval: Duration::from_secs(1),
@@ -131,7 +144,7 @@ impl Config {
         }
     }
 
-    /// For data centres that talk over long lines.
+    /// Returns the configuration for data centers that are connected over long distances.
     pub fn wan() -> Self {
         Self {
             probe_interval: Duration::from_secs(3),
@@ -148,10 +161,11 @@ impl Config {
         }
     }
 
-    /// Checks that the settings fit together.
+    /// Checks that the configuration is valid.
     ///
     /// # Errors
-    /// [`ConfigError`] names the first that does not.
+    ///
+    /// Returns a [`ConfigError`] for the first invalid value.
     pub fn validate(&self) -> Result<(), ConfigError> {
         let intervals = [
             self.probe_interval,
@@ -196,23 +210,24 @@ impl Config {
         Ok(())
     }
 
-    /// Which versions of the protocol a machine with these settings reads and writes.
+    /// Returns the protocol versions that this configuration reads and writes.
     pub fn versions(&self) -> Versions {
         Versions::up_to(self.wire_version_max)
     }
 
-    /// How often one member sends one notice in a cluster of `members`: twice as often as an update, because nothing repairs what gossip missed.
+    /// Returns how often a member sends one notice in a cluster of `members`. That is twice as
+    /// often as an update, because anti-entropy does not repair lost notices.
     pub fn notice_transmits(&self, members: usize) -> u32 {
         self.retransmits(members) * 2
     }
 
-    /// How often one member sends one update in a cluster of `members`.
+    /// Returns how often a member sends one update in a cluster of `members`.
     pub fn retransmits(&self, members: usize) -> u32 {
         let digits = ((members + 1) as f64).log10();
         (f64::from(self.retransmit_factor) * digits.max(1.0)).ceil() as u32
     }
 
-    /// Least and greatest length of a suspicion in a cluster of `members`.
+    /// Returns the minimum and maximum suspicion timeout in a cluster of `members`.
     pub fn suspicion_bounds(&self, members: usize) -> (Duration, Duration) {
         let scale = (members.max(1) as f64).log10().max(1.0);
         let least = self.probe_interval.mul_f64(self.suspicion_alpha * scale);
@@ -224,9 +239,11 @@ impl Config {
         (least, least.mul_f64(beta))
     }
 
-    /// How many confirmations a suspicion waits for in a cluster of `members`. Where fewer members than K could confirm, a suspicion has
-    /// its least length from the start (as in HashiCorp's memberlist): nobody could shorten it. Never for all that could confirm: the
-    /// slowest of them would decide.
+    /// Returns how many confirmations a suspicion waits for in a cluster of `members`.
+    ///
+    /// If fewer than K members could confirm, a suspicion has its minimum timeout from the start,
+    /// as in HashiCorp's memberlist. It never waits for all possible confirmations, because the
+    /// slowest member would then determine the timeout.
     pub fn confirmations(&self, members: usize) -> usize {
         let could_confirm = members.saturating_sub(2);
         if could_confirm < self.suspicion_confirmations {
@@ -243,62 +260,39 @@ impl Default for Config {
     }
 }
 
-/// Settings that do not fit together. Nothing was started.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// An invalid membership configuration. Nothing was started.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ConfigError {
     /// An interval or timeout is below a millisecond.
+    #[error("every membership interval must be at least a millisecond")]
     TooShort,
     /// The probe timeout leaves no time for indirect probes.
+    #[error("probe_timeout has to be below probe_interval, or no time is left for indirect probes")]
     TimeoutNotBelowInterval,
-    /// The packet size is outside [`PACKET_BYTES_MIN`] to 65 000.
+    /// The packet size is outside the range of [`PACKET_BYTES_MIN`] to 65,000.
+    #[error("packet_bytes_max is {bytes}; it must be between {PACKET_BYTES_MIN} and 65000")]
     PacketSize {
-        /// The size asked for.
+        /// The configured size.
         bytes: usize,
     },
     /// Alpha is not above 0, or beta is below 1.
+    #[error("suspicion_alpha must be above 0 and suspicion_beta at least 1")]
     Suspicion,
-    /// A count that has to be at least one is zero.
+    /// A count that must be at least one is zero.
+    #[error(
+        "retransmit_factor, gossip_fanout, sync_packets_max and members_max must be at least 1"
+    )]
     Zero,
     /// The version of the protocol is outside [`VERSION_MIN`] to [`VERSION_MAX`].
+    #[error(
+        "wire_version_max is {version}; this build supports versions {VERSION_MIN} to {VERSION_MAX}"
+    )]
     WireVersion {
-        /// The version asked for.
+        /// The configured version.
         version: u8,
     },
 }
-
-impl fmt::Display for ConfigError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::TooShort => write!(
-                f,
-                "every membership interval has to be at least a millisecond"
-            ),
-            Self::TimeoutNotBelowInterval => write!(
-                f,
-                "probe_timeout has to be below probe_interval, or no time is left for indirect probes"
-            ),
-            Self::PacketSize { bytes } => write!(
-                f,
-                "packet_bytes_max is {bytes}; it has to lie between {PACKET_BYTES_MIN} and 65000"
-            ),
-            Self::Suspicion => write!(
-                f,
-                "suspicion_alpha has to be above 0 and suspicion_beta at least 1"
-            ),
-            Self::Zero => write!(
-                f,
-                "retransmit_factor, gossip_fanout, sync_packets_max and members_max have to be at least 1"
-            ),
-            Self::WireVersion { version } => write!(
-                f,
-                "wire_version_max is {version}; this build speaks the versions {VERSION_MIN} to {VERSION_MAX}"
-            ),
-        }
-    }
-}
-
-impl std::error::Error for ConfigError {}
 
 #[cfg(test)]
 mod tests {

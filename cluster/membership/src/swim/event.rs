@@ -9,191 +9,203 @@ use super::identity::{NodeId, NodeName};
 use super::metadata::Record;
 use crate::partition::Undecided;
 
-/// One datagram to send.
+/// A datagram to send.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Transmit {
-    /// Where to.
+    /// The destination.
     pub to: SocketAddr,
-    /// What; at most [`packet_bytes_max`](super::Config::packet_bytes_max) bytes.
+    /// The packet, of at most [`packet_bytes_max`](super::Config::packet_bytes_max) bytes.
     pub bytes: Vec<u8>,
 }
 
-/// A conversation to begin over a stream: connect, say the packet, hand to [`handle_stream`](super::Machine::handle_stream) whatever is
-/// answered, and say what that returns. Not to be reached is no error: the datagrams' fate then decides.
+/// A request to open a gossip stream.
+///
+/// The driver connects, sends the packet, passes each response to
+/// [`handle_stream`](super::Machine::handle_stream), and sends the packets that it returns. A
+/// failure to connect is not an error; the datagram probes then decide.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamCall {
-    /// Where to: the member's stream address, or the address of its datagrams if it has told none.
+    /// The member's stream address, or its datagram address if it has published none.
     pub to: SocketAddr,
-    /// What to say first; at most [`packet_bytes_max`](super::Config::packet_bytes_max) bytes.
+    /// The first packet, of at most [`packet_bytes_max`](super::Config::packet_bytes_max) bytes.
     pub packet: Vec<u8>,
-    /// An answer that comes later than this no longer helps.
+    /// The timeout, after which a response is too late.
     pub within: Duration,
 }
 
-/// A row of the table, for readers.
+/// An entry of the member table.
 #[derive(Clone, Debug)]
 pub struct MemberInfo {
-    /// Which process of which node.
+    /// The name and boot of the member.
     pub id: NodeId,
-    /// What is believed of it.
+    /// The state of the member in this node's view.
     pub state: State,
-    /// The subject's own counter.
+    /// The incarnation number, which only the member itself increases.
     pub incarnation: u64,
-    /// Address and metadata.
+    /// The member's address and metadata.
     pub record: Arc<Record>,
-    /// Since when it has this state, in the machine's running time.
+    /// When the member entered this state, in the state machine's running time.
     pub since: Duration,
 }
 
-/// A change of the view. Of one member they come in the order in which they happened.
+/// A change of the membership view. The events of one member are in order.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum Event {
     /// A boot was seen for the first time.
     MemberJoined(MemberInfo),
-    /// Its address or metadata changed.
+    /// The address or metadata of a member changed.
     MemberUpdated(MemberInfo),
-    /// A probe by `accuser` was not answered. It still counts as a working member.
+    /// A member did not respond to a probe. It still counts as working.
     MemberSuspected {
-        /// Whom.
+        /// The suspected member.
         id: NodeId,
-        /// By whom.
+        /// The member that probed.
         accuser: NodeName,
     },
-    /// A probed member answered by a stream and by nothing else: datagrams between here and there do not get through, which somebody
-    /// should look at. It is not accused.
+    /// A probed member responded only over TCP. It is not suspected, but datagrams between the two
+    /// nodes are being lost, which an operator should investigate.
     AnsweredByStreamAlone {
-        /// Who.
+        /// The member.
         id: NodeId,
     },
-    /// The suspicion was refuted before it ended, or this member found out that it could not have heard the other.
+    /// A suspicion was refuted before its timeout, or this member found that it had been unable to
+    /// receive the response itself.
     SuspicionRefuted {
-        /// Who refuted.
+        /// The member that was suspected.
         id: NodeId,
     },
-    /// A suspicion ended without refutation. Reversible.
+    /// A suspicion timed out. The member can still become reachable again.
     MemberUnreachable {
-        /// Whom.
+        /// The unreachable member.
         id: NodeId,
-        /// At whose table.
+        /// The member on which the suspicion timed out.
         accuser: NodeName,
     },
-    /// An unreachable member refuted: it is back.
+    /// An unreachable member has refuted the suspicion, and is reachable again.
     MemberReachable {
-        /// Who.
+        /// The member.
         id: NodeId,
     },
-    /// Terminal for this boot.
+    /// A boot is permanently down.
     MemberDown {
-        /// Who.
+        /// The member.
         id: NodeId,
-        /// Why.
+        /// The reason.
         reason: DownReason,
-        /// Who decided.
+        /// The member that decided.
         decider: NodeName,
     },
-    /// A member that is down was forgotten, long after.
+    /// A member that has long been down was removed from the table.
     MemberForgotten {
-        /// Who.
+        /// The member.
         id: NodeId,
     },
-    /// This machine has spoken with another member for the first time in this boot.
+    /// This boot has made contact with another member for the first time.
     Joined {
-        /// With whom.
+        /// The other member.
         via: NodeId,
     },
-    /// Others suspected this machine and it refuted with a greater incarnation.
+    /// This member was suspected, and refuted the suspicion with a greater incarnation.
     Refuted {
         /// The new incarnation.
         incarnation: u64,
-        /// Who accused.
+        /// The member that suspected it.
         accuser: NodeName,
     },
-    /// This boot is over: the machine has stopped taking part. It waits for a chance to rejoin unless it left.
+    /// This boot is down, and no longer takes part. Unless it left, it waits for a chance to
+    /// rejoin.
     SelfDown {
-        /// Why.
+        /// The reason.
         reason: DownReason,
-        /// Who decided.
+        /// The member that decided.
         decider: NodeName,
     },
-    /// The policy leaves it to an operator what becomes of the unreachable. They stay so until they come back or are declared down. Told
-    /// once for each change of the view.
+    /// The partition policy leaves the decision to an operator. The members stay unreachable until
+    /// they return or are declared down. This event occurs once for each change of the view.
     PartitionUndecided {
-        /// Why.
+        /// The reason.
         reason: Undecided,
     },
-    /// The policy wants a [lease](crate::partition::Lease): ask for it, and call [`handle_lease`](super::Machine::handle_lease).
+    /// The policy needs a [lease](crate::partition::Lease). The driver requests it, and calls
+    /// [`handle_lease`](super::Machine::handle_lease).
     LeaseWanted {
-        /// Which question this is.
+        /// The number of this request.
         number: u64,
-        /// In whose name to ask: the oldest member of this side.
+        /// The owner to request the lease for, which is the oldest member of this side.
         owner: NodeId,
     },
-    /// After [`Event::SelfDown`]: a part of the cluster that counts can be reached. Call [`rejoin`](super::Machine::rejoin) with a
-    /// greater boot to come back.
+    /// After [`Event::SelfDown`], the surviving part of the cluster is reachable. Call
+    /// [`rejoin`](super::Machine::rejoin) with a greater boot.
     RejoinPossible,
-    /// The others remember a boot of this machine's name that is gone and greater than its own: the clock of an earlier process was ahead.
-    /// This machine goes on above it, and [`Event::Rejoined`] follows. If a process with a greater boot still works, it is
-    /// [`Event::SelfDown`] instead.
+    /// Other members remember a stopped process with this name and a greater boot, because that
+    /// process's clock was ahead.
+    ///
+    /// This member switches to a boot above it, and [`Event::Rejoined`] follows. If the process
+    /// with the greater boot is still running, the event is [`Event::SelfDown`] instead.
     PredecessorAhead {
         /// The remembered process.
         id: NodeId,
     },
-    /// This machine lives again, under a new boot. What it knew of others is void.
+    /// This member has rejoined under a new boot. Its previous view of other members is discarded.
     Rejoined {
-        /// Its new self.
+        /// The new name and boot.
         id: NodeId,
     },
-    /// The word of leaving has been spread as far as it will be; the owner may stop.
+    /// The leave has been gossiped, and the driver may stop.
     LeaveComplete,
-    /// Timers were handled late by `late`: the process did not run. The lost time counts against nobody.
+    /// Timers fired late, because the process was paused. No member is suspected because of the
+    /// lost time.
     Paused {
-        /// How late.
+        /// The delay of the timers.
         late: Duration,
     },
 }
 
-/// Counters since the machine was made. They only grow.
+/// The counters of a state machine since its creation. They never decrease.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Stats {
-    /// Packets made.
+    /// Packets that were sent.
     pub packets_sent: u64,
-    /// Their bytes.
+    /// Bytes that were sent.
     pub bytes_sent: u64,
-    /// Packets that were understood.
+    /// Valid packets that were received.
     pub packets_received: u64,
-    /// Packets that were refused, with no effect on the state.
+    /// Packets that were rejected, without an effect on the state.
     pub packets_refused: u64,
-    /// Of these, packets in a version of the protocol that this member does not read.
+    /// Rejected packets whose protocol version this member does not support.
     pub versions_refused: u64,
-    /// Probes that had no answer by their end.
+    /// Probes that got no response.
     pub probes_failed: u64,
-    /// Conversations over streams that this member asked for, because a datagram was not answered.
+    /// Streams that this member requested because a datagram got no response.
     pub stream_calls: u64,
-    /// Probes that were answered by a stream alone: datagrams do not get through.
+    /// Probes that were answered only over a stream, which indicates lost datagrams.
     pub stream_answers: u64,
-    /// Accusations of this member that it refuted.
+    /// Suspicions of this member that it refuted.
     pub refutations: u64,
-    /// Exchanges of anti-entropy begun here.
+    /// Anti-entropy exchanges that this member started.
     pub syncs_started: u64,
-    /// Members that were not taken in because the table is full.
+    /// Members that were rejected because the table was full.
     pub members_refused: u64,
-    /// Times that a pause was noticed.
+    /// Pauses of this process that were detected.
     pub pauses: u64,
-    /// Notices posted here.
+    /// Notices that this member posted.
     pub notices_posted: u64,
-    /// Notices of others that arrived, each counted once.
+    /// Distinct notices that arrived from other members.
     pub notices_arrived: u64,
-    /// Notices that arrived again, or so late that nobody knows whether they had.
+    /// Notices that were duplicates, or arrived too late to be checked for duplicates.
     pub notices_repeated: u64,
-    /// Notices that did not arrive because a newer one of their origin and name waits here, or a later process of their origin has spoken.
+    /// Notices that were dropped because a newer one with the same origin and name was queued, or a
+    /// newer process of their origin had posted.
     pub notices_superseded: u64,
-    /// Notices that waited here when a newer one of their origin and name took their place.
+    /// Queued notices that were replaced by a newer one with the same origin and name.
     pub notices_replaced: u64,
-    /// Notices that were sent less often than they should have been: too many waited, or this boot ended.
+    /// Notices that were sent fewer times than planned, because too many were queued or this boot
+    /// ended.
     pub notices_cut_short: u64,
-    /// Notices that were refused because too many origins have spoken lately. A later copy may arrive.
+    /// Notices that were rejected because too many origins had posted recently. A later copy may
+    /// still arrive.
     pub notices_refused: u64,
-    /// Notices that were given up because the machine's owner did not take them in time.
+    /// Notices that were dropped because the driver did not poll them in time.
     pub notices_unread: u64,
 }

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::metadata::Metadata;
 
-/// Longest name of a node, in bytes.
+/// The maximum length of a node name in bytes.
 pub const NAME_BYTES_MAX: usize = 64;
 
 /// The name of a node: 1 to [`NAME_BYTES_MAX`] bytes of UTF-8 without control characters, unique in its cluster.
@@ -21,10 +21,11 @@ pub const NAME_BYTES_MAX: usize = 64;
 pub struct NodeName(Arc<str>);
 
 impl NodeName {
-    /// Checks and keeps a name.
+    /// Creates a validated name.
     ///
     /// # Errors
-    /// [`NameError`] when the name is empty, too long, or has a control character.
+    ///
+    /// Returns a [`NameError`] if the name is empty, is too long, or has a control character.
     pub fn new(name: &str) -> Result<Self, NameError> {
         match name.len() {
             0 => Err(NameError::Empty),
@@ -34,7 +35,7 @@ impl NodeName {
         }
     }
 
-    /// The name as text.
+    /// Returns the name as a string slice.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -72,41 +73,34 @@ impl fmt::Debug for NodeName {
     }
 }
 
-/// Why a text is not a [`NodeName`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The reason why a text is not a valid [`NodeName`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum NameError {
-    /// The text has no byte.
+    /// The text is empty.
+    #[error("a node name must not be empty")]
     Empty,
     /// The text is longer than [`NAME_BYTES_MAX`].
+    #[error("a node name can have at most {NAME_BYTES_MAX} bytes, but this one has {bytes}")]
     TooLong {
-        /// Its length in bytes.
+        /// The length of the text in bytes.
         bytes: usize,
     },
-    /// The text has a control character, which would spoil a log line.
+    /// The text has a control character, which would corrupt log lines.
+    #[error("a node name must not contain control characters")]
     ControlCharacter,
 }
 
-impl fmt::Display for NameError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Empty => write!(f, "a node name needs at least one byte"),
-            Self::TooLong { bytes } => write!(
-                f,
-                "a node name has at most {NAME_BYTES_MAX} bytes, this one has {bytes}"
-            ),
-            Self::ControlCharacter => write!(f, "a node name has no control characters"),
-        }
-    }
-}
-
-impl std::error::Error for NameError {}
-
-/// One process of a node. Later processes of the same name have greater ones. The agent makes them from the wall clock of its machine, so that
-/// this holds across restarts without a file. If a clock was ahead once, the next process goes on above what the others remember.
+/// The identifier of one *boot*, or process lifetime, of a node. Later processes with the same name
+/// have greater boots.
 ///
-/// The order of boots of *different* names is that of their starts as far as the clocks agree: singletons and some partition policies prefer the
-/// smallest, which is then not the oldest process but one whose clock was behind. All members see the same order.
+/// The agent derives a boot from the wall clock, so boots increase across restarts without a file.
+/// If the clock of an earlier process was ahead, the next process picks a boot above the one that
+/// other members remember.
+///
+/// Boots of *different* nodes are ordered by start time only as far as their clocks agree.
+/// Singletons and some partition policies prefer the smallest boot, which can belong to a process
+/// whose clock was behind. All members see the same order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct BootUid(pub u64);
 
@@ -116,12 +110,12 @@ impl fmt::Display for BootUid {
     }
 }
 
-/// One process of one node.
+/// The identity of one process of a node.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct NodeId {
-    /// The name, which stays.
+    /// The name of the node, which is the same across restarts.
     pub name: NodeName,
-    /// The process, which changes.
+    /// The boot, which changes with each restart or rejoin.
     pub boot: BootUid,
 }
 
@@ -131,14 +125,14 @@ impl fmt::Display for NodeId {
     }
 }
 
-/// What a machine is told about itself.
+/// The identity with which a state machine is created.
 #[derive(Clone, Debug)]
 pub struct Identity {
-    /// Name and process.
+    /// The name and boot of the member.
     pub id: NodeId,
-    /// Where others reach this node's datagrams.
+    /// The address at which other members send datagrams to it.
     pub addr: SocketAddr,
-    /// What others shall know of it.
+    /// The metadata that it publishes.
     pub metadata: Metadata,
 }
 

@@ -4,39 +4,46 @@
 //! here is merged from two sides.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::net::SocketAddr;
 
 use super::wire::Versions;
 
-/// Largest encoded record of a member (address and metadata), in bytes: one fits in the smallest packet beside any body.
+/// The maximum size of a member's encoded address and metadata, in bytes. One record fits into the
+/// smallest packet beside any body.
 pub const RECORD_BYTES_MAX: usize = 512;
 
-/// Free data of a member. Encoded, with the address, it has at most [`RECORD_BYTES_MAX`] bytes; each text has at most 255.
+/// The data that a member publishes about itself.
+///
+/// Together with the address, its encoding can have at most [`RECORD_BYTES_MAX`] bytes. Each text
+/// can have at most 255 bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Metadata {
-    /// Where remote references connect (TCP); `None` for a member that only gossips.
+    /// The TCP address for remote references, or `None` for a member that only gossips.
     pub stream_addr: Option<SocketAddr>,
-    /// How much work the member wants, 0 (draining) to 100 (all it can). A wish to be heeded by placement, without effect on detection.
+    /// How much work the member wants, from 0 (draining) to 100 (full capacity). It is a hint for
+    /// placement, and does not affect failure detection.
     pub health_percent: u8,
-    /// Failure domain, for example a rack or an availability zone; empty when unknown.
+    /// The failure domain, such as a rack or an availability zone, or an empty string if it is
+    /// unknown.
     pub zone: String,
-    /// What the member can be used for; at most 255.
+    /// The roles of the member, at most 255.
     pub roles: Vec<String>,
-    /// Free pairs, for example the application's version; at most 255.
+    /// Arbitrary pairs, at most 255, such as the version of the application.
     pub values: BTreeMap<String, String>,
 }
 
-/// The key among the [values](Metadata::values) of a member that says that it is cordoned. What stands there is a note for people.
+/// The key in a member's [values](Metadata::values) that marks it as cordoned. Its value is a note
+/// for operators.
 pub const CORDON: &str = "cordon";
 
 impl Metadata {
-    /// Whether the member wants to be emptied: its health is 0.
+    /// Returns whether the member is draining, which means that its health is 0.
     pub fn is_draining(&self) -> bool {
         self.health_percent == 0
     }
 
-    /// Whether the member goes on with what it has, and is to get nothing new: it has [`CORDON`] among its values.
+    /// Returns whether the member has [`CORDON`] in its values, so that it keeps its work but gets
+    /// no new work.
     pub fn is_cordoned(&self) -> bool {
         self.values.contains_key(CORDON)
     }
@@ -54,55 +61,39 @@ impl Default for Metadata {
     }
 }
 
-/// Why metadata was refused. The metadata in force stays.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The reason why metadata was rejected. The previous metadata stays in effect.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum MetadataError {
     /// The encoded record would be too large.
+    #[error(
+        "the metadata and address take {bytes} bytes, but the limit is {RECORD_BYTES_MAX}; the metadata was not changed"
+    )]
     TooLarge {
-        /// What it would have.
+        /// The size of the encoded record in bytes.
         bytes: usize,
     },
     /// A text has more than 255 bytes, or there are more than 255 roles or values.
+    #[error(
+        "the metadata has a text of more than 255 bytes, or more than 255 roles or values; it was not changed"
+    )]
     TooLong,
     /// The health is above 100.
+    #[error("the health must be a percentage from 0 to 100; the metadata was not changed")]
     HealthAbove100,
 }
 
-impl fmt::Display for MetadataError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::TooLarge { bytes } => {
-                write!(
-                    f,
-                    "metadata and address would take {bytes} bytes of at most {RECORD_BYTES_MAX}; the old metadata stays"
-                )
-            }
-            Self::TooLong => write!(
-                f,
-                "a text above 255 bytes, or more than 255 roles or values; the old metadata stays"
-            ),
-            Self::HealthAbove100 => write!(
-                f,
-                "health is a percentage from 0 to 100; the old metadata stays"
-            ),
-        }
-    }
-}
-
-impl std::error::Error for MetadataError {}
-
-/// Address and metadata of one boot, as its author made them.
+/// The address and metadata that one boot publishes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
-    /// Rises with each change by the author.
+    /// A number that the member increases with each change.
     pub version: u64,
-    /// Where its datagrams are received.
+    /// The address at which the member receives datagrams.
     pub addr: SocketAddr,
-    /// The rest.
+    /// The metadata.
     pub metadata: Metadata,
-    /// Which versions of the protocol it reads.
+    /// The protocol versions that the member supports.
     pub versions: Versions,
-    /// Trailing bytes that a newer version of the protocol added: kept and passed on, not understood.
+    /// Trailing bytes from a newer protocol version. They are forwarded without being parsed.
     pub unknown: Box<[u8]>,
 }

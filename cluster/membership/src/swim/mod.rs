@@ -1,51 +1,79 @@
-//! Who is in the cluster, and who can be reached: a machine without socket, clock, task or source of randomness.
+//! The SWIM membership protocol, as a sans-I/O state machine without a socket, clock, task or
+//! random source.
 //!
-//! SWIM (Das, Gupta and Motivala, 2002) finds failures, Lifeguard (Dadgar, Phillips and Currey, 2018) keeps slow members from accusing
-//! healthy ones, and anti-entropy repairs whatever gossip missed. A suspicion that ends makes a member *unreachable*, which it can always
-//! refute; only a [policy](crate::partition), an operator or the member's own leave makes it *down*, which is final for that boot.
+//! SWIM (Das, Gupta and Motivala, 2002) detects failures. Lifeguard (Dadgar, Phillips and Currey,
+//! 2018) keeps slow members from suspecting healthy ones. Anti-entropy repairs lost gossip.
 //!
-//! The owner of a [`Machine`] calls, in this order and again and again:
+//! A suspicion that times out makes a member *unreachable*, which the member can always refute.
+//! Only a [policy](crate::partition), an operator or the member's own leave makes it *down*, which
+//! is final for that boot.
 //!
-//! 1. [`Machine::handle_packet`] for every datagram that has arrived, then [`Machine::handle_timeout`] if
-//!    [`Machine::poll_timeout`] is due. After a pause of the process, packets come first: what waits in the socket may refute a suspicion.
-//! 2. [`Machine::poll_transmit`] until it is empty, and sends; [`Machine::poll_call`], and begins conversations over streams if it has
-//!    any. What comes by them goes to [`Machine::handle_stream`].
-//! 3. [`Machine::poll_event`] and [`Machine::poll_notice`] until they are empty, and tells the application.
-//! 4. [`Machine::poll_timeout`], and waits for that time or the next datagram.
+//! Members trust each other, so any holder of the cluster key can forge updates. Sockets and
+//! encryption are in [`agent`](crate::agent) and [`datagram`](crate::datagram).
 //!
-//! Time is a [`Duration`](std::time::Duration) since any fixed moment, the same moment for all calls.
+//! # Driving the state machine
 //!
-//! What is not here: sockets and encryption (`agent`, `datagram`), streams, consensus. Members trust each other: who holds the group's
-//! key can lie.
+//! The driver of a [`Machine`] repeats these steps:
 //!
-//! # How a failure is found
+//! 1. Call [`Machine::handle_packet`] for every datagram that has arrived, and then
+//! [`Machine::handle_timeout`] if it is due. Packets come first, because after a pause of the
+//! process they may refute a suspicion.
 //!
-//! 1. **Probe.** In each interval a member pings one other, from a shuffled list. Without an ack in time it asks up to three others to ping the
-//!    target. It names the target and not an address, so a relay sends only to members that it knows itself. Unless the target is already suspect,
-//!    the ping is also repeated over a stream.
-//! 2. **Suspect.** Without an ack by the end of the interval the target is suspect, and everybody is told. A relay without an ack sends a *nack*.
-//! 3. **Confirm.** Of those who hear of a suspicion about 2 K, each at random, volunteer to probe the suspect next. So a true death is confirmed
-//!    soon, and a false accusation reaches its subject in several ways.
-//! 4. **Time out.** A suspect that does not refute in time is unreachable. Each confirmation shortens the time.
-//! 5. **Check the verdict.** A member that hears *unreachable* takes it for *suspect* until it has itself given the accused the least time.
+//! 2. Send everything from [`Machine::poll_transmit`], and open a stream for everything from
+//! [`Machine::poll_call`]. Pass the packets of streams to [`Machine::handle_stream`].
 //!
-//! Local health makes a member that doubts itself wait longer. The counter rises with each nack missing from a failed probe, each accusation against
-//! itself and each pause, and falls with each answered probe.
+//! 3. Pass everything from [`Machine::poll_event`] and [`Machine::poll_notice`] to the application.
 //!
-//! Members that hang again and again are most of the news in a cluster that has some. Four rules limit that, and delay nothing that is said of
-//! others: news of them are told less often; a member that is unreachable accuses nobody, because it heard nobody, and when it learns that it was
-//! lost, it withdraws the suspicions that only it had; contact has to last before a rejoin; and one that was declared down tries one address at a
-//! time while nobody answers.
+//! 4. Wait for the next datagram, or until [`Machine::poll_timeout`].
 //!
-//! # What differs from HashiCorp's memberlist
+//! Time is a [`Duration`](std::time::Duration) since any fixed instant, which must be the same for
+//! all calls.
 //!
-//! - Members are names with boots, and incarnations have 48 bits: a restarted process cannot inherit its predecessor's death.
-//! - *Unreachable* and *down* are separate. memberlist's *dead* is both.
-//! - The shortest suspicions are shorter (alpha 1.5, not 4), unconfirmed ones as long (beta 16, not 6), since volunteers confirm them.
-//! - Local health scales the timeout as well as the interval, as in Lifeguard's paper.
-//! - A verdict does not bind members that have not heard of the suspicion.
-//! - The dead are tried again for ever; no operator has to heal a partition.
-//! - How often an update is sent is rounded up after the multiplication, not before: 5 times among 10 members, not 8.
+//! # Failure detection
+//!
+//! 1. **Probe.** In each interval, a member pings one other member from a shuffled list. Without a
+//! timely ack, it asks up to three others to ping the target. It identifies the target by name, so
+//! a relay sends only to members that it knows. Unless the target is already suspect, the ping is
+//! also repeated over a stream.
+//!
+//! 2. **Suspect.** Without an ack by the end of the interval, the target becomes suspect, and the
+//! suspicion is gossiped. A relay that gets no ack sends a *nack*.
+//!
+//! 3. **Confirm.** About 2K random members that receive the suspicion volunteer to probe the
+//! suspect next. A real failure is therefore confirmed quickly, and a false suspicion reaches its
+//! subject on several paths.
+//!
+//! 4. **Time out.** A suspect that does not refute in time becomes unreachable. Each confirmation
+//! shortens the timeout.
+//!
+//! 5. **Verify.** A member that receives *unreachable* treats it as *suspect* until the minimum
+//! timeout has also passed locally.
+//!
+//! A member with poor local health waits longer. Its counter increases with each nack that is
+//! missing from a failed probe, each suspicion of itself and each pause. It decreases with each
+//! successful probe.
+//!
+//! Flapping members cause most of the gossip in a cluster that has any. Four rules limit that,
+//! without delaying updates about other members:
+//!
+//! - Updates about a flapping member are sent less often.
+//! - An unreachable member suspects no others, because it could not receive their responses. When
+//!   it learns that it was unreachable, it withdraws the suspicions that only it had.
+//! - Contact must last for a while before a member rejoins.
+//! - A member that was declared down tries one address at a time while it gets no response.
+//!
+//! # Differences from HashiCorp's memberlist
+//!
+//! - A member is a name with a boot, and incarnations have 48 bits. A restarted process cannot
+//!   inherit the death of its predecessor.
+//! - *Unreachable* and *down* are separate states. In memberlist, *dead* is both.
+//! - Confirmed suspicions are shorter (alpha 1.5 instead of 4), because volunteers confirm them.
+//!   Unconfirmed ones are equally long (beta 16 instead of 6).
+//! - Local health scales the timeout as well as the interval, as in the Lifeguard paper.
+//! - A verdict does not bind members that have not received the suspicion.
+//! - Dead members are retried forever, so a partition heals without an operator.
+//! - The number of retransmissions is rounded up after the multiplication. Among 10 members, an
+//!   update is sent 5 times instead of 8.
 
 mod address;
 mod broadcasts;

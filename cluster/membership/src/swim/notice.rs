@@ -1,75 +1,58 @@
 //! A notice: a small message of the application to all members, carried by the gossip.
 
-use std::fmt;
 use std::sync::Arc;
 
 use super::identity::NodeId;
 
-/// Largest payload of a notice, in bytes: with names of any length it fits in the smallest packet.
+/// The maximum size of a notice's payload in bytes. A notice with the longest names then fits into
+/// the smallest packet.
 pub const NOTICE_BYTES_MAX: usize = 512;
-/// Longest name of a notice, in bytes.
+/// The maximum length of a notice's name in bytes.
 pub const NOTICE_NAME_BYTES_MAX: usize = 64;
-/// How many notices of a member itself wait to be sent at a time.
+/// The maximum number of a member's own notices that can be queued for sending.
 pub const NOTICES_OF_ONES_OWN_MAX: usize = 64;
 
-/// A notice, as it was posted and as it arrives. Cheap to clone.
+/// A small message that is broadcast through gossip. It is cheap to clone.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Notice {
-    /// Which process of which node posted it.
+    /// The name and boot of the member that posted the notice.
     pub origin: NodeId,
-    /// Its number among those of this origin, from 1 on. Later ones have greater ones.
+    /// The sequence number among the notices of this origin, starting at 1.
     pub number: u64,
-    /// What it is about. A later notice of the same origin and name replaces an earlier one that still waits; without a name (an empty one)
-    /// it replaces nothing.
+    /// The subject of the notice. A notice replaces a queued one with the same origin and name,
+    /// unless the name is empty.
     pub name: Arc<str>,
-    /// What it says.
+    /// The content of the notice.
     pub payload: Arc<[u8]>,
-    /// Trailing bytes that a newer version of the protocol added: kept and passed on, not understood.
+    /// Trailing bytes from a newer protocol version. They are forwarded without being parsed.
     pub unknown: Box<[u8]>,
 }
 
-/// Why a notice was not posted. Nothing has changed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The reason why a notice was not posted. Nothing was changed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum NoticeError {
     /// The payload is longer than [`NOTICE_BYTES_MAX`].
+    #[error(
+        "the payload of a notice can have at most {NOTICE_BYTES_MAX} bytes, but this one has {bytes}; nothing was posted"
+    )]
     PayloadTooLarge {
-        /// Its length.
+        /// The length of the payload in bytes.
         bytes: usize,
     },
     /// The name is longer than [`NOTICE_NAME_BYTES_MAX`].
+    #[error(
+        "the name of a notice can have at most {NOTICE_NAME_BYTES_MAX} bytes, but this one has {bytes}; nothing was posted"
+    )]
     NameTooLong {
-        /// Its length in bytes.
+        /// The length of the name in bytes.
         bytes: usize,
     },
-    /// [`NOTICES_OF_ONES_OWN_MAX`] earlier ones still wait to be sent: they leave when they have been sent often enough, which takes some
-    /// rounds of gossip, and not at all while nobody is there to hear them.
+    /// [`NOTICES_OF_ONES_OWN_MAX`] earlier notices are still queued. A notice stays queued for
+    /// several rounds of gossip, and for as long as there are no other members.
+    #[error("{NOTICES_OF_ONES_OWN_MAX} earlier notices are still queued; nothing was posted")]
     TooManyWaiting,
     /// [`wire_version_max`](super::Config::wire_version_max) pins this member to a version of the protocol that has no notices.
+    #[error("wire_version_max pins this member to a version without notices; nothing was posted")]
     VersionPinned,
 }
-
-impl fmt::Display for NoticeError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::PayloadTooLarge { bytes } => write!(
-                f,
-                "the payload of a notice has at most {NOTICE_BYTES_MAX} bytes, this one has {bytes}; nothing was posted"
-            ),
-            Self::NameTooLong { bytes } => write!(
-                f,
-                "the name of a notice has at most {NOTICE_NAME_BYTES_MAX} bytes, this one has {bytes}; nothing was posted"
-            ),
-            Self::TooManyWaiting => write!(
-                f,
-                "{NOTICES_OF_ONES_OWN_MAX} earlier notices still wait to be sent; nothing was posted"
-            ),
-            Self::VersionPinned => write!(
-                f,
-                "wire_version_max pins this member to a version without notices; nothing was posted"
-            ),
-        }
-    }
-}
-
-impl std::error::Error for NoticeError {}

@@ -16,8 +16,9 @@ use treewarden_membership::agent::{
 };
 use treewarden_membership::datagram::{NONCE_BYTES, opening};
 use treewarden_membership::swim::{CommandError, DownReason, Event, Metadata, NodeName, State};
+use treewarden_test_support::{temp_dir, until};
 
-use crate::key;
+use super::key;
 
 const LIMIT: Duration = Duration::from_secs(30);
 
@@ -60,19 +61,6 @@ fn alive(node: &AgentHandle) -> usize {
 
 fn state_of(node: &AgentHandle, name: &str) -> Option<State> {
     node.member(name).map(|member| member.state)
-}
-
-/// Waits until something holds.
-async fn until(what: &str, mut holds: impl FnMut() -> bool) {
-    let wait = async {
-        while !holds() {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-    };
-    assert!(
-        tokio::time::timeout(LIMIT, wait).await.is_ok(),
-        "waited in vain until {what}"
-    );
 }
 
 /// Waits until a counter of an agent is not zero.
@@ -374,7 +362,8 @@ async fn a_name_that_stands_for_many_addresses_is_resolved_until_one_answers() {
 
 #[tokio::test]
 async fn a_file_of_seeds_is_read_again_when_it_changes() {
-    let path = std::env::temp_dir().join(format!("treewarden-agent-seeds-{}", std::process::id()));
+    let directory = temp_dir();
+    let path = directory.path().join("seeds");
     let mut by_file = config("b", &[]);
     by_file.seeds = vec![Seed::File(path.clone())];
     by_file.resolve_interval = Duration::from_millis(100);
@@ -383,7 +372,6 @@ async fn a_file_of_seeds_is_read_again_when_it_changes() {
     let a = start(config("a", &[])).await;
     std::fs::write(&path, format!("# written late\n{}\n", a.addr())).unwrap();
     until("they know each other", || alive(&a) == 1 && alive(&b) == 1).await;
-    std::fs::remove_file(&path).unwrap();
 }
 
 #[tokio::test]

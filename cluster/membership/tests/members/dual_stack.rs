@@ -1,12 +1,11 @@
 //! Nodes whose sockets, announced addresses and peers are of different kinds find each other by datagrams.
 
 use std::net::{SocketAddr, UdpSocket};
-use std::time::Duration;
 
+use tokio::task::{JoinSet, LocalSet};
 use treewarden_membership::agent::{Agent, AgentConfig, AgentHandle, AgentStats, Preset, Seed};
 use treewarden_membership::swim::State;
-
-const LIMIT: Duration = Duration::from_secs(60);
+use treewarden_test_support::{skip, until_async};
 
 async fn start(
     node: &str,
@@ -15,21 +14,11 @@ async fn start(
     seeds: &[&AgentHandle],
 ) -> AgentHandle {
     let addr = |text: &str| text.parse::<SocketAddr>().expect("an address");
-    let key = crate::key(1);
+    let key = super::key(1);
     let mut config = AgentConfig::new("test", node, addr(bind), key, Preset::Local);
     config.advertise = advertise.map(addr);
     config.seeds = seeds.iter().map(|seed| Seed::Addr(seed.addr())).collect();
     Agent::start(config).await.expect("the agent starts")
-}
-
-async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
-    let wait = async {
-        while !holds().await {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-    };
-    let waited = tokio::time::timeout(LIMIT, wait).await;
-    assert!(waited.is_ok(), "waited in vain until {what}");
 }
 
 fn is_alive(node: &AgentHandle, name: &str) -> bool {
@@ -48,6 +37,7 @@ async fn a_node_is_found_whatever_it_listens_at_and_announces() {
         ("127.0.0.1:0", "[::]:0", Some("[::ffff:127.0.0.1]:0")),
         ("[::1]:0", "[::]:0", Some("[::1]:0")),
     ];
+    let (local, mut cases) = (LocalSet::new(), JoinSet::new());
     for (first, second, advertise) in table {
         let needed = [Some(first), Some(second), advertise];
         let missing = needed
@@ -55,24 +45,29 @@ async fn a_node_is_found_whatever_it_listens_at_and_announces() {
             .flatten()
             .find(|addr| UdpSocket::bind(addr).is_err());
         if let Some(missing) = missing {
-            println!("not tried, because this machine has no {missing}: {second} as {advertise:?}");
+            skip(&format!("the local address {missing}"));
             continue;
         }
         let a = start("a", first, None, &[]).await;
         let b = start("b", second, advertise, &[&a]).await;
         let case = format!("{second} as {advertise:?}");
-        until(&case, async || is_alive(&a, "b") && is_alive(&b, "a")).await;
-        let both = async || [a.stats().await.unwrap(), b.stats().await.unwrap()];
-        let heard = |stats: &AgentStats| stats.membership.packets_received;
-        until("they have talked", async || {
-            both().await.iter().all(|stats| heard(stats) >= 60)
-        })
-        .await;
-        for stats in both().await {
-            // A few are refused while the two get acquainted.
-            assert!(stats.refusals.unproven < 15, "{case}: {stats:?}");
-            assert_eq!(stats.send_errors, 0, "{case}");
-        }
-        assert!(is_alive(&a, "b") && is_alive(&b, "a"), "{case}");
+        cases.spawn_local_on(assert_in_contact(a, b, case), &local);
     }
+    local.run_until(cases.join_all()).await;
+}
+
+async fn assert_in_contact(a: AgentHandle, b: AgentHandle, case: String) {
+    until_async(&case, async || is_alive(&a, "b") && is_alive(&b, "a")).await;
+    let both = async || [a.stats().await.unwrap(), b.stats().await.unwrap()];
+    let heard = |stats: &AgentStats| stats.membership.packets_received;
+    until_async("they have talked", async || {
+        both().await.iter().all(|stats| heard(stats) >= 60)
+    })
+    .await;
+    for stats in both().await {
+        // A few are refused while the two get acquainted.
+        assert!(stats.refusals.unproven < 15, "{case}: {stats:?}");
+        assert_eq!(stats.send_errors, 0, "{case}");
+    }
+    assert!(is_alive(&a, "b") && is_alive(&b, "a"), "{case}");
 }

@@ -15,7 +15,7 @@ const LIMIT: Duration = Duration::from_secs(30);
 
 fn config(node: &str, seeds: &[&AgentHandle]) -> AgentConfig {
     let bind = (Ipv4Addr::LOCALHOST, 0).into();
-    let key = crate::key(1);
+    let key = super::key(1);
     let mut config = AgentConfig::new("test", node, bind, key, Preset::Local);
     config.seeds = seeds.iter().map(|node| Seed::Addr(node.addr())).collect();
     config

@@ -18,7 +18,7 @@ const STABLE_AFTER: Duration = Duration::from_millis(200);
 
 fn config(node: &str, seeds: &[&AgentHandle]) -> AgentConfig {
     let any_port = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
-    let key = crate::key(1);
+    let key = super::key(1);
     let mut config = AgentConfig::new("test", node, any_port, key, Preset::Local);
     config.rejoin = Rejoin::Never;
     config.policy = Box::new(KeepMajority::new(STABLE_AFTER));
@@ -118,11 +118,7 @@ impl Lease for Registrar {
 
 #[tokio::test]
 async fn who_gets_the_lease_goes_on_and_who_does_not_or_hears_nothing_yields() {
-    for (answer, goes_on) in [
-        (Some(LeaseAnswer::Granted), true),
-        (Some(LeaseAnswer::Refused), false),
-        (None, false),
-    ] {
+    let check = async |answer, goes_on: bool| {
         let (a, b) = two(|config| {
             config.policy = Box::new(
                 LeaseMajority::new(STABLE_AFTER).minority_waits(Duration::from_millis(100)),
@@ -140,7 +136,12 @@ async fn who_gets_the_lease_goes_on_and_who_does_not_or_hears_nothing_yields() {
         };
         let expected = goes_on.then(|| b.id());
         assert_eq!(next(&mut events, outcome).await, expected, "{answer:?}");
-    }
+    };
+    tokio::join!(
+        check(Some(LeaseAnswer::Granted), true),
+        check(Some(LeaseAnswer::Refused), false),
+        check(None, false),
+    );
 }
 
 /// Panics, as an implementation does that takes its database for granted.

@@ -36,20 +36,25 @@ const QUESTIONS_MAX: usize = 16;
 /// How many failures of one look are logged; the others are only counted.
 const TOLD_MAX: usize = 16;
 
-/// Addresses that are still to come.
+/// The future returned by [`Resolver::resolve`].
 pub type ResolveFuture<'r> = Pin<Box<dyn Future<Output = io::Result<Vec<SocketAddr>>> + Send + 'r>>;
 
-/// Turns the names among the seeds into addresses. The seam for service discovery of another kind, and for tests.
+/// Resolves seed names to addresses. Implement it for another form of service discovery, or for
+/// tests.
 pub trait Resolver: Debug + Send + Sync {
-    /// All addresses that `host_and_port` stands for at this moment; they replace those of the last answer. Dropped after five seconds. That,
-    /// and an error, is counted in [`seeds_failed`](crate::agent::AgentStats::seeds_failed); the last answer holds on, and the name is asked for
-    /// again after the next interval.
+    /// Returns all current addresses of `host_and_port`. They replace the previous result.
     ///
-    /// What blocks its thread and may hang does not belong into tokio's threads for blocking work: a runtime that ends waits for them.
+    /// The future is dropped after five seconds. A timeout or an error is counted in
+    /// [`seeds_failed`](crate::agent::AgentStats::seeds_failed). The previous result then stays in
+    /// effect, and the name is resolved again after the next interval.
+    ///
+    /// Do not use tokio's blocking pool for a call that may hang, because a runtime waits for that
+    /// pool when it shuts down.
     fn resolve<'r>(&'r self, host_and_port: &'r str) -> ResolveFuture<'r>;
 }
 
-/// The resolver of the operating system. It asks on threads of its own, at most 16 in a process, which do not hold up the end of a runtime.
+/// The operating system's resolver. It runs on dedicated threads, at most 16 in a process, which do
+/// not delay the shutdown of a runtime.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct SystemResolver;
 
@@ -166,7 +171,7 @@ impl Lookup {
                     Ok(Seed::Addr(addr)) => look.take(&[addr]),
                     Ok(Seed::Host(host)) => self.ask(&host, look).await,
                     Ok(Seed::File(_)) => look.fail(format_args!(
-                        "{file}, line {}: a file of seeds cannot name another",
+                        "{file}, line {}: a seed file cannot refer to another file",
                         before + 1
                     )),
                     Err(error) => {
@@ -196,7 +201,7 @@ impl Look {
             match self.found.addrs.len() < ADDRS_MAX {
                 true => self.found.addrs.push(*addr),
                 false => self.fail(format_args!(
-                    "the seeds stand for more than {ADDRS_MAX} addresses; the others are not tried"
+                    "the seeds resolve to more than {ADDRS_MAX} addresses; the rest are ignored"
                 )),
             }
         }
@@ -222,7 +227,7 @@ fn silent() -> io::Error {
 /// Addresses and names are all that counts, so comments may be in any encoding.
 async fn read(path: &Path, reading: &Arc<Semaphore>) -> io::Result<String> {
     let Ok(permit) = reading.clone().try_acquire_owned() else {
-        return Err(io::Error::other("an earlier attempt has not ended yet"));
+        return Err(io::Error::other("the previous lookup is still running"));
     };
     let path = path.to_owned();
     let read = aside::run(permit, move || {

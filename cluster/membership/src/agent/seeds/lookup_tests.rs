@@ -9,6 +9,8 @@ use std::{
     time::Duration,
 };
 
+use treewarden_test_support::{TempDir, temp_dir};
+
 use super::{
     Seed,
     lookup::{Found, Lookup, ResolveFuture, Resolver},
@@ -58,13 +60,16 @@ fn lookup<const N: usize>(seeds: [&str; N]) -> (Arc<Names>, Lookup) {
     (names.clone(), Lookup::new(seeds, names))
 }
 
-/// A file that goes away with it.
-struct Scratch(PathBuf);
+/// The path of a seed file in a temporary directory.
+struct Scratch(
+    PathBuf,
+    #[expect(dead_code, reason = "it is removed on drop")] TempDir,
+);
 
 impl Scratch {
     fn new(name: &str) -> Self {
-        let name = format!("treewarden-seeds-{}-{name}", std::process::id());
-        Self(std::env::temp_dir().join(name))
+        let directory = temp_dir();
+        Self(directory.path().join(name), directory)
     }
 
     fn lookup(&self) -> (Arc<Names>, Lookup) {
@@ -73,12 +78,6 @@ impl Scratch {
             names.clone(),
             Lookup::new(vec![Seed::File(self.0.clone())], names),
         )
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_file(&self.0);
     }
 }
 

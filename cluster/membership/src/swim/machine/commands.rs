@@ -1,6 +1,5 @@
 //! What the owner asks of the machine.
 
-use std::fmt;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,55 +16,38 @@ use crate::swim::table::Group;
 use crate::swim::timers::Timer;
 use crate::swim::wire::{Versions, epoch_bytes, record_bytes};
 
-/// Why a command was refused. The state is as before.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The reason why a command was rejected. The state is unchanged.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CommandError {
-    /// Settings do not fit together.
+    /// The configuration is invalid.
+    #[error("{0}")]
     Config(ConfigError),
-    /// Metadata is out of bounds.
+    /// The metadata exceeds a limit.
+    #[error("{0}")]
     Metadata(MetadataError),
-    /// A notice is out of bounds, or has to wait.
+    /// A notice exceeds a limit, or too many are queued.
+    #[error("{0}")]
     Notice(NoticeError),
     /// No member of that name is known.
+    #[error("no member of that name is known; nothing was changed")]
     UnknownMember,
-    /// A member declares itself down by leaving.
+    /// A member cannot declare itself down. It can leave instead.
+    #[error("a member cannot declare itself down; leave the cluster instead")]
     Myself,
-    /// The member is down already.
+    /// The member is already down.
+    #[error("the member is already down")]
     AlreadyDown,
-    /// This machine has left or was declared down; it takes no commands but [`rejoin`](Machine::rejoin).
+    /// This member has left or was declared down, and accepts only [`rejoin`](Machine::rejoin).
+    #[error("this member has left or was declared down; it must rejoin first")]
     NotUp,
-    /// Only a machine that was declared down can rejoin.
+    /// Only a member that was declared down can rejoin.
+    #[error("this member was not declared down, so it cannot rejoin")]
     NotDown,
-    /// The new boot has to be greater than every earlier one of this name.
+    /// The new boot must be greater than every earlier boot of this name.
+    #[error("a rejoin needs a boot greater than the previous one")]
     BootNotGreater,
 }
-
-impl fmt::Display for CommandError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Config(error) => error.fmt(f),
-            Self::Metadata(error) => error.fmt(f),
-            Self::Notice(error) => error.fmt(f),
-            Self::UnknownMember => {
-                write!(f, "no member of that name is known; nothing was changed")
-            }
-            Self::Myself => write!(f, "a member cannot declare itself down; it can leave"),
-            Self::AlreadyDown => write!(f, "the member is down already"),
-            Self::NotUp => write!(
-                f,
-                "this member has left or was declared down; it has to rejoin first"
-            ),
-            Self::NotDown => write!(
-                f,
-                "this member was not declared down, so there is nothing to rejoin"
-            ),
-            Self::BootNotGreater => write!(f, "a rejoin needs a boot greater than the one before"),
-        }
-    }
-}
-
-impl std::error::Error for CommandError {}
 
 /// Checks what the author of a record may put into it.
 pub fn check_record(record: &Record) -> Result<(), MetadataError> {
@@ -89,20 +71,24 @@ pub fn check_record(record: &Record) -> Result<(), MetadataError> {
 }
 
 impl Machine {
-    /// Adds addresses through which the cluster may be found, and tries them at once. They are tried for as long as no member is known
-    /// at them: for ever, if need be. Can be repeated.
+    /// Adds seed addresses and contacts them immediately. Each is retried, without a time limit,
+    /// while no member is known at that address. This method can be called repeatedly.
     ///
     /// # Errors
-    /// [`CommandError::NotUp`]; the addresses are kept for a rejoin all the same.
+    ///
+    /// Returns [`CommandError::NotUp`] if this member is down. The addresses are still kept for a
+    /// rejoin.
     pub fn join(&mut self, now: Duration, seeds: &[SocketAddr]) -> Result<(), CommandError> {
         self.contacts.add(seeds);
         self.try_contacts(now)
     }
 
-    /// The same for addresses that change, as those that a name stands for: they replace those of the last call.
+    /// Like [`join`](Self::join), for addresses that change, such as the result of a DNS lookup.
+    /// They replace the addresses of the previous call.
     ///
     /// # Errors
-    /// As [`join`](Self::join).
+    ///
+    /// The same as for [`join`](Self::join).
     pub fn join_resolved(
         &mut self,
         now: Duration,
@@ -123,12 +109,15 @@ impl Machine {
         }
     }
 
-    /// Takes over members that are known from elsewhere, as living and without an event for each: for experiments with many members, which
-    /// share the memory of names and records then. Names that are known already, or this member's own, are left as they are, and so is
-    /// whatever exceeds [`members_max`](crate::swim::Config::members_max).
+    /// Adds members from another source as alive, without emitting events.
+    ///
+    /// This is for experiments with many members, which then share the memory of names and records.
+    /// It skips names that are already known, this member's own name, and members beyond
+    /// [`members_max`](crate::swim::Config::members_max).
     ///
     /// # Errors
-    /// [`CommandError::NotUp`].
+    ///
+    /// Returns [`CommandError::NotUp`] if this member is down.
     pub fn take_over(&mut self, now: Duration, members: &[MemberInfo]) -> Result<(), CommandError> {
         self.observe(now);
         if !matches!(self.life, Life::Up) {
@@ -156,10 +145,11 @@ impl Machine {
         Ok(())
     }
 
-    /// Says good-bye. [`Event::LeaveComplete`] tells when the word is spread; until then the machine has to be driven on.
+    /// Starts leaving the cluster. Keep driving the state machine until [`Event::LeaveComplete`].
     ///
     /// # Errors
-    /// [`CommandError::NotUp`] when there is nothing to leave.
+    ///
+    /// Returns [`CommandError::NotUp`] if this member has already left or is down.
     pub fn leave(&mut self, now: Duration) -> Result<(), CommandError> {
         self.observe(now);
         if !matches!(self.life, Life::Up) {
@@ -180,10 +170,12 @@ impl Machine {
         Ok(())
     }
 
-    /// Replaces what others know of this member.
+    /// Replaces the metadata that this member publishes.
     ///
     /// # Errors
-    /// [`CommandError::Metadata`] when it is out of bounds, [`CommandError::NotUp`] when nobody would hear of it.
+    ///
+    /// Returns [`CommandError::Metadata`] if the metadata exceeds a limit, and
+    /// [`CommandError::NotUp`] if this member is down.
     pub fn set_metadata(&mut self, now: Duration, metadata: Metadata) -> Result<(), CommandError> {
         self.observe(now);
         if !matches!(self.life, Life::Up) {
@@ -193,13 +185,13 @@ impl Machine {
         Ok(())
     }
 
-    /// The greatest epoch of a singleton that this member has heard of. A term that begins has to have a greater one.
+    /// Returns the greatest singleton epoch that this member knows. A new term needs a greater one.
     pub fn epoch_seen(&self) -> u64 {
         self.epoch_seen
     }
 
-    /// A term of office with this epoch begins here: others shall know, so that later ones have greater epochs. It travels with this member's
-    /// record, if there is room for it beside the metadata.
+    /// Publishes the epoch of a singleton term that starts here, so that later terms get greater
+    /// epochs. The epoch is added to this member's record if it fits beside the metadata.
     pub fn note_epoch(&mut self, now: Duration, epoch: u64) {
         self.observe(now);
         if epoch <= self.epoch_seen {
@@ -233,10 +225,12 @@ impl Machine {
         Ok(())
     }
 
-    /// Declares a member down, for good as far as its boot is concerned. For operators; policies have their own way.
+    /// Declares the current boot of a member permanently down, on behalf of an operator.
     ///
     /// # Errors
-    /// [`CommandError`] when there is no such member, it is this one, it is down already, or this machine is not up.
+    ///
+    /// Returns a [`CommandError`] if the member is unknown, is this member or is already down, or
+    /// if this member is down.
     pub fn down(&mut self, now: Duration, name: &NodeName) -> Result<(), CommandError> {
         self.observe(now);
         if !matches!(self.life, Life::Up) {
@@ -260,11 +254,12 @@ impl Machine {
         Ok(())
     }
 
-    /// Begins a new life after [`Event::SelfDown`], under a greater boot. What was known of others is forgotten but for their addresses:
-    /// through these it is learnt anew.
+    /// Rejoins under a greater boot after [`Event::SelfDown`]. The member table is discarded, and
+    /// rebuilt by contacting the addresses that it contained.
     ///
     /// # Errors
-    /// [`CommandError::NotDown`] and [`CommandError::BootNotGreater`].
+    ///
+    /// Returns [`CommandError::NotDown`] or [`CommandError::BootNotGreater`].
     pub fn rejoin(&mut self, now: Duration, boot: BootUid) -> Result<(), CommandError> {
         self.observe(now);
         let Life::Downed(downed) = &self.life else {

@@ -55,7 +55,7 @@ enum Life {
     Downed(Downed),
 }
 
-/// One member of a cluster. See the [module](super) for the order of calls.
+/// The membership state machine of one member. See the [module](super) for the order of calls.
 #[derive(Debug)]
 pub struct Machine {
     config: Config,
@@ -101,10 +101,12 @@ pub struct Machine {
 }
 
 impl Machine {
-    /// A member that knows nobody yet and lives from `now` on. `seed` decides every random choice.
+    /// Creates a member with an empty table at the time `now`. `seed` determines all random
+    /// choices.
     ///
     /// # Errors
-    /// [`CommandError`] when settings or metadata are out of bounds.
+    ///
+    /// Returns a [`CommandError`] if the configuration or the metadata is invalid.
     pub fn new(
         now: Duration,
         config: Config,
@@ -169,22 +171,22 @@ impl Machine {
 
     // Getters.
 
-    /// Which process of which node this is.
+    /// Returns the name and boot of this member.
     pub fn id(&self) -> &NodeId {
         &self.id
     }
 
-    /// Its own counter.
+    /// Returns the incarnation number of this member.
     pub fn incarnation(&self) -> u64 {
         self.incarnation
     }
 
-    /// Its address and metadata as others see them.
+    /// Returns the address and metadata that this member publishes.
     pub fn record(&self) -> &Arc<Record> {
         &self.record
     }
 
-    /// What this machine knows of its own boot.
+    /// Returns the state of this member's own boot.
     pub fn state(&self) -> State {
         match &self.life {
             Life::Up => State::Alive,
@@ -193,59 +195,62 @@ impl Machine {
         }
     }
 
-    /// The other members, with those that are down and not yet forgotten. The order means nothing.
+    /// Iterates over the other members in an unspecified order, including those that are down but
+    /// not yet forgotten.
     pub fn members(&self) -> impl Iterator<Item = MemberInfo> {
         self.table.iter().map(|(_, member)| member.info())
     }
 
-    /// The row of a name.
+    /// Returns the member with this name.
     pub fn member(&self, name: &NodeName) -> Option<MemberInfo> {
         Some(self.table.get(self.table.find(name)?)?.info())
     }
 
-    /// How many members work as far as is known, this one included.
+    /// Returns the number of alive or suspect members, including this one.
     pub fn live_count(&self) -> usize {
         self.table.group(Group::Live).len() + 1
     }
 
-    /// How many members are unreachable.
+    /// Returns the number of unreachable members.
     pub fn unreachable_count(&self) -> usize {
         self.table.group(Group::Unreachable).len()
     }
 
-    /// Fingerprint of the whole view: equal views have equal ones.
+    /// Returns a fingerprint of the whole view. Equal views have equal fingerprints.
     pub fn digest(&self) -> u64 {
         self.buckets().iter().fold(0, |sum, bucket| sum ^ bucket)
     }
 
-    /// Local health: 0 is healthy; timeouts are multiplied by one more than this.
+    /// Returns the local health counter, where 0 is healthy. Timeouts are multiplied by one more
+    /// than this value.
     pub fn health_counter(&self) -> u32 {
         self.health.counter()
     }
 
-    /// News that wait to be sent: how many, and how often the oldest of them was sent.
+    /// Returns the number of queued updates, and how often the oldest has been sent.
     pub fn broadcasts_waiting(&self) -> (usize, u32) {
         (self.broadcasts.len(), self.broadcasts.transmits_max())
     }
 
-    /// Notices that wait to be sent: how many, and how often the oldest of them was sent.
+    /// Returns the number of queued notices, and how often the oldest has been sent.
     pub fn notices_waiting(&self) -> (usize, u32) {
         (self.notices.len(), self.notices.sent_max())
     }
 
-    /// The settings.
+    /// Returns the configuration.
     pub fn config(&self) -> &Config {
         &self.config
     }
 
-    /// Counters since the start.
+    /// Returns the counters since the start.
     pub fn stats(&self) -> Stats {
         self.stats
     }
 
     // Time.
 
-    /// Runs everything that is due. To be called at [`poll_timeout`](Self::poll_timeout), after the packets that have arrived.
+    /// Runs all timers that are due. Call it at the time of [`poll_timeout`](Self::poll_timeout),
+    /// after handling the packets that have arrived.
     pub fn handle_timeout(&mut self, now: Duration) {
         self.observe(now);
         while let Some((_, due)) = self.timers.pop(self.now) {
@@ -261,13 +266,13 @@ impl Machine {
         self.run_relays();
     }
 
-    /// When [`handle_timeout`](Self::handle_timeout) is due, on the owner's clock; `None` when only a packet or command can change
-    /// anything.
+    /// Returns when [`handle_timeout`](Self::handle_timeout) is due on the driver's clock, or
+    /// `None` if no timer is set.
     pub fn poll_timeout(&self) -> Option<Duration> {
         self.next_due().map(|due| self.clock.shell_time(due))
     }
 
-    /// The next datagram to send.
+    /// Returns the next datagram to send.
     pub fn poll_transmit(&mut self) -> Option<Transmit> {
         let transmit = self.transmits.pop_front();
         #[cfg(debug_assertions)]
@@ -277,7 +282,7 @@ impl Machine {
         transmit
     }
 
-    /// The next change to tell.
+    /// Returns the next event.
     pub fn poll_event(&mut self) -> Option<Event> {
         self.events.pop_front()
     }

@@ -24,12 +24,16 @@ const NOTICE_BYTES_LEAST: usize = 15;
 const MISFITS_MAX: usize = 3;
 
 impl Machine {
-    /// Tells all other members something, and returns the notice's number. It goes out at once if nothing was told lately, and otherwise with
-    /// the next round of gossip; while there is nobody to hear it, it waits. A notice of the same name that still waits gives way to it; an
-    /// empty name replaces nothing. This member is not told its own notices.
+    /// Broadcasts a notice to all other members, and returns its number.
+    ///
+    /// The notice is sent immediately if no gossip was sent recently, and otherwise in the next
+    /// round. It stays queued while there are no other members. It replaces a queued notice with
+    /// the same name, unless the name is empty. A member does not receive its own notices.
     ///
     /// # Errors
-    /// [`CommandError::NotUp`], and [`CommandError::Notice`] when a bound is exceeded; nothing was posted.
+    ///
+    /// Returns [`CommandError::NotUp`] if this member is down, and [`CommandError::Notice`] if a
+    /// limit is exceeded. Nothing is posted then.
     pub fn post(&mut self, now: Duration, name: &str, payload: &[u8]) -> Result<u64, CommandError> {
         self.observe(now);
         if !matches!(self.life, Life::Up) {
@@ -57,7 +61,8 @@ impl Machine {
         Ok(number)
     }
 
-    /// The next notice that has arrived. Of those that are not taken the oldest are given up, and counted.
+    /// Returns the next notice that has arrived. If notices are not polled, the oldest are dropped
+    /// and counted.
     pub fn poll_notice(&mut self) -> Option<Notice> {
         self.notices.take()
     }

@@ -44,11 +44,16 @@ impl Questions {
 }
 
 impl Machine {
-    /// Whether so many others answered a ping that was sent within `within` that they make, with this one, more than half of the members that
-    /// are not down; four are enough. A member that was not known before that counts as if it had answered. In a cluster of two, of which neither
-    /// has more than half, always. After a rejoin the members of the last view before count as well, until more than half of so many are
-    /// known again. Pings some if answers are about to become too few, so it has to be asked again and again, several times
-    /// within `within`.
+    /// Returns whether this member has recently reached a majority of the members that are not
+    /// down, counting itself.
+    ///
+    /// A member counts if it has responded to a ping that was sent within `within`, or has become
+    /// known within that period. Four are always enough. In a cluster of two, where neither member
+    /// has a majority, the result is always `true`. After a rejoin, the size of the previous view
+    /// also applies, until more than half that many members are known again.
+    ///
+    /// This method sends pings when the responses are about to become too old. Call it several
+    /// times in each period of `within`.
     pub fn is_in_touch(&mut self, now: Duration, within: Duration) -> bool {
         self.observe(now);
         if !matches!(self.life, Life::Up) {
@@ -94,8 +99,11 @@ impl Machine {
         valid >= needed
     }
 
-    /// Whether that boot, which is believed to work, has answered no ping that was sent within `within`. Pings it if answers are about to become
-    /// too old, so it has to be asked again and again, and says nothing of value before `within` has passed since that began.
+    /// Returns whether a boot that counts as working has responded to no ping that was sent within
+    /// `within`.
+    ///
+    /// This method sends a ping when the last response is about to become too old, so call it
+    /// repeatedly. The result is meaningful only after it has been called for a period of `within`.
     pub fn is_silent(&mut self, now: Duration, id: &NodeId, within: Duration) -> bool {
         self.observe(now);
         let Some(slot) = self.table.find_boot(id) else {
@@ -116,9 +124,12 @@ impl Machine {
         answered_at < Some(self.now.saturating_sub(within).into())
     }
 
-    /// The host of that boot says that the process is gone: it refuses connections at the process's address. A member that was believed to work
-    /// is unreachable at once, and a partition policy need not wait for the view to settle; nothing else changes, so a wrong word can be
-    /// refuted like any other.
+    /// Reports that the host of a boot refuses connections at its address, which means that the
+    /// process is gone.
+    ///
+    /// A working member becomes unreachable immediately, and the partition policy does not have to
+    /// wait long for a stable view. Nothing else changes, so the member can refute a false report
+    /// as usual.
     pub fn handle_refused(&mut self, now: Duration, id: &NodeId) {
         self.observe(now);
         if !matches!(self.life, Life::Up) {

@@ -11,10 +11,12 @@ use crate::swim::table::RowIndex;
 use crate::swim::wire::{Body, Header, Packet, PacketError, Phase};
 
 impl Machine {
-    /// Takes in a datagram, whose origin the caller has authenticated.
+    /// Handles a datagram that the caller has authenticated.
     ///
     /// # Errors
-    /// [`PacketError`] when it is not understood, or is this member's own. It is counted and changes nothing.
+    ///
+    /// Returns a [`PacketError`] if the packet is invalid or comes from this member itself. It is
+    /// counted and has no other effect.
     pub fn handle_packet(
         &mut self,
         now: Duration,

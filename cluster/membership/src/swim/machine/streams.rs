@@ -28,18 +28,20 @@ pub(super) struct Conversation {
 }
 
 impl Machine {
-    /// The next conversation to begin.
+    /// Returns the next stream to open.
     pub fn poll_call(&mut self) -> Option<StreamCall> {
         self.calls.pop_front()
     }
 
-    /// Takes in a packet that came by a stream, on either end of it, and returns what to say there in answer: nothing when the
-    /// conversation is over. `from` is any address that stands for the other end.
+    /// Handles a packet from either end of a stream, and returns the packets to send in response.
+    /// An empty result ends the stream. `from` is any address that identifies the other end.
     ///
-    /// Relayed probes do not travel by streams, and what was declared down does not answer.
+    /// Indirect probes do not use streams, and a member that is down does not respond.
     ///
     /// # Errors
-    /// [`PacketError`] when it is not understood, or is this member's own. It is counted and changes nothing.
+    ///
+    /// Returns a [`PacketError`] if the packet is invalid or comes from this member itself. It is
+    /// counted and has no other effect.
     pub fn handle_stream(
         &mut self,
         now: Duration,

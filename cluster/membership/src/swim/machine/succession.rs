@@ -26,7 +26,8 @@ use crate::swim::timers::Timer;
 const DISTANCE_MAX: usize = 1 << 12;
 
 impl Machine {
-    /// The greatest boot of this machine's name that it has heard of, its own included. A [`rejoin`](Self::rejoin) needs a greater one.
+    /// Returns the greatest known boot with this member's name, including its own. A
+    /// [`rejoin`](Self::rejoin) needs a greater one.
     pub fn boot_seen(&self) -> BootUid {
         match &self.life {
             Life::Downed(downed) => self.id.boot.max(downed.boot_seen),
@@ -34,8 +35,10 @@ impl Machine {
         }
     }
 
-    /// Whether this machine is kept out by another process of its name, and was no member before. It comes in by itself when it hears that the
-    /// other one is gone; if it is told nothing of it any more, by a [`rejoin`](Self::rejoin).
+    /// Returns whether another process with the same name has prevented this one from ever joining.
+    ///
+    /// This member joins automatically when it learns that the other process is gone. If the
+    /// cluster no longer mentions that process, it needs a [`rejoin`](Self::rejoin).
     pub fn is_kept_out(&self) -> bool {
         matches!(&self.life, Life::Downed(downed) if downed.reason == DownReason::Replaced)
             && !self.was_member

@@ -35,7 +35,8 @@ impl Lease {
 }
 
 impl Machine {
-    /// The answer to [`Event::LeaseWanted`] of the same number. A late answer to an earlier question changes nothing.
+    /// Handles the result of the [`Event::LeaseWanted`] with this number. A late result of an
+    /// earlier request is ignored.
     pub fn handle_lease(&mut self, now: Duration, number: u64, answer: LeaseAnswer) {
         self.observe(now);
         if self.lease.waiting && self.lease.asked == number {

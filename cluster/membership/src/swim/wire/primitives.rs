@@ -1,55 +1,42 @@
 //! Cursor and writers for the elements of a packet.
 
-use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use crate::swim::address::canonical;
 use crate::swim::identity::{BootUid, NodeName};
 
 /// Why a packet was refused. The machine's state is as before.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum PacketError {
     /// It ends in the middle of something.
+    #[error("the packet ends too early")]
     Truncated,
     /// It is in a version that this build does not read.
+    #[error("the packet has version {version}, which this build does not read")]
     Version {
         /// The version it is written in.
         version: u8,
     },
     /// Its kind is not known in this version.
+    #[error("the packet has the unknown kind {0}")]
     Kind(u8),
     /// A name is not a valid one.
+    #[error("the packet has an invalid node name")]
     Name,
     /// A text is not UTF-8.
+    #[error("the packet has text that is not UTF-8")]
     Text,
     /// A tag or number has no meaning.
+    #[error("the packet has an invalid value")]
     Value,
     /// A part is longer than it may be.
+    #[error("a part of the packet is longer than allowed")]
     TooLong,
     /// It claims to come from this very boot.
+    #[error("the packet comes from this node itself")]
     FromMyself,
 }
-
-impl fmt::Display for PacketError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Truncated => write!(f, "the packet ends too early"),
-            Self::Version { version } => write!(
-                f,
-                "the packet has version {version}, which this build does not read"
-            ),
-            Self::Kind(kind) => write!(f, "the packet has the unknown kind {kind}"),
-            Self::Name => write!(f, "the packet has an invalid node name"),
-            Self::Text => write!(f, "the packet has text that is not UTF-8"),
-            Self::Value => write!(f, "the packet has a value without meaning"),
-            Self::TooLong => write!(f, "a part of the packet is longer than allowed"),
-            Self::FromMyself => write!(f, "the packet comes from this node itself"),
-        }
-    }
-}
-
-impl std::error::Error for PacketError {}
 
 /// What is left to read.
 #[derive(Clone, Copy)]
