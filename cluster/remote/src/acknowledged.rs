@@ -33,19 +33,25 @@ use super::{
 /// How long a delivery is tried if nothing else was said.
 const TIMEOUT_DEFAULT: Duration = Duration::from_secs(30);
 
-/// A message that is to be handled for sure. Made by [`RemoteRef::deliver`](super::RemoteRef::deliver); nothing is sent before it is awaited.
+/// A message that is resent until it is acknowledged, created by
+/// [`RemoteRef::deliver`](super::RemoteRef::deliver). Nothing is sent before it is awaited.
 ///
-/// It is `Ok` when the handler of the actor has returned `Ok` for this message. Until then it is sent again, after pauses that grow: when
-/// the link is lost, when the actor is not there or its mailbox refuses, when its handler fails or panics. Within one boot of the receiving
-/// node, attempts at a message that is in the mailbox or was handled are recognized and dropped, so it is handled successfully at most once
-/// there, also when the sending node goes on as another boot meanwhile; another boot of the receiver knows nothing of it, and a reference does
-/// not outlive a boot of its node. Between messages that are sent again there is no order.
+/// The delivery succeeds when the actor's handler has returned `Ok` for the message. Until then it
+/// is retried with backoff if the link is lost, the actor is not exposed, its mailbox rejects the
+/// message, or its handler fails or panics. Resent messages have no order among each other.
 ///
-/// Without a [`timeout`](Self::timeout) or [`deadline`](Self::deadline) it is tried for 30 s. The message must not have a
-/// [`Reply`](treewarden_runtime::Reply) in it.
+/// One boot of the receiving node drops duplicates of a message that is in the mailbox or has been
+/// handled. It therefore handles the message successfully at most once, even if the sending node
+/// rejoins under a new boot in the meantime. Another boot of the receiver does not know the
+/// message, but a reference never outlives the boot of its node.
 ///
-/// Dropping its future ends the attempts; one that is on its way may still be handled.
-#[must_use = "nothing is sent before it is awaited"]
+/// Without a [`timeout`](Self::timeout) or [`deadline`](Self::deadline), the delivery is retried
+/// for 30 seconds. The message must not contain a [`Reply`](treewarden_runtime::Reply).
+///
+/// # Cancel safety
+///
+/// Dropping the future stops the retries. An attempt that is in flight may still be handled.
+#[must_use = "a delivery is not sent until it is awaited"]
 pub struct RemoteDelivery<'a, M> {
     target: &'a Arc<Target>,
     message: M,
@@ -63,7 +69,7 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
         }
     }
 
-    /// Gives up after `timeout` from now.
+    /// Stops retrying after `timeout` from now.
     pub fn timeout(self, timeout: Duration) -> Self {
         let now = Instant::now();
         // A sum past the end of time is no deadline; a year is as good.
@@ -71,13 +77,13 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
         self.deadline(now.checked_add(timeout).unwrap_or(now + year))
     }
 
-    /// Gives up at `deadline`.
+    /// Stops retrying at `deadline`.
     pub fn deadline(mut self, deadline: Instant) -> Self {
         self.deadline = Some(deadline);
         self
     }
 
-    /// Sends `context` along; its deadline, if it has one, is that of the delivery as well.
+    /// Sends `context` with the message. Its deadline, if any, also applies to the delivery.
     pub fn context(mut self, context: MessageContext) -> Self {
         self.deadline = self.deadline.or(context.deadline());
         self.context = Some(context);
@@ -254,31 +260,39 @@ impl<M> fmt::Debug for RemoteDelivery<'_, M> {
     }
 }
 
-/// Why a delivery ended without an acknowledgement.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The reason why a delivery ended without an acknowledgement.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum DeliveryError {
-    /// The message has a reply in it, which could be sent once only. Nothing was sent.
+    /// The message contains a reply, which can be sent only once. Nothing was sent.
+    #[error(
+        "a message that contains a reply cannot be resent, so it was not sent; use `ask` instead"
+    )]
     HasReply,
-    /// It was surely not handled; it can be sent again, or elsewhere, without harm.
+    /// The message was not handled. It is safe to send it again, to any actor.
+    #[error("the message was not handled, after {attempts} attempts: {reason}")]
     NotHandled {
-        /// How often it was tried.
+        /// The number of attempts.
         attempts: u32,
-        /// What became of the last attempt.
+        /// The error of the last attempt.
         reason: RemoteAskError,
     },
-    /// It may have been handled, or may still be: its link was lost, its handler failed, or the deadline passed before an answer came. Sending
-    /// it again to another boot or another actor is safe only if it may be handled twice.
+    /// The message may have been handled, or may still be. Its link was lost, its handler failed,
+    /// or the deadline passed before the acknowledgement arrived. Sending it to another boot or
+    /// another actor is safe only if it may be handled twice.
+    #[error(
+        "the message was not acknowledged after {attempts} attempts, and may have been handled: {reason}"
+    )]
     Unknown {
-        /// How often it was tried.
+        /// The number of attempts.
         attempts: u32,
-        /// What became of the last attempt.
+        /// The error of the last attempt.
         reason: RemoteAskError,
     },
 }
 
 impl DeliveryError {
-    /// Whether the message has surely not been handled.
+    /// Returns `true` if the message was certainly not handled.
     #[must_use]
     pub fn is_safe_to_retry(&self) -> bool {
         match self {
@@ -287,23 +301,3 @@ impl DeliveryError {
         }
     }
 }
-
-impl fmt::Display for DeliveryError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::HasReply => f.write_str(
-                "a message with a reply in it cannot be delivered again, so it was not sent: ask instead",
-            ),
-            Self::NotHandled { attempts, reason } => write!(
-                f,
-                "the message was not handled, after {attempts} attempts: {reason}"
-            ),
-            Self::Unknown { attempts, reason } => write!(
-                f,
-                "the message was not acknowledged after {attempts} attempts, and may have been handled: {reason}"
-            ),
-        }
-    }
-}
-
-impl std::error::Error for DeliveryError {}

@@ -19,7 +19,7 @@ use chacha20poly1305::{
     aead::{Aead, KeyInit, Payload},
 };
 
-/// Bytes of the key of a cluster.
+/// The length of a cluster key in bytes.
 pub const KEY_BYTES: usize = 32;
 const NONCE_BYTES: usize = 24;
 const TAG_BYTES: usize = 16;
@@ -27,12 +27,12 @@ const TAG_BYTES: usize = 16;
 /// Under this fixed nonce, which no datagram has but by a chance of 2^-192, the key of links is derived.
 const DERIVATION: &[u8; NONCE_BYTES] = b"treewarden link key, v1.";
 
-/// Who proves.
+/// The end of a link that makes a proof.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Side {
-    /// The one who opened the connection.
+    /// The node that opened the connection.
     Dialer,
-    /// The one who was called.
+    /// The node that accepted the connection.
     Acceptor,
 }
 
@@ -45,15 +45,15 @@ impl Side {
     }
 }
 
-/// The keys of links, derived from those of the cluster.
+/// The keys that authenticate links, derived from the cluster's keys.
 #[derive(Clone)]
 pub struct LinkKeys(Vec<XChaCha20Poly1305>);
 
 impl LinkKeys {
-    /// Derives them from the secrets of the cluster, of which there is one but while it is being exchanged. The first
-    /// proves, all verify.
+    /// Derives link keys from the cluster's keys. There are several only during a key rotation. The
+    /// first key makes proofs, and all keys verify them.
     ///
-    /// No secrets at all: nothing can be proven or verified, so that no link comes about.
+    /// Without any key, every handshake fails.
     pub fn derive(secrets: impl IntoIterator<Item = [u8; KEY_BYTES]>) -> Self {
         let derive = |secret: [u8; KEY_BYTES]| {
             let cipher = XChaCha20Poly1305::new(&secret.into());
@@ -66,7 +66,7 @@ impl LinkKeys {
         Self(secrets.into_iter().map(derive).collect())
     }
 
-    /// The proof that `side` has the first key; `nonce` has to be random.
+    /// Returns a proof that `side` has the first key. `nonce` must be random.
     pub fn prove(&self, side: Side, transcript: &[u8], nonce: [u8; NONCE_BYTES]) -> Vec<u8> {
         let mut proof = nonce.to_vec();
         if let Some(cipher) = self.0.first() {
@@ -83,7 +83,7 @@ impl LinkKeys {
         proof
     }
 
-    /// Whether `proof` was made by `side`, with any of the keys.
+    /// Returns whether `side` made `proof` with any of the keys.
     pub fn verify(&self, side: Side, transcript: &[u8], proof: &[u8]) -> bool {
         let Some((nonce, tag)) = proof.split_first_chunk::<NONCE_BYTES>() else {
             return false;

@@ -1,6 +1,6 @@
 //! How a message becomes bytes and bytes a message: postcard, unless its type says otherwise.
 
-use std::{cell::Cell, fmt, io};
+use std::{cell::Cell, io};
 
 use bytes::Bytes;
 use serde::{Serialize, de::DeserializeOwned};
@@ -53,7 +53,7 @@ impl From<Vec<u8>> for Encoded {
     }
 }
 
-/// Where a message is encoded to. It takes no more than a message may have.
+/// The buffer that a message is encoded into. It enforces the size limit of the link.
 #[derive(Debug)]
 pub struct Payload {
     encoded: Encoded,
@@ -88,7 +88,8 @@ impl Payload {
     ///
     /// # Errors
     ///
-    /// [`CodecError::TooLarge`] when they do not fit; the message is then handed back to its sender.
+    /// Returns [`CodecError::TooLarge`] if they exceed the limit. The message is then returned to
+    /// its sender.
     #[inline]
     pub fn extend(&mut self, bytes: &[u8]) -> Result<(), CodecError> {
         self.make_room(bytes.len())?;
@@ -96,11 +97,12 @@ impl Payload {
         Ok(())
     }
 
-    /// Appends bytes that lie elsewhere. From 8 KiB on they are not copied, in a message of at most 128 KiB.
+    /// Appends shared bytes. They are not copied if they have at least 8 KiB and the message has at
+    /// most 128 KiB.
     ///
     /// # Errors
     ///
-    /// As [`extend`](Self::extend).
+    /// The same as for [`extend`](Self::extend).
     pub fn extend_shared(&mut self, bytes: Bytes) -> Result<(), CodecError> {
         if bytes.len() < UNCOPIED_BYTES {
             return self.extend(&bytes);
@@ -143,8 +145,8 @@ impl Payload {
     ///
     /// # Errors
     ///
-    /// [`CodecError`]: the value does not fit, is nested deeper than
-    /// [`DEPTH_MAX`](crate::DEPTH_MAX), or its `Serialize` failed.
+    /// Returns an error if the value exceeds the size limit, is nested deeper than
+    /// [`DEPTH_MAX`](crate::DEPTH_MAX), or fails to serialize.
     #[inline]
     pub fn postcard(&mut self, value: &impl Serialize) -> Result<(), CodecError> {
         codec::to_flavor(value, Appending(self)).map_err(|error| match error {
@@ -213,47 +215,42 @@ pub(crate) fn recycle(bytes: Vec<u8>) {
     payload.give_back();
 }
 
-/// Reads a value in postcard's encoding, which has to be all of `bytes`.
+/// Decodes a value in postcard's encoding.
 ///
 /// # Errors
 ///
-/// [`CodecError::Failed`] if the bytes are not exactly one `T`, or if the value is nested deeper
-/// than [`DEPTH_MAX`](crate::DEPTH_MAX).
+/// Returns [`CodecError::Failed`] if the bytes are not exactly one `T`, or if the value is nested
+/// deeper than [`DEPTH_MAX`](crate::DEPTH_MAX).
 #[inline]
 pub fn from_postcard<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
     match codec::take_from_bytes(bytes) {
         Ok((value, [])) => Ok(value),
         Ok((value, rest)) => {
             drop(value);
-            Err(CodecError::Failed(format!("{} bytes too many", rest.len())))
+            Err(CodecError::Failed(format!(
+                "{} bytes remain after the value",
+                rest.len()
+            )))
         }
         Err(error) => Err(CodecError::Failed(error.to_string())),
     }
 }
 
-/// Why a message did not become bytes, or bytes no message.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The reason why a message could not be encoded or decoded.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CodecError {
-    /// It has more bytes than are allowed. How many is not known: encoding ended at the limit.
+    /// The message exceeds the size limit. Its full size is unknown, because encoding stopped at
+    /// the limit.
+    #[error("the message exceeds the limit of {bytes_max} bytes")]
     TooLarge {
-        /// What is allowed.
+        /// The limit in bytes.
         bytes_max: usize,
     },
-    /// The encoder or decoder says why.
+    /// The encoder or decoder failed with this message.
+    #[error("{0}")]
     Failed(String),
 }
-
-impl fmt::Display for CodecError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::TooLarge { bytes_max } => write!(f, "more than the {bytes_max} bytes allowed"),
-            Self::Failed(why) => f.write_str(why),
-        }
-    }
-}
-
-impl std::error::Error for CodecError {}
 
 struct Appending<'p>(&'p mut Payload);
 

@@ -1,40 +1,49 @@
 //! Settings of links.
 
-use std::{fmt, time::Duration};
+use std::time::Duration;
 
 use treewarden_base::backoff;
 
 use super::credit::Window;
 
-/// Settings of the links of one node. The defaults suit one data centre.
+/// The configuration of a node's links. The defaults suit a single data center.
 #[derive(Clone, Debug)]
 pub struct LinkConfig {
-    /// Longest message or answer that is taken, in bytes of its encoding. Default 64 MiB.
+    /// The largest encoded message or reply that this node accepts, in bytes. The default is 64
+    /// MiB.
     pub message_bytes_max: usize,
-    /// How much one other node may have waiting at one mailbox of this node. Default 4096 messages, 1 MiB.
+    /// How much one other node may have in flight to one mailbox of this node. The default is 4096
+    /// messages and 1 MiB.
     pub window: Window,
-    /// Bytes that may wait to be written to one link before senders wait; exceeded by at most one message. Default 1 MiB.
+    /// The size of a link's send queue in bytes, above which senders wait. One message can exceed
+    /// it. The default is 1 MiB.
     pub queue_bytes_max: usize,
-    /// Asks to one node that may be unanswered at once; more are refused. Default 65 536.
+    /// The maximum number of pending asks to one node. Further asks are rejected. The default is
+    /// 65,536.
     pub asks_max: usize,
-    /// Channels, and monitors, that one other node may have open here; above it the link is closed. Default 65 536.
+    /// The maximum number of channels, and of monitors, that one other node may open here. A link
+    /// that exceeds it is closed. The default is 65,536.
     pub channels_max: usize,
-    /// Time to connect, and again time for the handshake. Default 5 s.
+    /// The timeout for connecting, and separately for the handshake. The default is 5 seconds.
     pub connect_timeout: Duration,
-    /// Handshakes that callers may have going on at once; more are refused. Default 64.
+    /// The maximum number of concurrent incoming handshakes. Further connections are refused. The
+    /// default is 64.
     pub handshakes_max: usize,
-    /// Time between signs of life on an idle link. Default 2 s.
+    /// The interval between pings on an idle link. The default is 2 seconds.
     pub ping_interval: Duration,
-    /// A link on which nothing is heard, or nothing can be written, for so long is given up. Default 10 s.
+    /// A link is closed if nothing is received, or nothing can be written, for this long. The
+    /// default is 10 seconds.
     pub silence_max: Duration,
-    /// A link on which a frame that has begun is not whole after so long is given up, however often something is heard. A frame has at most
-    /// 129 KiB, so 4.4 KB in a second are enough; longer messages are many frames. Default 30 s.
+    /// A link is closed if a frame is still incomplete this long after its first byte. A frame has
+    /// at most 129 KiB, because larger messages are fragmented. The default is 30 seconds, which
+    /// requires 4.4 KB per second.
     pub frame_timeout: Duration,
-    /// Wait before the second attempt to connect; it doubles with each failure. Default 50 ms.
+    /// The delay before the second connection attempt. It doubles with each failure. The default is
+    /// 50 milliseconds.
     pub backoff_min: Duration,
-    /// Longest wait between two attempts. Default 2 s.
+    /// The maximum delay between two connection attempts. The default is 2 seconds.
     pub backoff_max: Duration,
-    /// Time that an orderly close may take. Default 2 s.
+    /// The timeout for closing a link gracefully. The default is 2 seconds.
     pub close_timeout: Duration,
 }
 
@@ -61,15 +70,18 @@ impl Default for LinkConfig {
     }
 }
 
+/// The longest cluster name that fits into a handshake frame beside the longest node names.
+pub(crate) const CLUSTER_BYTES_MAX: usize = 768;
+
 /// Smallest and largest [`LinkConfig::message_bytes_max`].
 const MESSAGE_BYTES: std::ops::RangeInclusive<usize> = 4096..=1 << 30;
 
 impl LinkConfig {
-    /// Checks that the settings make sense.
+    /// Checks that the configuration is valid.
     ///
     /// # Errors
     ///
-    /// Names the first that does not.
+    /// Returns an error for the first invalid value.
     pub fn validate(&self) -> Result<(), LinkConfigError> {
         if !MESSAGE_BYTES.contains(&self.message_bytes_max) {
             return Err(LinkConfigError::MessageBytes {
@@ -114,45 +126,35 @@ impl LinkConfig {
     }
 }
 
-/// Settings that make no sense. Nothing was started.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// An invalid link configuration. Nothing was started.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum LinkConfigError {
-    /// The longest message is outside 4096 bytes to 1 GiB.
+    /// `message_bytes_max` is outside the range of 4096 bytes to 1 GiB.
+    #[error("message_bytes_max is {bytes}; it must be between {} and {}", MESSAGE_BYTES.start(), MESSAGE_BYTES.end())]
     MessageBytes {
-        /// What was asked for.
+        /// The configured value.
         bytes: usize,
     },
-    /// Something is zero that cannot be.
+    /// A value that must be positive is zero.
+    #[error("{field} must be above zero")]
     Zero {
-        /// The field.
+        /// The name of the field.
         field: &'static str,
     },
-    /// `silence_max` is not above `ping_interval`: every idle link would be given up.
+    /// `silence_max` is not above `ping_interval`, so every idle link would be closed.
+    #[error("silence_max has to be above ping_interval, or idle links are closed")]
     SilenceNotAbovePing,
     /// `backoff_max` is below `backoff_min`.
+    #[error("backoff_max is below backoff_min")]
     BackoffMaxBelowMin,
+    /// The name of the cluster is longer than 768 bytes.
+    #[error("the cluster name has {bytes} bytes; the limit is {CLUSTER_BYTES_MAX}")]
+    ClusterName {
+        /// The length of the name in bytes.
+        bytes: usize,
+    },
 }
-
-impl fmt::Display for LinkConfigError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::MessageBytes { bytes } => write!(
-                f,
-                "message_bytes_max is {bytes}; it has to lie between {} and {}",
-                MESSAGE_BYTES.start(),
-                MESSAGE_BYTES.end()
-            ),
-            Self::Zero { field } => write!(f, "{field} has to be above zero"),
-            Self::SilenceNotAbovePing => {
-                f.write_str("silence_max has to be above ping_interval, or idle links are given up")
-            }
-            Self::BackoffMaxBelowMin => f.write_str("backoff_max is below backoff_min"),
-        }
-    }
-}
-
-impl std::error::Error for LinkConfigError {}
 
 #[cfg(test)]
 mod tests {

@@ -12,47 +12,50 @@ use treewarden_membership::swim::NodeId;
 
 use super::frame::Refusal;
 
-/// What the links of a node count.
+/// A counter of a node's links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum LinkCount {
-    /// Links that this node dialed and that came about.
+    /// Outgoing links that were established.
     LinksDialed,
-    /// Links that others dialed and that came about.
+    /// Incoming links that were established.
     LinksAccepted,
-    /// Attempts to dial that failed, for whatever reason.
+    /// Connection attempts that failed for any reason.
     DialsFailed,
-    /// Calls of others that ended before they were links, and without a refusal: the caller hung up.
+    /// Incoming connections that the peer closed before the handshake was complete or refused.
     CallsLost,
-    /// Links that ended otherwise than in order.
+    /// Links that ended without a graceful close.
     LinksLost,
-    /// Links that were closed because the other side broke the rules: bad frames, more than its credit.
+    /// Links that were closed because the peer violated the protocol, for example with an invalid
+    /// frame or by exceeding its credit.
     RulesBroken,
-    /// Links that were closed because a frame that had begun was not whole in time:
+    /// Links that were closed because a frame was incomplete after the
     /// [`frame_timeout`](super::LinkConfig::frame_timeout).
     FramesTooSlow,
-    /// Messages that were queued for a link and had not been written when it was lost, or did not come about.
+    /// Queued messages that had not been written when their link was lost or failed to connect.
     MessagesUnsent,
-    /// Messages that the other side did not accept.
+    /// Messages that the peer did not accept.
     MessagesNacked,
-    /// Messages that arrived for a name under which nothing is exposed, or of a type or version that it does not take.
+    /// Incoming messages for a name that is not exposed, or of a type or version that the actor
+    /// does not accept.
     MessagesMisdirected,
-    /// Messages and replies that arrived and could not be decoded.
+    /// Incoming messages and replies that could not be decoded.
     MessagesUndecodable,
-    /// Messages that arrived and that the mailbox did not take: it refuses, or is stopped or gone.
+    /// Incoming messages that the mailbox rejected, or whose actor was stopped or gone.
     MessagesRefused,
-    /// Messages that had arrived, and waited for room in the mailbox when their link ended.
+    /// Incoming messages that were waiting for mailbox capacity when their link ended.
     MessagesDiscarded,
-    /// Attempts at an acknowledged message that arrived when it was in the mailbox or had been handled.
+    /// Retries of a delivery that arrived when the message was already in the mailbox or handled.
     DuplicatesDropped,
-    /// Answers that came after their ask had ended.
+    /// Replies that arrived after their ask had ended.
     RepliesLate,
-    /// Answers of actors here that could not be sent back: the link had ended, or they were too long, too many or not encodable.
+    /// Replies of local actors that could not be sent: the link had ended, too many were queued, or
+    /// the reply was too large or could not be encoded.
     RepliesUnsent,
 }
 
 impl LinkCount {
-    /// Every counter.
+    /// All counters.
     pub const ALL: [Self; 16] = [
         Self::LinksDialed,
         Self::LinksAccepted,
@@ -72,7 +75,7 @@ impl LinkCount {
         Self::RepliesUnsent,
     ];
 
-    /// One word for logs and metric labels.
+    /// Returns the name of the counter in logs and metric labels.
     pub fn kind(self) -> &'static str {
         match self {
             Self::LinksDialed => "links_dialed",
@@ -95,7 +98,7 @@ impl LinkCount {
     }
 }
 
-/// Counters since the node started.
+/// The counters of a node's links since the node started.
 #[derive(Default)]
 pub struct LinkCounters {
     counts: [AtomicU64; LinkCount::ALL.len()],
@@ -133,22 +136,23 @@ impl LinkCounters {
         let _ = self.refusal_listener.set(Box::new(listener));
     }
 
-    /// How often this happened.
+    /// Returns the value of a counter.
     pub fn count(&self, what: LinkCount) -> u64 {
         self.counts[what as usize].load(Ordering::Relaxed)
     }
 
-    /// How many links this node refused for this reason, as dialer or as acceptor.
+    /// Returns how many incoming and outgoing links this node refused for this reason.
     pub fn refused(&self, why: Refusal) -> u64 {
         self.refused[why as usize].load(Ordering::Relaxed)
     }
 
-    /// How many links of this node were refused by the other side for this reason.
+    /// Returns how many links of this node the peer refused for this reason.
     pub fn was_refused(&self, why: Refusal) -> u64 {
         self.was_refused[why as usize].load(Ordering::Relaxed)
     }
 
-    /// How many asks of other nodes the actors here have not answered yet, those in mailboxes included. The one figure here that also falls.
+    /// Returns how many asks from other nodes have no reply yet, including those in mailboxes.
+    /// Unlike the other values, this is a gauge.
     pub fn asks_in_hand(&self) -> u64 {
         self.asks_in_hand.load(Ordering::Acquire)
     }

@@ -11,17 +11,17 @@
 //! The receiver's count is never behind the sender's: it has granted before the sender can have heard of it. So a sender
 //! that keeps the rule is never accused, and one that breaks it is always found.
 
-/// How many messages and bytes of payload one sending node may have waiting at one mailbox of this node.
+/// The flow control window: how much one node may have in flight to one mailbox of this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Window {
-    /// Messages.
+    /// The number of messages.
     pub messages: u32,
-    /// Bytes of payload; exceeded by at most one message.
+    /// The payload size in bytes. One message can exceed it.
     pub bytes: u64,
 }
 
 impl Window {
-    /// What every channel begins with, by protocol. No window is smaller.
+    /// The window that the protocol gives every new channel. No window is smaller.
     pub const INITIAL: Self = Self {
         messages: 64,
         bytes: 64 * 1024,

@@ -4,23 +4,25 @@ use std::net::SocketAddr;
 
 use treewarden_membership::swim::NodeId;
 
-/// Where one boot of one node is to be found.
+/// The location of one boot of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Location {
-    /// It takes links at this address.
+    /// The node accepts links at this address.
     At(SocketAddr),
-    /// Nothing is known of it, or not where it takes links. It may become known.
+    /// The node or its address is not known yet.
     Unknown,
-    /// It is down, or another boot has taken its name. It will never be back.
+    /// The boot is down, or has been replaced by a newer one. It never returns.
     Down,
 }
 
-/// Knows where nodes are. Links ask it before each attempt to connect, and when they are called.
+/// A source of node addresses. Links query it before each connection attempt, and for each incoming
+/// connection.
 ///
-/// What it learns between is told by its owner: see [`Links::node_down`](super::Links::node_down),
-/// [`node_unreachable`](super::Links::node_unreachable) and [`node_reachable`](super::Links::node_reachable).
+/// The owner reports changes in between with [`Links::node_down`](super::Links::node_down),
+/// [`node_unreachable`](super::Links::node_unreachable) and
+/// [`node_reachable`](super::Links::node_reachable).
 pub trait Directory: Send + Sync + 'static {
-    /// Where `node` is. Called with no lock held; must not block.
+    /// Returns the location of `node`. It is called with no lock held, and must not block.
     fn locate(&self, node: &NodeId) -> Location;
 }
 

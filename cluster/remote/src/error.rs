@@ -12,38 +12,45 @@ use treewarden_membership::swim::NodeId;
 
 use crate::transport::{self, Blame};
 
-/// A message that was not sent. It is handed back.
-#[derive(Clone, PartialEq, Eq)]
+/// The error of a remote tell. It contains the message, which was not sent.
+#[derive(Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RemoteTellError<M> {
-    /// The credit of the remote mailbox, or the queue of the link, is used up. From
-    /// [`try_tell`](super::RemoteRef::try_tell) alone; [`tell`](super::RemoteRef::tell) waits.
+    /// The remote mailbox has no credit left, or the link's queue is full. Only
+    /// [`try_tell`](super::RemoteRef::try_tell) returns this; [`tell`](super::RemoteRef::tell)
+    /// waits.
+    #[error("the remote mailbox or the link is full; the message was not sent")]
     Full(M),
-    /// The message is longer than a frame of this link may be.
+    /// The encoded message exceeds the size limit of the link.
+    #[error("the message exceeds the link's limit of {bytes_max} bytes; it was not sent")]
     TooLarge {
         /// The message.
         message: M,
-        /// What its encoding may have, in bytes.
+        /// The limit in bytes.
         bytes_max: usize,
     },
-    /// The message's own `Serialize` failed.
+    /// The message failed to serialize, or is nested deeper than [`DEPTH_MAX`](crate::DEPTH_MAX).
+    #[error("the message cannot be encoded ({error}); it was not sent")]
     Unencodable {
         /// The message.
         message: M,
-        /// What it said.
+        /// The encoder's error message.
         error: String,
     },
-    /// The link was lost, or did not come about, while the message waited for its turn. It can be sent again, which
-    /// dials again.
+    /// The link was lost or failed to connect while the message was waiting. Sending the message
+    /// again reconnects.
+    #[error("there is no link to the node; the message was not sent")]
     Disconnected(M),
-    /// That boot of the node is down. It will not come back; the node may, under another boot.
+    /// The target boot is down and never returns. The node may return under a new boot.
+    #[error("the node is down; the message was not sent")]
     NodeDown(M),
     /// This node has been shut down.
+    #[error("this node is shut down; the message was not sent")]
     ShutDown(M),
 }
 
 impl<M> RemoteTellError<M> {
-    /// The message.
+    /// Returns the message.
     pub fn into_message(self) -> M {
         match self {
             Self::Full(message)
@@ -75,77 +82,75 @@ impl<M> RemoteTellError<M> {
     }
 }
 
-impl<M> fmt::Display for RemoteTellError<M> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Full(_) => {
-                f.write_str("the remote mailbox or the link is full; the message was not sent")
-            }
-            Self::TooLarge { bytes_max, .. } => write!(
-                f,
-                "the message has more than the {bytes_max} bytes that a frame may carry; it was not sent"
-            ),
-            Self::Unencodable { error, .. } => {
-                write!(
-                    f,
-                    "the message cannot be encoded ({error}); it was not sent"
-                )
-            }
-            Self::Disconnected(_) => {
-                f.write_str("there is no link to the node; the message was not sent")
-            }
-            Self::NodeDown(_) => f.write_str("the node is down; the message was not sent"),
-            Self::ShutDown(_) => f.write_str("this node is shut down; the message was not sent"),
-        }
-    }
-}
-
 impl<M> fmt::Debug for RemoteTellError<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "RemoteTellError({self})")
     }
 }
 
-impl<M> std::error::Error for RemoteTellError<M> {}
-
-/// Why a remote ask has no answer.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The reason why a remote ask has no reply.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RemoteAskError {
-    /// What can also happen to a local ask, and [`AskError::Disconnected`].
+    /// An error that a local ask can also have, or [`AskError::Disconnected`].
+    #[error("{0}")]
     Ask(AskError),
-    /// Nothing is exposed under this name, or another type or version of messages. The request was not handled.
+    /// The name is not exposed, or the actor accepts another type or version of message. The
+    /// request was not handled.
+    #[error("{}; the request was not handled", not_opened(.0))]
     NotOpened(OpenRefusal),
-    /// The other side could not decode the request as what its name and version say. It was not handled.
+    /// The peer could not decode the request as the type that its name and version identify. The
+    /// request was not handled.
+    #[error("the other node could not decode the request; it was not handled")]
     Undecodable,
-    /// The request is longer than a frame of this link may be. It was not sent.
+    /// The encoded request exceeds the size limit of the link. It was not sent.
+    #[error("the request exceeds the link's limit of {bytes_max} bytes; it was not sent")]
     TooLarge {
-        /// What its encoding may have, in bytes.
+        /// The limit in bytes.
         bytes_max: usize,
     },
-    /// The request's own `Serialize` failed. It was not sent.
+    /// The request failed to serialize, or is nested deeper than [`DEPTH_MAX`](crate::DEPTH_MAX).
+    /// It was not sent.
+    #[error("the request cannot be encoded ({error}); it was not sent")]
     Unencodable {
-        /// What it said.
+        /// The encoder's error message.
         error: String,
     },
-    /// The request was handled, and its answer is longer than a frame to this node may be.
+    /// The request was handled, but its reply exceeds the size limit of this node.
+    #[error("the request was handled, but its reply of {bytes} bytes exceeds the link's limit")]
     AnswerTooLarge {
-        /// Its length in bytes.
+        /// The size of the reply in bytes.
         bytes: u64,
     },
-    /// As many asks to that node as is allowed are unanswered. The request was not sent.
+    /// The maximum number of asks to that node is pending. The request was not sent.
+    #[error(
+        "the limit of {asks_max} pending asks to that node is reached; the request was not sent"
+    )]
     TooManyAsks {
-        /// How many are allowed.
+        /// The limit.
         asks_max: usize,
     },
-    /// That boot of the node is down, and was before the request was sent.
+    /// The target boot was down before the request was sent.
+    #[error("the node is down; the request was not sent")]
     NodeDown,
     /// This node has been shut down. The request was not sent.
+    #[error("this node is shut down; the request was not sent")]
     ShutDown,
 }
 
+fn not_opened(refusal: &OpenRefusal) -> String {
+    match refusal {
+        OpenRefusal::UnknownTarget => "nothing is exposed under this name on that node".into(),
+        OpenRefusal::WrongType => "the actor accepts another message type".into(),
+        OpenRefusal::WrongVersion { takes } => {
+            format!("the actor accepts version {takes} of this message type")
+        }
+    }
+}
+
 impl RemoteAskError {
-    /// Whether the request has surely not been handled, so that it can be sent again (or elsewhere) without harm.
+    /// Returns `true` if the request was certainly not handled, so that it is safe to send it
+    /// again, to any actor.
     pub fn is_safe_to_retry(&self) -> bool {
         match self {
             Self::Ask(error) => error.is_safe_to_retry(),
@@ -207,87 +212,32 @@ impl From<RemoteAskError> for AskError {
     }
 }
 
-impl fmt::Display for RemoteAskError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Ask(error) => error.fmt(f),
-            Self::NotOpened(OpenRefusal::UnknownTarget) => f.write_str(
-                "nothing is exposed under this name on that node; the request was not handled",
-            ),
-            Self::NotOpened(OpenRefusal::WrongType) => f.write_str(
-                "that actor takes messages of another type; the request was not handled",
-            ),
-            Self::NotOpened(OpenRefusal::WrongVersion { takes }) => write!(
-                f,
-                "that actor takes version {takes} of these messages; the request was not handled"
-            ),
-            Self::Undecodable => {
-                f.write_str("the other node could not decode the request; it was not handled")
-            }
-            Self::TooLarge { bytes_max } => write!(
-                f,
-                "the request has more than the {bytes_max} bytes that a frame may carry; it was not sent"
-            ),
-            Self::Unencodable { error } => {
-                write!(
-                    f,
-                    "the request cannot be encoded ({error}); it was not sent"
-                )
-            }
-            Self::AnswerTooLarge { bytes } => write!(
-                f,
-                "the request was handled, but its answer of {bytes} bytes is longer than a frame may be"
-            ),
-            Self::TooManyAsks { asks_max } => write!(
-                f,
-                "{asks_max} asks to that node are unanswered; the request was not sent"
-            ),
-            Self::NodeDown => f.write_str("the node is down; the request was not sent"),
-            Self::ShutDown => f.write_str("this node is shut down; the request was not sent"),
-        }
-    }
-}
-
-impl std::error::Error for RemoteAskError {}
-
-/// An actor was not exposed. Nothing was changed.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The reason why an actor was not exposed. Nothing was changed.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ExposeError {
     /// Another actor is exposed under this name.
+    #[error("another actor is exposed as {name:?}")]
     NameTaken {
         /// The name.
         name: Arc<str>,
     },
-    /// Nothing, or another actor, is exposed under this name.
+    /// The name is not exposed, or belongs to another actor.
+    #[error("the actor is not exposed as {name:?}: expose it first")]
     NotExposed {
         /// The name.
         name: Arc<str>,
     },
     /// The name is empty or longer than [`TARGET_BYTES_MAX`](super::TARGET_BYTES_MAX).
+    #[error(
+        "an exposed name must have 1 to {} bytes, not {bytes}",
+        super::TARGET_BYTES_MAX
+    )]
     NameLength {
-        /// Its length in bytes.
+        /// The length of the name in bytes.
         bytes: usize,
     },
 }
-
-impl fmt::Display for ExposeError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NameTaken { name } => write!(f, "another actor is exposed as {name:?}"),
-            Self::NotExposed { name } => {
-                write!(f, "the actor is not exposed as {name:?}: expose it first")
-            }
-            Self::NameLength { bytes } => write!(
-                f,
-                "a name to be exposed has 1 to {} bytes, not {bytes}",
-                super::TARGET_BYTES_MAX
-            ),
-        }
-    }
-}
-
-impl std::error::Error for ExposeError {}
 
 /// Why a link did not come about, or ended.
 #[derive(Clone, Debug)]
@@ -327,16 +277,14 @@ impl fmt::Display for LinkError {
             Self::NodeDown => f.write_str("the node is down"),
             Self::ShutDown => f.write_str("this node is shut down"),
             Self::Io(error) => error.fmt(f),
-            Self::Silent => f.write_str("the other side was silent for too long"),
-            Self::FrameTooSlow => f.write_str("the other side took too long for a frame"),
+            Self::Silent => f.write_str("the peer was silent for too long"),
+            Self::FrameTooSlow => f.write_str("the peer took too long to send a frame"),
             Self::Refused(why) => write!(f, "refused: {why}"),
-            Self::WasRefused(why) => write!(f, "refused by the other side: {why}"),
+            Self::WasRefused(why) => write!(f, "refused by the peer: {why}"),
             Self::Frame(error) => error.fmt(f),
-            Self::Rules(rule) => write!(f, "the other side broke a rule: {rule}"),
-            Self::QueuedTooLong => {
-                f.write_str("a queued message is longer than the other side reads")
-            }
-            Self::Goodbye => f.write_str("closed by the other side"),
+            Self::Rules(rule) => write!(f, "the peer violated the protocol: {rule}"),
+            Self::QueuedTooLong => f.write_str("a queued message exceeds the peer's size limit"),
+            Self::Goodbye => f.write_str("closed by the peer"),
             Self::Replaced => f.write_str("replaced by a newer link or boot"),
         }
     }
@@ -358,24 +306,15 @@ impl From<FrameError> for LinkError {
     }
 }
 
-/// A monitored name stands for nothing: found in the reason of a [`Gone`](treewarden_runtime::MonitorEvent::Gone) event,
-/// with [`Failure::downcast_ref`](treewarden_runtime::Failure::downcast_ref).
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The error for monitoring a name that is not exposed.
+///
+/// It is the reason of a [`Gone`](treewarden_runtime::MonitorEvent::Gone) event. Extract it with
+/// [`Failure::downcast_ref`](treewarden_runtime::Failure::downcast_ref).
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("nothing is exposed as {target:?} on {node}")]
 pub struct UnknownTarget {
-    /// On which node.
+    /// The node that was asked.
     pub node: NodeId,
     /// The name.
     pub target: Arc<str>,
 }
-
-impl fmt::Display for UnknownTarget {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "nothing is exposed as {:?} on {}",
-            self.target, self.node
-        )
-    }
-}
-
-impl std::error::Error for UnknownTarget {}

@@ -1,18 +1,20 @@
-//! Frames: what one link carries, as bytes. A pure codec, without socket or clock.
+//! The frames of the link protocol, and a sans-I/O codec for them.
 //!
 //! ```text
 //! frame = length:u32 (little-endian, of what follows)  framing:u8  kind:u8  body
 //! ```
 //!
-//! The body is the frame's fields in postcard's encoding, but for [`Frame::Tells`], which is made and read by hand; the kind is its variant
-//! number, which never changes its meaning: new kinds are added at the end. Rules:
+//! The body contains the frame's fields in postcard's encoding, except for [`Frame::Tells`], which
+//! has its own encoding. The kind is the number of the variant. It never changes its meaning, so
+//! new kinds are added at the end.
 //!
-//! * The length is compared with the limit before anything is allocated, and a buffer grows with the bytes that have
-//!   arrived, not with the length that was claimed; but one frame that is within the limit of a link may have its 129 KiB at once.
-//! * A frame borrows from the buffer that it was read from. Nothing is copied to decode it. A big one has a buffer of its own, which
-//!   can be kept.
-//! * Whatever does not fit is a [`FrameError`]; the link that it came from is closed, because its next frame cannot be
-//!   found with certainty.
+//! * The decoder checks the length against the limit before it allocates. Its buffer grows with the
+//!   bytes that have arrived, and not with the claimed length. As an exception, it may allocate up
+//!   to 129 KiB at once for a frame that is within the link's limit.
+//! * A frame borrows from the read buffer, so decoding copies nothing. A large frame has a buffer
+//!   of its own, which the receiver can keep.
+//! * Invalid input is a [`FrameError`]. The link is then closed, because the start of the next
+//!   frame is unknown.
 
 mod decoder;
 mod encoding;
@@ -31,53 +33,54 @@ pub(crate) use encoding::{encode_fragment_head, encode_reply_fragment_head, enco
 pub(crate) use messages::Run;
 pub use messages::{Messages, MessagesIter};
 
-/// Version of the framing itself; in every frame, so that a link that lost its place is noticed.
+/// The version of the framing. Every frame contains it, so that a misaligned stream is detected.
 pub const FRAMING: u8 = 1;
 
-/// Bytes of a frame before its framing byte.
+/// The size of a frame's length prefix in bytes.
 pub const LENGTH_BYTES: usize = 4;
 
-/// Longest frame before both sides know each other, in bytes after the length.
+/// The maximum size of a handshake frame in bytes, without the length prefix.
 pub const HANDSHAKE_FRAME_BYTES_MAX: usize = 1024;
 
-/// What of a message or an answer goes into one frame, in bytes. Longer ones travel in fragments.
+/// The most bytes of a message or reply in one frame. Larger ones are fragmented.
 pub const FRAGMENT_BYTES: usize = 128 * 1024;
 
-/// Longest frame once both sides know each other, in bytes after the length: a fragment and what is around it.
+/// The maximum size of a frame after the handshake in bytes, without the length prefix. It holds a
+/// fragment and its header.
 pub const FRAME_BYTES_MAX: usize = FRAGMENT_BYTES + 1024;
 
 /// Number of kinds: the first byte of a body is below it.
 const KINDS: u8 = 24;
 
-/// One frame. The order of the variants is the wire format.
+/// A frame of the link protocol. The order of the variants is the wire format.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Frame<'a> {
-    /// Handshake, first: who dials whom, and a challenge.
+    /// The first handshake frame, which names both nodes and contains a challenge.
     #[serde(borrow)]
     Hello(Hello<'a>),
-    /// Handshake, second: an encoded [`Welcome`] and the acceptor's proof that it has the key.
+    /// The second handshake frame, in which the acceptor proves that it has the key.
     Welcome {
         /// An encoded [`Welcome`].
         #[serde(with = "raw")]
         body: &'a [u8],
-        /// A nonce and a tag; see the handshake.
+        /// The acceptor's proof: a nonce and an authentication tag.
         #[serde(with = "raw")]
         proof: &'a [u8],
     },
-    /// Handshake, third: the dialer's proof.
+    /// The third handshake frame, in which the dialer proves that it has the key.
     Confirm {
-        /// A nonce and a tag; see the handshake.
+        /// The dialer's proof: a nonce and an authentication tag.
         #[serde(with = "raw")]
         proof: &'a [u8],
     },
-    /// Handshake, instead of any later step: there will be no link.
+    /// Refuses the link. It can replace any handshake frame after the first.
     Refuse {
-        /// Why.
+        /// The reason for the refusal.
         reason: Refusal,
     },
-    /// From now on `channel` stands for this actor and this type of message.
+    /// Opens a channel for one actor and one message type.
     Open {
-        /// Never used twice in the life of a link.
+        /// The number of the channel. It is never reused on a link.
         channel: u32,
         /// The name under which the actor is exposed.
         target: &'a str,
@@ -86,136 +89,136 @@ pub enum Frame<'a> {
         /// [`RemoteMessage::VERSION`](super::RemoteMessage::VERSION).
         version: u32,
     },
-    /// Nothing more will come on this channel.
+    /// Closes a channel. No more messages follow on it.
     Close {
-        /// Which.
+        /// The number of the channel.
         channel: u32,
     },
-    /// What had come on a channel that was closed is with its mailbox, or refused: another may be opened for the same
-    /// actor.
+    /// Confirms that all messages of a closed channel are in the mailbox or were rejected. The
+    /// sender may now open another channel to the same actor.
     Closed {
-        /// Which.
+        /// The number of the channel.
         channel: u32,
     },
-    /// A message, as long as a fragment at most.
+    /// A message that fits into one fragment.
     Tell {
-        /// To whom.
+        /// The channel of the target actor.
         channel: u32,
         /// The message, in postcard's encoding.
         #[serde(with = "raw")]
         payload: &'a [u8],
     },
-    /// A message with a context. Asks with a deadline travel so.
+    /// A message with a context, such as an ask with a deadline.
     TellWith {
-        /// To whom.
+        /// The channel of the target actor.
         channel: u32,
-        /// What travels with it.
+        /// The context of the message.
         context: WireContext<'a>,
         /// The message, in postcard's encoding.
         #[serde(with = "raw")]
         payload: &'a [u8],
     },
-    /// The mailbox behind a channel has taken messages: so much more may be sent.
+    /// Grants more credit on a channel, because its mailbox has accepted messages.
     Credit {
-        /// Which.
+        /// The number of the channel.
         channel: u32,
-        /// Messages.
+        /// The additional messages that may be sent.
         messages: u32,
-        /// Bytes of payload.
+        /// The additional payload bytes that may be sent.
         bytes: u64,
     },
-    /// A message was not accepted.
+    /// Reports that a message was not accepted.
     Nack {
-        /// On which channel.
+        /// The number of the channel.
         channel: u32,
-        /// Which message of the channel; the first is 0.
+        /// The position of the message in the channel, starting at 0.
         sequence: u64,
-        /// Why.
+        /// The reason for the rejection.
         reason: Nack,
     },
-    /// A channel was not opened. What was sent on it is dropped.
+    /// Reports that a channel was not opened. Messages that were sent on it are dropped.
     OpenRefused {
-        /// Which.
+        /// The number of the channel.
         channel: u32,
-        /// Why.
+        /// The reason for the refusal.
         reason: OpenRefusal,
     },
-    /// The answer to an ask.
+    /// The reply to an ask.
     Reply {
-        /// The number that the asking side gave to the reply.
+        /// The number that the asking node assigned to the reply.
         number: u64,
-        /// The answer, in postcard's encoding.
+        /// The reply, in postcard's encoding.
         #[serde(with = "raw")]
         payload: &'a [u8],
     },
-    /// There will be no answer to an ask.
+    /// Reports that an ask will get no reply.
     ReplyError {
-        /// The number that the asking side gave to the reply.
+        /// The number that the asking node assigned to the reply.
         number: u64,
-        /// Why.
+        /// The reason why there is no reply.
         error: NoAnswer,
     },
-    /// Tell the ends of an actor.
+    /// Starts monitoring an actor.
     Monitor {
-        /// Chosen by the monitoring side; never used twice in the life of a link.
+        /// The number of the monitor, chosen by the monitoring node. It is never reused on a link.
         number: u64,
         /// The name under which the actor is exposed.
         target: &'a str,
     },
-    /// Tell them no more.
+    /// Stops monitoring an actor.
     Demonitor {
-        /// Which monitoring.
+        /// The number of the monitor.
         number: u64,
     },
-    /// A monitored actor ended.
+    /// Reports that a monitored actor has exited.
     Down {
-        /// Which monitoring.
+        /// The number of the monitor.
         number: u64,
-        /// How.
+        /// The details of the exit.
         exit: WireExit<'a>,
     },
-    /// Nothing but a sign of life.
+    /// A heartbeat.
     Ping,
-    /// The last frame of a link that is closed in order.
+    /// The last frame of a link that is closed gracefully.
     Goodbye,
-    /// A message longer than a fragment begins.
+    /// Starts a message that is larger than one fragment.
     TellBegin {
-        /// To whom.
+        /// The channel of the target actor.
         channel: u32,
-        /// Bytes of the whole message.
+        /// The size of the whole message in bytes.
         bytes: u32,
-        /// What travels with it.
+        /// The context of the message.
         context: Option<WireContext<'a>>,
     },
-    /// The next part of such a message: [`FRAGMENT_BYTES`], or what is left.
+    /// The next [`FRAGMENT_BYTES`] of a fragmented message, or its remainder.
     Fragment {
-        /// To whom.
+        /// The channel of the target actor.
         channel: u32,
         /// Part of the message, in postcard's encoding.
         #[serde(with = "raw")]
         payload: &'a [u8],
     },
-    /// An answer longer than a fragment begins.
+    /// Starts a reply that is larger than one fragment.
     ReplyBegin {
-        /// The number that the asking side gave to the reply.
+        /// The number that the asking node assigned to the reply.
         number: u64,
-        /// Bytes of the whole answer.
+        /// The size of the whole reply in bytes.
         bytes: u32,
     },
-    /// The next part of such an answer: [`FRAGMENT_BYTES`], or what is left.
+    /// The next [`FRAGMENT_BYTES`] of a fragmented reply, or its remainder.
     ReplyFragment {
-        /// The number that the asking side gave to the reply.
+        /// The number that the asking node assigned to the reply.
         number: u64,
-        /// Part of the answer, in postcard's encoding.
+        /// Part of the reply, in postcard's encoding.
         #[serde(with = "raw")]
         payload: &'a [u8],
     },
-    /// Short messages for one mailbox, in the order of sending.
+    /// A batch of small messages for one mailbox, in the order in which they were sent.
     #[serde(skip)]
     Tells {
-        /// To whom.
+        /// The channel of the target actor.
         channel: u32,
-        /// At least one.
+        /// The messages. There is at least one.
         messages: Messages<'a>,
     },
 }
@@ -223,64 +226,64 @@ pub enum Frame<'a> {
 /// The dialer's first frame.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Hello<'a> {
-    /// The oldest protocol it speaks.
+    /// The oldest protocol version that the dialer supports.
     pub protocol_min: u8,
-    /// The newest protocol it speaks.
+    /// The newest protocol version that the dialer supports.
     pub protocol_max: u8,
-    /// The cluster it belongs to.
+    /// The name of the dialer's cluster.
     pub cluster: &'a str,
     /// The name of the dialer.
     pub from_name: &'a str,
     /// The boot of the dialer.
     pub from_boot: u64,
-    /// The name of the node that it wants.
+    /// The name of the target node.
     pub to_name: &'a str,
-    /// The boot of the node that it wants.
+    /// The boot of the target node.
     pub to_boot: u64,
-    /// Number of this link among the links from this boot; later ones are greater.
+    /// The number of this link. It increases with each link of the dialer's boot.
     pub link: u64,
-    /// What kind of messages go over this link.
+    /// The lane of this link.
     pub lane: Lane,
-    /// The longest message or answer it takes, in bytes.
+    /// The largest message or reply that the dialer accepts, in bytes.
     pub message_bytes_max: u32,
     /// Random bytes that the acceptor's proof has to cover.
     pub challenge: [u8; 32],
 }
 
-/// The acceptor's first frame, in the part that its proof covers.
+/// The part of the acceptor's first frame that its proof covers.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Welcome {
-    /// The protocol of this link.
+    /// The protocol version of this link.
     pub protocol: u8,
-    /// The longest message or answer it takes, in bytes.
+    /// The largest message or reply that the acceptor accepts, in bytes.
     pub message_bytes_max: u32,
     /// Random bytes that the dialer's proof has to cover.
     pub challenge: [u8; 32],
 }
 
-/// Why two nodes have no link. Both count it.
+/// The reason why a link was refused. Both nodes count it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Refusal {
-    /// They are of different clusters.
+    /// The nodes belong to different clusters.
     WrongCluster,
-    /// They have no version of the protocol in common.
+    /// The nodes have no protocol version in common.
     WrongProtocol,
-    /// One of them does not have the key of the cluster.
+    /// One of the nodes does not have the cluster key.
     WrongKey,
-    /// The node at this address is not the one, or not the boot of the one, that was wanted.
+    /// Another node, or another boot of the target node, listens at this address.
     WrongNode,
     /// There is a newer link between the same two boots.
     Outdated,
-    /// The dialer has been declared down; it has to come back under a new boot.
+    /// The dialer has been declared down, and must rejoin under a new boot.
     DialerDown,
-    /// Something else than a handshake was received.
+    /// The peer sent data that is not a handshake.
     NotAHandshake,
-    /// The handshake took too long.
+    /// The handshake timed out.
     TooSlow,
-    /// Too many handshakes are going on, or the node is shutting down.
+    /// Too many handshakes are in progress, or the node is shutting down.
     Busy,
-    /// The certificate is missing, foreign, expired, or speaks for another node.
+    /// The certificate is missing, expired, issued by another CA, or issued for another node.
     WrongCertificate,
 }
 
@@ -295,7 +298,7 @@ impl OpenRefusal {
 }
 
 impl Refusal {
-    /// Every reason, in the order of the counters.
+    /// All reasons, in the order of the counters.
     pub const ALL: [Self; 10] = [
         Self::WrongCluster,
         Self::WrongProtocol,
@@ -309,7 +312,7 @@ impl Refusal {
         Self::WrongCertificate,
     ];
 
-    /// One word for logs and metric labels.
+    /// Returns the name of the reason in logs and metric labels.
     pub fn kind(self) -> &'static str {
         match self {
             Self::WrongCluster => "wrong_cluster",
@@ -329,31 +332,31 @@ impl Refusal {
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::WrongCluster => "the nodes are of different clusters",
+            Self::WrongCluster => "the nodes belong to different clusters",
             Self::WrongProtocol => "the nodes have no version of the protocol in common",
             Self::WrongKey => "one of the nodes does not have the key of the cluster",
             Self::WrongNode => "another node, or another boot of the node, has this address",
             Self::Outdated => "there is a newer link between the same nodes",
-            Self::DialerDown => "the dialing node was declared down; it has to rejoin",
-            Self::NotAHandshake => "something else than a handshake was received",
+            Self::DialerDown => "the dialing node was declared down and must rejoin",
+            Self::NotAHandshake => "the peer sent data that is not a handshake",
             Self::TooSlow => "the handshake took too long",
             Self::Busy => "too many handshakes at once, or the node is shutting down",
             Self::WrongCertificate => {
-                "the certificate is missing, foreign or expired, or speaks for another node"
+                "the certificate is missing, expired, from another CA, or issued for another node"
             }
         })
     }
 }
 
-/// Why a message was not accepted by the other side.
+/// The reason why the peer did not accept a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Nack {
-    /// It could not be decoded as what its type says.
+    /// The message could not be decoded as its declared type.
     Undecodable,
-    /// The mailbox was full, and its policy is to refuse.
+    /// The mailbox was full, and its policy is to reject messages.
     Full,
-    /// It weighs more than the mailbox may hold.
+    /// The message weighs more than the mailbox can hold.
     TooHeavy,
     /// The actor is stopped; its supervisor may start it again.
     Stopped,
@@ -361,138 +364,130 @@ pub enum Nack {
     Gone,
 }
 
-/// Why a channel was not opened.
+/// The reason why a channel was not opened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum OpenRefusal {
     /// Nothing is exposed under this name.
     UnknownTarget,
-    /// The actor takes messages of another type.
+    /// The actor accepts another message type.
     WrongType,
-    /// The actor takes another version of the type.
+    /// The actor accepts another version of the message type.
     WrongVersion {
-        /// The one it takes.
+        /// The version that the actor accepts.
         takes: u32,
     },
 }
 
-/// Why there is no answer: [`AskError`](treewarden_runtime::AskError) as it travels.
+/// The wire form of an [`AskError`](treewarden_runtime::AskError).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum NoAnswer {
-    /// As the runtime's error of that name.
+    /// The `AskError` of the same name.
     Refused,
-    /// As the runtime's error of that name.
+    /// The `AskError` of the same name.
     Expired,
-    /// As the runtime's error of that name.
+    /// The `AskError` of the same name.
     Timeout,
-    /// As the runtime's error of that name.
+    /// The `AskError` of the same name.
     Dead,
-    /// As the runtime's error of that name.
+    /// The `AskError` of the same name.
     CrashedBeforeHandling,
-    /// As the runtime's error of that name.
+    /// The `AskError` of the same name.
     CrashedWhileHandling,
-    /// As the runtime's error of that name.
+    /// The `AskError` of the same name.
     NoReply,
-    /// As the runtime's error of that name.
+    /// The `AskError` of the same name.
     SelfAsk,
-    /// As the runtime's error of that name: the actor had passed the ask on to a third node.
+    /// The `AskError` of the same name. The actor had forwarded the ask to a third node.
     Disconnected,
-    /// The answer is longer than the asking side reads, or too many answers wait for it to read them.
+    /// The reply exceeds the size limit of the asking node, or too many replies are queued for that
+    /// node.
     TooLarge {
-        /// Its length in bytes.
+        /// The size of the reply in bytes.
         bytes: u64,
     },
 }
 
-/// What travels with a message.
+/// The wire form of a message context.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct WireContext<'a> {
-    /// Time that was left when the frame was made, in microseconds.
+    /// The time until the deadline when the frame was created, in microseconds.
     pub remaining_us: Option<u64>,
-    /// 0 sheddable, 1 default, 2 critical.
+    /// The criticality: 0 is sheddable, 1 is the default, and 2 is critical.
     pub criticality: u8,
-    /// Which attempt this is; the first is 0.
+    /// The number of the attempt, starting at 0.
     pub attempt: u32,
-    /// The request that the message belongs to; 0 for none.
+    /// The ID of the request that the message belongs to, or 0 for none.
     pub request_id: u64,
     /// W3C `traceparent`.
     pub trace_parent: Option<&'a str>,
-    /// The message is to be acknowledged.
+    /// Present if the message must be acknowledged.
     pub delivery: Option<WireDelivery>,
 }
 
-/// An attempt at a message that is sent until it is acknowledged. The acknowledgement is an empty [`Frame::Reply`].
+/// One attempt of a message that is resent until it is acknowledged. The acknowledgement is an
+/// empty [`Frame::Reply`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WireDelivery {
-    /// The boot under which its sender began it: the same for all attempts, also when the sender has gone on as another boot since.
+    /// The sender's boot at the first attempt. It stays the same if the sender rejoins under a new
+    /// boot.
     pub boot: u64,
-    /// The same for all attempts; unique among what the sender began under that boot.
+    /// The number of the delivery, which is unique within that boot and the same for all attempts.
     pub delivery: u64,
-    /// Under which number this attempt is answered.
+    /// The reply number under which this attempt is acknowledged.
     pub number: u64,
 }
 
-/// An end of an actor.
+/// The wire form of an actor's exit.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct WireExit<'a> {
-    /// Which incarnation; `None`: the address itself is gone.
+    /// The incarnation that exited, or `None` if the address itself is gone.
     pub incarnation: Option<u64>,
-    /// Whether its supervisor starts another one.
+    /// Whether the supervisor restarts the actor.
     pub restart_follows: bool,
-    /// How many earlier ends were merged into this.
+    /// The number of earlier exits that were merged into this one.
     pub missed: u64,
     /// [`ExitReason::kind`](treewarden_runtime::ExitReason::kind), or `unknown_target`.
     pub kind: &'a str,
-    /// What went wrong, for people.
+    /// A human-readable description of the failure.
     pub text: &'a str,
 }
 
-/// Why bytes are not a frame. The link is of no use after that.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The reason why bytes are not a valid frame. The link cannot be used afterwards.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum FrameError {
-    /// The frame says that it is longer than is allowed here.
+    /// The frame's length prefix exceeds the limit.
+    #[error("the frame has {bytes} bytes, but the limit is {bytes_max}")]
     TooLong {
-        /// What it says, in bytes.
+        /// The claimed length in bytes.
         bytes: usize,
-        /// What is allowed.
+        /// The limit in bytes.
         bytes_max: usize,
     },
     /// The frame is too short for its framing byte and kind.
+    #[error("the frame is too short to have a kind")]
     TooShort,
-    /// The framing byte is another one.
+    /// The framing byte has the wrong value.
+    #[error("the frame has framing version {found} instead of {FRAMING}")]
     Framing {
-        /// What it is.
+        /// The value that was received.
         found: u8,
     },
-    /// There is no such kind in this version.
+    /// This version does not know the frame's kind.
+    #[error("frame kind {kind} is unknown")]
     UnknownKind {
-        /// Its number.
+        /// The number of the kind.
         kind: u8,
     },
-    /// The body is not what a frame of this kind has.
+    /// The body is not valid for the frame's kind.
+    #[error("the frame of kind {kind} is malformed")]
     Malformed {
         /// The number of the kind.
         kind: u8,
     },
 }
-
-impl fmt::Display for FrameError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::TooLong { bytes, bytes_max } => {
-                write!(f, "a frame of {bytes} bytes, where {bytes_max} are allowed")
-            }
-            Self::TooShort => f.write_str("a frame without a kind"),
-            Self::Framing { found } => write!(f, "framing {found} where {FRAMING} is spoken"),
-            Self::UnknownKind { kind } => write!(f, "frame kind {kind} is not known here"),
-            Self::Malformed { kind } => write!(f, "a malformed frame of kind {kind}"),
-        }
-    }
-}
-
-impl std::error::Error for FrameError {}
 
 #[cfg(test)]
 mod tests;

@@ -32,9 +32,10 @@ use treewarden_membership::swim::{BootUid, NodeId, NodeName};
 
 use crate::transport::{BINDING_BYTES, Connection, Identity, Reader, Writer};
 
-/// The protocol that this code speaks.
+/// The newest version of the link protocol that this crate supports.
 pub const PROTOCOL: u8 = 2;
-/// The oldest that it understands. Protocol 1 had no frames that messages share.
+/// The oldest version of the link protocol that this crate supports. Version 1 could not batch
+/// messages in one frame.
 pub const PROTOCOL_MIN: u8 = 2;
 
 /// What a node says of itself.

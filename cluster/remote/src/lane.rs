@@ -5,24 +5,24 @@
 
 use serde::{Deserialize, Serialize};
 
-/// On which of the connections between two nodes messages go. The order of the variants is the wire format.
+/// One of the separate connections between two nodes. The order of the variants is the wire format.
 ///
-/// A lane is fixed for a reference, never chosen by the size of a message, so that the messages of one reference keep their order. References to
-/// one actor on different lanes are different channels: no order holds between them.
+/// A reference uses one lane for messages of any size, so its messages stay in order. References to
+/// one actor on different lanes use different channels, and have no order between them.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub enum Lane {
-    /// Small and urgent: monitors go here.
+    /// The lane for small, urgent messages. Monitors use it.
     Control,
-    /// Everything that nothing else was said of.
+    /// The default lane.
     #[default]
     Data,
-    /// Large: whatever fills the line for a while.
+    /// The lane for large messages, which occupy a connection for a while.
     Bulk,
 }
 
 impl Lane {
-    /// Every lane.
+    /// All lanes.
     pub const ALL: [Self; 3] = [Self::Control, Self::Data, Self::Bulk];
 }

@@ -1,40 +1,29 @@
-//! References to actors on other nodes: tell, ask and monitor over TCP.
+//! Remote actor references: tell, ask and monitor actors on other nodes over TCP and TLS.
 //!
 //! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
 //!
-//! A node [exposes](Links::expose) actors under names; another holds a [`RemoteRef`] to a name at one boot of one node.
-//! What is told is delivered **at most once**, in the order of each sender, and a full mailbox makes its remote senders
-//! wait as it makes local ones wait. Messages are [`RemoteMessage`]s: registered by name and version, encoded with
-//! postcard.
+//! A node [exposes](Links::expose) actors under names. Other nodes hold a [`RemoteRef`] to a name
+//! on one *boot* (process lifetime) of that node. Messages implement [`RemoteMessage`], which gives
+//! their type a name and a version, and are encoded with postcard.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `reference`, `acknowledged`, `monitor`, `message` | what users hold |
-//! | `codec`, `shared_bytes` | messages as bytes, and bytes in them that are not copied |
-//! | `links`, `exposed`, `directory` | what a node has: links, names, and the seam to membership |
-//! | `peer`, `ticket`, `dial` | the dialing side of a link: channels, asks in flight, the connection |
-//! | `inbound`, `channel`, `deliveries` | the accepting side: mailboxes, backlogs, answers, what was handled already |
-//! | `frame`, `auth`, `handshake` | what goes over the wire; `frame` and `auth` are pure |
-//! | `credit` | how much may be on its way; pure |
-//! | `queue`, `outbox`, `large`, `pipe`, `coalescing` | what waits to be written, its frames, long messages in fragments, and the writer |
-//! | `patience`, `alarm` | how long a link waits, and the timer for that |
-//! | `lane` | connections of their own for what must not wait for each other |
+//! # Guarantees
 //!
-//! # Rules
+//! * A tell is delivered **at most once**, and the messages of one sender stay in order.
+//! * A *link* is one TCP connection, opened by the node that holds the references. It belongs to
+//!   one boot of each node, so a message for one boot never reaches another.
+//! * A full mailbox makes remote senders wait, as it does local ones. Flow control is
+//!   [credit-based](Window), so a slow actor delays only its own senders.
+//! * Frames, queues, backlogs, channels, asks, handshakes and [nesting](DEPTH_MAX) are bounded.
+//! * A message that is not delivered is returned to its sender, fails its ask, or is counted in a
+//!   [`LinkCount`].
 //!
-//! * A link is one TCP connection, dialed by the side that holds the references, and belongs to one boot of each node. A
-//!   message for one boot never reaches another.
-//! * No reader waits for a mailbox: a message is taken off the wire only because its mailbox has given
-//!   [credit](Window) for it. So a slow actor delays its own senders and nobody else.
-//! * Everything is bounded: frames, queues, backlogs, channels, asks, handshakes.
-//! * Nothing is lost in silence: what is not delivered is handed back, answered with an error, or counted ([`LinkCount`]).
+//! # Limits
 //!
-//! # What this does not do
+//! Encryption is the job of the [transport]. The handshake proves that both ends have the cluster
+//! key. With TLS, it also checks that each certificate was issued for the node that presents it.
 //!
-//! Encrypt: that is the [transport]'s work. The handshake proves that both ends have the key of the cluster, and under
-//! TLS that each has a certificate for the node that it says to be.
-//!
-//! Messages are not stored. They are sent again only by [`RemoteRef::deliver`], until they are acknowledged or their deadline passes.
+//! Messages are not stored. Only [`RemoteRef::deliver`] resends a message, until it is acknowledged
+//! or its deadline passes.
 
 #![forbid(unsafe_code)]
 
@@ -98,5 +87,5 @@ pub use shared_bytes::SharedBytes;
 /// if its levels need more than 1 MiB of stack, which only very large recursive types do.
 pub const DEPTH_MAX: usize = treewarden_runtime::wire::codec::DEPTH_MAX;
 
-/// Longest name under which an actor can be exposed, in bytes.
+/// The maximum length of the name under which an actor is exposed, in bytes.
 pub const TARGET_BYTES_MAX: usize = 255;

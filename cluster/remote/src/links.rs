@@ -27,7 +27,7 @@ use treewarden_runtime::ActorRef;
 use super::{
     TARGET_BYTES_MAX,
     auth::LinkKeys,
-    config::{LinkConfig, LinkConfigError},
+    config::{CLUSTER_BYTES_MAX, LinkConfig, LinkConfigError},
     counters::{LinkCount, LinkCounters},
     deliveries::{Deliveries, DeliveryId},
     dial::{drive, note_end},
@@ -44,7 +44,7 @@ use super::{
     reference::RemoteRef,
     ticket::Unsent,
 };
-use treewarden_base::sync::MutexExt;
+use treewarden_base::{drivers::MissingDriver, sync::MutexExt};
 use treewarden_membership::swim::NodeId;
 
 use crate::transport::{Arriving, Transport};
@@ -52,22 +52,23 @@ use crate::transport::{Arriving, Transport};
 /// How long to wait after the operating system could not give a connection, for want of descriptors for example.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
-/// The links of one node, those that it dials and those that it accepts.
+/// The incoming and outgoing links of one node.
 ///
-/// Dropping it closes all links in the background; [`shutdown`](Self::shutdown) waits for that.
+/// Dropping this value releases the listening address immediately and closes all links in the
+/// background. [`shutdown`](Self::shutdown) also waits until they are closed.
 pub struct Links {
     shared: Arc<Shared>,
     local_addr: SocketAddr,
 }
 
-/// What to start [`Links`] with.
+/// The identity with which [`Links`] authenticate.
 #[derive(Debug)]
 pub struct LinkIdentity {
-    /// Which boot of which node this is.
+    /// The name and boot of this node.
     pub id: NodeId,
-    /// The cluster; others are refused.
+    /// The name of the cluster, of at most 768 bytes. Nodes of other clusters are refused.
     pub cluster: String,
-    /// What all nodes of the cluster share.
+    /// The keys that all nodes of the cluster share.
     pub keys: LinkKeys,
 }
 
@@ -102,15 +103,16 @@ struct Served {
 }
 
 impl Links {
-    /// Takes links on `transport`, and dials others over it when references are used.
+    /// Starts accepting links on `transport`. Outgoing links are opened when references are used.
     ///
     /// # Errors
     ///
-    /// Settings that make no sense, or a transport without an address. Nothing was started then.
+    /// Returns an error if the configuration is invalid, the transport has no address, or the tokio
+    /// runtime has no timers. Nothing is started then.
     ///
     /// # Panics
     ///
-    /// Outside a tokio runtime.
+    /// Panics outside a tokio runtime.
     pub fn start(
         transport: impl Transport + 'static,
         identity: LinkIdentity,
@@ -118,6 +120,13 @@ impl Links {
         directory: Arc<dyn Directory>,
     ) -> Result<Self, LinksError> {
         config.validate().map_err(LinksError::Config)?;
+        if identity.cluster.len() > CLUSTER_BYTES_MAX {
+            let bytes = identity.cluster.len();
+            return Err(LinksError::Config(LinkConfigError::ClusterName { bytes }));
+        }
+        let runtime = Handle::current();
+        let timer = MissingDriver::Timers.detect(|| sleep(Duration::ZERO));
+        drop(timer.map_err(|missing| LinksError::Io(missing.into()))?);
         let transport: Arc<dyn Transport> = Arc::new(transport);
         let local_addr = transport.local_addr().map_err(LinksError::Io)?;
         let shared = Arc::new(Shared {
@@ -128,7 +137,9 @@ impl Links {
                 message_bytes_max: config.message_bytes_max,
                 timeout: config.connect_timeout,
             }),
-            handshakes: Arc::new(Semaphore::new(config.handshakes_max)),
+            handshakes: Arc::new(Semaphore::new(
+                config.handshakes_max.min(Semaphore::MAX_PERMITS),
+            )),
             config,
             directory,
             transport: Mutex::new(Some(transport.clone())),
@@ -141,24 +152,26 @@ impl Links {
             deliveries: Arc::default(),
             closed: AtomicBool::new(false),
             stop: watch::Sender::new(None),
-            runtime: Handle::current(),
+            runtime,
             tasks: Mutex::default(),
         });
         shared.spawn(accept(shared.clone(), transport));
         Ok(Self { shared, local_addr })
     }
 
-    /// Where it takes links.
+    /// Returns the address at which this node accepts links.
     pub fn local_addr(&self) -> SocketAddr {
         self.local_addr
     }
 
-    /// Makes an actor reachable from other nodes under a name of 1 to [`TARGET_BYTES_MAX`] bytes. The name belongs to the
-    /// address: it survives restarts, and is free again when the address is gone.
+    /// Makes an actor reachable from other nodes under a name of 1 to [`TARGET_BYTES_MAX`] bytes.
+    ///
+    /// The name belongs to the actor's address. It survives restarts, and is released when the
+    /// address is gone.
     ///
     /// # Errors
     ///
-    /// See [`ExposeError`]. Exposing the same actor under the same name again is no error.
+    /// See [`ExposeError`]. Exposing the same actor under the same name again succeeds.
     pub fn expose<M: RemoteMessage>(
         &self,
         name: &str,
@@ -167,12 +180,15 @@ impl Links {
         self.shared.expose(name, target)
     }
 
-    /// Lets an actor that is [exposed](Self::expose) as `name` take messages of type `W` as well, which become its own by `From`: an earlier
-    /// version of its messages, for a rolling upgrade, or a part of them.
+    /// Lets the actor that is [exposed](Self::expose) as `name` also accept messages of type `W`,
+    /// which are converted with `From`.
+    ///
+    /// `W` is usually an earlier version of the actor's messages during a rolling upgrade, or a
+    /// subset of them.
     ///
     /// # Errors
     ///
-    /// [`ExposeError::NotExposed`].
+    /// Returns [`ExposeError::NotExposed`] if `target` is not exposed as `name`.
     pub fn expose_also<W: RemoteMessage, M: From<W> + Send + 'static>(
         &self,
         name: &str,
@@ -181,13 +197,16 @@ impl Links {
         self.shared.exposures.also::<W, M>(name, target)
     }
 
-    /// Takes a name back. Channels that are open to it stay open until their senders are done. False: there was none.
+    /// Removes a name, and returns whether it was exposed. Open channels to the actor stay open
+    /// until their senders close them.
     pub fn withdraw(&self, name: &str) -> bool {
         self.shared.exposures.remove(name, None)
     }
 
-    /// A reference to what `node` exposes as `name`. Nothing is checked or sent before it is used. A name of more than
-    /// [`TARGET_BYTES_MAX`] bytes stands for nothing.
+    /// Returns a reference to the actor that `node` exposes as `name`.
+    ///
+    /// Nothing is checked or sent until the reference is used. A name of more than
+    /// [`TARGET_BYTES_MAX`] bytes never matches an actor.
     pub fn remote<M: RemoteMessage>(&self, node: &NodeId, name: &str) -> RemoteRef<M> {
         self.shared.remote(node, name)
     }
@@ -198,12 +217,13 @@ impl Links {
         Arc::downgrade(&self.shared)
     }
 
-    /// What was counted since the start.
+    /// Returns the counters of all links since the start.
     pub fn counters(&self) -> &LinkCounters {
         &self.shared.counters
     }
 
-    /// That boot of that node is down for ever: its links end, what waits for it is told, and it is not served again.
+    /// Reports that this boot of a node is permanently down. Its links are closed, pending sends
+    /// and asks fail, and its connections are refused.
     pub fn node_down(&self, node: &NodeId) {
         for lane in Lane::ALL {
             let link = (node.clone(), lane);
@@ -217,7 +237,8 @@ impl Links {
         }
     }
 
-    /// Every boot of that name but `node` is down for ever: a newer one has taken its place.
+    /// Reports that `node` has replaced all earlier boots of the same name, which are now
+    /// permanently down.
     pub fn node_superseded(&self, node: &NodeId) {
         let is_older = |other: &NodeId| other.name == node.name && other.boot < node.boot;
         let older: Vec<NodeId> = {
@@ -236,22 +257,23 @@ impl Links {
         }
     }
 
-    /// Membership cannot reach that node: monitors of its actors are told. Its links decide for themselves whether they
-    /// still work.
+    /// Reports that membership cannot reach a node. Monitors of its actors are notified, but its
+    /// links stay open until they fail.
     pub fn node_unreachable(&self, node: &NodeId) {
         for peer in self.shared.peers_of(node) {
             peer.unreachable();
         }
     }
 
-    /// Membership can reach that node again.
+    /// Reports that membership can reach a node again.
     pub fn node_reachable(&self, node: &NodeId) {
         for peer in self.shared.peers_of(node) {
             peer.reachable();
         }
     }
 
-    /// This node goes on as another boot: every link of the one before ends, and what depended on it is told. The present boot changes nothing.
+    /// Switches this node to a new boot. All links of the previous boot are closed, and the
+    /// operations that depend on them fail. Passing the current boot has no effect.
     pub fn begin_boot(&self, id: NodeId) {
         let before = std::mem::replace(&mut self.shared.local.locked().id, id.clone());
         if before != id {
@@ -259,7 +281,7 @@ impl Links {
         }
     }
 
-    /// Ends every link, as if each had been cut. The next messages dial again.
+    /// Closes every link as if its connection had failed. The next messages reconnect.
     pub fn break_all(&self) {
         let peers: Vec<_> = self.shared.peers.locked().values().cloned().collect();
         for peer in peers {
@@ -270,24 +292,35 @@ impl Links {
         }
     }
 
-    /// Proves and verifies with other keys from now on. Links that have come about stay.
+    /// Uses other keys for future handshakes. Established links stay open.
     pub fn set_keys(&self, keys: LinkKeys) {
         self.shared.local.locked().keys = keys;
     }
 
-    /// Closes all links in order: nothing new is taken, what is queued is written as far as the other sides read it within
-    /// the [`close_timeout`](LinkConfig::close_timeout), asks in flight end. Returns when nothing of the links is at work.
+    /// Closes all links gracefully, and waits until their tasks have stopped.
+    ///
+    /// New messages are rejected, and asks in flight fail. Queued messages are written if the peers
+    /// read them within the [`close_timeout`](LinkConfig::close_timeout).
     pub async fn shutdown(&self) {
         self.shared.close();
         let mut tasks = std::mem::take(&mut *self.shared.tasks.locked());
         let all_ended = async { while tasks.join_next().await.is_some() {} };
         // Twice the time: once for the goodbye of a link, and as much again for whatever the machine is busy with.
-        if timeout(self.shared.config.close_timeout * 2, all_ended)
-            .await
-            .is_err()
+        if timeout(
+            self.shared.config.close_timeout.saturating_mul(2),
+            all_ended,
+        )
+        .await
+        .is_err()
         {
             tasks.shutdown().await;
         }
+    }
+
+    /// Releases the address immediately and closes all links in the background, as a drop does.
+    #[doc(hidden)]
+    pub fn close(&self) {
+        self.shared.close();
     }
 }
 
@@ -414,7 +447,10 @@ impl Shared {
             return;
         }
         self.stop.send_replace(Some(LinkError::ShutDown));
-        self.transport.locked().take();
+        let transport = self.transport.locked().take();
+        if let Some(transport) = transport {
+            transport.close();
+        }
         let peers = std::mem::take(&mut *self.peers.locked());
         for peer in peers.into_values() {
             peer.end(Unsent::ShutDown);
@@ -502,7 +538,7 @@ async fn accept(shared: Arc<Shared>, transport: Arc<dyn Transport>) {
                 }
                 Err(LinkError::WasRefused(why)) => links.counters.note_was_refused(why),
                 Err(why) => {
-                    tracing::debug!(%why, "a call ended before it was a link");
+                    tracing::debug!(%why, "an incoming connection closed during the handshake");
                     links.counters.add(LinkCount::CallsLost, 1);
                 }
             }
@@ -577,26 +613,17 @@ async fn serve(shared: &Arc<Shared>, greeted: Greeted, caller: Caller) {
     }
 }
 
-/// Why links were not started.
-#[derive(Debug)]
+/// The reason why links were not started.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum LinksError {
-    /// Settings that make no sense.
+    /// The configuration is invalid.
+    #[error("{0}")]
     Config(LinkConfigError),
-    /// The operating system said no.
+    /// The transport failed, or the tokio runtime has no timers.
+    #[error("{0}")]
     Io(io::Error),
 }
-
-impl fmt::Display for LinksError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Config(error) => error.fmt(f),
-            Self::Io(error) => error.fmt(f),
-        }
-    }
-}
-
-impl std::error::Error for LinksError {}
 
 impl From<LinksError> for io::Error {
     fn from(error: LinksError) -> Self {

@@ -24,11 +24,14 @@ use super::{
     frame::{NoAnswer, WireContext, WireDelivery},
 };
 
-/// A message that can go to an actor on another node.
+/// A message that can be sent to an actor on another node.
 ///
-/// The name and the version stand for the type on the wire; Rust's own names never do. Two programs that use the same
-/// name and version have to mean the same: a change of the type needs a new version. What the message holds is encoded
-/// with serde and postcard, [`Reply`](treewarden_runtime::Reply) included, so that one type serves local and remote asks.
+/// The name and the version identify the type on the wire; Rust's type names are never used. All
+/// programs that use the same name and version must use the same encoding, so a change of the type
+/// needs a new version.
+///
+/// The message is encoded with serde and postcard. It can contain a
+/// [`Reply`](treewarden_runtime::Reply), so one type serves both local and remote asks.
 ///
 /// ```
 /// use serde::{Deserialize, Serialize};
@@ -47,27 +50,32 @@ use super::{
 /// }
 /// ```
 pub trait RemoteMessage: Serialize + DeserializeOwned + Send + 'static {
-    /// Stands for the type on the wire; unique in the cluster.
+    /// The name of the type on the wire. It must be unique in the cluster.
     const NAME: &'static str;
-    /// Rises with each change of the type that changes its encoding.
+    /// The version of the type. Increase it with each change of the encoding.
     const VERSION: u32;
 
-    /// Becomes bytes: by default in postcard's encoding. Whoever writes another one (of serde, so that replies travel) writes
-    /// [`decode`](Self::decode) to fit. Answers are postcard in any case.
+    /// Encodes the message, by default with postcard.
+    ///
+    /// A custom encoding needs a matching [`decode`](Self::decode), and must use serde if the
+    /// message contains replies. The replies themselves always use postcard.
     ///
     /// # Errors
     ///
-    /// [`CodecError`]; the message is handed back to its sender.
+    /// After an error, the message is returned to its sender.
     #[inline]
     fn encode(&self, out: &mut Payload) -> Result<(), CodecError> {
         out.postcard(self)
     }
 
-    /// The reverse of [`encode`](Self::encode). It gets what others send, so it must not trust the bytes.
+    /// Decodes a message that [`encode`](Self::encode) has written.
+    ///
+    /// The bytes come from another node and may be invalid. A custom decoder of a recursive type
+    /// must limit its depth, as [`from_postcard`] does.
     ///
     /// # Errors
     ///
-    /// [`CodecError`]; the message is counted, and its sender is told.
+    /// After an error, the message is counted and its sender is notified.
     #[inline]
     fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         from_postcard(bytes)

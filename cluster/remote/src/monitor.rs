@@ -14,19 +14,24 @@ use super::{
 };
 use treewarden_base::sync::MutexExt;
 
-/// Hears of the ends of an actor on another node. Made by [`RemoteRef::monitor`](super::RemoteRef::monitor).
+/// A monitor of an actor on another node, created by
+/// [`RemoteRef::monitor`](super::RemoteRef::monitor).
 ///
-/// What it tells, beside what the actor's own node knows of it (panics and errors arrive as their text):
+/// It reports the exits that the actor's node observes. Panics and errors arrive as text. It also
+/// reports these events:
 ///
-/// * [`Down`](MonitorEvent::Down) with [`Unreachable`](ExitReason::Unreachable), once, when the link is lost or membership
-///   finds the node unreachable. Nothing is known of the actor then; it may go on. The monitor asks for a new link at the
-///   next call of [`next`](Self::next); ends that happened in between and left the address alive are not told.
-/// * [`Gone`](MonitorEvent::Gone) with [`NodeDown`](ExitReason::NodeDown) when that boot of the node is declared down.
-/// * [`Gone`](MonitorEvent::Gone) with [`Failed`](ExitReason::Failed)`(`[`UnknownTarget`]`)` if nothing is exposed under
-///   the name when the monitor arrives there.
-/// * [`Gone`](MonitorEvent::Gone) with [`Shutdown`](ExitReason::Shutdown) when *this* node shuts down.
+/// * [`Down`](MonitorEvent::Down) with [`Unreachable`](ExitReason::Unreachable), once, when the
+///   link is lost or membership finds the node unreachable. The actor may still be running. The
+///   next call of [`next`](Self::next) reconnects. Exits in between are missed unless the address
+///   is gone.
+/// * [`Gone`](MonitorEvent::Gone) with [`NodeDown`](ExitReason::NodeDown) when that boot of the
+///   node is declared down.
+/// * [`Gone`](MonitorEvent::Gone) with [`Failed`](ExitReason::Failed) and an [`UnknownTarget`] if
+///   the name is not exposed when the request arrives.
+/// * [`Gone`](MonitorEvent::Gone) with [`Shutdown`](ExitReason::Shutdown) when *this* node shuts
+///   down.
 ///
-/// Events that are not taken are merged as a local monitor does it. Dropping it ends the monitoring.
+/// Unread events are merged, as in a local monitor. Dropping the monitor stops the monitoring.
 #[derive(Debug)]
 pub struct RemoteMonitor {
     target: Arc<Target>,
@@ -84,11 +89,13 @@ impl RemoteMonitor {
         }
     }
 
-    /// The next event; `None` once [`MonitorEvent::Gone`] has been taken.
+    /// Returns the next event, or `None` after [`MonitorEvent::Gone`].
     ///
-    /// The number of the incarnation in an event that this node made up is the newest that was heard of, or 0.
+    /// An event that this node generates has the newest known incarnation number, or 0.
     ///
-    /// Cancel safe: an event is taken only by a call that returns it.
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe. An event is removed only by the call that returns it.
     pub async fn next(&mut self) -> Option<MonitorEvent> {
         poll_fn(|cx| {
             loop {

@@ -36,13 +36,16 @@ use treewarden_membership::swim::NodeId;
 
 /// A reference to an actor that one boot of a node exposes under a name.
 ///
-/// It costs nothing to make and is valid whether or not there is such an actor, such a node, or a link to it: the first
-/// message dials. It outlives restarts of the actor and losses of the link; it ends with the boot of the node. Cloning
-/// costs one increment. All references to the same actor and type share one channel, so that the messages of one sender
-/// keep their order whichever of them it uses.
+/// Creating a reference does not check that the actor or the node exists; the first message opens
+/// the link. The reference survives restarts of the actor and link failures, and stops working when
+/// the node's boot ends.
 ///
-/// A message that was told is delivered at most once: it is lost if the link is lost, or if the actor does not take it.
-/// Every loss is counted (see [`LinkCount`](super::LinkCount)), at the sender as far as it can know.
+/// Cloning is cheap. All references to the same actor and type share one channel, so the messages
+/// of one sender stay in order whichever reference it uses.
+///
+/// A tell is delivered at most once. It is lost if the link fails or the actor does not accept it.
+/// Every loss is counted in a [`LinkCount`](super::LinkCount), at the sender if the sender can
+/// detect it.
 pub struct RemoteRef<M> {
     target: Arc<Target>,
     name: Arc<str>,
@@ -58,38 +61,41 @@ impl<M: RemoteMessage> RemoteRef<M> {
         }
     }
 
-    /// A reference to the same actor whose messages go on another [lane](Lane). Between lanes there is no order.
+    /// Returns a reference to the same actor that uses another [lane](Lane). Messages on different
+    /// lanes have no order between them.
     #[must_use]
     pub fn on(&self, lane: Lane) -> Self {
         Self::new(self.target.on(lane), self.name.clone())
     }
 
-    /// On which lane its messages go.
+    /// Returns the lane that this reference uses.
     pub fn lane(&self) -> Lane {
         self.target.peer.lane
     }
 
-    /// Queues `message` for the link if the remote mailbox has given credit and the link has room. Never waits; the
-    /// message is handed back otherwise.
+    /// Queues `message` for the link without waiting.
     ///
-    /// Senders that wait in [`tell`](Self::tell) come first: while there are any, this is refused.
+    /// The message is returned if the remote mailbox has no credit, the link's queue is full, or
+    /// other senders are waiting in [`tell`](Self::tell).
     ///
     /// # Errors
     ///
-    /// See [`RemoteTellError`]. That the name is unknown there, or the type, is not known yet when this returns `Ok`; it
-    /// is counted as [`MessagesNacked`](super::LinkCount::MessagesNacked) when it is.
+    /// See [`RemoteTellError`]. An unknown name or a wrong type is detected only after this method
+    /// has returned `Ok`, and is counted as [`MessagesNacked`](super::LinkCount::MessagesNacked).
     pub fn try_tell(&self, message: M) -> Result<(), RemoteTellError<M>> {
         let send = |short: &[u8]| self.target.send_short(short).then_some(Ok(()));
         let otherwise = |message, outgoing| self.try_send(message, outgoing);
         encode_plain(message, self.bytes_max(), send, otherwise)
     }
 
-    /// [`try_tell`](Self::try_tell) with a context that travels with the message. Its deadline travels as the time that is
-    /// left; time on the way is not counted. A trace parent of more than 64 bytes does not travel.
+    /// Like [`try_tell`](Self::try_tell), but sends a context with the message.
+    ///
+    /// The deadline is sent as the remaining time, so transit time is not subtracted. A trace
+    /// parent of more than 64 bytes is omitted.
     ///
     /// # Errors
     ///
-    /// As [`try_tell`](Self::try_tell).
+    /// The same as for [`try_tell`](Self::try_tell).
     pub fn try_tell_with(
         &self,
         message: M,
@@ -126,14 +132,16 @@ impl<M: RemoteMessage> RemoteRef<M> {
         }
     }
 
-    /// Queues `message` for the link, waiting for credit and room.
+    /// Queues `message` for the link, and waits for credit and queue capacity if necessary.
     ///
-    /// The message is encoded by this call, and queued by it if that is possible. Otherwise the returned future waits;
-    /// waiting senders of one actor are served first come, first served, so that the messages of one sender arrive in the
-    /// order in which it sent them. A slow actor makes those wait who send to it, and nobody else.
+    /// This call encodes the message, and queues it immediately if it can. Otherwise the returned
+    /// future waits. Senders to one actor are served first come, first served, so the messages of
+    /// one sender arrive in order. A slow actor delays only its own senders.
     ///
-    /// Cancel safety: dropping the future either leaves the message queued, or takes it back and drops it. To get it back,
-    /// use [`RemoteTell::cancel`].
+    /// # Cancel safety
+    ///
+    /// If the future is dropped, the message is either already queued or dropped. Use
+    /// [`RemoteTell::cancel`] to get it back.
     #[inline]
     pub fn tell(&self, message: M) -> RemoteTell<'_, M> {
         let send = |short: &[u8]| {
@@ -148,7 +156,8 @@ impl<M: RemoteMessage> RemoteRef<M> {
         }
     }
 
-    /// [`tell`](Self::tell) with a context that travels with the message; see [`try_tell_with`](Self::try_tell_with).
+    /// Like [`tell`](Self::tell), but sends a context with the message. See
+    /// [`try_tell_with`](Self::try_tell_with).
     pub fn tell_with(&self, message: M, context: MessageContext) -> RemoteTell<'_, M> {
         let outgoing = encode(&message, Some(context), None, self.bytes_max());
         RemoteTell {
@@ -178,12 +187,13 @@ impl<M: RemoteMessage> RemoteRef<M> {
         }
     }
 
-    /// Sends `message` again and again until it is acknowledged: until its handler has returned `Ok`. See [`RemoteDelivery`].
+    /// Resends `message` until its handler has returned `Ok`. See [`RemoteDelivery`].
     pub fn deliver(&self, message: M) -> RemoteDelivery<'_, M> {
         RemoteDelivery::new(&self.target, message)
     }
 
-    /// Asks: `question` makes the message from the [`Reply`] that the actor will answer. See [`RemoteAsk`].
+    /// Sends a request and waits for the reply. `question` builds the message around a [`Reply`].
+    /// See [`RemoteAsk`].
     pub fn ask<T, F>(&self, question: F) -> RemoteAsk<'_, M, T, F>
     where
         T: Send + 'static,
@@ -198,19 +208,20 @@ impl<M: RemoteMessage> RemoteRef<M> {
         }
     }
 
-    /// Hears of the ends of the actor, on the [control lane](Lane::Control): what it tells can overtake messages. See [`RemoteMonitor`].
+    /// Monitors the exits of the actor. Events use the [control lane](Lane::Control), so they can
+    /// overtake messages. See [`RemoteMonitor`].
     pub fn monitor(&self) -> RemoteMonitor {
         RemoteMonitor::new(self.target.on(Lane::Control))
     }
 }
 
 impl<M> RemoteRef<M> {
-    /// Which boot of which node.
+    /// Returns the name and boot of the actor's node.
     pub fn node(&self) -> &NodeId {
         &self.target.peer.id
     }
 
-    /// The name under which the actor is exposed there.
+    /// Returns the name under which the actor is exposed.
     pub fn name(&self) -> &str {
         &self.name
     }
@@ -293,7 +304,8 @@ impl<T: Send + 'static, M: RemoteMessage + From<T>> Deliver<T> for RemoteRef<M> 
 }
 
 impl<M: RemoteMessage> RemoteRef<M> {
-    /// This actor as something that takes a `T`, for any `T` that its messages are made from: told like a local one.
+    /// Returns a [`Recipient`] for any type `T` that converts into the actor's messages. It is used
+    /// like a local recipient.
     pub fn recipient<T: Send + 'static>(&self) -> Recipient<T>
     where
         M: From<T>,
@@ -347,7 +359,8 @@ impl<M> Stage<M> {
 }
 
 impl<M> RemoteTell<'_, M> {
-    /// Takes the message back if it was not queued for the link yet. `None`: it was queued, or had been handed back.
+    /// Returns the message if it has not been queued for the link yet. Returns `None` if it was
+    /// queued, or was already returned in an error.
     pub fn cancel(mut self) -> Option<M> {
         self.take_back()
     }
@@ -443,15 +456,20 @@ impl<M> fmt::Debug for RemoteTell<'_, M> {
     }
 }
 
-/// An ask of an actor on another node. Made by [`RemoteRef::ask`]; nothing is sent before it is awaited.
+/// A request to an actor on another node, created by [`RemoteRef::ask`]. Nothing is sent before it
+/// is awaited.
 ///
-/// Without a [`timeout`](Self::timeout) or [`deadline`](Self::deadline) it waits until there is an answer or until there
-/// can be none: besides what ends a local ask, the loss of the link ends it. The deadline travels as the time that is left;
-/// a request that waits in the remote mailbox until it has passed is not handled.
+/// Without a [`timeout`](Self::timeout) or [`deadline`](Self::deadline), the ask waits until the
+/// reply arrives or becomes impossible. It fails for the same reasons as a local ask, and when the
+/// link is lost. The deadline is sent as the remaining time, and a request that expires in the
+/// remote mailbox is not handled.
 ///
-/// Dropping its future before the request was queued for the link takes the request back. Dropping it later leaves the
-/// request to be handled; its answer is discarded and counted ([`LinkCount::RepliesLate`](super::LinkCount::RepliesLate)).
-#[must_use = "nothing is asked before it is awaited"]
+/// # Cancel safety
+///
+/// Dropping the future before the request is queued for the link withdraws the request. After that,
+/// the request is still handled, and its reply is discarded and counted in
+/// [`LinkCount::RepliesLate`](super::LinkCount::RepliesLate).
+#[must_use = "an ask is not sent until it is awaited"]
 pub struct RemoteAsk<'a, M, T, F> {
     target: &'a Target,
     question: F,
@@ -461,7 +479,7 @@ pub struct RemoteAsk<'a, M, T, F> {
 }
 
 impl<M, T, F> RemoteAsk<'_, M, T, F> {
-    /// Gives up after `timeout` from now.
+    /// Fails the ask after `timeout` from now.
     pub fn timeout(self, timeout: Duration) -> Self {
         // A sum past the end of time is no deadline.
         match Instant::now().checked_add(timeout) {
@@ -470,15 +488,16 @@ impl<M, T, F> RemoteAsk<'_, M, T, F> {
         }
     }
 
-    /// Gives up at `deadline`.
+    /// Fails the ask at `deadline`.
     pub fn deadline(mut self, deadline: Instant) -> Self {
         self.deadline = Some(deadline);
         self
     }
 
-    /// Sends `context` along; its deadline, if it has one, is the ask's as well. Without this, an ask that is first polled in
-    /// a handler inherits the context of the message that is being handled, as [local asks](treewarden_runtime::Ask::context)
-    /// do.
+    /// Sends `context` with the request. Its deadline, if any, also applies to the ask.
+    ///
+    /// By default, an ask that is first polled in a handler inherits the context of the current
+    /// message, as [local asks](treewarden_runtime::Ask::context) do.
     pub fn context(mut self, context: MessageContext) -> Self {
         self.deadline = self.deadline.or(context.deadline());
         self.context = Some(context);
@@ -530,13 +549,9 @@ where
         let outgoing = match encode(&message, context, Some(note.clone()), bytes_max) {
             Ok(outgoing) => outgoing,
             Err(error) => {
-                return Err(match RemoteTellError::from_encode((), error) {
-                    RemoteTellError::TooLarge { bytes_max, .. } => {
-                        RemoteAskError::TooLarge { bytes_max }
-                    }
-                    error => RemoteAskError::Unencodable {
-                        error: error.to_string(),
-                    },
+                return Err(match error {
+                    CodecError::TooLarge { bytes_max } => RemoteAskError::TooLarge { bytes_max },
+                    CodecError::Failed(error) => RemoteAskError::Unencodable { error },
                 });
             }
         };

@@ -11,12 +11,14 @@ use serde::{
 /// From this length on bytes are worth the trouble. Shorter ones are copied.
 pub(crate) const UNCOPIED_BYTES: usize = 8 * 1024;
 
-/// Bytes that are not copied on their way to another node, as far as that is possible: in a message in the usual encoding, from
-/// 8 KiB to 128 KiB, they are written to the link from where they lie, and the receiver keeps the memory into which the
-/// link's reader had read them. For any other serializer they are bytes like others, and on the wire they always are: a
-/// node whose message has a `Vec<u8>` under `serde_bytes`, or a [`Bytes`], in the same place understands them.
+/// Bytes that are sent to another node without being copied, where possible.
 ///
-/// What is received keeps at most twice its own length alive.
+/// In a message with the default encoding, values of 8 KiB to 128 KiB are written to the link
+/// directly from their buffer, and the receiver keeps the link's read buffer. A received value
+/// keeps at most twice its own length in memory.
+///
+/// On the wire and for other serializers, these are ordinary bytes. They are compatible with a
+/// [`Bytes`], or a `Vec<u8>` with `serde_bytes`, at the same position in another node's message.
 #[derive(Clone, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct SharedBytes(pub Bytes);
 

@@ -103,7 +103,7 @@ pub(super) fn drop_refused<M>(message: M, verdict: AskError) {
     let dropped = catch_unwind(AssertUnwindSafe(|| drop(message)));
     VERDICT.set(None);
     if dropped.is_err() {
-        tracing::error!("the drop of a message from another node panicked");
+        tracing::error!("dropping a message from another node panicked");
     }
 }
 

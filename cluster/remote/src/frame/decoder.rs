@@ -19,7 +19,7 @@ pub(super) const BIG_BYTES: usize = 32 * 1024;
 /// Behind such a frame there often is another one: so much is read to see that, and has to be copied then, in bytes.
 const GLANCE_BYTES: usize = 2 * 1024;
 
-/// Finds frames in a stream of bytes.
+/// A decoder that splits a byte stream into frames.
 #[derive(Debug, Default)]
 pub struct Decoder {
     bytes: Vec<u8>,
@@ -47,19 +47,20 @@ struct Big {
 type Found<'d> = (Frame<'d>, Option<&'d Bytes>);
 
 impl Decoder {
-    /// An empty buffer.
+    /// Creates a decoder with an empty buffer.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Reads what is there, but not much more than is useful. Frames that were handed out are forgotten. Returns how many bytes were read;
-    /// none: it is the end.
+    /// Reads available bytes from `reader`, without reading far ahead, and discards the frames that
+    /// were already returned. Returns the number of bytes read, which is 0 at the end of the
+    /// stream.
     ///
     /// Cancel safe.
     ///
     /// # Errors
     ///
-    /// Those of `reader`.
+    /// Returns the errors of `reader`.
     pub async fn read_from(&mut self, reader: &mut (impl AsyncRead + Unpin)) -> io::Result<usize> {
         self.begin_big();
         if let Some(big) = &mut self.arriving {
@@ -76,7 +77,7 @@ impl Decoder {
         reader.read_buf(&mut self.space().limit(limit)).await
     }
 
-    /// Appends what has been read already. Frames that were handed out are forgotten.
+    /// Appends bytes that the caller has read, and discards the frames that were already returned.
     pub fn feed(&mut self, mut bytes: &[u8]) {
         self.begin_big();
         if let Some(big) = &mut self.arriving {
@@ -139,11 +140,11 @@ impl Decoder {
         &mut self.bytes
     }
 
-    /// Whether [`next`](Self::next) has a frame.
+    /// Returns whether [`next`](Self::next) has a complete frame.
     ///
     /// # Errors
     ///
-    /// [`FrameError::TooLong`], as soon as the length is there.
+    /// Returns [`FrameError::TooLong`] as soon as an excessive length prefix has arrived.
     pub fn is_ready(&self, frame_bytes_max: usize) -> Result<bool, FrameError> {
         match &self.arriving {
             Some(big) => Ok(is_within(big.length, frame_bytes_max)? && big.left == 0),
@@ -162,21 +163,21 @@ impl Decoder {
         Ok(rest.get(..bytes))
     }
 
-    /// The next whole frame; `None` until more bytes have come.
+    /// Returns the next complete frame, or `None` if more bytes are needed.
     ///
     /// # Errors
     ///
-    /// See [`FrameError`]. Nothing that follows can be trusted.
+    /// Returns a [`FrameError`] for an invalid frame. The rest of the stream is then unusable.
     pub fn next(&mut self, frame_bytes_max: usize) -> Result<Option<Frame<'_>>, FrameError> {
         let found = self.next_with_memory(frame_bytes_max)?;
         Ok(found.map(|(frame, _)| frame))
     }
 
-    /// As [`next`](Self::next), with the memory in which the frame lies if it has memory of its own.
+    /// Like [`next`](Self::next), but also returns the frame's buffer if it has one of its own.
     ///
     /// # Errors
     ///
-    /// As [`next`](Self::next).
+    /// The same as for [`next`](Self::next).
     pub fn next_with_memory(
         &mut self,
         frame_bytes_max: usize,
@@ -207,12 +208,13 @@ impl Decoder {
         Ok(Some((frame, None)))
     }
 
-    /// Whether there is something that [`next`](Self::next) has not handed out: when that says `None`, a part of a frame.
+    /// Returns whether the buffer has bytes that [`next`](Self::next) has not returned. After
+    /// `next` has returned `None`, they are an incomplete frame.
     pub fn has_part(&self) -> bool {
         self.arriving.is_some() || self.taken < self.bytes.len()
     }
 
-    /// How much memory it holds, in bytes.
+    /// Returns the size of the decoder's buffers in bytes.
     pub fn capacity(&self) -> usize {
         let arriving = self.arriving.as_ref().map_or(0, |big| big.bytes.capacity());
         self.bytes.capacity() + arriving + self.last.len() + self.spare.capacity()

@@ -5,11 +5,11 @@ use super::{
     messages::{self, Run},
 };
 
-/// Appends the bytes of `frame` to `out`.
+/// Appends the encoding of `frame` to `out`.
 ///
 /// # Panics
 ///
-/// If the frame has 4 GiB or more. Payloads are checked against the limit of the link before.
+/// Panics if the frame has 4 GiB or more. Links check payloads against their size limit first.
 pub fn encode(out: &mut Vec<u8>, frame: &Frame<'_>) {
     if let Frame::Tells { channel, messages } = frame {
         let mut run = Run::begin(out, *channel);

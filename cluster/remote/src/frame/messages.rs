@@ -20,7 +20,7 @@ pub(super) const RUN_MESSAGES_MAX: usize = 128;
 /// Where the count lies, from the beginning of the frame on.
 const COUNT_AT: usize = LENGTH_BYTES + 2;
 
-/// Messages as they lie in a [`Frame::Tells`].
+/// The encoded messages of a [`Frame::Tells`].
 #[derive(Clone, Copy)]
 pub struct Messages<'a> {
     count: u16,
@@ -33,7 +33,7 @@ pub struct Messages<'a> {
 }
 
 impl<'a> Messages<'a> {
-    /// How many there are.
+    /// Returns the number of messages.
     #[must_use]
     pub fn count(&self) -> usize {
         self.count.into()
@@ -44,7 +44,7 @@ impl<'a> Messages<'a> {
         (self.bytes_before_last, self.last_bytes)
     }
 
-    /// All of them, in the order of sending.
+    /// Iterates over the messages in the order in which they were sent.
     #[must_use]
     pub fn iter(&self) -> MessagesIter<'a> {
         MessagesIter(self.encoded)
@@ -73,7 +73,7 @@ impl fmt::Debug for Messages<'_> {
     }
 }
 
-/// See [`Messages::iter`].
+/// The iterator returned by [`Messages::iter`].
 #[derive(Clone, Debug)]
 pub struct MessagesIter<'a>(&'a [u8]);
 

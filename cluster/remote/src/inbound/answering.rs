@@ -56,8 +56,10 @@ impl Answering {
             deliveries: environment.deliveries.clone(),
             window: config.window,
             answer_bytes_max: message_bytes_max,
-            queue_bytes_max: config.queue_bytes_max.max(config.message_bytes_max)
-                * ANSWERS_PILE_MAX,
+            queue_bytes_max: config
+                .queue_bytes_max
+                .max(config.message_bytes_max)
+                .saturating_mul(ANSWERS_PILE_MAX),
         })
     }
 

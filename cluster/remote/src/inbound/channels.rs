@@ -64,13 +64,13 @@ impl InboundLink<'_> {
         let context = context.map(OwnedContext::new);
         self.messages
             .begin(channel, bytes, self.config.message_bytes_max, context)
-            .map_err(|_| LinkError::Rules("it announced a message that cannot be"))
+            .map_err(|_| LinkError::Rules("it announced a message of an invalid size"))
     }
 
     /// A part of a long message.
     pub(super) fn add(&mut self, channel: u32, fragment: &[u8]) -> Result<(), LinkError> {
         let added = self.messages.add(&channel, fragment);
-        match added.map_err(|_| LinkError::Rules("a part of a message does not fit"))? {
+        match added.map_err(|_| LinkError::Rules("it sent a message fragment of the wrong size"))? {
             None => Ok(()),
             Some((payload, context)) => {
                 let context = context.as_ref().map(OwnedContext::as_wire);
@@ -100,7 +100,7 @@ impl InboundLink<'_> {
             Some(Some(open)) => match deliver(&mut **open) {
                 Ok(None) => {}
                 Ok(Some(forwarding)) => drop(self.tasks.spawn(forwarding)),
-                Err(_overrun) => return Err(LinkError::Rules("it sent more than was granted")),
+                Err(_overrun) => return Err(LinkError::Rules("it exceeded its credit")),
             },
             Some(None) => self
                 .answering

@@ -271,7 +271,7 @@ impl Peer {
         for inbox in monitors {
             inbox.link_lost();
         }
-        tracing::debug!(node = %self.id, %why, "a link ended or did not come about");
+        tracing::debug!(node = %self.id, %why, "a link was closed or failed to connect");
     }
 
     /// No link ever again, because the boot is down or this node shuts down. In the second case what is queued may still
@@ -345,12 +345,12 @@ impl Peer {
                 // An answer that nobody waits for any more is put together all the same: its fragments come.
                 let bytes_max = self.config.message_bytes_max;
                 let begun = state.answers.begin(number, bytes, bytes_max, ());
-                begun.map_err(|_| LinkError::Rules("it announced an answer that cannot be"))?;
+                begun.map_err(|_| LinkError::Rules("it announced a reply of an invalid size"))?;
             }
             Frame::ReplyFragment { number, payload } => {
                 let added = self.locked().answers.add(&number, payload);
-                let whole =
-                    added.map_err(|_| LinkError::Rules("a part of an answer does not fit"))?;
+                let whole = added
+                    .map_err(|_| LinkError::Rules("it sent a reply fragment of the wrong size"))?;
                 match whole {
                     // Nobody waits for an answer that takes long to decode but the one who asked.
                     Some((answer, ())) if answer.len() >= LONG_BYTES => {
@@ -522,7 +522,7 @@ fn settle(
         }
     }));
     let is_decoded = is_decoded.unwrap_or_else(|_panic| {
-        tracing::error!(%node, "decoding an answer panicked");
+        tracing::error!(%node, "decoding a reply panicked");
         false
     });
     if !is_decoded {

@@ -5,7 +5,7 @@
 
 mod error;
 
-use std::{fmt, path::Path, sync::Arc, time::Duration};
+use std::{fmt, io, path::Path, sync::Arc, time::Duration};
 
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use tokio_rustls::rustls::{
@@ -26,7 +26,8 @@ use super::{
 };
 use treewarden_base::text;
 
-/// Certificates and a key, checked against each other.
+/// The TLS credentials of a node: the CA's certificates, the node's certificate and its private
+/// key, verified against each other.
 #[derive(Clone)]
 pub struct Credentials {
     identity: Identity,
@@ -37,7 +38,8 @@ pub struct Credentials {
 }
 
 impl Credentials {
-    /// Reads `ca.pem`, `NODE.pem` and `NODE-key.pem` from a folder, as `treewarden certs` makes them.
+    /// Reads `ca.pem`, `NODE.pem` and `NODE-key.pem` from a directory, as `treewarden certs`
+    /// creates them.
     ///
     /// # Errors
     ///
@@ -51,9 +53,12 @@ impl Credentials {
         )
     }
 
-    /// Reads PEM files: the certificates of the authority (several while one is exchanged for another), the node's certificate with what
-    /// links it to the authority, in any order, and the node's private key. Other text in them, and other blocks, do not matter. A private
-    /// key that every user of the machine can read is used, and logged as a warning.
+    /// Reads credentials from three PEM files.
+    ///
+    /// `authority` contains the certificates of the certificate authority (CA), or of several
+    /// during a rotation. `certificate` contains the node's certificate and any intermediate
+    /// certificates, in any order. `key` contains the node's private key. Other text and other PEM
+    /// blocks are ignored. A world-readable private key is accepted with a warning.
     ///
     /// # Errors
     ///
@@ -80,7 +85,10 @@ impl Credentials {
         })
     }
 
-    /// From what such files have in them.
+    /// Parses credentials from the contents of the three files of [`from_files`](Self::from_files).
+    ///
+    /// The text is read exactly as a file is: a byte order mark, any line endings and extra white
+    /// space are accepted.
     ///
     /// # Errors
     ///
@@ -100,7 +108,7 @@ impl Credentials {
         Self::of_one_key(authority, chain, keys)
     }
 
-    /// From certificates and a key in DER encoding.
+    /// Creates credentials from DER-encoded certificates and a DER-encoded key.
     ///
     /// # Errors
     ///
@@ -150,8 +158,8 @@ impl Credentials {
         })
     }
 
-    /// When the certificate ends, or one that links it to the authority, as time since 1970. From then on other nodes refuse new links with this one.
-    /// `None`: it does not say.
+    /// Returns when the certificate or one of its intermediates expires, as the time since the Unix
+    /// epoch, or `None` if that is unknown. Other nodes refuse new links with this node after that.
     #[must_use]
     pub fn ends_at(&self) -> Option<Duration> {
         self.ends_at
@@ -164,7 +172,7 @@ impl Credentials {
         self.ends.of_node(node)
     }
 
-    /// For which node they speak.
+    /// Returns the node that the certificate was issued for.
     #[must_use]
     pub fn identity(&self) -> &Identity {
         &self.identity
@@ -235,6 +243,14 @@ fn server_config(
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, CredentialsError> {
+    // The error quotes the path, which must not be a private key that was passed by mistake.
+    if path.to_string_lossy().contains("-----BEGIN") {
+        let remedy = "PEM text was given as a path; use Credentials::from_pem";
+        return Err(CredentialsError::Read {
+            path: "(not shown)".into(),
+            source: io::Error::new(io::ErrorKind::InvalidInput, remedy),
+        });
+    }
     text::read_bytes(path, text::FILE_BYTES_MAX).map_err(|source| CredentialsError::Read {
         path: path.to_owned(),
         source,

@@ -74,6 +74,10 @@ impl<T: Transport> Transport for GatedLinks<T> {
         self.inner.accept()
     }
 
+    fn close(&self) {
+        self.inner.close();
+    }
+
     fn local_addr(&self) -> io::Result<SocketAddr> {
         self.inner.local_addr()
     }

@@ -9,7 +9,7 @@ use rustls_pki_types::CertificateDer;
 
 const SCHEME: &str = "treewarden://";
 
-/// A node of a cluster, as a certificate names it.
+/// The cluster and node that a certificate was issued for.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Identity {
     /// The name of the cluster.
@@ -19,11 +19,12 @@ pub struct Identity {
 }
 
 impl Identity {
-    /// Checks that both names can stand in a URI: 1 to 64 bytes of letters, digits and `-._~` each (the unreserved characters of RFC 3986).
+    /// Creates an identity. Each name must have 1 to 64 bytes of letters, digits and `-._~`, the
+    /// unreserved URI characters of RFC 3986.
     ///
     /// # Errors
     ///
-    /// Which of them cannot.
+    /// Returns an error that identifies the invalid name.
     pub fn new(cluster: &str, node: &str) -> Result<Self, IdentityError> {
         for (what, name) in [("cluster", cluster), ("node", node)] {
             let is_unreserved = |c: u8| c.is_ascii_alphanumeric() || b"-._~".contains(&c);
@@ -40,7 +41,7 @@ impl Identity {
         })
     }
 
-    /// The URI that stands in a certificate.
+    /// Returns the URI that a certificate for this identity contains.
     #[must_use]
     pub fn uri(&self) -> String {
         format!("{SCHEME}{}/{}", self.cluster, self.node)
@@ -51,11 +52,11 @@ impl Identity {
         Self::new(cluster, node).ok()
     }
 
-    /// The one node that a certificate names. Its chain has to be checked elsewhere.
+    /// Returns the node that a certificate names. This does not verify the certificate's chain.
     ///
     /// # Errors
     ///
-    /// That it is not a certificate, or does not name exactly one node.
+    /// Returns an error if the certificate is malformed or does not name exactly one node.
     pub fn of_certificate(certificate: &CertificateDer<'_>) -> Result<Self, IdentityError> {
         let certificate =
             webpki::EndEntityCert::try_from(certificate).map_err(|_| IdentityError::Malformed)?;
@@ -73,39 +74,30 @@ impl fmt::Display for Identity {
     }
 }
 
-/// Why there is no identity.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The reason why an identity could not be created or read.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum IdentityError {
-    /// A name that cannot stand in a certificate.
+    /// A name is not valid in a certificate.
+    #[error(
+        "{name:?} cannot be the name of a {what} in a certificate: use 1 to 64 letters, digits and -._~"
+    )]
     Name {
         /// `cluster` or `node`.
         what: &'static str,
         /// The name.
         name: String,
     },
-    /// What should be a certificate is none.
+    /// The certificate is malformed.
+    #[error("the certificate is malformed")]
     Malformed,
-    /// The certificate has no URI `treewarden://CLUSTER/NODE` among its subject alternative names, or several.
+    /// The certificate's subject alternative names do not include exactly one URI of the form
+    /// `treewarden://CLUSTER/NODE`.
+    #[error(
+        "the certificate does not name one node: it needs one URI treewarden://CLUSTER/NODE among its subject alternative names"
+    )]
     NotOneNode,
 }
-
-impl fmt::Display for IdentityError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Name { what, name } => write!(
-                f,
-                "{name:?} cannot be the name of a {what} in a certificate: use 1 to 64 letters, digits and -._~"
-            ),
-            Self::Malformed => f.write_str("what should be a certificate cannot be read as one"),
-            Self::NotOneNode => f.write_str(
-                "the certificate does not name one node: it needs one URI treewarden://CLUSTER/NODE among its subject alternative names",
-            ),
-        }
-    }
-}
-
-impl std::error::Error for IdentityError {}
 
 #[cfg(test)]
 mod tests {

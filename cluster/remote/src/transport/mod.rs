@@ -1,21 +1,10 @@
-//! What links run over: streams of bytes between two nodes, behind a trait.
+//! Transports for links: [`Tls`] between machines, [`Tcp`] on loopback, or a custom [`Transport`].
 //!
-//! | file | subject |
-//! |---|---|
-//! | `mod` | [`Transport`], the seam: dial, accept, and what a connection is |
-//! | `tcp` | TCP in the clear, for loopback |
-//! | `tls` | TCP under mutual TLS |
-//! | `credentials` | certificates and keys: read from files, checked, turned into settings of TLS |
-//! | `ends` | when certificates end, also those of others |
-//! | `pem` | certificates and keys in a text |
-//! | `gated` | links that can be cut, for drills |
-//! | `identity` | which node a certificate speaks for |
+//! A transport moves bytes, and reports which node the peer's certificate was issued for. The link
+//! [handshake](crate) decides whether the peer is allowed and has the cluster key. It is tied to
+//! the connection through [`binding`](Connection::binding).
 //!
-//! A transport moves bytes and says for whom the other end's certificate speaks. Who may link with whom, and whether the other end has the
-//! key of the cluster, is decided by the handshake of [`remote`](crate), which is bound to the connection by
-//! [`binding`](Connection::binding).
-//!
-//! What is not here: names, frames, time-outs. Whoever calls bounds the time.
+//! A transport has no timeouts of its own; its caller applies them.
 
 mod credentials;
 // What it says of one certificate is for the `treewarden` command. No part of the interface.
@@ -43,33 +32,42 @@ pub use tls::Tls;
 pub(crate) use tls::{Blame, blames};
 pub use treewarden_membership::agent::{Direction, Gate, Impairment};
 
-/// A future in a box: transports are called a few times in the life of a connection.
+/// A boxed future. Transports are called only a few times for each connection, so the allocation
+/// does not matter.
 pub type Boxed<'t, T> = Pin<Box<dyn Future<Output = T> + Send + 't>>;
 
-/// Opens connections to other nodes and takes theirs.
+/// Opens and accepts connections between nodes.
 ///
-/// Cancel safe: dropping a future of it drops the connection that was in the making, and nothing else.
+/// Its futures must be cancel safe: dropping one affects only the connection that it was
+/// establishing.
 pub trait Transport: fmt::Debug + Send + Sync {
     /// Connects to the node that listens at `addr`.
     fn dial(&self, addr: SocketAddr) -> Boxed<'_, io::Result<Connection>>;
 
-    /// The next one that knocks. It has not been spoken with yet.
+    /// Returns the next incoming connection, before any bytes are exchanged.
     fn accept(&self) -> Boxed<'_, io::Result<Box<dyn Arriving>>>;
 
-    /// Where it listens.
+    /// Returns the listening address.
     ///
     /// # Errors
     ///
-    /// What the operating system says.
+    /// Returns the operating system's error.
     fn local_addr(&self) -> io::Result<SocketAddr>;
+
+    /// Stops listening immediately, so that a restarted node can bind the same address.
+    ///
+    /// Open connections are not affected. The default does nothing, and the address is then
+    /// released a moment later, when the transport is dropped.
+    fn close(&self) {}
 }
 
-/// Somebody at the door.
+/// An incoming connection that has not been established yet.
 pub trait Arriving: Send {
-    /// Lets it in: whatever has to be exchanged before the first byte of a link.
+    /// Establishes the connection, for example by running the TLS handshake.
     fn establish(self: Box<Self>) -> Boxed<'static, io::Result<Connection>>;
 
-    /// Turns it away at once, with these bytes if they can be said without waiting.
+    /// Closes the connection immediately. Sends `goodbye` first if that is possible without
+    /// waiting.
     fn turn_away(self: Box<Self>, goodbye: &[u8]);
 }
 
@@ -78,19 +76,19 @@ pub type Reader = Box<dyn AsyncRead + Send + Unpin>;
 /// The writing half of a connection.
 pub type Writer = Box<dyn AsyncWrite + Send + Unpin>;
 
-/// Bytes of a [`Connection::binding`].
+/// The length of a [`Connection::binding`] in bytes.
 pub const BINDING_BYTES: usize = 32;
 
-/// A stream of bytes in both directions.
+/// A bidirectional byte stream to another node.
 pub struct Connection {
-    /// What comes.
+    /// The reading half.
     pub reader: Reader,
-    /// What goes.
+    /// The writing half.
     pub writer: Writer,
-    /// For which node the certificate of the other end speaks; `None` where there are no certificates.
+    /// The node that the peer's certificate was issued for, or `None` without TLS.
     pub identity: Option<Identity>,
-    /// Something that only the two ends of this very connection know (RFC 9266, `tls-exporter`), so that what is proven on it is not
-    /// proven on another; zeros in the clear.
+    /// A secret that only the two ends of this connection know (`tls-exporter` of RFC 9266), so
+    /// that a proof cannot be replayed on another connection. It is all zeros without TLS.
     pub binding: [u8; BINDING_BYTES],
 }
 

@@ -3,8 +3,6 @@
 //! Blocks are found here; what is in them is decoded by the library that TLS uses. A damaged block is an error with its line, so that no
 //! part of a file is passed over in silence.
 
-use std::fmt;
-
 use rustls_pki_types::{
     CertificateDer, PrivateKeyDer,
     pem::{PemObject, SectionKind},
@@ -14,6 +12,8 @@ use treewarden_base::text::{self, TextError};
 
 const BEGIN: &str = "-----BEGIN ";
 const DASHES: &str = "-----";
+/// Longer than the labels that tools write, and shorter than any key in base64.
+const LABEL_BYTES_MAX: usize = 60;
 
 /// All certificates, in their order.
 ///
@@ -134,7 +134,10 @@ impl<'t> Cursor<'t> {
     fn block(&mut self) -> Result<Block, PemProblem> {
         let line = self.line;
         let label = match self.text[self.at + BEGIN.len()..].split_once(DASHES) {
-            Some((label, _)) if !label.contains('\n') => label,
+            // Errors quote the label, so it must not run on into the key.
+            Some((label, _)) if !label.contains('\n') && label.trim().len() <= LABEL_BYTES_MAX => {
+                label
+            }
             _ => return Err(PemProblem::Dashes { line }),
         };
         let unfinished = || PemProblem::Unfinished {
@@ -197,84 +200,72 @@ fn decode(
         .map_err(|_| PemProblem::Incomplete { line })
 }
 
-/// What is wrong with a text that should have certificates or a private key in PEM encoding.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// A problem with a text that should contain PEM certificates or a PEM private key.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum PemProblem {
-    /// It has nothing of the kind.
+    /// The text has no block of the required type.
+    #[error("it has {}", only(labels))]
     Missing {
-        /// What the blocks that it has say that they are.
+        /// The labels of the blocks that it has.
         labels: Vec<String>,
     },
-    /// It is in an encoding that is not read.
+    /// The text has an unsupported character encoding.
+    #[error("{0}")]
     Encoding(TextError),
-    /// It is in DER encoding, or a PKCS#12 file.
+    /// The data is DER-encoded, or a PKCS#12 file.
+    #[error(
+        "it is not PEM but binary; `openssl x509 -inform der` converts a certificate, `openssl pkey -inform der` a key, and `openssl pkcs12 -nodes` a file with both"
+    )]
     Binary,
     /// The private key is encrypted.
+    #[error(
+        "the key in line {line} is encrypted, which is not supported; `openssl pkey -in FILE -out NEW` decrypts it"
+    )]
     Encrypted {
-        /// Where it begins, from 1.
+        /// The first line of the key, starting at 1.
         line: usize,
     },
-    /// The first line of a block has not five hyphens on each side.
+    /// The first line of a block does not have five hyphens on each side of its label.
+    #[error(
+        "line {line} should begin a block with five hyphens on each side, as -----BEGIN CERTIFICATE-----"
+    )]
     Dashes {
-        /// Which, from 1.
+        /// The number of the line, starting at 1.
         line: usize,
     },
-    /// A block has no last line, or another begins before it.
+    /// A block has no `END` line before the next block or the end of the text.
+    #[error(
+        "the block that begins in line {line} is cut off: there is no -----END {label}----- for it"
+    )]
     Unfinished {
-        /// Where it begins, from 1.
+        /// The first line of the block, starting at 1.
         line: usize,
-        /// What it says that it is.
+        /// The label of the block.
         label: String,
     },
-    /// There is something else than base64.
+    /// A block contains a character that is not base64.
+    #[error("line {line} has {found:?}, which is not base64; copy the file again")]
     Character {
-        /// Where, from 1.
+        /// The number of the line, starting at 1.
         line: usize,
-        /// What.
+        /// The invalid character.
         found: char,
     },
-    /// Something is missing in a block.
+    /// A part of a block is missing.
+    #[error("a part of the block that begins in line {line} is missing; copy the file again")]
     Incomplete {
-        /// Where it begins, from 1.
+        /// The first line of the block, starting at 1.
         line: usize,
     },
 }
 
-impl fmt::Display for PemProblem {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Missing { labels } if labels.is_empty() => f.write_str("there is none in it"),
-            Self::Missing { labels } => write!(f, "it has only {}", labels.join(", ")),
-            Self::Encoding(error) => error.fmt(f),
-            Self::Binary => f.write_str(
-                "it is not PEM but binary; `openssl x509 -inform der` converts a certificate, `openssl pkey -inform der` a key, and `openssl pkcs12 -nodes` a file with both",
-            ),
-            Self::Encrypted { line } => write!(
-                f,
-                "the one in line {line} is encrypted, and there is nobody to ask for its password; `openssl pkey -in FILE -out NEW` decrypts it"
-            ),
-            Self::Dashes { line } => write!(
-                f,
-                "line {line} should begin a block with five hyphens on each side, as -----BEGIN CERTIFICATE-----"
-            ),
-            Self::Unfinished { line, label } => write!(
-                f,
-                "what begins in line {line} is cut off: there is no -----END {label}----- for it"
-            ),
-            Self::Character { line, found } => write!(
-                f,
-                "line {line} has {found:?}, which cannot stand there; copy the file again"
-            ),
-            Self::Incomplete { line } => write!(
-                f,
-                "a part of what begins in line {line} is missing; copy the file again"
-            ),
-        }
+fn only(labels: &[String]) -> String {
+    match labels {
+        [] => "no PEM block".into(),
+        labels => format!("only {}", labels.join(", ")),
     }
 }
-
-impl std::error::Error for PemProblem {}
 
 #[cfg(test)]
 mod tests {

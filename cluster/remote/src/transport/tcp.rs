@@ -4,23 +4,24 @@ use std::{io, net::SocketAddr};
 
 use tokio::net::{TcpListener, TcpStream};
 
-use treewarden_membership::agent::SharedPort;
+use treewarden_membership::agent::{Closable, SharedPort};
 
 use super::{Arriving, BINDING_BYTES, Boxed, Connection, Transport};
 
-/// Plain TCP, between processes of one machine.
+/// A plaintext TCP transport for processes on one machine.
 #[derive(Debug)]
 pub struct Tcp {
-    listener: TcpListener,
+    listener: Closable<TcpListener>,
     shared: Option<SharedPort>,
 }
 
 impl Tcp {
-    /// Takes connections on `listener`, and dials addresses of loopback alone.
+    /// Creates a transport that accepts connections on `listener`, and connects only to loopback
+    /// addresses.
     #[must_use]
     pub fn new(listener: TcpListener) -> Self {
         Self {
-            listener,
+            listener: Closable::new(listener),
             shared: None,
         }
     }
@@ -41,7 +42,7 @@ impl Transport for Tcp {
                 return Err(io::Error::new(
                     io::ErrorKind::PermissionDenied,
                     format!(
-                        "{addr} is on another machine, and links in the clear stay on this one"
+                        "{addr} is not a loopback address, so plaintext links to it are not allowed"
                     ),
                 ));
             }
@@ -59,6 +60,10 @@ impl Transport for Tcp {
 
     fn local_addr(&self) -> io::Result<SocketAddr> {
         self.listener.local_addr()
+    }
+
+    fn close(&self) {
+        self.listener.close();
     }
 }
 

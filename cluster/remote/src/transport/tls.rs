@@ -29,7 +29,7 @@ use tokio_rustls::{
     },
 };
 
-use treewarden_membership::agent::SharedPort;
+use treewarden_membership::agent::{Closable, SharedPort};
 
 use super::{
     Arriving, BINDING_BYTES, Boxed, Connection, Transport,
@@ -44,20 +44,21 @@ const EXPORTER_LABEL: &[u8] = b"EXPORTER-Channel-Binding";
 /// What the client says that it wants to speak with, where TLS insists on a host name. Nobody looks at it.
 const SERVER_NAME: &str = "node.treewarden.invalid";
 
-/// Mutual TLS over TCP.
+/// A TCP transport with mutual TLS.
 #[derive(Debug)]
 pub struct Tls {
-    listener: TcpListener,
+    listener: Closable<TcpListener>,
     credentials: Credentials,
     shared: Option<SharedPort>,
 }
 
 impl Tls {
-    /// Takes connections on `listener`, and proves itself with `credentials` in both directions.
+    /// Creates a transport that accepts connections on `listener`, and authenticates with
+    /// `credentials` as both client and server.
     #[must_use]
     pub fn new(listener: TcpListener, credentials: Credentials) -> Self {
         Self {
-            listener,
+            listener: Closable::new(listener),
             credentials,
             shared: None,
         }
@@ -101,6 +102,10 @@ impl Transport for Tls {
 
     fn local_addr(&self) -> io::Result<SocketAddr> {
         self.listener.local_addr()
+    }
+
+    fn close(&self) {
+        self.listener.close();
     }
 }
 

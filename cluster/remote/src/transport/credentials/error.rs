@@ -1,19 +1,22 @@
 //! Why there are no credentials: [`CredentialsError`].
 
-use std::{fmt, io, path::PathBuf};
+use std::{
+    fmt, io,
+    path::{Path, PathBuf},
+};
 
 use tokio_rustls::rustls::{self, CertificateError};
 
 use crate::transport::{identity::IdentityError, pem::PemProblem};
 
-/// One of the parts that credentials are made of.
+/// A part of a node's credentials.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Part {
-    /// The certificates of the authority.
+    /// The certificates of the certificate authority (CA).
     Authority,
     /// The certificate of the node.
     Certificate,
-    /// Its private key.
+    /// The private key of the node.
     Key,
 }
 
@@ -27,47 +30,47 @@ impl fmt::Display for Part {
     }
 }
 
-/// Why there are no credentials.
+/// The reason why credentials could not be loaded.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum CredentialsError {
-    /// A file cannot be read.
+    /// A file could not be read.
     Read {
-        /// Which.
+        /// The path of the file.
         path: PathBuf,
-        /// Why.
+        /// The operating system's error.
         source: io::Error,
     },
-    /// What should be PEM does not have what it should.
+    /// The text has no PEM block of the required type.
     Pem {
-        /// Which part.
+        /// The part that is missing.
         part: Part,
     },
-    /// A file does not have what it should.
+    /// A file has no PEM block of the required type.
     PemFile {
-        /// Which.
+        /// The path of the file.
         path: PathBuf,
-        /// What it should have.
+        /// The part that is missing.
         part: Part,
     },
-    /// What should be PEM has something else, or is damaged.
+    /// The text is damaged or contains the wrong type of data.
     Unusable {
-        /// Which file, if it came from one.
+        /// The path of the file, if the text came from one.
         path: Option<PathBuf>,
-        /// What it should have.
+        /// The part that the text should contain.
         part: Part,
-        /// What it has instead.
+        /// The problem with the text.
         problem: Box<PemProblem>,
     },
-    /// There is no certificate of the node.
+    /// The node's certificate is missing.
     NoCertificate,
-    /// The certificate speaks for no node.
+    /// The certificate does not name a node.
     Identity(IdentityError),
-    /// The authority cannot be used.
+    /// The CA's certificate cannot be used, for this reason.
     Authority(String),
-    /// The other nodes would refuse the certificate, for this reason.
+    /// Other nodes would refuse the certificate, for this reason.
     Unacceptable(String),
-    /// The certificate and the key cannot be used, or do not belong together.
+    /// The certificate and the key cannot be used, or do not match.
     Tls(rustls::Error),
 }
 
@@ -106,35 +109,26 @@ impl CredentialsError {
         };
         Self::Unacceptable(match certificate {
             CertificateError::UnknownIssuer | CertificateError::BadSignature => {
-                "it has to come from the same authority as theirs; certificates between the two belong into its file".to_owned()
+                "it must come from the same authority as theirs; certificates between the two belong in its file".to_owned()
             }
             CertificateError::ExpiredContext { time, not_after } => format!(
-                "it, or one between it and the authority, expired {} ago by this machine's clock; issue a new one",
+                "it or an intermediate certificate expired {} ago by this machine's clock; issue a new one",
                 span(time.as_secs().saturating_sub(not_after.as_secs()))
             ),
             CertificateError::NotValidYetContext { time, not_before } => format!(
-                "by this machine's clock it will be valid only in {}; set the clock, or issue it anew",
+                "by this machine's clock it will be valid only in {}; correct the clock, or issue a new certificate",
                 span(not_before.as_secs().saturating_sub(time.as_secs()))
             ),
             CertificateError::InvalidPurposeContext { required, .. } => format!(
-                "a node calls others and is called, and the certificate is not for {required}; its extended key usage needs both serverAuth and clientAuth"
+                "a node is both a client and a server, but the certificate is not for {required}; its extended key usage needs both serverAuth and clientAuth"
             ),
             other => other.to_string(),
         })
     }
 }
 
-/// A time in its largest unit.
-fn span(seconds: u64) -> String {
-    let (count, unit) = match seconds {
-        0..60 => (seconds, "second"),
-        60..3600 => (seconds / 60, "minute"),
-        3600..86_400 => (seconds / 3600, "hour"),
-        _ => (seconds / 86_400, "day"),
-    };
-    format!("{count} {unit}{}", if count == 1 { "" } else { "s" })
-}
-
+// Written by hand, because thiserror would return the `Box` of a `PemProblem` as the source, and
+// callers could not downcast it.
 impl fmt::Display for CredentialsError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -144,30 +138,26 @@ impl fmt::Display for CredentialsError {
                 write!(f, "{} has no {part} in PEM encoding", path.display())
             }
             Self::Unusable {
-                path: Some(path),
+                path,
                 part,
                 problem,
-            } => write!(f, "{} has no usable {part}: {problem}", path.display()),
-            Self::Unusable {
-                path: None,
-                part,
-                problem,
-            } => write!(f, "there is no usable {part}: {problem}"),
+            } => {
+                write!(
+                    f,
+                    "{} no usable {part}: {problem}",
+                    subject(path.as_deref())
+                )
+            }
             Self::NoCertificate => f.write_str("there is no certificate of the node"),
             Self::Identity(error) => error.fmt(f),
-            Self::Authority(error) => write!(f, "the certificate of the authority: {error}"),
-            Self::Unacceptable(reason) => write!(
-                f,
-                "the other nodes would refuse the certificate of this one: {reason}"
-            ),
-            Self::Tls(rustls::Error::InconsistentKeys(_)) => f.write_str(
-                "the private key does not belong to the certificate; use the one that it was made for",
-            ),
-            Self::Tls(rustls::Error::General(error)) => write!(
-                f,
-                "the private key cannot be used ({error}); it has to be ECDSA with P-256 or P-384, Ed25519, or RSA with 2048 to 4096 bits"
-            ),
-            Self::Tls(error) => write!(f, "certificate or key: {error}"),
+            Self::Authority(error) => write!(f, "the CA certificate cannot be used: {error}"),
+            Self::Unacceptable(reason) => {
+                write!(
+                    f,
+                    "other nodes would refuse this node's certificate: {reason}"
+                )
+            }
+            Self::Tls(error) => f.write_str(&explain_tls(error)),
         }
     }
 }
@@ -186,4 +176,32 @@ impl std::error::Error for CredentialsError {
             | Self::Unacceptable(_) => None,
         }
     }
+}
+
+fn subject(file: Option<&Path>) -> String {
+    file.map_or("there is".into(), |file| format!("{} has", file.display()))
+}
+
+fn explain_tls(error: &rustls::Error) -> String {
+    match error {
+        rustls::Error::InconsistentKeys(_) => {
+            "the private key does not belong to the certificate; use the one that it was made for"
+                .into()
+        }
+        rustls::Error::General(error) => format!(
+            "the private key cannot be used ({error}); it must be ECDSA with P-256 or P-384, Ed25519, or RSA with 2048 to 4096 bits"
+        ),
+        error => format!("the certificate or the key cannot be used: {error}"),
+    }
+}
+
+/// A time in its largest unit.
+fn span(seconds: u64) -> String {
+    let (count, unit) = match seconds {
+        0..60 => (seconds, "second"),
+        60..3600 => (seconds / 60, "minute"),
+        3600..86_400 => (seconds / 3600, "hour"),
+        _ => (seconds / 86_400, "day"),
+    };
+    format!("{count} {unit}{}", if count == 1 { "" } else { "s" })
 }
