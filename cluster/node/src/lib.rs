@@ -1,24 +1,25 @@
-//! A cluster for Treewarden: nodes that find each other, reach each other's actors, and agree on names.
+//! The cluster node of Treewarden: SWIM membership, remote actor references, cluster-wide names and
+//! groups, and singletons.
 //!
 //! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
 //!
-//! A [`Node`] is what an application starts: it takes part in the gossip of its cluster, exposes actors to the other
-//! nodes, and holds references to theirs.
+//! An application starts a [`Node`]. The node takes part in its cluster's gossip, exposes local
+//! actors to other nodes, and creates references to their actors.
 //!
-//! | where | what |
+//! | Module | Contents |
 //! |---|---|
-//! | [`node`] | the parts joined |
-//! | [`groups`] | names and groups of the cluster |
-//! | [`singleton`] | work that one member does, and another takes over |
-//! | [`agent`], [`datagram`], [`membership`], [`partition`] | who is there: the crate `treewarden-membership` |
-//! | [`remote`], [`transport`] | references to actors on other nodes, and what links run over: the crate `treewarden-remote` |
+//! | [`node`] | [`Node`] and its configuration |
+//! | [`groups`] | Cluster-wide names, groups and routers |
+//! | [`singleton`] | Work that runs on one member at a time, with failover |
+//! | [`agent`], [`datagram`], [`membership`], [`partition`] | Membership, from `treewarden-membership` |
+//! | [`remote`], [`transport`] | Remote references and their transports, from `treewarden-remote` |
 //!
 //! # Features
 //!
-//! | feature | adds |
+//! | Feature | Adds |
 //! |---|---|
-//! | `file` | settings of a node from a TOML file |
-//! | `fuzzing` | what fuzz targets see of the inside. It may change with any version |
+//! | `file` | Node configuration from a TOML file |
+//! | `fuzzing` | Internal API for the fuzz targets, which can change in any version |
 #![forbid(unsafe_code)]
 
 pub mod groups;

@@ -1,25 +1,14 @@
 //! What people can do to a node that runs, as a page or a terminal offers it. Real sockets on loopback.
 
-use std::time::Duration;
-
 use treewarden_cluster::{Node, NodeConfig, membership::State, node::Preset};
 use treewarden_runtime::{Action, ActionOrder, System};
+use treewarden_test_support::{temp_dir, until};
 
 fn config(name: &str) -> NodeConfig {
     NodeConfig::new("test", name)
         .preset(Preset::Local)
         .key(crate::key())
         .plaintext_links_on_loopback()
-}
-
-async fn until(what: &str, holds: impl Fn() -> bool) {
-    for _ in 0..3000 {
-        if holds() {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-    panic!("it does not come to this: {what}");
 }
 
 fn offered(node: &Node, path: &str) -> Vec<Action> {
@@ -73,9 +62,8 @@ async fn a_member_is_declared_down_and_then_there_is_nothing_more_to_do_to_it() 
 #[cfg(feature = "file")]
 #[tokio::test]
 async fn a_file_is_read_again_and_what_changes_is_said_before() {
-    let folder = std::env::temp_dir().join(format!("treewarden-reload-{}", std::process::id()));
-    std::fs::create_dir_all(&folder).unwrap();
-    let file = folder.join("node.toml");
+    let folder = temp_dir();
+    let file = folder.path().join("node.toml");
     let write = |rest: &str| {
         let text = format!(
             "cluster = 'test'\nnode = 'a'\nlisten = '127.0.0.1:0'\npreset = 'local'\nplaintext_links_on_loopback = true\n{rest}"
@@ -105,5 +93,4 @@ async fn a_file_is_read_again_and_what_changes_is_said_before() {
     );
     assert!(reload.act(ActionOrder::by("eve")).await.is_err());
     assert_eq!(node.agent().metadata().roles, ["mail"]);
-    std::fs::remove_dir_all(&folder).unwrap();
 }

@@ -1,6 +1,4 @@
-//! Whoever writes a `[consensus]` section for a program that has no use for it hears of it. In a process of its own: what is enabled in the log is
-//! remembered for all threads.
-#![allow(missing_docs)]
+//! Whoever writes a `[consensus]` section for a program that has no use for it hears of it.
 
 use std::time::Duration;
 

@@ -1,5 +1,4 @@
-//! What the log says of links. In a process of its own: what is enabled is remembered for all threads.
-#![allow(missing_docs)]
+//! What the log says of links.
 
 use std::time::Duration;
 

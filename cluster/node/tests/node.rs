@@ -23,15 +23,7 @@ use treewarden_runtime::{
     Actor, AskError, Context, EventSink, ExitReason, Failure, MonitorEvent, Occurrence, Reply,
     System,
 };
-
-/// Nothing here takes long; whoever waits longer waits for ever.
-const SAFETY_NET: Duration = Duration::from_secs(30);
-
-async fn soon<F: IntoFuture>(what: F) -> F::Output {
-    tokio::time::timeout(SAFETY_NET, what.into_future())
-        .await
-        .expect("it takes much longer than it may")
-}
+use treewarden_test_support::soon;
 
 #[derive(Debug, Serialize, Deserialize)]
 enum Greet {

@@ -16,15 +16,18 @@ use treewarden_cluster::{
     remote::LinkConfig,
     transport::Credentials,
 };
+use treewarden_test_support::{TempDir, temp_dir};
 
 /// A folder with the key and the certificates of the nodes a and b, that goes away with it.
-struct Folder(PathBuf);
+struct Folder(
+    PathBuf,
+    #[expect(dead_code, reason = "it is removed on drop")] TempDir,
+);
 
 impl Folder {
     fn new(name: &str) -> Self {
-        let dir =
-            std::env::temp_dir().join(format!("treewarden-file-{}-{name}", std::process::id()));
-        let _ = fs::remove_dir_all(&dir);
+        let directory = temp_dir();
+        let dir = directory.path().join(name);
         let plan = certs::Plan {
             dir: dir.join("certs"),
             cluster: Some("prod".to_owned()),
@@ -32,19 +35,13 @@ impl Folder {
             days: 1,
         };
         certs::write(&plan).unwrap();
-        Self(dir)
+        Self(dir, directory)
     }
 
     fn file(&self, text: &str) -> PathBuf {
         let path = self.0.join("node.toml");
         fs::write(&path, text).unwrap();
         path
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
     }
 }
 

@@ -12,15 +12,10 @@ use treewarden_cluster::{
     transport::Gate,
 };
 use treewarden_runtime::{Actor, Context, Failure, Reply, System};
+use treewarden_test_support::soon;
 
 /// Nothing here takes long; whoever waits longer waits for ever.
 const SAFETY_NET: Duration = Duration::from_secs(30);
-
-async fn soon<F: IntoFuture>(what: F) -> F::Output {
-    tokio::time::timeout(SAFETY_NET, what.into_future())
-        .await
-        .expect("it takes much longer than it may")
-}
 
 #[derive(Debug, Serialize, Deserialize)]
 enum Desk {

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::{sleep, timeout};
 use treewarden_base::lease::Lease;
 use treewarden_cluster::agent::AgentError;
 use treewarden_cluster::membership::State;
@@ -12,6 +11,7 @@ use treewarden_cluster::partition::LeaseMajority;
 use treewarden_cluster::transport::Gate;
 use treewarden_cluster::{Node, NodeConfig};
 use treewarden_runtime::System;
+use treewarden_test_support::until;
 
 use crate::server::{Fault, Server};
 
@@ -36,7 +36,10 @@ async fn two(server: &Arc<Server>) -> [(Node, Gate); 2] {
     };
     let a = start("a", None).await;
     let b = start("b", Some(&a.0)).await;
-    until(|| sees_alive(&a.0, "b") && sees_alive(&b.0, "a")).await;
+    until("the expected state", || {
+        sees_alive(&a.0, "b") && sees_alive(&b.0, "a")
+    })
+    .await;
     [a, b]
 }
 
@@ -61,23 +64,14 @@ fn yields(node: &Node) -> bool {
     node.agent().state().is_down()
 }
 
-async fn until(mut is_so: impl FnMut() -> bool) {
-    let wait = async {
-        while !is_so() {
-            sleep(Duration::from_millis(10)).await;
-        }
-    };
-    timeout(LIMIT, wait).await.expect("it takes too long");
-}
-
 #[tokio::test]
 async fn of_two_nodes_that_are_cut_from_each_other_exactly_one_goes_on() {
     let server = Server::new();
     let nodes = two(&server).await;
     cut(&nodes);
     let [(a, _), (b, _)] = &nodes;
-    until(|| goes_on(a, "b") || goes_on(b, "a")).await;
-    until(|| yields(a) || yields(b)).await;
+    until("the expected state", || goes_on(a, "b") || goes_on(b, "a")).await;
+    until("the expected state", || yields(a) || yields(b)).await;
     assert!(goes_on(a, "b") != goes_on(b, "a"));
     assert!(yields(a) != yields(b));
     // Only the node that is down stops getting requests.
@@ -93,7 +87,7 @@ async fn when_nobody_can_be_asked_neither_goes_on() {
     server.set(Some(Fault::Unavailable));
     cut(&nodes);
     let [(a, _), (b, _)] = &nodes;
-    until(|| yields(a) && yields(b)).await;
+    until("the expected state", || yields(a) && yields(b)).await;
 }
 
 #[tokio::test]
@@ -101,7 +95,7 @@ async fn the_node_that_is_left_goes_on_when_the_other_dies() {
     let server = Server::new();
     let [(a, _), (b, _)] = two(&server).await;
     a.agent().shutdown().await;
-    until(|| goes_on(&b, "a")).await;
+    until("the expected state", || goes_on(&b, "a")).await;
     let holder = server.acquire("partition/test", "somebody", LIMIT).await;
     assert!(holder.is_err(), "{holder:?}");
 }

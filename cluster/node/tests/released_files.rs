@@ -140,6 +140,8 @@ impl Resolver for Names {
 async fn tried(config: NodeConfig, expected: &BTreeSet<SocketAddr>) {
     let mut config = config.into_membership_alone().unwrap();
     config.resolver = Arc::new(Names);
+    // The timing of the file is compared elsewhere. With it, trying all seeds takes seconds.
+    config.membership = Config::local();
     let network = Nowhere::default();
     let agent = Agent::start_on(network.clone(), config).unwrap();
     let all_are_tried = async {
@@ -201,9 +203,8 @@ async fn files_of_release_780f076_are_read_with_the_same_meaning() {
     tried(read("node.toml"), &seeds.into()).await;
 
     // Its folder of certificates gets a further node from the authority that it has.
-    let scratch = std::env::temp_dir().join(format!("treewarden-released-{}", std::process::id()));
-    let _ = fs::remove_dir_all(&scratch);
-    fs::create_dir_all(&scratch).unwrap();
+    let directory = treewarden_test_support::temp_dir();
+    let scratch = directory.path().to_owned();
     for file in fs::read_dir(dir.join("certs")).unwrap() {
         let file = file.unwrap();
         fs::copy(file.path(), scratch.join(file.file_name())).unwrap();
@@ -226,5 +227,4 @@ async fn files_of_release_780f076_are_read_with_the_same_meaning() {
             format!("treewarden://prod/{node}")
         );
     }
-    fs::remove_dir_all(&scratch).unwrap();
 }

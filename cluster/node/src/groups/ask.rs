@@ -14,10 +14,11 @@ use treewarden_runtime::{MessageContext, Reply, routing::AskTerms};
 use super::ClusterRef;
 use crate::remote::{RemoteAskError, RemoteMessage};
 
-/// An ask of an actor of the cluster. Made by [`ClusterRef::request`]; nothing is sent before it is awaited.
+/// A request to a local or remote actor, created by [`ClusterRef::request`]. Nothing is sent before
+/// it is awaited.
 ///
-/// Without a timeout or deadline it waits until there is an answer, or until there can be none.
-#[must_use = "nothing is asked before it is awaited"]
+/// Without a timeout or deadline, the ask waits until the reply arrives or becomes impossible.
+#[must_use = "an ask is not sent until it is awaited"]
 pub struct ClusterAsk<'a, M, T, F> {
     target: &'a ClusterRef<M>,
     question: F,
@@ -26,7 +27,7 @@ pub struct ClusterAsk<'a, M, T, F> {
 }
 
 impl<M: RemoteMessage> ClusterRef<M> {
-    /// Asks: `question` makes the message from the [`Reply`] that the actor will answer. See [`ClusterAsk`].
+    /// Creates a request. `question` builds the message around a [`Reply`]. See [`ClusterAsk`].
     pub fn request<T, F>(&self, question: F) -> ClusterAsk<'_, M, T, F>
     where
         T: Send + 'static,
@@ -76,19 +77,20 @@ impl<M: RemoteMessage> ClusterRef<M> {
 }
 
 impl<M, T, F> ClusterAsk<'_, M, T, F> {
-    /// Gives up after `timeout` from now.
+    /// Fails the ask after `timeout` from now.
     pub fn timeout(mut self, timeout: Duration) -> Self {
         self.terms.timeout(timeout);
         self
     }
 
-    /// Gives up at `deadline`.
+    /// Fails the ask at `deadline`.
     pub fn deadline(mut self, deadline: Instant) -> Self {
         self.terms.deadline = Some(deadline);
         self
     }
 
-    /// Sends `context` along, as [`Ask::context`](treewarden_runtime::Ask::context) does.
+    /// Sends `context` with the request, as [`Ask::context`](treewarden_runtime::Ask::context)
+    /// does.
     pub fn context(mut self, context: MessageContext) -> Self {
         self.terms.context = Some(context);
         self

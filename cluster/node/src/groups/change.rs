@@ -3,48 +3,49 @@
 use super::entry::Address;
 use crate::membership::NodeId;
 
-/// A change of the directory, as one node sees it.
+/// A change of the cluster's names and groups, as one node observes it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Change {
-    /// An actor is in a group.
+    /// An actor has joined a group.
     Joined {
-        /// Which group.
+        /// The name of the group.
         group: String,
-        /// Who.
+        /// The address of the actor.
         member: Address,
     },
-    /// An actor is in a group no longer: it left, is gone, or its node is down.
+    /// An actor has been removed from a group, because it left, it is gone, or its node is down.
     Left {
-        /// Which group.
+        /// The name of the group.
         group: String,
-        /// Who.
+        /// The address of the actor.
         member: Address,
     },
-    /// A name has another holder.
+    /// The holder of a name has changed.
     Name {
-        /// Which name.
+        /// The name.
         name: String,
-        /// Who has it now, if anybody.
+        /// The new holder, or `None` if the name is free.
         holder: Option<Address>,
     },
-    /// This node had claimed a name, and an older claim turned up. The claim was withdrawn; the actor lives on without the name.
+    /// This node's claim to a name was withdrawn, because an older claim arrived. The actor keeps
+    /// running without the name.
     NameLost {
-        /// Which name.
+        /// The name.
         name: String,
-        /// The actor that loses it, on this node.
+        /// The local actor that lost the name.
         loser: Address,
-        /// Who has it.
+        /// The actor that holds the name.
         holder: Address,
     },
-    /// What is on that node cannot be reached for now, and stays in its groups.
+    /// A node has become unreachable. Its actors stay in their groups.
     Unreachable {
-        /// Which node.
+        /// The node.
         node: NodeId,
     },
-    /// What is on that node can be reached again.
+    /// A node has become reachable again.
     Reachable {
-        /// Which node.
+        /// The node.
         node: NodeId,
     },
 }

@@ -7,18 +7,18 @@ use serde::{Deserialize, Serialize};
 use crate::membership::{Metadata, NodeId};
 use crate::remote::ExposeError;
 
-/// Most entries, names and places in groups together, that one node may own.
+/// The maximum number of names and group memberships that one node can own in total.
 pub const ENTRIES_MAX: usize = 4096;
 
-/// Longest name of a group, and longest cluster-wide name, in bytes.
+/// The maximum length of a group name or a cluster-wide name, in bytes.
 pub const TOPIC_BYTES_MAX: usize = 200;
 
-/// Where an actor is: which boot of which node exposes it, and as what.
+/// The location of an actor: one boot of a node, and the name under which that node exposes it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Address {
-    /// Which process of which node.
+    /// The name and boot of the node.
     pub node: NodeId,
-    /// The name under which it is [exposed](crate::Node::expose) there.
+    /// The name under which the actor is [exposed](crate::Node::expose).
     pub target: String,
 }
 
@@ -28,23 +28,25 @@ impl fmt::Display for Address {
     }
 }
 
-/// An address as it is found, with what is believed of its node.
+/// The result of a lookup: an address, and the known state of its node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Found {
-    /// Where it is.
+    /// The location of the actor.
     pub address: Address,
-    /// Whether its node can be reached at this moment. One that is unreachable may be back; one that is down is not found.
+    /// Whether the node is reachable. An unreachable node may return. Lookups do not return the
+    /// actors of nodes that are down.
     pub is_reachable: bool,
-    /// Whether its node wants to be emptied.
+    /// Whether the node is draining.
     pub is_draining: bool,
-    /// Whether its node is to get nothing new.
+    /// Whether the node is cordoned.
     pub is_cordoned: bool,
-    /// The failure domain of its node; empty when unknown.
+    /// The failure domain of the node, or an empty string if it is unknown.
     pub zone: String,
 }
 
 impl Found {
-    /// Whether it can be given work: its node can be reached, and neither drains nor is cordoned.
+    /// Returns whether the actor can get new work: its node is reachable, and neither draining nor
+    /// cordoned.
     #[must_use]
     pub fn takes_work(&self) -> bool {
         self.is_reachable && !self.is_draining && !self.is_cordoned
@@ -91,55 +93,34 @@ pub(crate) struct Entry {
     pub(crate) claimed_ms: u64,
 }
 
-/// Why an entry was not made. Nothing has changed.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The reason why an actor was not registered or added to a group. Nothing was changed.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum GroupError {
     /// The name of the group, or the cluster-wide name, is empty or longer than [`TOPIC_BYTES_MAX`].
+    #[error(
+        "a group name or cluster-wide name must have 1 to {TOPIC_BYTES_MAX} bytes, but this one has {bytes}"
+    )]
     NameLength {
-        /// Its length.
+        /// The length of the name in bytes.
         bytes: usize,
     },
-    /// This node owns [`ENTRIES_MAX`] entries already. Leave some first.
+    /// This node already owns [`ENTRIES_MAX`] entries. Remove some first.
+    #[error(
+        "this node has reached the limit of {ENTRIES_MAX} names and group memberships; remove some first"
+    )]
     TooManyEntries,
-    /// An actor, here or on another node, has the name, as far as is known here.
+    /// A local or remote actor holds the name, as far as this node knows.
+    #[error("the name {name} is already registered to {holder}")]
     NameTaken {
-        /// Which name.
+        /// The name.
         name: String,
-        /// Who has it.
+        /// The actor that holds the name.
         holder: Address,
     },
-    /// The actor could not be made reachable for others.
-    Expose(ExposeError),
-}
-
-impl fmt::Display for GroupError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NameLength { bytes } => write!(
-                f,
-                "names of groups and actors in the cluster have 1 to {TOPIC_BYTES_MAX} bytes, this one has {bytes}; nothing was entered"
-            ),
-            Self::TooManyEntries => write!(
-                f,
-                "this node has {ENTRIES_MAX} entries in the directory of the cluster, which is the most; nothing was entered"
-            ),
-            Self::NameTaken { name, holder } => write!(
-                f,
-                "the name {name} belongs to {holder}; nothing was entered"
-            ),
-            Self::Expose(error) => error.fmt(f),
-        }
-    }
-}
-
-impl std::error::Error for GroupError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match self {
-            Self::Expose(error) => Some(error),
-            Self::NameLength { .. } | Self::TooManyEntries | Self::NameTaken { .. } => None,
-        }
-    }
+    /// The actor could not be exposed to other nodes.
+    #[error("{0}")]
+    Expose(#[source] ExposeError),
 }
 
 /// Refuses names of a bad length.

@@ -99,10 +99,12 @@ impl Directory {
     }
 }
 
-/// Names and groups of the cluster, as this node sees them. Made by [`Node::groups`](crate::Node::groups); cheap to clone.
+/// This node's view of the cluster-wide names and groups, returned by
+/// [`Node::groups`](crate::Node::groups). It is cheap to clone.
 ///
-/// What this node enters is seen here at once, and by the others when they have heard of it. An entry lasts until it is taken back, until its actor is gone
-/// for ever (a restart is not an end), or until its node is *down*. While its node is *unreachable* it stays, and is marked.
+/// A new entry is visible on this node immediately, and on other nodes when the update reaches
+/// them. It lasts until it is removed, its actor is permanently gone, or its node is *down*. It
+/// survives restarts of the actor. While its node is *unreachable*, it stays and is marked as such.
 ///
 /// ```no_run
 /// # use std::time::Duration;
@@ -134,7 +136,8 @@ impl ClusterGroups {
         Self { directory }
     }
 
-    /// Makes an actor of this node a member of a group, and reachable for the others. To join twice is no error.
+    /// Adds a local actor to a group, and exposes it to other nodes. Joining twice has no further
+    /// effect.
     ///
     /// # Errors
     ///
@@ -147,21 +150,22 @@ impl ClusterGroups {
         self.enter(actor, |replica, target| replica.join(group, target))
     }
 
-    /// Takes an actor of this node out of a group. False: it was not in it.
+    /// Removes a local actor from a group, and returns whether it was a member.
     pub fn leave<M: RemoteMessage>(&self, group: &str, actor: &ActorRef<M>) -> bool {
         let target = target_of(actor);
         self.take_back(|replica| replica.leave(group, &target))
     }
 
-    /// Gives an actor of this node a name in the cluster, that no other has.
+    /// Registers a local actor under a cluster-wide unique name.
     ///
-    /// Two nodes that claim a name before they hear of each other both get it at first. When they hear of each other, the **older claim**
-    /// holds (by the clocks of the claiming nodes; of equal ones that of the older node): the other is withdrawn, and its node is told with
-    /// [`Change::NameLost`]. So a name is a means to find an actor, and no mutual exclusion.
+    /// If two nodes claim a name concurrently, both succeed at first. When they learn of each
+    /// other, the **older claim** wins, according to the clocks of the two nodes. On a tie, the
+    /// older node wins. The other claim is withdrawn, and its node receives [`Change::NameLost`]. A
+    /// name is therefore a way to find an actor, and not a lock.
     ///
     /// # Errors
     ///
-    /// See [`GroupError`]. A name whose node is unreachable is taken until that node is down.
+    /// See [`GroupError`]. A name whose node is unreachable stays taken until that node is down.
     pub fn register<M: RemoteMessage>(
         &self,
         name: &str,
@@ -172,19 +176,22 @@ impl ClusterGroups {
         })
     }
 
-    /// Takes back a name that an actor of this node has. False: none has it.
+    /// Removes the name of a local actor, and returns whether a local actor held it.
     pub fn unregister(&self, name: &str) -> bool {
         self.take_back(|replica| replica.unregister(name))
     }
 
-    /// Where the members of a group are, in the same order on each node that knows the same, those on unreachable nodes included.
+    /// Returns the addresses of a group's members, including those on unreachable nodes. Nodes with
+    /// the same view return the same order.
     #[must_use]
     pub fn addresses(&self, group: &str) -> Vec<Found> {
         self.directory.locked().replica.group(group)
     }
 
-    /// References to the members of a group that can be reached. A member of this node whose messages are not `M` is left out; for those of
-    /// others that is known when they are told something.
+    /// Returns references to the reachable members of a group.
+    ///
+    /// A local member whose message type is not `M` is omitted. The type of a remote member is
+    /// checked only when a message is sent.
     #[must_use]
     pub fn members<M: RemoteMessage>(&self, group: &str) -> Vec<ClusterRef<M>> {
         let found = self.addresses(group);
@@ -194,25 +201,27 @@ impl ClusterGroups {
             .collect()
     }
 
-    /// Under which address an actor of this node is found once it has an entry.
+    /// Returns the address that a local actor has once it is registered or in a group.
     #[must_use]
     pub fn address<M: RemoteMessage>(&self, actor: &ActorRef<M>) -> Address {
         self.directory.locked().replica.at(&target_of(actor))
     }
 
-    /// Where the actor with this name is.
+    /// Returns the location of the actor with this name.
     #[must_use]
     pub fn whereis(&self, name: &str) -> Option<Found> {
         self.directory.locked().replica.name(name)
     }
 
-    /// A reference to the actor with this name. It names the actor, not the name: when that passes to another one, it has to be found anew.
+    /// Returns a reference to the actor with this name. The reference stays with that actor, so
+    /// look the name up again when its holder changes.
     #[must_use]
     pub fn find<M: RemoteMessage>(&self, name: &str) -> Option<ClusterRef<M>> {
         self.reference(&self.whereis(name)?)
     }
 
-    /// Changes from now on, as this node sees them. A subscriber that falls behind misses the oldest, and delays nobody.
+    /// Subscribes to future changes. A subscriber that falls behind misses the oldest changes, and
+    /// does not delay other subscribers.
     #[must_use]
     pub fn changes(&self) -> Changes {
         let receiver = match &self.directory.locked().changes {
@@ -225,13 +234,13 @@ impl ClusterGroups {
         }
     }
 
-    /// How many deltas of others were not taken, because they broke a bound.
+    /// Returns how many updates from other nodes were rejected because they exceeded a limit.
     #[must_use]
     pub fn refused(&self) -> u64 {
         self.directory.locked().replica.refused()
     }
 
-    /// Rises with each change of what can be found here.
+    /// Returns a number that increases whenever the result of a lookup may have changed.
     #[must_use]
     pub fn generation(&self) -> u64 {
         self.directory.generation.load(Ordering::Acquire)
@@ -314,7 +323,7 @@ impl fmt::Debug for ClusterGroups {
     }
 }
 
-/// A subscription. Dropping it ends it.
+/// A subscription to changes of names and groups. Drop it to unsubscribe.
 #[derive(Debug)]
 pub struct Changes {
     receiver: broadcast::Receiver<Change>,
@@ -322,9 +331,10 @@ pub struct Changes {
 }
 
 impl Changes {
-    /// The next change; `None` when the node has ended. Cancel safe.
+    /// Returns the next change, or `None` when the node has stopped. Cancel safe.
     ///
-    /// If this subscriber fell behind, what it missed is counted in [`missed`](Self::missed), and it should read the directory anew.
+    /// If the subscriber has fallen behind, [`missed`](Self::missed) increases. The subscriber
+    /// should then look up the names and groups again.
     pub async fn next(&mut self) -> Option<Change> {
         loop {
             match self.receiver.recv().await {
@@ -335,7 +345,7 @@ impl Changes {
         }
     }
 
-    /// How many changes were missed so far.
+    /// Returns how many changes this subscriber has missed.
     #[must_use]
     pub fn missed(&self) -> u64 {
         self.missed

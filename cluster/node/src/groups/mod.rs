@@ -1,26 +1,25 @@
-//! Names and groups of the cluster: who is there for what, on whichever node.
+//! Cluster-wide names and groups of actors, like Erlang's `pg` and Pekko's receptionist.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `entry`, `change` | what is entered, within which bounds; what is told of it |
-//! | `versioned_entries` | the entries of one node, in versions; pure |
-//! | `replica` | one node's copy of everything; pure |
-//! | `gossip`, `task` | what copies tell each other, and the shell that carries it |
-//! | `fuzz` | what the fuzz target `groups` does (feature `fuzzing`) |
-//! | `handle`, `reference`, `ask`, `router/`, `route_error` | what applications use |
+//! Start with [`ClusterGroups`]. A [`GroupRouter`] distributes messages over the members of a
+//! group.
 //!
-//! # Rules
+//! # Guarantees
 //!
-//! * Each node owns its entries, in versions that it alone raises; the others hold copies. So copies are compared, and never merged.
-//! * A change is told at once to every member that can be reached. Whatever is lost on the way is made good by comparison: about each second a
-//!   node sends the versions that it has to another one, drawn by lot, and each gives the other what that lacks, of third nodes as well; so it does when a member
-//!   is new or can be reached again. (Demers et al., "Epidemic algorithms for replicated database maintenance", 1987.)
-//! * What is entered is found, on every node that stays in contact with the others, after that; until then nodes may see different things.
-//! * Entries of a node that is *unreachable* stay, and are marked; those of one that is *down* go. In a partition each side goes on with what it knows,
-//!   and what it enters. The side that goes down comes back under new boots, and enters what it has anew.
-//! * A name has one holder. Of two claims the older holds, when they meet.
+//! The directory of names and groups is eventually consistent. Do not use it for mutual exclusion.
 //!
-//! This is eventually consistent, as Erlang's `pg` and Pekko's receptionist are. It is nothing to base mutual exclusion on.
+//! * Each node owns its entries, and is the only one to increase their versions. Other nodes hold
+//!   replicas, so no conflicting updates need to be merged.
+//! * A node sends each change to all reachable members immediately. Anti-entropy repairs lost
+//!   updates (Demers et al., "Epidemic algorithms for replicated database maintenance", 1987).
+//!   About once a second, a node compares versions with a random member, and both send what the
+//!   other lacks, including the entries of third nodes. It does the same when a member joins or
+//!   becomes reachable again.
+//! * Every node that stays connected eventually sees every entry. Until then, views can differ.
+//! * The entries of an *unreachable* node stay and are marked. The entries of a node that is *down*
+//!   are removed.
+//! * During a partition, each side keeps its known entries and can add new ones. The side that goes
+//!   down rejoins under new boots, and publishes its entries again.
+//! * A name has one holder. If two claims conflict, the older one wins.
 
 mod ask;
 mod change;

@@ -7,22 +7,24 @@ use treewarden_runtime::{ActorRef, Deliver, Recipient, RecipientTell, Reply, Tel
 use super::entry::Address;
 use crate::remote::{RemoteAskError, RemoteMessage, RemoteRef, RemoteTellError};
 
-/// A reference to an actor that was found in the directory: on this node, or on another.
+/// A reference to a local or remote actor that was found by name or in a group.
 ///
-/// What is told to an actor of this node does not go over the network. The promises are those of the reference behind it.
+/// Messages to a local actor do not use the network. Each variant has the guarantees of the
+/// reference that it contains.
 pub enum ClusterRef<M> {
-    /// On this node.
+    /// An actor on this node.
     Local(ActorRef<M>),
-    /// On another.
+    /// An actor on another node.
     Remote(RemoteRef<M>),
 }
 
 impl<M: RemoteMessage> ClusterRef<M> {
-    /// Queues `message` without waiting: in the mailbox, or for the link within the credit of the remote mailbox.
+    /// Queues `message` without waiting, in the local mailbox or for the link. A remote mailbox
+    /// must have credit.
     ///
     /// # Errors
     ///
-    /// See [`ClusterTellError`]; the message is handed back.
+    /// Returns the message in a [`ClusterTellError`].
     pub fn try_tell(&self, message: M) -> Result<(), ClusterTellError<M>> {
         match self {
             Self::Local(actor) => actor.try_tell(message).map_err(ClusterTellError::Local),
@@ -30,13 +32,15 @@ impl<M: RemoteMessage> ClusterRef<M> {
         }
     }
 
-    /// Queues `message`, and waits for room.
-    ///
-    /// Cancel safety: dropping the future either leaves the message queued, or drops it.
+    /// Queues `message`, and waits for capacity if necessary.
     ///
     /// # Errors
     ///
-    /// See [`ClusterTellError`]; the message is handed back.
+    /// Returns the message in a [`ClusterTellError`].
+    ///
+    /// # Cancel safety
+    ///
+    /// If the future is dropped, the message is either already queued or dropped.
     pub async fn tell(&self, message: M) -> Result<(), ClusterTellError<M>> {
         match self {
             Self::Local(actor) => actor.tell(message).await.map_err(ClusterTellError::Local),
@@ -44,11 +48,12 @@ impl<M: RemoteMessage> ClusterRef<M> {
         }
     }
 
-    /// Asks, and waits at most `timeout` for the answer; see [`ActorRef::ask`] and [`RemoteRef::ask`].
+    /// Sends a request and waits at most `timeout` for the reply. See [`ActorRef::ask`] and
+    /// [`RemoteRef::ask`].
     ///
     /// # Errors
     ///
-    /// See [`RemoteAskError`]; what befalls a local ask is [`RemoteAskError::Ask`].
+    /// See [`RemoteAskError`]. The errors of a local ask are wrapped in [`RemoteAskError::Ask`].
     #[deprecated(since = "0.1.0", note = "use `request(question).timeout(timeout)`")]
     pub async fn ask<T, F>(&self, timeout: Duration, question: F) -> Result<T, RemoteAskError>
     where
@@ -61,7 +66,7 @@ impl<M: RemoteMessage> ClusterRef<M> {
         }
     }
 
-    /// Whether it is on this node.
+    /// Returns whether the actor is on this node.
     pub fn is_local(&self) -> bool {
         matches!(self, Self::Local(_))
     }
@@ -92,7 +97,7 @@ fn plain<M>(error: ClusterTellError<M>) -> TellError<()> {
 }
 
 impl<M: RemoteMessage> ClusterRef<M> {
-    /// This actor as something that takes a `T`, for any `T` that its messages are made from.
+    /// Returns a [`Recipient`] for any type `T` that converts into the actor's messages.
     pub fn recipient<T: Send + 'static>(&self) -> Recipient<T>
     where
         M: From<T>,
@@ -125,17 +130,19 @@ impl<M: Send + 'static> fmt::Debug for ClusterRef<M> {
     }
 }
 
-/// A message that was not sent. It is handed back.
-#[derive(Clone, PartialEq, Eq)]
+/// The error of a tell through a [`ClusterRef`]. It contains the message, which was not sent.
+#[derive(Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ClusterTellError<M> {
-    /// By an actor of this node.
+    /// The error of a local tell.
+    #[error("{0}")]
     Local(TellError<M>),
-    /// On the way to another.
+    /// The error of a remote tell.
+    #[error("{0}")]
     Remote(RemoteTellError<M>),
 }
 
 impl<M> ClusterTellError<M> {
-    /// The message.
+    /// Returns the message.
     pub fn into_message(self) -> M {
         match self {
             Self::Local(error) => error.into_message(),
@@ -143,7 +150,7 @@ impl<M> ClusterTellError<M> {
         }
     }
 
-    /// Whether there was no room; later there may be.
+    /// Returns whether the mailbox or link was full, so that a later attempt may succeed.
     pub fn is_full(&self) -> bool {
         matches!(
             self,
@@ -152,19 +159,8 @@ impl<M> ClusterTellError<M> {
     }
 }
 
-impl<M> fmt::Display for ClusterTellError<M> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Local(error) => error.fmt(f),
-            Self::Remote(error) => error.fmt(f),
-        }
-    }
-}
-
 impl<M> fmt::Debug for ClusterTellError<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "ClusterTellError({self})")
     }
 }
-
-impl<M> std::error::Error for ClusterTellError<M> {}

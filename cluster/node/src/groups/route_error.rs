@@ -5,19 +5,23 @@ use std::fmt;
 use super::reference::ClusterTellError;
 use crate::remote::RemoteAskError;
 
-/// A message that a router did not pass on. It is handed back.
-#[derive(Clone, PartialEq, Eq)]
+/// The error of a tell through a router. It contains the message, which was not sent.
+#[derive(Clone, PartialEq, Eq, thiserror::Error)]
 pub enum GroupRouteError<M> {
-    /// No member can be given anything now: there are none, or all are unreachable, draining, stopped or ejected.
+    /// No member is eligible: the group is empty, or all members are unreachable, draining, stopped
+    /// or ejected.
+    #[error("{NOBODY}")]
     NobodyEligible(M),
-    /// Those that can have no room.
+    /// All eligible members are full.
+    #[error("all members of the group are full; the message was not sent")]
     Full(M),
-    /// The message itself cannot be sent.
+    /// The message cannot be sent to any member, for example because it is too large.
+    #[error("{0}")]
     Failed(ClusterTellError<M>),
 }
 
 impl<M> GroupRouteError<M> {
-    /// The message.
+    /// Returns the message.
     pub fn into_message(self) -> M {
         match self {
             Self::NobodyEligible(message) | Self::Full(message) => message,
@@ -26,17 +30,7 @@ impl<M> GroupRouteError<M> {
     }
 }
 
-impl<M> fmt::Display for GroupRouteError<M> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NobodyEligible(_) => f.write_str(NOBODY),
-            Self::Full(_) => f.write_str("no member of the group has room; nothing was sent"),
-            Self::Failed(error) => error.fmt(f),
-        }
-    }
-}
-
-const NOBODY: &str = "no member of the group can be given anything: there are none, or all are unreachable, draining, stopped or ejected; nothing was sent";
+const NOBODY: &str = "the group has no eligible member: it is empty, or all are unreachable, draining, stopped or ejected; the message was not sent";
 
 impl<M> fmt::Debug for GroupRouteError<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -44,19 +38,21 @@ impl<M> fmt::Debug for GroupRouteError<M> {
     }
 }
 
-impl<M> std::error::Error for GroupRouteError<M> {}
-
-/// Why an ask through a router has no answer.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The reason why an ask through a router has no reply.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum GroupAskError {
-    /// No member can be given anything now, or, in a [gather](super::GroupRouter::request_all), this one can't. The message was not even made.
+    /// No member is eligible, or in a [gather](super::GroupRouter::request_all), this member is
+    /// not. The message was not created.
+    #[error("{}", NOBODY)]
     NobodyEligible,
-    /// A member was asked, and this came of it.
+    /// The ask to the chosen member failed.
+    #[error("{0}")]
     Failed(RemoteAskError),
 }
 
 impl GroupAskError {
-    /// Whether the request has surely not been handled, so that it can be sent again without harm.
+    /// Returns `true` if the request was certainly not handled, so that it is safe to send it
+    /// again.
     pub fn is_safe_to_retry(&self) -> bool {
         match self {
             Self::NobodyEligible => true,
@@ -64,14 +60,3 @@ impl GroupAskError {
         }
     }
 }
-
-impl fmt::Display for GroupAskError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NobodyEligible => f.write_str(NOBODY),
-            Self::Failed(error) => error.fmt(f),
-        }
-    }
-}
-
-impl std::error::Error for GroupAskError {}

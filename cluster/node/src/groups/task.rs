@@ -69,7 +69,7 @@ pub(crate) async fn run(
                 let there = links.remote::<Gossip>(&to, TARGET).on(Lane::Control);
                 // What cannot be sent now is made good by the next comparison.
                 if let Err(error) = there.try_tell(gossip) {
-                    tracing::debug!(%to, %error, "an update of the directory was not sent");
+                    tracing::debug!(%to, %error, "failed to send an update of names and groups");
                 }
             }
         }

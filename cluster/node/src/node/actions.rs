@@ -12,7 +12,7 @@ use super::{Inner, state_kind};
 use crate::membership::{MemberInfo, State};
 
 /// How long asks of other nodes may take to be answered when somebody lets a node go.
-const PATIENCE: Duration = Duration::from_secs(30);
+const RETIRE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Offers them for as long as the node exists.
 pub(super) fn offer(node: &Arc<Inner>) {
@@ -41,14 +41,14 @@ where
     F: Future<Output = Result<String, Failure>> + Send + 'static,
 {
     let node = node.upgrade();
-    let node = node.ok_or_else(|| Failure::msg("the node has ended"))?;
+    let node = node.ok_or_else(|| Failure::msg("the node has stopped"))?;
     tokio::spawn(act(node)).await?
 }
 
 fn service(weak: &Weak<Inner>, node: &Inner) -> Action {
     let weak = weak.clone();
     if node.is_out_of_service() {
-        let effect = "Puts this node back into service: routers over groups and placement may give it new work again.";
+        let effect = "Returns this node to service, so that group routers and placement can give it new work.";
         return Action::new("node", "uncordon", effect, move |_| {
             whole(weak.clone(), async |node| {
                 node.uncordon().await?;
@@ -56,8 +56,8 @@ fn service(weak: &Weak<Inner>, node: &Inner) -> Action {
             })
         });
     }
-    let effect = "Takes this node out of service: routers over groups and placement give it nothing new, and /readyz says no. It stays a member, \
-        keeps its singletons, and handles what is sent to it.";
+    let effect = "Takes this node out of service: group routers and placement give it no new work, and /readyz fails. It stays a member, \
+        keeps its singletons, and handles the messages that are sent to it.";
     Action::new("node", "cordon", effect, move |order: ActionOrder| {
         whole(weak.clone(), async move |node| {
             node.cordon(&format!("by {}", order.by)).await?;
@@ -69,13 +69,13 @@ fn service(weak: &Weak<Inner>, node: &Inner) -> Action {
 fn retire(weak: &Weak<Inner>) -> Action {
     let weak = weak.clone();
     let effect = format!(
-        "Lets this node leave the cluster for good: for at most {} s it answers what others have asked, then it hands over its singletons and says \
-         goodbye. The process goes on without the cluster: end it then.",
-        PATIENCE.as_secs()
+        "Removes this node from the cluster permanently. It finishes pending asks for at most {} s, hands over its singletons, and \
+         leaves. The process keeps running without the cluster, so stop it afterwards.",
+        RETIRE_TIMEOUT.as_secs()
     );
     Action::new("node", "retire", effect, move |_| {
         whole(weak.clone(), async |node| {
-            Ok(match node.retire(PATIENCE).await.asks_left {
+            Ok(match node.retire(RETIRE_TIMEOUT).await.asks_left {
                 0 => "has left the cluster".into(),
                 left => format!("has left the cluster; {left} asks were not answered in time"),
             })
@@ -88,7 +88,9 @@ fn retire(weak: &Weak<Inner>) -> Action {
 fn reload(weak: &Weak<Inner>, file: &super::file::Kept) -> Action {
     let path = file.path().display();
     let effect = match file.look() {
-        Err(error) => format!("Reads {path} again. As it is, it would change nothing: {error}"),
+        Err(error) => {
+            format!("Reads {path} again. The file is invalid, so nothing would change: {error}")
+        }
         Ok(version) => {
             let lines = |what: &str, lines: &[String]| match lines {
                 [] => String::new(),
@@ -128,15 +130,15 @@ fn down(weak: &Weak<Inner>, member: &MemberInfo) -> Option<Action> {
     };
     let (weak, name) = (weak.clone(), member.id.name.clone());
     let effect = format!(
-        "Declares {name} down, which is {state} now. Its work goes on elsewhere, also if it still runs there, and it cannot come back before its \
-         process is started anew. Do it only if you know that its process has ended, or will be ended."
+        "Declares {name} down, which is {state} now. Its work moves to other nodes even if it is still running, and it cannot rejoin until its \
+         process is restarted. Do this only if you know that its process has stopped or will be stopped."
     );
     let path = format!("member/{name}");
     Some(Action::new(path, "down", effect, move |_| {
         let name = name.clone();
         whole(weak.clone(), async move |node| {
             node.agent.down(&name).await?;
-            Ok("was declared down by hand".into())
+            Ok("was declared down by an operator".into())
         })
     }))
 }

@@ -19,12 +19,12 @@ use crate::{
 /// decide after four times that in any case.
 const SIDE_LEASE_FACTOR: u32 = 8;
 
-/// Settings of a [`Node`](super::Node).
+/// The configuration of a [`Node`](super::Node).
 ///
-/// What has to be said: the cluster, the node's name, the [`key`](Self::key) of the gossip, and how links are protected:
-/// [`credentials`](Self::credentials), or [nothing](Self::plaintext_links_on_loopback). What usually is: where to
-/// [`listen`](Self::listen), and where others are found ([`seeds`](Self::seeds)). The timing is that of the preset
-/// [`Lan`](Preset::Lan) if nothing else is said.
+/// Every node needs a cluster name, a node name, the gossip [`key`](Self::key), and either TLS
+/// [`credentials`](Self::credentials) or [plaintext links](Self::plaintext_links_on_loopback). Most
+/// also set an address to [`listen`](Self::listen) on, and [`seeds`](Self::seeds) at which to find
+/// the cluster. The timing defaults to the [`Lan`](Preset::Lan) preset.
 #[derive(Debug)]
 pub struct NodeConfig {
     pub(super) cluster: String,
@@ -50,17 +50,18 @@ pub struct NodeConfig {
     pub(super) file: super::file::Origin,
 }
 
-/// How links are protected.
+/// The protection of a node's links.
 #[derive(Clone, Debug)]
 pub enum LinkSecurity {
-    /// Mutual TLS: both ends show certificates of the cluster's authority.
+    /// Mutual TLS, in which both ends present a certificate from the cluster's CA.
     Tls(Credentials),
-    /// Not at all: whoever can read packets reads what is sent. On loopback alone.
+    /// No encryption. This is allowed only on loopback.
     PlaintextOnLoopback,
 }
 
 impl NodeConfig {
-    /// Settings for the node `name`, unique in `cluster`, on a port of loopback that the system chooses.
+    /// Creates the configuration of the node `name`, which must be unique in `cluster`. By default,
+    /// the node listens on a free loopback port.
     pub fn new(cluster: impl Into<String>, name: impl Into<String>) -> Self {
         Self {
             cluster: cluster.into(),
@@ -86,130 +87,148 @@ impl NodeConfig {
         }
     }
 
-    /// Where to listen, with UDP and TCP on the same port. Port 0 lets the system choose one.
+    /// Sets the address to listen on, with UDP and TCP on the same port. Port 0 selects a free
+    /// port.
     pub fn listen(mut self, addr: SocketAddr) -> Self {
         self.listen = addr;
         self
     }
 
-    /// Where others reach this node, if that is not where it listens. Port 0 stands for the port of that.
+    /// Sets the address at which other nodes reach this node, if it differs from the listening
+    /// address. Port 0 means the listening port.
     pub fn advertise(mut self, addr: SocketAddr) -> Self {
         self.advertise = Some(addr);
         self
     }
 
-    /// Where other nodes may be found. One that is alive is enough.
+    /// Adds addresses at which to find the cluster. One live seed is enough.
     pub fn seeds(mut self, seeds: impl IntoIterator<Item = impl Into<Seed>>) -> Self {
         self.seeds.extend(seeds.into_iter().map(Into::into));
         self
     }
 
-    /// The secret of the cluster: it seals datagrams, and nodes prove to each other that they have it before they link.
+    /// Sets the cluster key. It encrypts gossip, and nodes prove that they have it when they open a
+    /// link.
     pub fn key(mut self, key: Key) -> Self {
         self.keyring = Some(Keyring::new(key));
         self
     }
 
-    /// The secrets of the cluster while one is being exchanged for another.
+    /// Sets several cluster keys, during a key rotation.
     pub fn keyring(mut self, keyring: Keyring) -> Self {
         self.keyring = Some(keyring);
         self
     }
 
-    /// For which kind of network the timing of membership is meant.
+    /// Selects the membership timing for a type of network.
     pub fn preset(mut self, preset: Preset) -> Self {
         self.preset = preset;
         self
     }
 
-    /// The timing and bounds of membership in detail, instead of the preset's.
+    /// Sets the timing and limits of membership in detail, instead of those of the preset.
     pub fn membership(mut self, config: Config) -> Self {
         self.membership = Some(config);
         self
     }
 
-    /// What to do about members that stay unreachable. By default the side with the majority goes on; of two nodes neither has one, and an
-    /// operator is [asked](crate::membership::Event::PartitionUndecided).
+    /// Sets the partition policy, which decides about members that stay unreachable.
+    ///
+    /// By default, the majority side survives. In a cluster of two, neither side has a majority,
+    /// and an operator is [asked](crate::membership::Event::PartitionUndecided) to decide.
     pub fn policy(mut self, policy: impl PartitionPolicy + 'static) -> Self {
         self.policy = Some(Box::new(policy));
         self
     }
 
-    /// The side of a partition that gets a lease goes on, and every other yields: also of two nodes exactly one. The policy is
-    /// [`LeaseMajority`] with the patience of the preset, unless [`policy`](Self::policy) or a file has chosen one that needs a lease: then the lease is
-    /// for that. So this is also what a program adds to a file with `policy = "lease_majority"`.
+    /// Resolves partitions with a lease: the side that acquires it survives, and all other sides go
+    /// down. This also works in a cluster of two.
     ///
-    /// All nodes need leases of the same provider, one whose server ends them by itself: not Kubernetes or ZooKeeper. The lease is `partition/CLUSTER`, and kept for eight times the time for which the view has to be stable:
-    /// 40 s in a LAN. For the time in which sides may find out about each other's loss that is long enough; if the side that got it dies within it, nobody
-    /// goes on. For other names and times give a [`SideLease`] to [`lease`](Self::lease).
+    /// The policy becomes [`LeaseMajority`] with the timing of the preset. If
+    /// [`policy`](Self::policy) or a configuration file has already selected a policy that needs a
+    /// lease, that policy gets the lease instead. So a program also calls this method for a file
+    /// with `policy = "lease_majority"`.
+    ///
+    /// All nodes must use the same lease provider, and its server must expire leases itself, which
+    /// rules out Kubernetes and ZooKeeper. The lease is named `partition/CLUSTER`. Its TTL is eight
+    /// times the period for which the view must be stable, which is 40 seconds on a LAN. That is
+    /// long enough for all sides to detect the partition. If the side with the lease dies within
+    /// that time, no side survives. For another name or TTL, pass a [`SideLease`] to
+    /// [`lease`](Self::lease).
     pub fn partition_by_lease(mut self, lease: Arc<dyn lease::Lease>) -> Self {
         self.partition_lease = Some(lease);
         self
     }
 
-    /// The third party of a policy that needs one, such as [`LeaseMajority`]. Any [lease](treewarden_base::lease) becomes one with
+    /// Sets the arbiter of a partition policy that needs one, such as [`LeaseMajority`]. To use an
+    /// ordinary [lease](treewarden_base::lease), call
     /// [`partition_by_lease`](Self::partition_by_lease).
     pub fn lease(mut self, lease: impl Lease + 'static) -> Self {
         self.lease = Some(Arc::new(lease));
         self
     }
 
-    /// What to do after this node was declared down. By default it comes back under a new boot.
+    /// Sets what the node does after it is declared down. By default, it rejoins under a new boot.
     pub fn rejoin(mut self, rejoin: Rejoin) -> Self {
         self.rejoin = Some(rejoin);
         self
     }
 
-    /// What others shall know of this node. Its TCP address is filled in.
+    /// Sets the metadata that the node publishes. The node fills in its TCP address.
     pub fn metadata(mut self, metadata: Metadata) -> Self {
         self.metadata = metadata;
         self
     }
 
-    /// For a node that joins another cluster than the one that its process belongs to. Metrics, alerts, the audit and actions like `retire` stay those of the
-    /// process's own cluster. Of this node they have the end of its certificate, with the label `cluster`, and members to declare down.
+    /// Marks a node that joins another cluster than the main cluster of its process.
+    ///
+    /// Metrics, alerts, the audit and actions such as `retire` keep referring to the main cluster.
+    /// A secondary node adds only the expiry of its certificate, with the label `cluster`, and the
+    /// actions that declare its members down.
     pub fn secondary(mut self) -> Self {
         self.is_secondary = true;
         self
     }
 
-    /// One more pair among the [values](Metadata::values) that others shall know. It replaces one with the same key.
+    /// Adds a pair to the [values](Metadata::values) that the node publishes, replacing any with
+    /// the same key.
     pub fn value(mut self, key: impl Into<String>, value: impl Into<String>) -> Self {
         self.metadata.values.insert(key.into(), value.into());
         self
     }
 
-    /// What this node proves itself with to other nodes, and checks them against. They have to speak for this node of this cluster.
+    /// Sets the TLS credentials with which the node authenticates itself and verifies other nodes.
+    /// The certificate must be issued for this node and cluster.
     pub fn credentials(mut self, credentials: Credentials) -> Self {
         self.security = Some(LinkSecurity::Tls(credentials));
         self
     }
 
-    /// Links are not encrypted. Only for nodes that listen on loopback, and link with nodes there.
+    /// Disables encryption for links. The node may then listen and connect only on loopback.
     pub fn plaintext_links_on_loopback(mut self) -> Self {
         self.security = Some(LinkSecurity::PlaintextOnLoopback);
         self
     }
 
-    /// Settings of the links to other nodes.
+    /// Sets the configuration of the links to other nodes.
     pub fn links(mut self, links: LinkConfig) -> Self {
         self.links = links;
         self
     }
 
-    /// For drills: all traffic of this node passes this gate, which can be [cut](Gate::cut).
+    /// Routes all traffic of the node through a gate, which a test can [cut](Gate::cut).
     pub fn gate(mut self, gate: Gate) -> Self {
         self.gate = Some(gate);
         self
     }
 
-    /// Which nodes vote on the cluster's replicated store, for the crate `treewarden-consensus`.
+    /// Sets the voters of the cluster's Raft store, for `treewarden-consensus`.
     pub fn consensus(mut self, settings: ConsensusSettings) -> Self {
         self.consensus = Some(settings);
         self
     }
 
-    /// What was said of the cluster's replicated store, if anything was.
+    /// Returns the configuration of the cluster's Raft store, if there is one.
     pub fn consensus_settings(&self) -> Option<&ConsensusSettings> {
         self.consensus.as_ref()
     }
@@ -242,11 +261,12 @@ impl NodeConfig {
         }
     }
 
-    /// Whether a node would start with these settings, as far as that can be known without listening. Nothing is started, and nobody hears of it.
+    /// Validates the configuration as far as is possible without binding a port. Nothing is started
+    /// or sent.
     ///
     /// # Errors
     ///
-    /// [`NodeError`], as [`Node::start`](super::Node::start) would say it.
+    /// Returns the error that [`Node::start`](super::Node::start) would return.
     pub fn check(self) -> Result<(), NodeError> {
         let (keyring, _) = self.checked()?;
         let local = canonical(self.listen);
@@ -279,11 +299,12 @@ impl NodeConfig {
         }
     }
 
-    /// What membership is started with, for a member without links and actors, as `treewarden member` is one.
+    /// Converts this into the configuration of a member that only gossips and has no links or
+    /// actors, like `treewarden member`.
     ///
     /// # Errors
     ///
-    /// [`NodeError::KeyNeeded`]. Links are not looked at.
+    /// Returns [`NodeError::KeyNeeded`] if there is no key. The link configuration is not checked.
     pub fn into_membership_alone(self) -> Result<AgentConfig, NodeError> {
         let keyring = self.keyring.clone().ok_or(NodeError::KeyNeeded)?;
         let metadata = self.metadata.clone();
@@ -325,12 +346,12 @@ impl NodeConfig {
     }
 }
 
-/// One of the two protocols that share a port.
+/// One of the two protocols that share a node's port.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Protocol {
-    /// Links.
+    /// The protocol of links.
     Tcp,
-    /// Gossip.
+    /// The protocol of gossip.
     Udp,
 }
 
@@ -343,46 +364,60 @@ impl fmt::Display for Protocol {
     }
 }
 
-/// Why a node did not start. Nothing is left running.
-#[derive(Debug)]
+/// The reason why a node did not start. Nothing is left running.
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum NodeError {
     /// The address is in use, probably by another node.
+    #[error(
+        "the {protocol} address {addr} is in use; choose another port or stop the other program"
+    )]
     AddressInUse {
-        /// Which.
+        /// The address that could not be bound.
         addr: SocketAddr,
-        /// By whom: a program may hold the port for one protocol alone.
+        /// The protocol for which the port is in use.
         protocol: Protocol,
     },
-    /// The address could not be listened on for another reason.
+    /// The address could not be bound for another reason.
+    #[error("cannot listen on the {protocol} address {addr}: {source}")]
     Bind {
-        /// Which.
+        /// The address that could not be bound.
         addr: SocketAddr,
-        /// For what.
+        /// The protocol of the socket.
         protocol: Protocol,
-        /// Why.
+        /// The operating system's error.
         source: io::Error,
     },
-    /// There is no [`key`](NodeConfig::key). A node without one could be talked to by anybody.
+    /// No [`key`](NodeConfig::key) is configured. Without one, any peer could talk to the node.
+    #[error("the node has no cluster key; set the same key on all nodes with NodeConfig::key")]
     KeyNeeded,
-    /// It was not said how links are protected.
+    /// Neither TLS credentials nor plaintext links are configured.
+    #[error(
+        "the node has no credentials for its links; use NodeConfig::credentials (`treewarden certs` creates them) or NodeConfig::plaintext_links_on_loopback"
+    )]
     LinkSecurityNeeded,
-    /// Links in the clear stay on loopback, and this address is not there.
+    /// Plaintext links are configured with an address that is not on loopback.
+    #[error(
+        "plaintext links are allowed only on loopback, and {addr} is not there; use NodeConfig::credentials"
+    )]
     PlaintextBeyondLoopback {
-        /// Where it was to listen, or to be reached.
+        /// The listening or advertised address.
         addr: SocketAddr,
     },
-    /// The credentials speak for another node, or for a node of another cluster.
+    /// The certificate was issued for another node or another cluster.
+    #[error("the certificate was issued for {found}, but this node is {wanted}")]
     WrongCredentials {
-        /// For whom they speak.
+        /// The identity in the certificate.
         found: Identity,
-        /// For whom they should.
+        /// The identity of this node.
         wanted: String,
     },
-    /// The settings of the links make no sense.
-    Links(LinkConfigError),
-    /// Membership could not be started.
-    Agent(AgentError),
+    /// The link configuration is invalid.
+    #[error("{0}")]
+    Links(#[source] LinkConfigError),
+    /// The membership agent could not be started.
+    #[error("{0}")]
+    Agent(#[source] AgentError),
 }
 
 impl NodeError {
@@ -394,53 +429,6 @@ impl NodeError {
                 protocol,
                 source,
             },
-        }
-    }
-}
-
-impl fmt::Display for NodeError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::AddressInUse { addr, protocol } => write!(
-                f,
-                "the {protocol} address {addr} is in use; choose another port or stop the other program"
-            ),
-            Self::Bind {
-                addr,
-                protocol,
-                source,
-            } => write!(f, "cannot listen on the {protocol} address {addr}: {source}"),
-            Self::KeyNeeded => f.write_str(
-                "a node needs the key of its cluster: give it one with NodeConfig::key, the same on all nodes",
-            ),
-            Self::LinkSecurityNeeded => f.write_str(
-                "a node needs credentials for its links: NodeConfig::credentials (`treewarden certs` makes some), or NodeConfig::plaintext_links_on_loopback",
-            ),
-            Self::PlaintextBeyondLoopback { addr } => write!(
-                f,
-                "links in the clear stay on loopback, and {addr} is not there: use NodeConfig::credentials"
-            ),
-            Self::WrongCredentials { found, wanted } => write!(
-                f,
-                "the certificate speaks for {found}, and this node is {wanted}"
-            ),
-            Self::Links(error) => error.fmt(f),
-            Self::Agent(error) => error.fmt(f),
-        }
-    }
-}
-
-impl std::error::Error for NodeError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match self {
-            Self::Bind { source, .. } => Some(source),
-            Self::Links(error) => Some(error),
-            Self::Agent(error) => Some(error),
-            Self::AddressInUse { .. }
-            | Self::KeyNeeded
-            | Self::LinkSecurityNeeded
-            | Self::PlaintextBeyondLoopback { .. }
-            | Self::WrongCredentials { .. } => None,
         }
     }
 }

@@ -2,7 +2,6 @@
 //! settings for it, and says so if nobody wants them.
 
 use std::{
-    fmt,
     path::{Path, PathBuf},
     sync::{
         Weak,
@@ -17,7 +16,8 @@ use crate::membership::NodeName;
 /// A program that uses consensus has asked for its settings by then.
 const HINT_AFTER: Duration = Duration::from_secs(10);
 
-/// Which nodes vote, and where this one keeps what it votes on. The same list on each node.
+/// The voters of the Raft store, and the directory for this node's Raft data. All nodes must list
+/// the same voters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConsensusSettings {
     voters: Vec<String>,
@@ -25,7 +25,7 @@ pub struct ConsensusSettings {
 }
 
 impl ConsensusSettings {
-    /// Settings with these voters, names of nodes. Only they write to the directory `dir`.
+    /// Creates a configuration with these node names as voters. Only voters write to `dir`.
     ///
     /// # Errors
     ///
@@ -54,34 +54,38 @@ impl ConsensusSettings {
         }
     }
 
-    /// The nodes that vote, in the order of the list.
+    /// Returns the names of the voters, in the configured order.
     pub fn voters(&self) -> &[String] {
         &self.voters
     }
 
-    /// Where a voter keeps its part.
+    /// Returns the directory in which a voter stores its Raft data.
     pub fn dir(&self) -> &Path {
         &self.dir
     }
 }
 
-/// A list of voters that is none.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// An invalid list of voters.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum VotersError {
-    /// There are as many as this. With an even number one more has to agree, and no more may be lost.
+    /// The list does not have 1, 3 or 5 voters. An even number needs a larger quorum without
+    /// tolerating more failures.
+    #[error("there are {count} voters; voters are {VOTERS_BOUND}")]
     Count {
-        /// How many.
+        /// The number of voters in the list.
         count: usize,
     },
-    /// It stands there twice.
+    /// A name occurs twice.
+    #[error("the voter {name:?} is listed twice; voters are {VOTERS_BOUND}")]
     Twice {
-        /// Who.
+        /// The duplicate name.
         name: String,
     },
-    /// No node can have this name.
+    /// A name is not a valid node name.
+    #[error("{name:?} is not a valid node name; voters are {VOTERS_BOUND}")]
     Name {
-        /// What was said.
+        /// The invalid name.
         name: String,
     },
 }
@@ -101,19 +105,6 @@ impl VotersError {
 /// What a list of voters is.
 pub(super) const VOTERS_BOUND: &str =
     "a list of 3 or 5 different names of nodes (or of 1, which bears no loss)";
-
-impl fmt::Display for VotersError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Count { count } => write!(f, "there are {count} voters"),
-            Self::Twice { name } => write!(f, "the voter {name:?} is there twice"),
-            Self::Name { name } => write!(f, "no node can be called {name:?}"),
-        }?;
-        write!(f, "; voters are {VOTERS_BOUND}")
-    }
-}
-
-impl std::error::Error for VotersError {}
 
 /// The settings as a node keeps them.
 #[derive(Debug)]
@@ -140,7 +131,7 @@ pub(super) async fn hint(node: Weak<Inner>) {
     {
         tracing::warn!(
             voters = kept.settings.voters.join(", "),
-            "the settings have a [consensus] section, and this program does not use it: there are no leases and no map. \
+            "the settings have a [consensus] section, and this program does not use it: there is no Raft store. \
              Add the child of treewarden_consensus::Consensus to its tree, or remove the section"
         );
     }

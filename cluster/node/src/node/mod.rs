@@ -1,10 +1,9 @@
-//! [`Node`]: membership and links joined. What an application starts.
+//! The [`Node`], which combines [`membership`](crate::membership) with [`remote`](crate::remote)
+//! references, and its configuration.
 //!
-//! A node listens on one port: UDP for gossip, TCP for links and for gossip that UDP does not carry. Its TCP address travels with its metadata, so that whoever
-//! knows the member can dial it. What membership finds out is told to the links, by `bridge`.
-//!
-//! What is not here: the decisions, which are those of [`membership`](crate::membership), and the frames, which are those of
-//! [`remote`](crate::remote).
+//! A node listens on one port. It uses UDP for gossip, and TCP for links and for gossip when UDP
+//! fails. It publishes its TCP address in its metadata, so every member can connect to it. When
+//! membership finds a member unreachable or down, the node updates the links to that member.
 
 mod actions;
 mod bridge;
@@ -39,7 +38,7 @@ use treewarden_runtime::{ActorRef, Inspect, Root, RootAttachment, Setup, System,
 
 use self::bridge::{Members, look_at_suspects, tell_links};
 use crate::{
-    agent::{Agent, AgentHandle, CallError, Events, GatedDatagrams, Incoming, SharedPort},
+    agent::{Agent, AgentHandle, CallError, Events, Incoming, SharedPort, check_runtime},
     datagram::Keyring,
     groups::{self, ClusterGroups, Directory, DirectoryActor, Replica},
     membership::{MemberInfo, Metadata, NodeId, State, canonical},
@@ -73,10 +72,13 @@ const HAND_OVER_TIME_MAX: Duration = Duration::from_secs(10);
 /// Longest time to say goodbye to the cluster. The word is spread within the preset's `leave_linger`.
 const LEAVE_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// A member of a cluster, whose actors others can reach.
+/// A member of a cluster, whose actors other nodes can reach.
 ///
-/// It belongs to its [`System`]: it appears in the system's snapshot, and the system's shutdown ends it in order. Dropping
-/// it without [`shutdown`](Self::shutdown) is, to the other nodes, a crash.
+/// A node belongs to its [`System`]. It appears in the system's snapshot, and shutting down the
+/// system shuts the node down gracefully.
+///
+/// Dropping the node without [`shutdown`](Self::shutdown) looks like a crash to the other nodes. It
+/// releases its ports immediately, so a restarted child can start a new node at the same address.
 ///
 /// ```no_run
 /// # use serde::{Deserialize, Serialize};
@@ -135,16 +137,21 @@ struct Inner {
 }
 
 impl Node {
-    /// Listens, takes links, and begins to look for the cluster. Does not wait until others are found:
-    /// [`Event::Joined`](crate::membership::Event::Joined) tells.
-    ///
-    /// Has to be called within a tokio runtime with time and I/O.
+    /// Starts listening, and starts joining the cluster in the background.
+    /// [`Event::Joined`](crate::membership::Event::Joined) reports the first contact with another
+    /// member.
     ///
     /// # Errors
     ///
-    /// See [`NodeError`]; nothing is left running.
+    /// See [`NodeError`]. The start also fails if the tokio runtime has no timers or no I/O.
+    /// Nothing is left running after an error.
+    ///
+    /// # Panics
+    ///
+    /// Panics outside a tokio runtime.
     pub async fn start(system: &System, config: NodeConfig) -> Result<Self, NodeError> {
         let (keyring, security) = config.checked()?;
+        check_runtime().map_err(NodeError::Agent)?;
         #[cfg(feature = "file")]
         let (file, config) = config.without_file();
         let link_config = config.links.clone();
@@ -164,13 +171,8 @@ impl Node {
         let agent_config = config.into_agent(key, keyring.clone(), metadata);
         let (hand_on, handed) = mpsc::channel(CONVERSATIONS_WAITING_MAX);
         let handed = Incoming::Handed(handed);
-        let agent = match gate.clone() {
-            Some(gate) => {
-                Agent::start_with(GatedDatagrams::new(socket, gate), handed, agent_config)
-            }
-            None => Agent::start_with(socket, handed, agent_config),
-        }
-        .map_err(NodeError::Agent)?;
+        let agent = Agent::start_on_socket(socket, gate.clone(), handed, agent_config)
+            .map_err(NodeError::Agent)?;
         let port = SharedPort::new(hand_on);
         let events = agent.subscribe();
 
@@ -259,28 +261,29 @@ impl Node {
 
     // Who is there.
 
-    /// Which process of which node this is. The boot changes when a node that was declared down comes back.
+    /// Returns the name and boot of this node. The boot changes when the node rejoins after being
+    /// declared down.
     pub fn id(&self) -> NodeId {
         self.inner.agent.id()
     }
 
-    /// Where it listens, with TCP and UDP.
+    /// Returns the address on which the node listens with TCP and UDP.
     pub fn local_addr(&self) -> SocketAddr {
         self.inner.local_addr
     }
 
-    /// The system that it belongs to.
+    /// Returns the system that the node belongs to.
     pub fn system(&self) -> &System {
         &self.inner.system
     }
 
-    /// The other members, as they are believed at this moment, with those that are down and not yet forgotten. A copy of them all: who wants one
-    /// alone asks for a [`member`](Self::member).
+    /// Returns a copy of the current view of the other members, including those that are down but
+    /// not yet forgotten. Use [`member`](Self::member) to look up only one.
     pub fn members(&self) -> Vec<MemberInfo> {
         self.inner.agent.members()
     }
 
-    /// What is believed of one other member.
+    /// Returns the current view of one other member.
     pub fn member(&self, name: &str) -> Option<MemberInfo> {
         self.inner.agent.member(name)
     }
@@ -306,14 +309,16 @@ impl Node {
         }
     }
 
-    /// Changes of membership from now on. A subscriber that falls behind misses the oldest, and can know how many.
+    /// Subscribes to future membership events. A subscriber that falls behind misses the oldest
+    /// events, and can query how many.
     pub fn events(&self) -> Events {
         self.inner.agent.subscribe()
     }
 
-    /// Membership itself: keys, metadata, counters, declaring others down.
+    /// Returns the membership agent, which manages keys, metadata and counters, and declares
+    /// members down.
     ///
-    /// Keys that are added or removed there are those of datagrams; links go on with the keys that the node was started
+    /// Changing the keys there affects only gossip. Links keep the keys that the node was started
     /// with.
     pub fn agent(&self) -> &AgentHandle {
         &self.inner.agent
@@ -334,7 +339,8 @@ impl Node {
         self.inner.links.expose(name, target)
     }
 
-    /// Lets an exposed actor take messages of another version as well. See [`Links::expose_also`].
+    /// Lets an exposed actor also accept another version of its messages. See
+    /// [`Links::expose_also`].
     ///
     /// # Errors
     ///
@@ -347,36 +353,42 @@ impl Node {
         self.inner.links.expose_also::<W, M>(name, target)
     }
 
-    /// Takes a name back. See [`Links::withdraw`].
+    /// Removes an exposed name. See [`Links::withdraw`].
     pub fn withdraw(&self, name: &str) -> bool {
         self.inner.links.withdraw(name)
     }
 
-    /// A reference to what that boot of that node exposes as `name`. Nothing is checked or sent before it is used. This
-    /// node's own id is allowed: the messages then go over loopback.
+    /// Returns a reference to the actor that one boot of a node exposes as `name`.
+    ///
+    /// Nothing is checked or sent until the reference is used. With this node's own ID, messages
+    /// travel over loopback.
     pub fn remote<M: RemoteMessage>(&self, node: &NodeId, name: &str) -> RemoteRef<M> {
         self.inner.links.remote(node, name)
     }
 
-    /// What was counted on links since the start.
+    /// Returns the counters of the node's links since its start.
     pub fn counters(&self) -> &LinkCounters {
         self.inner.links.counters()
     }
 
-    /// Names and groups of the cluster.
+    /// Returns the cluster-wide names and groups.
     pub fn groups(&self) -> ClusterGroups {
         ClusterGroups::new(self.inner.directory.clone())
     }
 
     // Work for the cluster.
 
-    /// This node's part in the singleton `name`: the oldest member with the role does its work. Every node that may do it asks once for each
-    /// singleton, with the same settings, and does what it is [told](SingletonElection::next). `config` is a
-    /// [`SingletonConfig`](crate::singleton::SingletonConfig), or an [exclusive](crate::singleton::SingletonConfig::exclusive) one.
+    /// Joins the election for the singleton `name`, which runs on the oldest member with the
+    /// configured role.
+    ///
+    /// Every candidate node calls this once for each singleton, with the same configuration, and
+    /// follows the [commands](SingletonElection::next) of the election. `config` is a
+    /// [`SingletonConfig`](crate::singleton::SingletonConfig), optionally made
+    /// [exclusive](crate::singleton::SingletonConfig::exclusive).
     ///
     /// # Panics
     ///
-    /// Outside a tokio runtime.
+    /// Panics outside a tokio runtime.
     pub fn singleton(&self, name: &str, config: impl Into<SingletonOptions>) -> SingletonElection {
         let inner = &self.inner;
         let number = inner.elections_made.fetch_add(1, Ordering::Relaxed);
@@ -391,8 +403,8 @@ impl Node {
         )
     }
 
-    /// What the node's settings say of a replicated store, for the crate `treewarden-consensus`. If they say something and nobody asks, the node logs a
-    /// hint.
+    /// Returns the configuration of the Raft store, for `treewarden-consensus`. If it is configured
+    /// but never requested, the node logs a warning.
     pub fn consensus_settings(&self) -> Option<&ConsensusSettings> {
         let kept = self.inner.consensus.as_ref()?;
         kept.is_wanted.store(true, Ordering::Relaxed);
@@ -401,14 +413,20 @@ impl Node {
 
     // The end.
 
-    /// Stops the work of singletons, says goodbye to the cluster and waits until the word is spread. The others then end their links to this node;
-    /// what this node has queued may be lost. [`shutdown`](Self::shutdown) does it in the better order.
+    /// Stops this node's singletons, leaves the cluster, and waits until the leave has been
+    /// gossiped.
     ///
-    /// If this future is dropped before the work has stopped, the node stays, and takes it up again.
+    /// The other nodes then close their links to this node, so queued messages may be lost. Prefer
+    /// [`shutdown`](Self::shutdown), which sends them first.
     ///
     /// # Errors
     ///
-    /// [`CallError`] when there is nothing to leave.
+    /// Returns a [`CallError`] if the node has already left, stopped or been declared down.
+    ///
+    /// # Cancel safety
+    ///
+    /// If the future is dropped before the singletons have stopped, the node stays in the cluster
+    /// and restarts them.
     pub async fn leave(&self) -> Result<(), CallError> {
         // From here on it leaves, also if nobody waits for that.
         self.inner.hand_over().await.for_good();
@@ -420,10 +438,28 @@ impl Node {
         left
     }
 
-    /// Ends in order: closes the links, after what is queued has been written; says goodbye to the cluster; stops.
-    /// Asks in flight, in both directions, end with [`AskError::Disconnected`](treewarden_runtime::AskError::Disconnected).
+    /// Shuts down gracefully: stops the singletons, writes the queued messages, closes the links,
+    /// and leaves the cluster.
+    ///
+    /// Asks in flight in both directions fail with
+    /// [`AskError::Disconnected`](treewarden_runtime::AskError::Disconnected).
     pub async fn shutdown(&self) {
         self.inner.end().await;
+    }
+}
+
+impl Drop for Node {
+    fn drop(&mut self) {
+        // A system that is shutting down holds the node until it has left the cluster.
+        if !self.inner.system.is_closed() {
+            self.inner.abort();
+        }
+    }
+}
+
+impl Drop for Inner {
+    fn drop(&mut self) {
+        self.abort();
     }
 }
 
@@ -443,6 +479,12 @@ impl Drop for HandedOver<'_> {
 }
 
 impl Inner {
+    /// Releases both ports now, although tasks, elections and handles of the agent still exist.
+    fn abort(&self) {
+        self.links.close();
+        self.agent.abort();
+    }
+
     /// When its certificate ends, as time since 1970.
     fn certificate_ends(&self) -> Option<Duration> {
         self.credentials.as_ref()?.ends_at()
@@ -456,9 +498,7 @@ impl Inner {
             .await
             .is_err()
         {
-            tracing::warn!(
-                "the work of a singleton did not stop in time; the node leaves all the same"
-            );
+            tracing::warn!("a singleton did not stop in time; the node is leaving anyway");
         }
         handed_over
     }
@@ -469,8 +509,10 @@ impl Inner {
         match timeout(LEAVE_TIME_MAX, self.agent.leave()).await {
             Ok(Ok(())) => {}
             // It has left before, or was declared down.
-            Ok(Err(error)) => tracing::debug!(%error, "there was nothing to leave"),
-            Err(_) => tracing::warn!("leaving took too long; the others will find this node gone"),
+            Ok(Err(error)) => tracing::debug!(%error, "the node had already left or was down"),
+            Err(_) => tracing::warn!(
+                "leaving the cluster timed out; other members will find this node unreachable"
+            ),
         }
         self.agent.shutdown().await;
     }

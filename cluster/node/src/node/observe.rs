@@ -197,7 +197,8 @@ fn of_link(what: LinkCount, count: u64) -> Option<Occurrence> {
             "a link to another node was lost".into(),
         ),
         LinkCount::RulesBroken => {
-            let text = "a link was closed: the other side broke the rules; the log says which";
+            let text =
+                "a link was closed because the peer violated the protocol; see the log for details";
             ("link.lost", Severity::Error, text.into())
         }
         LinkCount::MessagesUnsent if count > 0 => {
@@ -215,15 +216,15 @@ fn of_refusal(name: &dyn std::fmt::Display, refused: Refused) -> Option<Occurren
     let (Refused::ByUs(why) | Refused::ByThem(why)) = refused;
     let text = match (why, refused) {
         (Refusal::WrongCertificate, Refused::ByUs(_)) => {
-            "is refused: its certificate has ended, or is not of this cluster; nothing reaches it"
+            "is refused: its certificate has expired or belongs to another cluster, so no message reaches it"
                 .to_owned()
         }
         (Refusal::WrongCertificate, Refused::ByThem(_)) => {
-            "refuses this node: the certificate here has ended, or is not of its cluster; nothing reaches it"
+            "refuses this node: the certificate here has expired or belongs to another cluster, so no message reaches it"
                 .to_owned()
         }
         (Refusal::WrongCluster | Refusal::WrongProtocol | Refusal::WrongKey, _) => {
-            format!("cannot be spoken with: {why}")
+            format!("cannot be connected to: {why}")
         }
         _ => return None,
     };
@@ -261,12 +262,12 @@ fn occurrence(event: &Event) -> Option<Occurrence> {
     Some(match event {
         Event::MemberJoined(info) => member(&info.id.name, "member.joined", "has joined".into()),
         Event::MemberSuspected { id, accuser } => {
-            let text = format!("did not answer {accuser}, and is suspected");
+            let text = format!("did not respond to {accuser}, and is suspected");
             member(&id.name, "member.suspected", text).severity(Severity::Debug)
         }
         Event::MemberUnreachable { id, accuser } => {
             let text = format!(
-                "is unreachable: nobody gets an answer from it, {accuser} found out; it may be back"
+                "is unreachable: {accuser} found that it responds to no probes; it may still return"
             );
             member(&id.name, "member.unreachable", text).severity(Severity::Error)
         }
@@ -279,7 +280,7 @@ fn occurrence(event: &Event) -> Option<Occurrence> {
             let (word, severity) = down(reason);
             let text = match reason {
                 DownReason::Left => "has left".into(),
-                _ => format!("is down, {decider} decided; its work goes on elsewhere"),
+                _ => format!("was declared down by {decider}; its work moves to other nodes"),
             };
             member(&id.name, "member.down", text)
                 .severity(severity)
@@ -289,21 +290,25 @@ fn occurrence(event: &Event) -> Option<Occurrence> {
             let (word, severity) = down(reason);
             let text = match reason {
                 DownReason::Left => "this node has left".into(),
-                _ => format!("this node is down, {decider} decided: the others go on without it"),
+                _ => format!(
+                    "this node was declared down by {decider}; the cluster continues without it"
+                ),
             };
             node("self.down", text).severity(severity).reason(word)
         }
-        Event::Rejoined { .. } => {
-            node("self.rejoined", "this node is back, as another boot".into())
-        }
+        Event::Rejoined { .. } => node(
+            "self.rejoined",
+            "this node has rejoined under a new boot".into(),
+        ),
         Event::Paused { late } => {
             let text =
-                format!("this process did not run for {late:?}; others may take it for dead");
+                format!("this process was paused for {late:?}; other members may declare it down");
             node("self.paused", text).severity(Severity::Warn)
         }
         Event::PartitionUndecided { reason } => {
-            let text =
-                format!("the partition policy leaves the unreachable to an operator: {reason:?}");
+            let text = format!(
+                "the partition policy cannot decide about the unreachable members, so an operator must decide: {reason:?}"
+            );
             node("partition.undecided", text).severity(Severity::Error)
         }
         _ => return None,

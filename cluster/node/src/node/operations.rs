@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 use treewarden_runtime::Occurrence;
 
 use super::{Inner, Node};
@@ -14,55 +14,68 @@ use crate::{
 /// How often it is looked whether asks are answered.
 const LOOK_INTERVAL: Duration = Duration::from_millis(10);
 
-/// What came of [retiring](Node::retire) a node.
+/// The result of [retiring](Node::retire) a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Drained {
-    /// Asks of other nodes that were not answered in time. Their askers hear
+    /// The number of asks from other nodes that had no reply in time. They fail with
     /// [`AskError::Disconnected`](treewarden_runtime::AskError::Disconnected).
     pub asks_left: u64,
 }
 
 impl Node {
-    /// Takes this node out of service: the others are told that it is [cordoned](crate::membership::Metadata::is_cordoned), so routers over
-    /// groups and placement give it nothing new. It stays a member, keeps its singletons, and handles what is sent to it. `note` says to
-    /// people why; it replaces an earlier one.
+    /// Marks this node as [cordoned](crate::membership::Metadata::is_cordoned), so that group
+    /// routers and placement give it no new work.
+    ///
+    /// The node stays a member, keeps its singletons, and handles the messages that are sent to it.
+    /// `note` tells operators the reason, and replaces an earlier note.
     ///
     /// # Errors
     ///
-    /// [`CallError`]; nothing has changed.
+    /// Returns a [`CallError`] if the note is too long or the node is not running. Nothing is
+    /// changed then.
     pub async fn cordon(&self, note: &str) -> Result<(), CallError> {
         self.inner.cordon(note).await
     }
 
-    /// Puts this node back into service, after a [cordon](Self::cordon) or after it was drained. Otherwise it changes nothing.
+    /// Returns this node to service after it was [cordoned](Self::cordon) or drained. Otherwise it
+    /// has no effect.
     ///
     /// # Errors
     ///
-    /// [`CallError`]; nothing has changed.
+    /// Returns a [`CallError`] if the node is not running. Nothing is changed then.
     pub async fn uncordon(&self) -> Result<(), CallError> {
         self.inner.uncordon().await
     }
 
-    /// Whether this node was taken out of service.
+    /// Returns whether this node is cordoned.
     pub fn is_cordoned(&self) -> bool {
         self.agent().metadata().is_cordoned()
     }
 
-    /// Ends this node without losing work: tells the others that it drains (its
-    /// [health](crate::membership::Metadata::health_percent) becomes 0), waits until its actors have answered the asks of other nodes or
-    /// `patience` has passed, and then [shuts it down](Self::shutdown): its singletons are handed over, what is queued for links is written, the
-    /// others are told that it leaves, and it ends. Later asks of nodes that do not know yet are answered as long as it waits. Tells are not
-    /// waited for: whoever needs to know that one was handled uses [`deliver`](crate::remote::RemoteRef::deliver).
+    /// Finishes the pending asks of other nodes, and then shuts this node down.
     ///
-    /// If this future is dropped while it waits, the node goes on, with its singletons and without new work.
-    pub async fn retire(&self, patience: Duration) -> Drained {
-        self.inner.retire(patience).await
+    /// The node first announces that it is draining, by setting its
+    /// [health](crate::membership::Metadata::health_percent) to 0. It waits until its actors have
+    /// replied to all remote asks, or until `timeout` has passed. Asks that arrive in the meantime
+    /// are still handled. The node then [shuts down](Self::shutdown), which hands over its
+    /// singletons, writes the queued messages and leaves the cluster.
+    ///
+    /// The node does not wait for tells. A sender that needs to know that a message was handled
+    /// uses [`deliver`](crate::remote::RemoteRef::deliver).
+    ///
+    /// # Cancel safety
+    ///
+    /// If the future is dropped while it waits, the node keeps running with its singletons, but
+    /// gets no new work.
+    pub async fn retire(&self, timeout: Duration) -> Drained {
+        self.inner.retire(timeout).await
     }
 
-    /// The earlier name of [`retire`](Self::retire). To drain is to let others take over what runs here, and to stay.
+    /// The old name of [`retire`](Self::retire). *Draining* now means moving work off a node that
+    /// stays in the cluster.
     #[deprecated(since = "0.1.0", note = "renamed to `retire`")]
-    pub async fn drain(&self, patience: Duration) -> Drained {
-        self.retire(patience).await
+    pub async fn drain(&self, timeout: Duration) -> Drained {
+        self.retire(timeout).await
     }
 }
 
@@ -104,13 +117,17 @@ impl Inner {
         metadata.is_cordoned() || metadata.is_draining()
     }
 
-    pub(super) async fn retire(&self, patience: Duration) -> Drained {
+    pub(super) async fn retire(&self, timeout: Duration) -> Drained {
         self.system.tell_event(|| {
-            Occurrence::new("node", "node.retires", "it ends when its work is done")
+            Occurrence::new(
+                "node",
+                "node.retires",
+                "this node stops when its pending asks are done",
+            )
         });
         let drain = |metadata: &mut Metadata| metadata.health_percent = 0;
         if let Err(error) = self.agent.change_metadata(drain).await {
-            tracing::debug!(%error, "the others cannot be told that this node wants no work");
+            tracing::debug!(%error, "failed to announce that this node is draining");
         }
         let all_answered = async {
             while self.links.counters().asks_in_hand() > 0 {
@@ -118,7 +135,7 @@ impl Inner {
             }
         };
         // What is left is told below.
-        let _ = timeout(patience, all_answered).await;
+        let _ = tokio::time::timeout(timeout, all_answered).await;
         // Only now: the others begin the work when this node has left, and not before.
         let _handed_over = self.hand_over().await;
         let asks_left = self.links.counters().asks_in_hand();

@@ -117,7 +117,7 @@ impl Claim {
             asked.ok()?.ok()?;
             tracing::info!(
                 lease = name,
-                "the oldest member does not do the work of this singleton: this one stands in"
+                "the oldest member is not running this singleton, so this node stands in"
             );
             Some(hold(lease, name, owner, ttl).await)
         });
@@ -143,7 +143,7 @@ impl Claim {
                 Some(Ok(None)) => self.state = State::Free,
                 // The provider has panicked, or the runtime ends.
                 Some(Err(error)) => {
-                    tracing::error!(lease = self.name, %error, "the provider of a lease failed: this node does not ask it again");
+                    tracing::error!(lease = self.name, %error, "the lease provider failed; this node will not request the lease again");
                     self.state = State::Asks(JoinSet::new());
                 }
                 None => pending().await,

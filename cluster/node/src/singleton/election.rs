@@ -19,7 +19,8 @@ use treewarden_base::sync::MutexExt;
 /// Who is not among the first two in line looks no more often than this, however many come and go.
 const BYSTANDERS_PAUSE: Duration = Duration::from_millis(50);
 
-/// One node's part in a singleton. Made by [`Node::singleton`](crate::Node::singleton).
+/// One node's participation in a singleton election, created by
+/// [`Node::singleton`](crate::Node::singleton).
 ///
 /// ```no_run
 /// # use treewarden_cluster::{Node, singleton::{SingletonConfig, SingletonCommand}};
@@ -125,26 +126,30 @@ impl SingletonElection {
         }
     }
 
-    /// The name of the singleton.
+    /// Returns the name of the singleton.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// The role that a member needs to do the work; `None`: all may.
+    /// Returns the role that a candidate needs, or `None` if every member is a candidate.
     #[must_use]
     pub fn role(&self) -> Option<&str> {
         self.machine.config().role.as_deref()
     }
 
-    /// Whether this node does the work, as far as it has been told.
+    /// Returns whether this node has been told to run the singleton, and has not stopped it yet.
     #[must_use]
     pub fn is_working(&self) -> bool {
         self.machine.is_working() && self.claim.as_ref().is_none_or(Claim::works)
     }
 
-    /// Which member does the work, as far as this one knows: the oldest with the role that is not down, this one included. It may not have begun
-    /// yet. Of an [exclusive](super::SingletonConfig::exclusive) singleton another one may stand in for it, which only that one knows.
+    /// Returns the member that runs the singleton according to this node's view, which can be this
+    /// node.
+    ///
+    /// This is the oldest member with the role that is not down. It may not have started the work
+    /// yet. For an [exclusive](super::SingletonConfig::exclusive) singleton, another member may be
+    /// standing in, and only that member knows.
     #[must_use]
     pub fn host(&self) -> Option<NodeId> {
         if self.machine.stands_in() {
@@ -169,10 +174,15 @@ impl SingletonElection {
         [line.next(), line.next()]
     }
 
-    /// What to do next; `None` when the node has ended. After [`SingletonCommand::Stop`], call [`stopped`](Self::stopped) when the work has been stopped: until
-    /// then it is not begun again, and a [leave](crate::Node::leave) waits for it.
+    /// Returns the next command, or `None` when the node has stopped.
     ///
-    /// Whoever drops an election while it works has to have stopped the work. Cancel safe.
+    /// After [`SingletonCommand::Stop`], stop the work and call [`stopped`](Self::stopped). Until
+    /// then the singleton is not started again, and a [leave](crate::Node::leave) waits. Always
+    /// stop the work before you drop the election.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe.
     pub async fn next(&mut self) -> Option<SingletonCommand> {
         loop {
             match *self.leaving.borrow_and_update() == 0 && !self.has_ended {
@@ -247,8 +257,11 @@ impl SingletonElection {
         }
     }
 
-    /// Resolves when another member may begin the work, because the lease for it has run out: what did not stop by then has to be killed. Never for a
-    /// singleton that is not [exclusive](super::SingletonConfig::exclusive). Cancel safe.
+    /// Resolves when the lease has expired, so that another member may start the singleton. The
+    /// caller must then kill any work that is still running.
+    ///
+    /// It never resolves for a singleton that is not
+    /// [exclusive](super::SingletonConfig::exclusive). Cancel safe.
     pub async fn lapsed(&self) {
         match &self.claim {
             Some(claim) => claim.lapsed().await,
@@ -256,7 +269,7 @@ impl SingletonElection {
         }
     }
 
-    /// The work has been stopped. The lease for it, if it needs one, is given back.
+    /// Reports that the work has stopped, and releases its lease if it has one.
     pub fn stopped(&mut self) {
         if let Some(claim) = &mut self.claim {
             claim.release(&self.active_work);

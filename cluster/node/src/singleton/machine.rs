@@ -10,25 +10,30 @@ use treewarden_base::lease::Token;
 
 use crate::membership::{DownReason, NodeId, State};
 
-/// How a singleton is kept.
+/// The configuration of a singleton election.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SingletonConfig {
-    /// Only members with this role do the work; `None`: all.
+    /// The role that a candidate needs, or `None` if every member is a candidate.
     pub role: Option<String>,
-    /// How long after an older member was declared down the next one waits before it begins, so that the old one has stopped. Not waited for when the
-    /// old one has left in order, because then it has stopped before.
+    /// How long the successor waits after the previous holder was declared down, so that the
+    /// previous holder has stopped. It does not wait after a graceful leave, because the work has
+    /// stopped by then.
     pub margin: Duration,
-    /// How long a member waits after it has joined, got the role, or is in touch with the others again, so that it has heard of all older ones,
-    /// and they of it.
+    /// How long a member waits after it joins, gets the role or regains contact, so that it and all
+    /// older members know of each other.
     pub settling: Duration,
-    /// For how long a member goes on that is not in touch with more than half of the others (see
-    /// [`is_in_touch`](crate::membership::Machine::is_in_touch)), or that did not run. Shorter than the margin by the time that the work takes
-    /// to stop: then it has stopped before anybody else begins. Less than 100 ms are taken for 100 ms.
+    /// How long the holder continues while it is paused or has not reached a majority; see
+    /// [`is_in_touch`](crate::membership::Machine::is_in_touch).
+    ///
+    /// It must be shorter than the margin by the time that the work needs to stop, so that the work
+    /// has stopped before a successor starts. Values below 100 milliseconds count as 100
+    /// milliseconds.
     pub contact: Duration,
 }
 
 impl SingletonConfig {
-    /// For any member, with this margin; settles for as long, and goes on without contact for three quarters of it.
+    /// Creates a configuration in which every member is a candidate. `settling` equals `margin`,
+    /// and `contact` is three quarters of it.
     #[must_use]
     pub fn new(margin: Duration) -> Self {
         Self {
@@ -39,7 +44,7 @@ impl SingletonConfig {
         }
     }
 
-    /// Only members with this role do the work.
+    /// Restricts the candidates to members with this role.
     #[must_use]
     pub fn role(mut self, role: impl Into<String>) -> Self {
         self.role = Some(role.into());
@@ -63,30 +68,35 @@ pub struct Voter {
     pub state: State,
 }
 
-/// One time in office.
+/// One period in which a node holds a singleton.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Term {
-    /// Greater than that of every earlier term of which this member has heard, whatever the clocks say; otherwise as far as the clocks of the
-    /// members agree. It begins with the wall clock in milliseconds.
+    /// The number of the term, which starts from the wall-clock time in milliseconds.
     ///
-    /// For an [exclusive](SingletonConfig::exclusive) singleton it is the number of the lease's token, and greater than all before without conditions.
+    /// It is greater than the epoch of every earlier term that this member knows of. Compared with
+    /// unknown terms, it is only as reliable as the members' clocks.
+    ///
+    /// For an [exclusive](SingletonConfig::exclusive) singleton, it is the fencing token of the
+    /// lease, and always greater than all earlier ones.
     pub epoch: u64,
 }
 
 impl Term {
-    /// The epoch as a token, for whatever guards a resource and refuses lower ones. It is worth what the [epoch](Self::epoch) is.
+    /// Returns the epoch as a fencing token, for a resource that rejects stale tokens. It has the
+    /// guarantees of the [epoch](Self::epoch).
     #[must_use]
     pub fn token(&self) -> Token {
         Token(self.epoch)
     }
 }
 
-/// What to do.
+/// A command from a singleton election.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SingletonCommand {
-    /// Begin the work.
+    /// Start the work.
     Begin(Term),
-    /// Stop the work, as fast as it can be stopped, and say so with [`Machine::stopped`].
+    /// Stop the work as quickly as possible, and then call
+    /// [`SingletonElection::stopped`](super::SingletonElection::stopped).
     Stop,
 }
 

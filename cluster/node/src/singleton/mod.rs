@@ -1,52 +1,60 @@
-//! Cluster singletons: work that one member does, and another takes over.
+//! Cluster singletons: work that runs on one member at a time, and fails over to another.
 //!
-//! The **oldest** member with the role does it: the one with the smallest boot. Members that join are younger, so it moves only when its host
-//! leaves or is declared down. A pure machine decides, from what membership says; [`SingletonElection`] is the shell around it that an application
-//! asks what to do.
+//! The *holder* is the **oldest** member with the configured role, which is the one with the
+//! smallest boot. New members are younger, so the singleton moves only when its holder leaves or is
+//! declared down. A [`SingletonElection`] tells the application when to start and stop the work.
 //!
-//! # What it is worth
+//! Age depends on clocks. A member that started while its clock was behind counts as older than it
+//! is, and the singleton moves to it.
 //!
-//! *Unreachable* moves nothing: only *down* does, and that comes from the partition policy, an operator or a leave. The side that yields in a
-//! partition stops its singletons when it goes down; the side that stays waits for [`margin`](SingletonConfig::margin) after it has declared the old
-//! host down. And the host does not wait to be told: when for [`contact`](SingletonConfig::contact), which is shorter than the margin, it had no answers
-//! from so many others that they are more than half with it, it stops, and begins again only when it is in touch once more and nobody has
-//! declared it down. So no two run at the same time, however late either side finds out about the split, as long as
+//! # Guarantees
 //!
-//! * the work stops within what is left of the margin (a quarter of it, less a look each eighth of the margin), and
-//! * the old host is not stopped (SIGSTOP, a suspended machine) when it should stop the work. One that wakes up later stops the work at its first
-//!   look, and until then two run.
+//! A singleton does not move when its holder is *unreachable*. It moves when the holder is *down*,
+//! which is decided by the partition policy, an operator or a leave.
 //!
-//! In a cluster of two neither is more than half, so there the host goes on; who stays is [said](crate::partition::OfTwo) by the operator.
+//! In a partition, the side that goes down stops its singletons. The surviving side waits for the
+//! [`margin`](SingletonConfig::margin) after it has declared the old holder down. The holder also
+//! stops by itself if it has not reached a majority of the members, counting itself, within the
+//! shorter [`contact`](SingletonConfig::contact) period. It starts again only if it regains contact
+//! and has not been declared down.
 //!
-//! Beyond these bounds two can run for a while. Every term of office has an [epoch](Term::epoch) for whatever can compare it: a store that
-//! refuses writes with a lower epoch than it has seen is safe from the old host. An epoch is the wall clock of its host, or one more than the
-//! greatest that the host has heard of: hosts tell theirs to all members. So epochs rise although clocks are wrong, unless a host has not heard of an
-//! earlier one, and its clock is behind.
+//! So two holders never run at the same time, however late either side detects the partition, if
+//! both of these conditions hold:
+//!
+//! * The work stops within the rest of the margin. That is a quarter of the margin, less the
+//!   interval between contact checks, which is an eighth of the margin.
+//! * The old holder is not paused, for example by `SIGSTOP` or a suspended machine, when it should
+//!   stop. A holder that resumes later stops at its first check, and until then two are running.
+//!
+//! In a cluster of two, neither member has a majority, so the holder continues. The operator
+//! [configures](crate::partition::OfTwo) which member survives.
+//!
+//! Outside these conditions, two holders can run for a while. Every term therefore has an
+//! [epoch](Term::epoch), and a store that rejects writes with a stale epoch is safe from the old
+//! holder. An epoch is the holder's wall-clock time, or one more than the greatest epoch that it
+//! knows. Holders gossip their epochs. So epochs increase even with wrong clocks, unless a holder
+//! has missed an earlier epoch and its clock is behind.
 //!
 //! # Exclusive singletons
 //!
-//! Whoever can't live with these bounds gives the singleton a [lease](SingletonConfig::exclusive). Then the oldest member is the one who asks for it, and
-//! begins with it; it stops the work before the lease can be somebody else's, whatever membership or the provider say. If it can't reach the provider, a
-//! younger member that can gets the lease after a while, and stands in. What is left is a process that
-//! stood still in the middle of its work: it stops at its first look, and until then only the [token](Term::token) of its term, which is guaranteed to
-//! rise, keeps it from doing harm.
+//! For a stronger guarantee, give the singleton a [lease](SingletonConfig::exclusive). The oldest
+//! member acquires the lease before it starts. It stops the work before the lease can be granted to
+//! another member, whatever membership or the lease provider report. If the oldest member cannot
+//! reach the provider, a younger member acquires the lease after a delay and stands in.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `machine` | who does the work, by what membership says; pure |
-//! | `quorum_contact` | whether enough others answer |
-//! | `options`, `claim` | the lease of an exclusive singleton |
-//! | `reserve` | when somebody asks for it who is not the oldest; pure |
-//! | `election` | the shell around them |
+//! One risk remains: a process that is paused in the middle of its work. It stops at its first
+//! check after it resumes. Until then, only its [fencing token](Term::token), which is guaranteed
+//! to increase, protects a resource.
 //!
-//! Which member is the oldest is a matter of clocks, too: one that was started while its clock was behind counts as older than it is, and the work
-//! moves there.
+//! # Design
 //!
-//! # Why the oldest, and why it stops by itself
+//! Choosing the oldest member needs no voting: every member sees who it is, and new members never
+//! take over.
 //!
-//! The oldest, because that needs no election: every member sees who it is, and new ones never take over. A lone member finds the loss of the others
-//! late: nobody confirms its suspicions, and it doubts itself first. A margin that is long enough for that would slow down every failover. Whether
-//! enough others answer is known at once, needs no agreement, and the host's own clock bounds how long it can be wrong.
+//! The holder stops by itself because an isolated member is slow to detect the loss of the others.
+//! No member confirms its suspicions, and Lifeguard makes it doubt itself first. A margin that
+//! covered this delay would slow down every failover. In contrast, a holder knows immediately
+//! whether a majority responds, and its own clock bounds how long it can be wrong.
 
 mod claim;
 mod election;
@@ -63,7 +71,7 @@ pub use options::SingletonOptions;
 #[doc(hidden)]
 pub use machine::{Machine, Voter};
 
-/// The earlier name of [`SingletonElection`].
+/// The old name of [`SingletonElection`].
 #[deprecated(since = "0.1.0", note = "renamed to `SingletonElection`")]
 pub type Duty = SingletonElection;
 

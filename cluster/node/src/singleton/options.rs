@@ -10,7 +10,7 @@ use super::machine::SingletonConfig;
 /// A host that was killed is replaced within 5 s: what is left of this, and a moment for the next one to ask.
 const TTL_DEFAULT: Duration = Duration::from_secs(4);
 
-/// How a singleton is kept: a [`SingletonConfig`] as it is, or [exclusively](SingletonConfig::exclusive).
+/// A [`SingletonConfig`], optionally made [exclusive](SingletonConfig::exclusive).
 #[derive(Clone, Debug)]
 pub struct SingletonOptions {
     pub(super) config: SingletonConfig,
@@ -26,11 +26,15 @@ pub(super) struct Right {
 }
 
 impl SingletonConfig {
-    /// The work is begun only by who has a lease, and stopped before the lease can be somebody else's. So no two do it at the same time, whatever
-    /// membership says, as long as clocks run at nearly the same rate and the process isn't stopped; beyond that the
-    /// [token](super::Term::token) tells who came first.
+    /// Requires the holder to have a lease. The work starts only with the lease, and stops before
+    /// the lease can be granted to another member.
     ///
-    /// All nodes need leases of the same provider. While that can't be asked, the work stops when its lease has run out, and begins again afterwards.
+    /// Two holders then never run at the same time, whatever membership reports, provided that
+    /// clocks run at nearly the same rate and the process is not paused. Otherwise the [fencing
+    /// token](super::Term::token) identifies the newer holder.
+    ///
+    /// All nodes must use the same lease provider. While the provider is unavailable, the work
+    /// stops when its lease expires. It restarts when the provider returns.
     #[must_use]
     pub fn exclusive(self, lease: Arc<dyn Lease>) -> SingletonOptions {
         let right = Right {
@@ -46,15 +50,18 @@ impl SingletonConfig {
 }
 
 impl SingletonOptions {
-    /// Whether its host needs a lease. Then the [tokens](super::Term::token) of its terms are guaranteed to rise.
+    /// Returns whether the holder needs a lease. If so, the [fencing tokens](super::Term::token) of
+    /// its terms are guaranteed to increase.
     #[must_use]
     pub fn is_exclusive(&self) -> bool {
         self.right.is_some()
     }
 
-    /// For how long the lease is taken each time; default 4 s. **At least four times as long as the work takes to stop**: what still runs when the lease can
-    /// be somebody else's is killed. It is also how long others wait at least when the host has died, and an outage of the provider for
-    /// a quarter of it is not noticed. No effect without a lease.
+    /// Sets the TTL of the lease. The default is 4 seconds. It has no effect without a lease.
+    ///
+    /// Choose **at least four times the time that the work needs to stop**, because work that still
+    /// runs when the lease expires is killed. The TTL is also the minimum failover time after the
+    /// holder dies. A provider outage of up to a quarter of the TTL has no effect.
     #[must_use]
     pub fn ttl(mut self, ttl: Duration) -> Self {
         if let Some(right) = &mut self.right {
@@ -63,7 +70,8 @@ impl SingletonOptions {
         self
     }
 
-    /// Under which name the lease is taken, for who shares it with something else. Default: `singleton/CLUSTER/NAME`. No effect without a lease.
+    /// Sets the name of the lease, for example to share it with another program. The default is
+    /// `singleton/CLUSTER/NAME`. It has no effect without a lease.
     #[must_use]
     pub fn lease_name(mut self, name: impl Into<String>) -> Self {
         if let Some(right) = &mut self.right {

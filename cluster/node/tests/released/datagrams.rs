@@ -9,7 +9,7 @@ use treewarden_cluster::{
     membership::BootUid,
 };
 
-use crate::recording::Recording;
+use super::recording::Recording;
 
 fn keyring() -> Keyring {
     Keyring::new(Key::from_bytes([1; 32]))

@@ -8,7 +8,7 @@ use treewarden_cluster::remote::{
     },
 };
 
-use crate::recording::Recording;
+use super::recording::Recording;
 
 /// The first words of a node of the release.
 pub(crate) fn hello() -> Hello<'static> {

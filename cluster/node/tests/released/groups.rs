@@ -11,6 +11,7 @@ use treewarden_cluster::{
     remote::{Lane, RemoteMessage},
 };
 use treewarden_runtime::{Actor, Context, Failure, System};
+use treewarden_test_support::until;
 
 /// Nothing here takes long; whoever waits longer waits for ever.
 const SAFETY_NET: Duration = Duration::from_secs(30);
@@ -99,17 +100,6 @@ async fn start(name: &str, seeds: &[&Node]) -> Node {
     Node::start(&System::new(name), config).await.unwrap()
 }
 
-async fn until(is_so: impl Fn() -> bool) {
-    let wait = async {
-        while !is_so() {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-    };
-    timeout(SAFETY_NET, wait)
-        .await
-        .expect("it takes much longer than it may");
-}
-
 #[tokio::test]
 async fn a_copy_of_the_release_and_one_of_today_know_each_others_names_and_groups() {
     let b = start("b", &[]).await;
@@ -125,7 +115,10 @@ async fn a_copy_of_the_release_and_one_of_today_know_each_others_names_and_group
     assert!(a.withdraw(TARGET));
     let (sender, mut told) = mpsc::unbounded_channel();
     a.expose(TARGET, &a.system().spawn(Clerk(sender))).unwrap();
-    until(|| a.member("b").is_some() && b.member("a").is_some()).await;
+    until("the expected state", || {
+        a.member("b").is_some() && b.member("a").is_some()
+    })
+    .await;
     let to_b = a.remote::<Gossip>(&b.id(), TARGET).on(Lane::Control);
 
     // It knows nothing, and is told what b has.
@@ -185,8 +178,11 @@ async fn a_copy_of_the_release_and_one_of_today_know_each_others_names_and_group
         deltas: vec![delta],
     })
     .unwrap();
-    until(|| b.groups().addresses("workers").len() == 2).await;
-    until(|| {
+    until("the expected state", || {
+        b.groups().addresses("workers").len() == 2
+    })
+    .await;
+    until("the expected state", || {
         b.groups()
             .whereis("desk")
             .is_some_and(|found| found.address.target == "d")
@@ -209,7 +205,10 @@ async fn a_copy_of_the_release_and_one_of_today_know_each_others_names_and_group
         deltas: vec![delta],
     })
     .unwrap();
-    until(|| b.groups().whereis("desk").is_none()).await;
+    until("the expected state", || {
+        b.groups().whereis("desk").is_none()
+    })
+    .await;
     a.shutdown().await;
     b.shutdown().await;
 }

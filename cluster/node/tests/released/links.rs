@@ -22,7 +22,7 @@ use treewarden_cluster::{
 };
 use treewarden_runtime::{Actor, Context, Failure, Reply, System};
 
-use crate::frames::{bytes_of, hello};
+use super::frames::{bytes_of, hello};
 
 /// Nothing here takes long; whoever waits longer waits for ever.
 const SAFETY_NET: Duration = Duration::from_secs(30);

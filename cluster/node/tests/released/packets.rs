@@ -11,7 +11,7 @@ use treewarden_cluster::{
     partition::KeepMajority,
 };
 
-use crate::recording::Recording;
+use super::recording::Recording;
 
 /// What the release reads.
 fn versions() -> Versions {

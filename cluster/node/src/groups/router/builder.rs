@@ -7,9 +7,9 @@ use treewarden_runtime::{Ejection, Routing, routing::Balancer};
 use super::{GroupRouter, Inner};
 use crate::{groups::handle::ClusterGroups, remote::RemoteMessage};
 
-/// Makes a [`GroupRouter`] that is not all defaults: [`ClusterGroups::router_builder`].
+/// A builder for a [`GroupRouter`], created by [`ClusterGroups::router_builder`].
 #[derive(Clone, Debug)]
-#[must_use = "it makes a router when it is built"]
+#[must_use = "a builder does nothing until `build` is called"]
 pub struct GroupRouterBuilder {
     groups: ClusterGroups,
     group: String,
@@ -20,30 +20,35 @@ pub struct GroupRouterBuilder {
 }
 
 impl GroupRouterBuilder {
-    /// Leaves members out that fail. Default: only those that are [ejected by hand](GroupRouter::eject), because a timeout can also
-    /// mean that there is too much to do.
+    /// Temporarily ejects members that fail. By default, members are only [ejected
+    /// manually](GroupRouter::eject), because a timeout can also indicate overload.
     ///
-    /// What counts as a failure is an ask through the router that ends with a timeout, a crash, a lost link, a dropped reply, or because the member
-    /// takes no such messages, and what is [reported](GroupRouter::report). Overload counts as none, as for [`Ejection`]. The share is one of all
-    /// members, in all zones, also of those on nodes that are unreachable. Each router judges for itself, by its own asks, and forgets who leaves the group.
+    /// An ask through the router counts as a failure if it ends with a timeout, a crash, a lost
+    /// link, a dropped reply or a wrong message type. So does a failure that is
+    /// [reported](GroupRouter::report). As for local routers, overload is not a failure; see
+    /// [`Ejection`].
+    ///
+    /// The maximum ejected share refers to all members in all zones, including those on unreachable
+    /// nodes. Each router decides from its own asks, and forgets a member that leaves the group.
     pub fn eject(mut self, ejection: Ejection) -> Self {
         self.ejection = Some(ejection);
         self
     }
 
-    /// Heeds no zones. Default: messages without a key stay in the zone of this node while that has members that can take them.
+    /// Ignores zones. By default, messages without a key stay in this node's zone while it has
+    /// members that can accept them.
     pub fn over_all_zones(mut self) -> Self {
         self.stays_in_zone = false;
         self
     }
 
-    /// Lots that follow from `seed` alone, for tests. Default: they differ from router to router.
+    /// Seeds the router's random choices, for tests. By default, each router has a different seed.
     pub fn seed(mut self, seed: u64) -> Self {
         self.seed = Some(seed);
         self
     }
 
-    /// The router. It follows who is in the group.
+    /// Creates the router. It tracks the members of the group.
     pub fn build<M: RemoteMessage>(self) -> GroupRouter<M> {
         let balancer = Balancer::new(self.routing, self.ejection, self.seed);
         GroupRouter {
@@ -58,13 +63,13 @@ impl GroupRouterBuilder {
 }
 
 impl ClusterGroups {
-    /// A router over a group, with all defaults, which follows who is in it.
+    /// Creates a router with the default options. It tracks the members of `group`.
     #[must_use]
     pub fn router<M: RemoteMessage>(&self, group: &str, routing: Routing) -> GroupRouter<M> {
         self.router_builder(group, routing).build()
     }
 
-    /// [`router`](Self::router) that heeds no zones.
+    /// Like [`router`](Self::router), but ignores zones.
     #[must_use]
     pub fn router_over_all_zones<M: RemoteMessage>(
         &self,
@@ -75,7 +80,8 @@ impl ClusterGroups {
         builder.over_all_zones().build()
     }
 
-    /// A router over a group that is not all defaults. Its messages are of whatever type it is [built](GroupRouterBuilder::build) for.
+    /// Returns a builder for a router over `group`. The message type is chosen by
+    /// [`build`](GroupRouterBuilder::build).
     pub fn router_builder(&self, group: &str, routing: Routing) -> GroupRouterBuilder {
         GroupRouterBuilder {
             groups: self.clone(),

@@ -40,18 +40,23 @@ use crate::remote::{RemoteAskError, RemoteMessage};
 
 pub use self::builder::GroupRouterBuilder;
 
-/// Passes messages on to one member of a group, to all, or to the one that a key belongs to. Made by
-/// [`ClusterGroups::router`]; cheap to clone, and clones are the same router.
+/// A router that sends messages to one member of a group, to all members, or to the owner of a key.
 ///
-/// Nothing goes to members on nodes that are unreachable, that [drain](crate::membership::Metadata::is_draining) or are
-/// [cordoned](crate::membership::Metadata::is_cordoned), to members of this node that are restarting or stopped, nor to those that are
-/// [ejected](GroupRouterBuilder::eject). While its own zone has members that can take messages, messages without a key stay in
-/// the zone; when those have no room, or there are none, others get them. Messages with a key go by the key alone, so that all nodes
-/// send a key to the same member as long as they see the same members and have ejected none.
+/// [`ClusterGroups::router`] creates it. It is cheap to clone, and clones share their state.
 ///
-/// Round robin, least loaded and power of two choices are as for local routers; [`Routing::Rendezvous`](treewarden_runtime::Routing::Rendezvous) is
-/// by key, and by lot without one. Of what is queued on other nodes nothing is known: there, asks count, and tells do not, until the credit
-/// of the mailbox is used up.
+/// The router skips members on nodes that are unreachable,
+/// [draining](crate::membership::Metadata::is_draining) or
+/// [cordoned](crate::membership::Metadata::is_cordoned). It also skips local members that are
+/// restarting or stopped, and members that are [ejected](GroupRouterBuilder::eject).
+///
+/// Messages without a key stay in the router's own zone, unless its members are all full or
+/// ineligible. Messages with a key ignore zones, so all nodes send a key to the same member as long
+/// as they see the same members and have ejected none.
+///
+/// Round robin, least loaded and power of two choices work as for local routers.
+/// [`Routing::Rendezvous`](treewarden_runtime::Routing::Rendezvous) routes by key, and randomly
+/// without one. The router cannot see the mailboxes of other nodes. The load of a remote member
+/// therefore includes its pending asks, but not its tells until its credit is used up.
 ///
 /// ```no_run
 /// # use std::time::Duration;
@@ -82,40 +87,46 @@ struct Inner<M> {
     members: Mutex<(Option<u64>, Targets<Member<M>>)>,
 }
 
-/// An ask of one member. Made by [`GroupRouter::request`]. It is asked once; see [`GroupAskError::is_safe_to_retry`].
+/// A request to one member, created by [`GroupRouter::request`]. It is not retried; see
+/// [`GroupAskError::is_safe_to_retry`].
 pub type GroupAsk<'a, M, T, F> = RoutedAsk<'a, M, T, F, GroupRouter<M>>;
 
-/// An ask of all members, in all zones. Made by [`GroupRouter::request_all`].
+/// A request to all members in all zones, created by [`GroupRouter::request_all`].
 ///
-/// A member that cannot be given anything is not asked, and counts as one that failed: so a quorum is one of all members that this node knows
-/// of, those that are unreachable included. During a change, or in a partition, nodes can count different ones.
+/// An ineligible member is not asked, and counts as failed. A quorum therefore refers to all
+/// members that this node knows, including unreachable ones. During a membership change or a
+/// partition, nodes can count different members.
 pub type GroupGather<'a, M, T, F> = Gather<'a, M, T, F, GroupRouter<M>>;
 
-/// What came of a [`GroupGather`].
+/// The result of a [`GroupGather`].
 pub type GroupGathered<T> = Gathered<T, Address, GroupAskError>;
 
-/// There were not enough answers to a [`GroupGather`].
+/// The error of a [`GroupGather`] that got too few replies.
 pub type GroupTooFew<T> = TooFew<T, Address, GroupAskError>;
 
 impl<M: RemoteMessage> GroupRouter<M> {
-    /// Passes `message` on to the member that is next and has room. If nobody has, it waits at its first choice; should that one end
-    /// meanwhile, at another. The messages of one sender can overtake each other on their way to different members.
+    /// Sends `message` to the next member that has capacity.
     ///
-    /// Cancel safety: dropping the future either leaves the message queued, or drops it.
+    /// If all members are full, the router waits for its first choice, or for another member if
+    /// that one exits. Messages to different members can overtake each other.
     ///
     /// # Errors
     ///
-    /// See [`GroupRouteError`]; the message is handed back.
+    /// Returns the message in a [`GroupRouteError`].
+    ///
+    /// # Cancel safety
+    ///
+    /// If the future is dropped, the message is either already queued or dropped.
     pub async fn tell(&self, message: M) -> Result<(), GroupRouteError<M>> {
         Ok(tell(self, None, message).await?)
     }
 
-    /// Passes `message` on to the member that `key` belongs to, and waits there if it has no room. While that one cannot be given
-    /// anything, the key belongs to another.
+    /// Sends `message` to the member that owns `key`, and waits if it is full. While that member is
+    /// ineligible, another member owns the key.
     ///
     /// # Errors
     ///
-    /// See [`GroupRouteError`]; the message is handed back.
+    /// Returns the message in a [`GroupRouteError`].
     pub async fn tell_by<K: Hash + Sync + ?Sized>(
         &self,
         key: &K,
@@ -124,16 +135,17 @@ impl<M: RemoteMessage> GroupRouter<M> {
         Ok(tell(self, Some(hash_of(key)), message).await?)
     }
 
-    /// [`tell`](Self::tell) that never waits.
+    /// Like [`tell`](Self::tell), but never waits.
     ///
     /// # Errors
     ///
-    /// See [`GroupRouteError`]; the message is handed back.
+    /// Returns the message in a [`GroupRouteError`].
     pub fn try_tell(&self, message: M) -> Result<(), GroupRouteError<M>> {
         Ok(try_tell(self, None, message)?)
     }
 
-    /// Asks the member that is next. An actor that asks through a router over its own group is never chosen itself.
+    /// Creates a request to the next member. An actor that asks its own group is never chosen
+    /// itself.
     pub fn request<T, F>(&self, question: F) -> GroupAsk<'_, M, T, F>
     where
         T: Send + 'static,
@@ -142,7 +154,7 @@ impl<M: RemoteMessage> GroupRouter<M> {
         RoutedAsk::new(self, None, question)
     }
 
-    /// Asks the member that `key` belongs to.
+    /// Creates a request to the member that owns `key`.
     pub fn request_by<K, T, F>(&self, key: &K, question: F) -> GroupAsk<'_, M, T, F>
     where
         K: Hash + ?Sized,
@@ -152,7 +164,8 @@ impl<M: RemoteMessage> GroupRouter<M> {
         RoutedAsk::new(self, Some(hash_of(key)), question)
     }
 
-    /// Asks every member that can be given anything, each with a message that `question` makes. See [`GroupGather`].
+    /// Creates a request to every eligible member. `question` builds one message for each. See
+    /// [`GroupGather`].
     ///
     /// ```no_run
     /// # use std::time::Duration;
@@ -175,7 +188,7 @@ impl<M: RemoteMessage> GroupRouter<M> {
         Gather::new(self, question)
     }
 
-    /// [`request`](Self::request) with a timeout, which counts from when this is awaited.
+    /// Like [`request`](Self::request), with a timeout that starts when the future is first polled.
     ///
     /// # Errors
     ///
@@ -189,7 +202,8 @@ impl<M: RemoteMessage> GroupRouter<M> {
         ask(self, None, within(timeout), question).await
     }
 
-    /// [`request_by`](Self::request_by) with a timeout, which counts from when this is awaited.
+    /// Like [`request_by`](Self::request_by), with a timeout that starts when the future is first
+    /// polled.
     ///
     /// # Errors
     ///
@@ -212,7 +226,7 @@ impl<M: RemoteMessage> GroupRouter<M> {
         ask(self, Some(hash_of(key)), within(timeout), question).await
     }
 
-    /// [`request_all`](Self::request_all) with a timeout from now.
+    /// Like [`request_all`](Self::request_all), with a timeout that starts now.
     #[deprecated(since = "0.1.0", note = "use `request_all(question).timeout(timeout)`")]
     pub fn gather<T, F>(&self, timeout: Duration, question: F) -> GroupGather<'_, M, T, F>
     where
@@ -222,11 +236,15 @@ impl<M: RemoteMessage> GroupRouter<M> {
         self.request_all(question).timeout(timeout)
     }
 
-    /// Passes a clone of `message` on to every member that can be given anything, in all zones, and says how many took it. Those that
-    /// have no room are waited for, all at once: none of them delays another. So it takes as long as the slowest of them, or until that one
-    /// ends or its node is lost; a timeout around it is safe.
+    /// Sends a clone of `message` to every eligible member in all zones, and returns how many
+    /// accepted it.
     ///
-    /// Cancel safety: dropping the future leaves out those that have no room yet.
+    /// The router waits for all full members concurrently, so none delays another. The call returns
+    /// when the slowest member has accepted the message, exited or lost its node.
+    ///
+    /// # Cancel safety
+    ///
+    /// Dropping the future skips the members that are still full, so it is safe to use a timeout.
     pub async fn broadcast(&self, message: M) -> Broadcast
     where
         M: Clone,
@@ -234,7 +252,7 @@ impl<M: RemoteMessage> GroupRouter<M> {
         broadcast(self, message).await
     }
 
-    /// The members, and what is known of them.
+    /// Returns the members with their load.
     #[must_use]
     pub fn members(&self) -> Vec<MemberLoad> {
         let balancer = self.balancer();
@@ -249,21 +267,23 @@ impl<M: RemoteMessage> GroupRouter<M> {
         self.targets().iter().map(load).collect()
     }
 
-    /// Leaves a member out for a time, or, with `None`, until it is [readmitted](Self::readmit). This router alone does so: those of
-    /// other nodes, and others of this one, go on. False: it is not there.
+    /// Ejects a member for `length`, or with `None` until it is [readmitted](Self::readmit). Other
+    /// routers, on this or other nodes, are not affected. Returns `false` if the member is unknown.
     pub fn eject(&self, member: &Address, length: Option<Duration>) -> bool {
         self.with_member(member, |member| {
             self.balancer().eject(&member.measured, length);
         })
     }
 
-    /// Lets a member that is ejected come back now, and forgets its failures. False: it is not there.
+    /// Readmits an ejected member immediately, and clears its failures. Returns `false` if the
+    /// member is unknown.
     pub fn readmit(&self, member: &Address) -> bool {
         self.with_member(member, |member| self.balancer().readmit(&member.measured))
     }
 
-    /// Tells the router how something went that it cannot see: an answer that is an error, or what became of a tell. It counts like
-    /// the end of an ask. False: the member is not there.
+    /// Reports an outcome that the router cannot observe, such as a reply that contains an error,
+    /// or the result of a tell. It counts like the outcome of an ask. Returns `false` if the member
+    /// is unknown.
     pub fn report(&self, member: &Address, went_well: bool) -> bool {
         let outcome = match went_well {
             true => Outcome::Answered,
@@ -337,21 +357,23 @@ impl<M> From<Unrouted<M, ClusterTellError<M>>> for GroupRouteError<M> {
     }
 }
 
-/// A member of a group, as a router of this node knows it now.
+/// The current state of a group member in one router.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct MemberLoad {
-    /// Who it is.
+    /// The address of the member.
     pub address: Address,
-    /// Asks through this router that have not ended.
+    /// The number of pending asks through this router.
     pub in_flight: usize,
-    /// Messages in its mailbox, from wherever they come; `None` on other nodes, of which that is not known.
+    /// The number of messages in the member's mailbox from all senders, or `None` for a remote
+    /// member.
     pub queued: Option<usize>,
-    /// How long an answer is expected to take, under [`Routing::PowerOfTwo`](treewarden_runtime::Routing::PowerOfTwo) and once there was one.
+    /// The expected reply time. It is known only with
+    /// [`Routing::PowerOfTwo`](treewarden_runtime::Routing::PowerOfTwo), after the first reply.
     pub latency: Option<Duration>,
-    /// Whether it may be given anything.
+    /// Whether the member can get messages.
     pub is_eligible: bool,
-    /// Whether it is left out for a time.
+    /// Whether the member is ejected.
     pub is_ejected: bool,
 }
 
