@@ -121,15 +121,22 @@ impl Model {
     }
 }
 
+/// Explores up to `preemptions`, or up to `LOOM_MAX_PREEMPTIONS` if that is lower.
+fn builder(preemptions: usize) -> loom::model::Builder {
+    let mut builder = loom::model::Builder::new();
+    let limit = builder.preemption_bound.unwrap_or(usize::MAX);
+    builder.preemption_bound = Some(preemptions.min(limit));
+    builder.max_branches = 20_000;
+    builder
+}
+
 fn check(
     preemptions: usize,
     mailboxes: &[Mailbox],
     model: impl Fn(Model) + Send + Sync + Copy + 'static,
 ) {
     for mailbox in mailboxes {
-        let mut builder = loom::model::Builder::new();
-        builder.preemption_bound = Some(preemptions);
-        builder.max_branches = 20_000;
+        let builder = builder(preemptions);
         let mailbox = mailbox.clone();
         builder.check(move || model(Model::new(&mailbox)));
     }
@@ -259,8 +266,7 @@ fn loom_control_reaches_a_consumer_that_waits_for_messages() {
 
 #[test]
 fn loom_control_reaches_a_consumer_that_is_polled_by_another_task_than_before() {
-    let mut builder = loom::model::Builder::new();
-    builder.preemption_bound = Some(3);
+    let builder = builder(3);
     builder.check(|| {
         let signal = Arc::new(Signal::new());
         let order = Arc::new(AtomicUsize::new(0));
@@ -494,9 +500,7 @@ fn loom_consumers_take_turns() {
 fn check_answer(
     model: impl Fn(Right<Counted>, Answer<Counted>, Counted) + Send + Sync + Copy + 'static,
 ) {
-    let mut builder = loom::model::Builder::new();
-    builder.preemption_bound = Some(3);
-    builder.max_branches = 20_000;
+    let builder = builder(3);
     builder.check(move || {
         let alive = Arc::new(AtomicUsize::new(1));
         let (right, answer) = channel(Waker::noop().clone());
