@@ -146,8 +146,8 @@ async fn a_crash_is_restarted_when_the_group_of_the_old_process_is_gone() {
     let ids = Arc::new(Mutex::new(Vec::new()));
     let seen = ids.clone();
     // The second incarnation finds the file, and stays.
-    let mark = std::env::temp_dir().join(format!("treewarden-restart-{}", std::process::id()));
-    let _ = std::fs::remove_file(&mark);
+    let folder = temp_dir();
+    let mark = folder.path().join("mark");
     let file = mark.clone();
     let process = Process::new(move || {
         let mut command = Command::new("/bin/sh");
@@ -181,7 +181,6 @@ async fn a_crash_is_restarted_when_the_group_of_the_old_process_is_gone() {
     assert!(lives(both[1]));
     assert!(tree.shutdown().await.is_clean());
     until_dead(both[1]);
-    let _ = std::fs::remove_file(&mark);
 }
 
 #[test]

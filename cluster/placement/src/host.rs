@@ -3,7 +3,6 @@
 use std::{
     collections::HashMap,
     convert::Infallible,
-    fmt,
     pin::pin,
     sync::{Arc, Weak},
     time::Duration,
@@ -19,7 +18,11 @@ use treewarden_cluster::{Node, groups::Address, remote::RemoteMessage};
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, MessageContext, Reply};
 use treewarden_supervisor::{Backoff, Child, ChildKey, Supervisor, TaskContext, Tree};
 
-use super::{kinds::Kinds, singleton::TreeGuard, terms::Terms};
+use super::{
+    kinds::Kinds,
+    singleton::{LastTree, TreeGuard},
+    terms::Terms,
+};
 
 /// Under which name a host takes orders.
 pub(super) const TARGET: &str = "~host";
@@ -60,74 +63,64 @@ pub(super) struct Start {
     pub(super) term: Option<(String, u64)>,
 }
 
-/// Why a host did not start a child. Nothing of it is left.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The reason why a host did not start a child. Nothing is left running.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[non_exhaustive]
 pub enum Refusal {
     /// The node has not registered this kind.
+    #[error("the node does not know this kind; register it there with Kinds::actor")]
     UnknownKind,
-    /// The arguments are not those of this kind: perhaps the nodes run different versions of the program.
+    /// The arguments could not be decoded for this kind. The nodes may run different versions of
+    /// the program.
+    #[error("the arguments cannot be decoded for this kind")]
     BadArguments,
-    /// A child with this id runs there already.
+    /// A child with this ID already runs on the host.
+    #[error("a child with this ID is already running as {address}")]
     AlreadyRunning {
-        /// Where.
+        /// The address of that child.
         address: Address,
     },
-    /// As many children run there as the host allows.
+    /// The host already runs its maximum number of children.
+    #[error("the node has reached its limit of {children_max} placed children")]
     TooMany {
-        /// How many are allowed.
+        /// The limit.
         children_max: usize,
     },
-    /// The node drains: it takes nothing new.
+    /// The node is draining, and accepts no new children.
+    #[error("the node is draining and accepts no new children")]
     Draining,
-    /// The node is cordoned: it goes on with what it has, and takes nothing new.
+    /// The node is cordoned. It keeps its children, and accepts no new ones.
+    #[error("the node is cordoned and accepts no new children")]
     Cordoned,
-    /// A later term of office has given orders within the last ten seconds.
+    /// The host has received a request from a newer controller term within the last ten seconds.
+    #[error("request rejected: the node has already seen a newer term")]
     Outdated,
-    /// It failed to start, or could not be entered in the directory.
+    /// The child failed to start, or could not be added to its groups.
+    #[error("the child failed to start: {reason}")]
     Failed {
-        /// Why, for people.
+        /// A human-readable description of the failure.
         reason: String,
     },
 }
 
-impl fmt::Display for Refusal {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::UnknownKind => {
-                f.write_str("the node does not know this kind: register it with Kinds::actor there")
-            }
-            Self::BadArguments => f.write_str("the arguments are not those of this kind"),
-            Self::AlreadyRunning { address } => {
-                write!(f, "a child with this id runs there already, as {address}")
-            }
-            Self::TooMany { children_max } => {
-                write!(
-                    f,
-                    "the node runs the {children_max} children that it may run"
-                )
-            }
-            Self::Draining => f.write_str("the node drains and takes nothing new"),
-            Self::Cordoned => f.write_str("the node is cordoned and takes nothing new"),
-            Self::Outdated => {
-                f.write_str("a later term of office has given orders there just before")
-            }
-            Self::Failed { reason } => write!(f, "the child failed to start: {reason}"),
-        }
-    }
-}
-
-impl std::error::Error for Refusal {}
-
-/// A child that makes its node a host: others start children of these kinds under it. They are supervised below a tree of their own, named as this child,
-/// and end with it.
+/// Returns a child that lets other nodes start children of these `kinds` on this node.
 ///
-/// A host starts one child after the other. Other orders wait for a slow start for half of their time, and are then refused: so give children that wait
-/// for something at their start a [start timeout](Child::start_timeout). One that never ends leaves the host of no use.
+/// Placed children are supervised in a separate tree with the same name as the host, and stop with
+/// the host.
+///
+/// A host starts one child at a time. Other requests wait for a slow start for half of their
+/// timeout, and are then rejected. A start that never finishes blocks the host, so give a [start
+/// timeout](Child::start_timeout) to children that wait for something when they start.
 pub fn host(name: impl Into<Arc<str>>, node: Arc<Node>, kinds: Kinds) -> Child {
-    let name = name.into();
+    let (name, last_tree) = (name.into(), LastTree::default());
     Child::task(name.clone(), move |cx| {
-        serve(cx, name.clone(), node.clone(), kinds.clone())
+        serve(
+            cx,
+            name.clone(),
+            node.clone(),
+            kinds.clone(),
+            last_tree.clone(),
+        )
     })
 }
 
@@ -136,12 +129,15 @@ async fn serve(
     name: Arc<str>,
     node: Arc<Node>,
     kinds: Kinds,
+    last_tree: LastTree,
 ) -> Result<(), Failure> {
+    last_tree.ended().await;
     // A child that crashes again and again waits longer each time, and costs its neighbours nothing.
     let tree = Supervisor::dynamic(name)
         .intensity(u32::MAX, Duration::from_secs(1))
         .start(cx.system())
         .await?;
+    last_tree.set(&tree);
     let books = Books {
         tree: tree.clone(),
         node: Arc::downgrade(&node),
@@ -157,17 +153,29 @@ async fn serve(
     });
     let actor = ActorGuard(actor);
     node.expose(TARGET, &actor.0)?;
+    let registration = Registration(&node, &actor.0);
     node.groups().join(HOSTS, &actor.0)?;
     cx.ready();
     tokio::select! {
-        reason = tree.ended() => return Err(Failure::msg(format!("the tree of the host ended: {reason}"))),
-        reason = actor.0.closed() => return Err(Failure::msg(format!("the host ended: {reason}"))),
+        reason = tree.ended() => return Err(Failure::msg(format!("the tree of the placement host exited: {reason}"))),
+        reason = actor.0.closed() => return Err(Failure::msg(format!("the placement host exited: {reason}"))),
         () = cx.cancelled() => {}
     }
     actor.0.stop();
     actor.0.closed().await;
+    drop(registration);
     tree.close().await;
     Ok(())
+}
+
+/// Frees the host's name when dropped. A killed actor frees it later, possibly after the restart.
+struct Registration<'a>(&'a Node, &'a ActorRef<Order>);
+
+impl Drop for Registration<'_> {
+    fn drop(&mut self) {
+        self.0.groups().leave(HOSTS, self.1);
+        self.0.withdraw(TARGET);
+    }
 }
 
 /// Kills the actor if nobody is left to stop it.
@@ -252,7 +260,7 @@ async fn turn(
         }
         if let Some(other) = starting.borrow().as_ref().filter(|other| *other != id) {
             let reason =
-                format!("the host is still starting {other}, and does one after the other");
+                format!("the host is still starting {other}, and starts one child at a time");
             return Err(Refusal::Failed { reason });
         }
     }
@@ -292,7 +300,7 @@ impl Books {
             });
         }
         if is_over() {
-            let reason = "its time was over before its turn came".to_owned();
+            let reason = "the request timed out while it was queued".to_owned();
             return Err(Refusal::Failed { reason });
         }
         let metadata = node.agent().metadata();
@@ -322,7 +330,10 @@ impl Books {
             Err(reason) => {
                 // Nobody could find it.
                 let stopped = self.tree.terminate_child(handle.key()).await;
-                tracing::debug!(?stopped, "a child that could not be entered was stopped");
+                tracing::debug!(
+                    ?stopped,
+                    "stopped a child that could not be added to its groups"
+                );
                 Err(failed(reason))
             }
         }

@@ -1,12 +1,23 @@
 //! Hosts that are slow or of an earlier version, and keepers that are late. One node that gives orders to itself, over loopback.
 
-use std::{convert::Infallible, sync::Arc, time::Duration};
+use std::{
+    convert::Infallible,
+    sync::{
+        Arc,
+        atomic::{AtomicU32, Ordering},
+    },
+    time::Duration,
+};
 
 use serde::{Deserialize, Serialize};
 use tokio::sync::Semaphore;
-use treewarden_cluster::{Node, NodeConfig, node::Key, remote::RemoteMessage};
-use treewarden_runtime::{Actor, Context, Reply, System};
-use treewarden_supervisor::{Child, Supervisor, Tree};
+use treewarden_cluster::{
+    Node, NodeConfig, groups::TOPIC_BYTES_MAX, node::Key, remote::RemoteMessage,
+    singleton::SingletonConfig,
+};
+use treewarden_runtime::{Actor, Context, Dispatcher, Failure, Reply, System};
+use treewarden_supervisor::{Child, Shutdown, Supervisor, Tree};
+use treewarden_test_support::{until, until_async};
 
 use super::{
     host::{Order, Refusal, Start, TARGET, host},
@@ -161,4 +172,85 @@ async fn a_host_of_an_earlier_version_stops_what_a_keeper_of_this_one_tells_it_t
     let stopped = stop_in_term(&node, &node.id(), "x", term, LIMIT).await;
     assert_eq!(stopped, Ok(Ok(true)));
     assert_eq!(stop(&node, &node.id(), "y", LIMIT).await, Ok(false));
+}
+
+/// How often a [`Port`] was taken and released.
+#[derive(Default)]
+struct Uses {
+    taken: AtomicU32,
+    released: AtomicU32,
+}
+
+/// An actor with a resource that is slow to release.
+struct Port(Arc<Uses>);
+
+impl Drop for Port {
+    fn drop(&mut self) {
+        std::thread::sleep(Duration::from_millis(100));
+        self.0.released.fetch_add(1, Ordering::SeqCst);
+    }
+}
+
+impl Actor for Port {
+    type Msg = Nothing;
+    type Error = Failure;
+
+    async fn handle(&mut self, _: Nothing, _: &mut Context<Self>) -> Result<(), Failure> {
+        Ok(())
+    }
+}
+
+/// A child that holds the port on a thread of its own.
+fn listener(id: &str, uses: &Arc<Uses>) -> Child {
+    let uses = uses.clone();
+    let child = Child::actor(id, move |_| {
+        uses.taken.fetch_add(1, Ordering::SeqCst);
+        std::future::ready(Ok(Port(uses.clone())))
+    });
+    child.dispatcher(Dispatcher::OwnThread)
+}
+
+#[tokio::test]
+async fn killed_host_and_singleton_release_everything_before_their_restart() {
+    let node = node().await;
+    let ports = [(); 2].map(|()| Arc::new(Uses::default()));
+    let [placed_port, singleton_port] = ports.clone();
+    let kinds = Kinds::new().actor::<Nothing, ()>("idle", move |id, ()| listener(id, &placed_port));
+    let at_once = SingletonConfig {
+        settling: Duration::ZERO,
+        ..SingletonConfig::new(LIMIT)
+    };
+    let singleton = crate::singleton::child("singleton", node.clone(), at_once, move |_| {
+        Supervisor::one_for_one("work").child(listener("listener", &singleton_port))
+    });
+    let children = [host("host", node.clone(), kinds), singleton];
+    let children = children.map(|child| child.shutdown(Shutdown::BrutalKill));
+    let tree = Supervisor::one_for_one("app").children(children);
+    let tree = tree.start(node.system()).await.unwrap();
+    for (id, port) in ["host", "singleton"].into_iter().zip(&ports) {
+        for round in 1..=2 {
+            if id == "host" {
+                // The first request after a restart finds its channel to the old host closed.
+                let place = async || order(&node, &node.id(), start("x", 1), LIMIT).await.is_ok();
+                until_async("the child is placed", place).await;
+            }
+            until("the port is taken", || {
+                port.taken.load(Ordering::SeqCst) == round
+            })
+            .await;
+            tree.terminate_child(id).await.unwrap();
+            tree.restart_child(id).await.unwrap();
+            assert_eq!(port.released.load(Ordering::SeqCst), round, "{id}");
+        }
+    }
+}
+
+#[test]
+fn item_with_a_name_that_no_group_can_have_is_refused() {
+    let longest = "n".repeat(TOPIC_BYTES_MAX);
+    assert!(crate::Item::new(&longest, "idle", &()).is_ok());
+    for name in [String::new(), longest + "n"] {
+        let error = crate::Item::new(name, "idle", &()).unwrap_err();
+        assert!(error.contains(&TOPIC_BYTES_MAX.to_string()), "{error}");
+    }
 }

@@ -7,7 +7,7 @@ use tokio::{task::JoinSet, time::Instant};
 use treewarden_base::lease::Lease;
 use treewarden_cluster::{
     Node,
-    groups::ClusterGroups,
+    groups::{ClusterGroups, TOPIC_BYTES_MAX},
     singleton::{SingletonCommand, SingletonConfig, SingletonOptions},
 };
 use treewarden_runtime::Failure;
@@ -24,7 +24,7 @@ use super::{
 /// How often to look at least.
 const LOOK_AT_LEAST: Duration = Duration::from_secs(1);
 
-/// Something that is to run on some node, or on several.
+/// An actor that should run on one or more nodes.
 #[derive(Clone, Debug)]
 pub struct Item {
     name: String,
@@ -34,25 +34,35 @@ pub struct Item {
 }
 
 impl Item {
-    /// One replica of a [kind](super::Kinds), as a member of the group `name`. Nothing else may be in that group.
+    /// Creates an item with one replica of a [kind](super::Kinds). Its replicas join the group
+    /// `name`, which must have no other members.
     ///
     /// # Errors
     ///
-    /// What the `Serialize` of the arguments said.
+    /// Returns an error if the arguments cannot be encoded, or if the name is empty or longer than
+    /// [`TOPIC_BYTES_MAX`].
     pub fn new(
         name: impl Into<String>,
         kind: impl Into<String>,
         arguments: &impl Serialize,
     ) -> Result<Self, String> {
+        let name: String = name.into();
+        if !(1..=TOPIC_BYTES_MAX).contains(&name.len()) {
+            let bytes = name.len();
+            return Err(format!(
+                "the name of an item must have 1 to {TOPIC_BYTES_MAX} bytes, not {bytes}"
+            ));
+        }
         Ok(Self {
-            name: name.into(),
+            name,
             kind: kind.into(),
             replicas: 1,
             arguments: encode(arguments)?,
         })
     }
 
-    /// On how many nodes it is to run; spread over zones as evenly as they allow.
+    /// Sets the number of nodes that run the item. The replicas are spread over zones as evenly as
+    /// possible.
     #[must_use]
     pub fn replicas(mut self, replicas: usize) -> Self {
         self.replicas = replicas;
@@ -60,17 +70,18 @@ impl Item {
     }
 }
 
-/// How a [keeper] works.
+/// The configuration of a placement controller; see [`keeper`].
 #[derive(Clone, Debug)]
 pub struct KeeperConfig {
-    /// Who decides: the oldest member with the role.
+    /// The election of the active controller, which is the oldest member with the configured role.
     pub singleton: SingletonConfig,
-    /// How fast things are placed.
+    /// The timing of placement.
     pub pace: Pace,
 }
 
 impl KeeperConfig {
-    /// With this [margin](SingletonConfig::margin) between two who decide, and the default pace.
+    /// Creates a configuration with the default pace, and this [margin](SingletonConfig::margin)
+    /// between two active controllers.
     #[must_use]
     pub fn new(margin: Duration) -> Self {
         Self {
@@ -79,8 +90,9 @@ impl KeeperConfig {
         }
     }
 
-    /// Whoever decides needs a lease, as the host of an [exclusive singleton](SingletonConfig::exclusive) does: so no two decide at the same time, and hosts
-    /// carry out no order of somebody whose lease is over.
+    /// Requires the active controller to hold a lease, as an [exclusive
+    /// singleton](SingletonConfig::exclusive) does. Two controllers are then never active at the
+    /// same time, and hosts reject the requests of a controller whose lease has ended.
     #[must_use]
     pub fn exclusive(self, lease: Arc<dyn Lease>) -> KeeperOptions {
         KeeperOptions {
@@ -90,13 +102,13 @@ impl KeeperConfig {
     }
 }
 
-/// How a [keeper] works: a [`KeeperConfig`] as it is, or [exclusively](KeeperConfig::exclusive).
+/// A [`KeeperConfig`], optionally made [exclusive](KeeperConfig::exclusive).
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct KeeperOptions {
-    /// Who decides.
+    /// The election of the active controller.
     pub singleton: SingletonOptions,
-    /// How fast things are placed.
+    /// The timing of placement.
     pub pace: Pace,
 }
 
@@ -109,10 +121,12 @@ impl From<KeeperConfig> for KeeperOptions {
     }
 }
 
-/// A child that every node has, with the same items: the member whose turn it is keeps them running on the nodes that have a [host](super::host()).
+/// Returns a placement controller, which keeps `items` running on the nodes that have a
+/// [host](super::host()).
 ///
-/// Where they run stands in the directory of the cluster, and nowhere else: whoever takes over reads it there. What another keeper, or somebody by hand, starts is left
-/// alone.
+/// Every node runs this child with the same items, and one of them is active at a time. The
+/// placements are recorded only in the cluster's groups, where the next controller finds them.
+/// Children that were started manually or by another controller are not touched.
 pub fn keeper(
     name: impl Into<Arc<str>>,
     node: Arc<Node>,
@@ -143,7 +157,7 @@ async fn serve(
     if let Some(item) = items.iter().find(|item| !names.insert(&item.name)) {
         // Each would undo what is done for the other.
         return Err(Failure::msg(format!(
-            "there are two items with the name {}: give each its own",
+            "there are two items with the name {}; each needs a unique name",
             item.name
         )));
     }
@@ -185,7 +199,7 @@ async fn keep(node: &Arc<Node>, pace: &Pace, items: &Arc<[Item]>, term: &(String
     tracing::info!(
         keeper = term.0,
         epoch = term.1,
-        "this node decides what runs where"
+        "this node is now the placement controller"
     );
     let wanted = items.iter().map(|item| Wanted {
         name: item.name.clone(),
@@ -275,7 +289,7 @@ async fn carry_out(
             match &started {
                 Ok(address) => tracing::info!(item = item.name, %address, "placed"),
                 Err(error) => {
-                    tracing::warn!(item = item.name, %there, %error, "was not placed; tried elsewhere, or there later");
+                    tracing::warn!(item = item.name, %there, %error, "failed to place an item; it will be retried on this or another node");
                 }
             }
             started.is_ok()
@@ -283,15 +297,15 @@ async fn carry_out(
         Command::Stop { item, node: there } => {
             match stop_in_term(node, there, item, term, ORDER_TIME_MAX).await {
                 Ok(Ok(was_there)) => {
-                    tracing::info!(item, %there, was_there, "taken away");
+                    tracing::info!(item, %there, was_there, "removed a replica");
                     true
                 }
                 Ok(Err(refusal)) => {
-                    tracing::warn!(item, %there, %refusal, "was not taken away; tried again if it is still too many");
+                    tracing::warn!(item, %there, %refusal, "failed to remove a replica; it will be retried if it is still surplus");
                     false
                 }
                 Err(error) => {
-                    tracing::warn!(item, %there, %error, "may not have been taken away; tried again if it is still too many");
+                    tracing::warn!(item, %there, %error, "a replica may not have been removed; it will be retried if it is still surplus");
                     false
                 }
             }

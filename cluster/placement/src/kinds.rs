@@ -21,7 +21,8 @@ pub(super) struct Kind {
     pub(super) enter: Enter,
 }
 
-/// The kinds of children that a node starts when another one asks for it: actors, by name. All nodes that may run a kind register it.
+/// The kinds of actors, by name, that other nodes can start on this node. Every node that may run a
+/// kind must register it.
 ///
 /// ```
 /// # use serde::{Deserialize, Serialize};
@@ -43,23 +44,26 @@ pub(super) struct Kind {
 /// # let _ = kinds;
 /// ```
 #[derive(Clone, Default)]
-#[must_use = "kinds are of use to a host"]
+#[must_use = "kinds do nothing unless they are passed to `host`"]
 pub struct Kinds {
     kinds: BTreeMap<Arc<str>, Kind>,
     children_max: Option<usize>,
 }
 
 impl Kinds {
-    /// None yet.
+    /// Creates an empty set of kinds.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Registers a kind of actors with messages `M` under a name; what had the name before is replaced. `make` makes the child from its
-    /// id, which it has to have, and the arguments of who asked. `A` is encoded with postcard.
+    /// Registers a kind of actor with messages of type `M`, replacing any kind of the same name.
     ///
-    /// The child is restarted on its node whenever it ends as its [restart](treewarden_supervisor::Restart) says, without limit, after 100 ms at first and
-    /// ten seconds at most; its own backoff does not count.
+    /// `make` receives the ID and the arguments of the request, and must return a child with that
+    /// ID. `A` is encoded with postcard.
+    ///
+    /// The child is restarted on its node according to its [restart
+    /// type](treewarden_supervisor::Restart), without an intensity limit. The backoff grows from
+    /// 100 milliseconds to 10 seconds, and replaces the child's own backoff.
     pub fn actor<M: RemoteMessage, A: DeserializeOwned>(
         mut self,
         kind: impl Into<Arc<str>>,
@@ -77,7 +81,8 @@ impl Kinds {
         self
     }
 
-    /// How many children others may start on this node together. Default: any number.
+    /// Limits the total number of children that can be placed on this node. The default is no
+    /// limit.
     pub fn children_max(mut self, most: usize) -> Self {
         self.children_max = Some(most);
         self

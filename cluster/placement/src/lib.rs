@@ -1,19 +1,15 @@
-//! Children on other nodes: started there by hand, or kept running on as many nodes as wanted; and [singletons](singleton) as children.
+//! Placement of supervised children on other nodes, and cluster [singletons](singleton) as
+//! children.
 //!
 //! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
 //!
-//! This stands above `cluster` and `supervisor`, which know nothing of each other: orders go over links, what is started is supervised
-//! where it runs, and where it runs stands in the [directory](treewarden_cluster::groups) of the cluster.
+//! A node registers the [`Kinds`] of actors that it can run, and runs a [`host()`]. Another node
+//! can then [`start()`] and [`stop`] a child there. A placement controller, [`keeper()`], keeps a
+//! number of replicas of each [`Item`] running. [`cordon`] and [`drain`] take a node out of
+//! service.
 //!
-//! | file | subject |
-//! |---|---|
-//! | `kinds` | [`Kinds`]: what a node can run |
-//! | `host` | [`host()`]: the child that runs it for others |
-//! | `order` | [`start()`] and [`stop`] on another node |
-//! | `plan` | where things run; pure |
-//! | `keeper` | [`keeper()`]: the shell around it |
-//! | `terms` | whose orders a host takes |
-//! | `upkeep` | [`cordon`] and [`drain`] |
+//! Requests travel over links. A placed child is supervised on the node where it runs, and is
+//! listed in the cluster's [groups](treewarden_cluster::groups).
 //!
 //! ```no_run
 //! # use std::{sync::Arc, time::Duration};
@@ -29,13 +25,18 @@
 //! # }
 //! ```
 //!
-//! # What it is worth
+//! # Guarantees
 //!
-//! An item whose node goes *down* is placed again; while the node is *unreachable* it is not, because it may still run there. One member decides, for as
-//! long as the [singleton](treewarden_cluster::singleton) promises that; beyond it two may, and an item runs once more than wanted until one of them has
-//! seen it; with an [exclusive keeper](KeeperConfig::exclusive) no two decide. So replicas are for capacity and redundancy; what must never run twice is an
-//! [exclusive singleton](treewarden_cluster::singleton::SingletonConfig::exclusive), or shows a token to what it changes.
-//! State is not moved: what an actor knew ends with it.
+//! An item is placed again when its node is *down*. It is not placed again while the node is
+//! *unreachable*, because it may still be running. State is not moved: a new replica starts empty.
+//!
+//! One controller is active at a time, within the limits of a
+//! [singleton](treewarden_cluster::singleton). Outside those limits two can be active, and an item
+//! can have an extra replica until one of them notices. An [exclusive
+//! controller](KeeperConfig::exclusive) prevents that.
+//!
+//! Use replicas for capacity and redundancy. Work that must never run twice needs an [exclusive
+//! singleton](treewarden_cluster::singleton::SingletonConfig::exclusive) or a fencing token.
 
 #![forbid(unsafe_code)]
 

@@ -1,6 +1,6 @@
 //! Starting and stopping children on another node.
 
-use std::{fmt, time::Duration};
+use std::time::Duration;
 
 use serde::Serialize;
 use tokio::time::{Instant, sleep};
@@ -19,50 +19,33 @@ use super::{
 /// How long to wait before a host that gave no answer is asked again.
 const ASK_AGAIN_AFTER: Duration = Duration::from_millis(500);
 
-/// Why a child was not started on another node.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The reason why a child was not started on another node.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum StartError {
-    /// The host there refused. Nothing of it is left.
-    Refused(Refusal),
-    /// The arguments cannot be encoded. Nothing was sent.
+    /// The host rejected the request. Nothing is left running.
+    #[error("{0}")]
+    Refused(#[source] Refusal),
+    /// The arguments could not be encoded. Nothing was sent.
+    #[error("the arguments cannot be encoded ({error}); nothing was started")]
     Arguments {
-        /// What their `Serialize` said.
+        /// The encoder's error message.
         error: String,
     },
-    /// There is no answer. Unless it [is safe to retry](RemoteAskError::is_safe_to_retry), the child may have been started: to ask again with
-    /// the same id starts it at most once.
-    NoAnswer(RemoteAskError),
+    /// The host did not reply. The child may have been started, unless the error [is safe to
+    /// retry](RemoteAskError::is_safe_to_retry). Retrying with the same ID starts it at most once.
+    #[error("the host did not reply: {0}")]
+    NoAnswer(#[source] RemoteAskError),
 }
 
-impl fmt::Display for StartError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Refused(refusal) => refusal.fmt(f),
-            Self::Arguments { error } => write!(
-                f,
-                "the arguments cannot be encoded ({error}); nothing was started"
-            ),
-            Self::NoAnswer(error) => write!(f, "the host gave no answer: {error}"),
-        }
-    }
-}
-
-impl std::error::Error for StartError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match self {
-            Self::Refused(refusal) => Some(refusal),
-            Self::NoAnswer(error) => Some(error),
-            Self::Arguments { .. } => None,
-        }
-    }
-}
-
-/// Starts a child of a registered kind under the [host](super::host()) of another node (or of this one), and gives a reference to its actor. The child
-/// is supervised there, outlives the one who asked, and is a member of the [group](treewarden_cluster::groups) named as its kind.
-/// `id` is unique at that host: what runs there under it already is not started again.
+/// Starts a child of a registered kind on the [host](super::host()) of a node, and returns a
+/// reference to its actor. The node can be this one.
 ///
-/// Hear of its ends with [`RemoteRef::monitor`]; stop it with [`stop`].
+/// The child is supervised on that node and outlives the caller. It joins the
+/// [group](treewarden_cluster::groups) that is named after its kind. `id` is unique on the host, so
+/// a child that already runs under it is not started again.
+///
+/// Monitor the child with [`RemoteRef::monitor`], and stop it with [`stop`].
 ///
 /// ```no_run
 /// # use std::time::Duration;
@@ -101,11 +84,13 @@ pub async fn start<M: RemoteMessage>(
     Ok(node.remote(&address.node, &address.target))
 }
 
-/// Stops what was [started](start()) under this id on that node, as its child's shutdown says, and waits for its end. `false`: it does not run there.
+/// Stops the child that was [started](start()) under `id` on a node, according to its shutdown
+/// policy, and waits until it has exited. Returns `false` if no such child runs there.
 ///
 /// # Errors
 ///
-/// There is no answer within `limit`. Unless it [is safe to retry](RemoteAskError::is_safe_to_retry), it may have been stopped.
+/// Returns an error if there is no reply within `limit`. The child may have been stopped, unless
+/// the error [is safe to retry](RemoteAskError::is_safe_to_retry).
 pub async fn stop(
     node: &Node,
     there: &NodeId,
@@ -150,7 +135,7 @@ pub(super) async fn order_until_known(
             known => return known,
         };
         if !may_have_begun && !error.is_safe_to_retry() {
-            tracing::info!(item = start.id, %there, %error, "may be starting there: asked again until it is known");
+            tracing::info!(item = start.id, %there, %error, "the item may be starting on that node; repeating the request until the result is known");
             may_have_begun = true;
         }
         let is_over = matches!(error, RemoteAskError::NodeDown | RemoteAskError::ShutDown);

@@ -75,18 +75,22 @@ impl Command {
 /// An item at a site.
 pub type Assignment = (String, NodeId);
 
-/// How fast it goes.
+/// The timing of a placement controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pace {
-    /// How long to look before anything is done, so that what runs is known.
+    /// How long a new controller observes the cluster before it acts, so that it knows the existing
+    /// placements.
     pub settling: Duration,
-    /// How many starts may be under way at once.
+    /// The maximum number of concurrent starts.
     pub starts_max: usize,
-    /// How long a site may take to start an item. As long as it may be doing so, the item is not started elsewhere.
+    /// How long a node may take to start an item. While the start may be in progress, the item is
+    /// not started elsewhere.
     pub started_within: Duration,
-    /// How long the effect of a command may take to be seen when it has an outcome; then it counts as lost.
+    /// How long a completed command may take to become visible in the groups. After that, it counts
+    /// as lost.
     pub visible_within: Duration,
-    /// How long a site is left out for an item that failed to start there: twice as long each time, up to 64 times.
+    /// How long a node is skipped for an item that failed to start on it. The delay doubles with
+    /// each failure, up to 64 times this value.
     pub retry_after: Duration,
 }
 

@@ -1,10 +1,11 @@
-//! A cluster singleton as a child (feature `cluster`): the tree of a singleton runs on one member, and is supervised there like everything else.
+//! A cluster singleton as a supervised child. Its tree runs on one member at a time.
 
 use std::sync::{
-    Arc,
+    Arc, Mutex,
     atomic::{AtomicBool, Ordering},
 };
 
+use treewarden_base::sync::MutexExt;
 use treewarden_cluster::{
     Node,
     singleton::{SingletonCommand, SingletonElection, SingletonOptions, Term},
@@ -12,13 +13,19 @@ use treewarden_cluster::{
 use treewarden_runtime::{ExitReason, Failure, MetricFamily, Occurrence, Setup, System};
 use treewarden_supervisor::{Child, ShutdownReport, Supervisor, TaskContext, Tree};
 
-/// A child that every node has, and that runs the tree of a singleton while this node is to do its work. See
-/// [`cluster::singleton`](treewarden_cluster::singleton) for when that is, and what it is worth.
+/// Returns a child that runs a supervision tree while this node is the holder of a singleton.
 ///
-/// `make` makes the tree for a term of office; its root stands beside the tree that this child is in. When that tree ends by itself, this child
-/// fails with its reason, and begins again as its supervisor says: still on this node, because the node is still the oldest. When the work is to move, the
-/// tree is shut down in order before anybody is told that it has stopped. With an [exclusive](treewarden_cluster::singleton::SingletonConfig::exclusive)
-/// singleton, what is left of the tree when another member may begin is killed.
+/// Every node runs this child. See [`cluster::singleton`](treewarden_cluster::singleton) for the
+/// election and its guarantees.
+///
+/// `make` builds the tree for each term. The tree is a separate root beside the tree of this child.
+/// If it exits on its own, this child fails with the same reason and is restarted by its
+/// supervisor. The singleton stays on this node, which is still the oldest. A restarted child waits
+/// until its previous tree has exited.
+///
+/// When the singleton moves, the tree is shut down gracefully before the election is told that the
+/// work has stopped. For an [exclusive](treewarden_cluster::singleton::SingletonConfig::exclusive)
+/// singleton, whatever still runs when the lease expires is killed.
 ///
 /// ```no_run
 /// # use std::{sync::Arc, time::Duration};
@@ -39,10 +46,10 @@ pub fn child(
     make: impl Fn(Term) -> Supervisor + Send + Sync + 'static,
 ) -> Child {
     let (name, config) = (name.into(), config.into());
-    let make = Arc::new(make);
+    let (make, last_tree) = (Arc::new(make), LastTree::default());
     Child::task(name.clone(), move |cx| {
         let election = node.singleton(&name, config.clone());
-        serve(cx, election, make.clone())
+        serve(cx, election, make.clone(), last_tree.clone())
     })
 }
 
@@ -92,11 +99,34 @@ impl Drop for TreeGuard {
     }
 }
 
+/// The newest tree that a child has started, shared by the child's incarnations.
+///
+/// A killed child cannot wait for its tree, so the next incarnation does. Otherwise the old and the
+/// new tree would overlap, and compete for ports and names.
+#[derive(Clone, Default)]
+pub(crate) struct LastTree(Arc<Mutex<Option<Tree>>>);
+
+impl LastTree {
+    pub(crate) fn set(&self, tree: &Tree) {
+        let previous = self.0.locked().replace(tree.clone());
+        drop(previous);
+    }
+
+    pub(crate) async fn ended(&self) {
+        let tree = self.0.locked().clone();
+        if let Some(tree) = tree {
+            tree.wait().await;
+        }
+    }
+}
+
 async fn serve(
     cx: TaskContext,
     mut election: SingletonElection,
     make: Arc<impl Fn(Term) -> Supervisor>,
+    last_tree: LastTree,
 ) -> Result<(), Failure> {
+    last_tree.ended().await;
     cx.ready();
     let system = cx.system().clone();
     let mut tree = TreeGuard(None);
@@ -105,13 +135,13 @@ async fn serve(
         tokio::select! {
             command = election.next() => match command {
                 Some(SingletonCommand::Begin(term)) => {
-                    tracing::info!(singleton = election.name(), epoch = term.epoch, "this node does its work now");
+                    tracing::info!(singleton = election.name(), epoch = term.epoch, "this node now runs the singleton");
                     let path = format!("singleton/{}", election.name());
                     system.tell_event(|| {
-                        Occurrence::new(path, "singleton.here", "this node does its work now")
+                        Occurrence::new(path, "singleton.here", "this node now runs the singleton")
                     });
                     // Nothing is waited for here: it may have to stop before all of it has started.
-                    tree.0 = Some(make(term).launch(&system)?);
+                    last_tree.set(tree.0.insert(make(term).launch(&system)?));
                     held.set(true);
                 }
                 Some(SingletonCommand::Stop) => {
@@ -119,7 +149,7 @@ async fn serve(
                     held.set(false);
                     let path = format!("singleton/{}", election.name());
                     system.tell_event(|| {
-                        Occurrence::new(path, "singleton.gone", "this node does its work no longer")
+                        Occurrence::new(path, "singleton.gone", "this node no longer runs the singleton")
                     });
                     election.stopped();
                 }
@@ -178,7 +208,7 @@ async fn stop(tree: &mut TreeGuard, election: &SingletonElection) {
         () = election.lapsed() => {
             tracing::error!(
                 singleton = election.name(),
-                "the work did not stop before its lease ran out, and is killed: give it a longer ttl"
+                "the singleton did not stop before its lease expired, and is killed; give it a longer ttl"
             );
             tree.kill().await;
             None
@@ -187,6 +217,6 @@ async fn stop(tree: &mut TreeGuard, election: &SingletonElection) {
     tracing::info!(
         singleton = election.name(),
         ?report,
-        "this node does its work no longer"
+        "this node no longer runs the singleton"
     );
 }

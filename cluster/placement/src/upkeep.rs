@@ -10,32 +10,37 @@ use treewarden_cluster::{
 
 use super::host::PLACED;
 
-/// This node goes on with what runs at its host, and gets nothing new: no children from others, and no messages from routers over groups. The note is for
-/// people, who see it among its metadata; it counts towards the bound of the metadata.
+/// Cordons this node. It keeps its placed children, but gets no new children and no messages from
+/// group routers.
+///
+/// Operators see `note` in the node's metadata. It counts toward the size limit of the metadata.
 ///
 /// # Errors
 ///
-/// The note is too long, or the node has ended. Nothing has changed.
+/// Returns an error if the note is too long or the node has stopped. Nothing is changed then.
 pub async fn cordon(node: &Node, note: &str) -> Result<(), CallError> {
     node.cordon(note).await
 }
 
-/// This node takes work again, after a [`cordon`] or a [`drain`]. What moved away does not come back by itself.
+/// Returns this node to service after a [`cordon`] or a [`drain`]. Children that have moved away do
+/// not move back automatically.
 ///
 /// # Errors
 ///
-/// The node has ended.
+/// Returns an error if the node has stopped.
 pub async fn uncordon(node: &Node) -> Result<(), CallError> {
     node.uncordon().await
 }
 
-/// Empties this node before it leaves: says that it wants no more work (health 0), and waits until keepers have placed elsewhere what runs at its host. The
-/// count of what still runs here is 0 when that was possible within `limit`; otherwise it ends with the node, and is placed again
-/// when the node has left. Routers over groups pass this node over from now on.
+/// Moves the placed children off this node before it leaves, and returns how many remain.
+///
+/// The node announces a health of 0, so group routers skip it from now on. It then waits up to
+/// `limit` for the controllers to place its children elsewhere. Children that remain stop with the
+/// node, and are placed again after it has left.
 ///
 /// # Errors
 ///
-/// The node has ended.
+/// Returns an error if the node has stopped.
 pub async fn drain(node: &Node, limit: Duration) -> Result<usize, CallError> {
     let drain = |metadata: &mut Metadata| metadata.health_percent = 0;
     node.agent().change_metadata(drain).await?;

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 use treewarden::cluster::node::{Key, Preset};
 use treewarden::cluster::remote::RemoteMessage;
 use treewarden::cluster::singleton::SingletonConfig;
@@ -17,6 +17,7 @@ use treewarden::placement::{self, Item, KeeperConfig, Kinds};
 use treewarden::prelude::*;
 use treewarden::singleton;
 use treewarden_base::lease::Lease;
+use treewarden_test_support::until;
 
 use server::{Fault, Server};
 
@@ -40,16 +41,6 @@ fn at_once() -> SingletonConfig {
         contact: LIMIT,
         ..SingletonConfig::new(Duration::from_millis(200))
     }
-}
-
-async fn until(what: &str, mut is_so: impl FnMut() -> bool) {
-    let wait = async {
-        while !is_so() {
-            sleep(Duration::from_millis(5)).await;
-        }
-    };
-    let waited = timeout(LIMIT, wait).await;
-    waited.unwrap_or_else(|_| panic!("{what}: in vain"));
 }
 
 #[tokio::test]
