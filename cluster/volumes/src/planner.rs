@@ -374,7 +374,7 @@ mod tests {
         assert_eq!(world.table, before);
         world.now += SECOND;
         assert_eq!(world.plan(&nodes[1..]), CHANGES_MAX);
-        // The old copies count as members until the new ones have everything.
+        // The old replicas count as members until the new ones have everything.
         assert!(world.table.values().any(|one| one.leaving.contains_key(&1)));
         world.settle(&nodes[1..]);
         assert_eq!(world.load(1), 0);

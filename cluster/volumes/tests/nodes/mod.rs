@@ -40,7 +40,7 @@ const HASTY: Setup = Setup {
     has_copies: true,
     copies: 3,
 };
-/// No copy is replaced while a test runs.
+/// No replica is replaced while a test runs.
 const PATIENT: Setup = Setup {
     replace_after: Duration::from_secs(3600),
     ..HASTY
@@ -149,7 +149,7 @@ fn start_with(scratch: &TempDir, names: &[&'static str], setup: Setup) -> Vec<Pa
     parts
 }
 
-/// All copies are there, and no more is changing.
+/// All replicas are there, and no more is changing.
 fn is_well(report: &Report) -> bool {
     report.volumes.len() == usize::from(VOLUMES)
         && report.volumes.values().all(|volume| {
@@ -163,7 +163,7 @@ fn is_well(report: &Report) -> bool {
 #[test]
 fn a_folder_of_a_volume_does_what_every_storage_must_do() {
     let scratch = temp_dir();
-    // The last one has no copies: everything goes over the network.
+    // The last one has no replicas: everything goes over the network.
     let parts = start(&scratch, &["a", "b", "c"]);
     parts[0].sees(is_well);
     let volumes = parts[1].volumes.clone();
@@ -221,7 +221,7 @@ fn what_a_store_was_told_outlives_any_node_and_lost_copies_are_made_again() {
     let store = open(&parts[3]);
     append(&store, 0, 10);
 
-    // The copy that leads is lost with its node, in the middle of the work.
+    // The replica that leads is lost with its node, in the middle of the work.
     let of_shop = report.volumes.values();
     let leaders: Vec<&String> = of_shop
         .filter_map(|volume| volume.leader.as_ref())
@@ -234,7 +234,7 @@ fn what_a_store_was_told_outlives_any_node_and_lost_copies_are_made_again() {
     lost.kill();
     append(&store, 10, 10);
 
-    // Its copies are made again on the node that had fewest.
+    // Its replicas are made again on the node that had fewest.
     let client = parts.last().unwrap();
     let report = client.sees(is_well);
     let has_lost = report
@@ -266,11 +266,11 @@ fn what_a_store_was_told_outlives_any_node_and_lost_copies_are_made_again() {
     parts[0].run(parts[0].tree.shutdown());
 }
 
-/// An entry of the table as it is stored: format, group, copies, those that leave, stage.
+/// An entry of the table as it is stored: format, group, replicas, those that leave, stage.
 type Assignment = (u32, u64, BTreeMap<u64, String>, BTreeMap<u64, String>, u32);
 const CHANGING: u32 = 1;
 
-/// Plans other copies for each volume.
+/// Plans other replicas for each volume.
 fn assign(part: &Part, change: impl Fn(u16, &mut Assignment)) {
     for volume in 0..VOLUMES {
         let key = format!("volumes/test/{volume:05}");
@@ -288,7 +288,7 @@ fn a_copy_that_leads_while_it_leaves_is_found_by_writers() {
     let scratch = temp_dir();
     let parts = start_with(&scratch, &["a", "b", "c"], PATIENT);
     let report = parts[0].sees(is_well);
-    // The copies that lead are to move to a node that has just died.
+    // The replicas that lead are to move to a node that has just died.
     assign(&parts[0], |volume, (_, _, copies, leaving, _)| {
         let leader = report.volumes[&volume].leader.as_ref();
         leaving.extend(copies.extract_if(.., |_, node| Some(&*node) == leader));
@@ -349,7 +349,7 @@ fn nothing_is_lost_with_a_zone_though_the_volumes_began_before_all_zones_were_th
         let late = Supervisor::one_for_one("late").child(part.volumes.child());
         part.run(late.start(part.node.system())).unwrap()
     });
-    // One copy moves at a time, so each gets its own time.
+    // One replica moves at a time, so each gets its own time.
     for count in 1..=usize::from(VOLUMES) {
         parts[2].sees(|report| {
             let volumes = report.volumes.values();

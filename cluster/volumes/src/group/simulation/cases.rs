@@ -14,7 +14,7 @@ pub(super) struct Case {
 }
 
 impl Case {
-    /// Each copy has a checkpoint with `FILE`, so many ones long, and the log no longer reaches
+    /// Each replica has a checkpoint with `FILE`, so many ones long, and the log no longer reaches
     /// back to its bytes.
     pub(super) async fn with_checkpoint(length: usize) -> Self {
         let world = World::begin(7, false).await;
@@ -75,7 +75,7 @@ impl Case {
         }
     }
 
-    /// A copy that follows is lost with its disk. Returns the one that is to take its place, which
+    /// A replica that follows is lost with its disk. Returns the one that is to take its place, which
     /// doesn't run yet.
     pub(super) fn lose_one(&self) -> u64 {
         let lost = self.world.ids().into_iter().rfind(|id| *id != self.leader);
@@ -189,7 +189,7 @@ fn a_copy_is_made_again_when_a_file_was_removed_since_the_checkpoint() {
 fn a_new_copy_that_dies_gives_way_to_another_one() {
     simulate(async {
         let mut case = Case::with_checkpoint(20_000).await;
-        // More than a copy may be behind.
+        // More than a replica may be behind.
         for _ in 0..20 {
             case.write(Vec::new()).await;
         }

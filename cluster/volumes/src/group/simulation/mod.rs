@@ -42,7 +42,7 @@ const SIDE: &str = "side";
 const RECORD: u64 = 8;
 /// Follows the last record at times, as the table of a store does, until it is cut off.
 const FILLER: u64 = u64::MAX;
-/// Bytes a second for a copy that is made anew.
+/// Bytes a second for a replica that is rebuilt.
 const RATE: u64 = 1 << 20;
 
 #[derive(Clone)]
@@ -80,7 +80,7 @@ struct Machine {
 }
 
 impl World {
-    /// Three copies, which have founded a volume.
+    /// Three replicas, which have founded a volume.
     async fn begin(seed: u64, prints: bool) -> Self {
         let world = Self(Arc::new(Mutex::new(Inner {
             random: Random::new(seed),
@@ -168,7 +168,7 @@ impl World {
             }),
             timing: Timing::default(),
             rate: RATE,
-            // So that some copies are too late for the log.
+            // So that some replicas are too late for the log.
             bounds: LogBounds {
                 snapshot_every: 40,
                 bytes: 16 << 10,
@@ -309,7 +309,7 @@ impl World {
         }
     }
 
-    /// Whether all copies that there should be are members, and run.
+    /// Whether all replicas that there should be are members, and run.
     async fn is_whole(&self) -> bool {
         for id in self.ids() {
             if let Some((replica, _)) = self.running(id)
@@ -532,7 +532,7 @@ fn run(seed: u64, prints: bool) -> [u64; 3] {
             writer.await.unwrap();
         }
         SimRuntime::sleep(Duration::from_secs(3)).await;
-        // Each copy has it all, and not only the one that leads.
+        // Each replica has it all, and not only the one that leads.
         let seen = world.ids().into_iter();
         let seen = seen.map(|id| world.running(id).unwrap().0.applied()).max();
         for id in world.ids() {
@@ -572,7 +572,7 @@ fn what_was_written_is_on_every_copy_once_and_in_order_whatever_fails() {
     assert!(repaired > 0 && set_aside > 0, "no damage was exercised");
 }
 
-/// What a copy sees of the others.
+/// What a replica sees of the others.
 struct Network {
     world: World,
     me: u64,

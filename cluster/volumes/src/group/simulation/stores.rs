@@ -105,7 +105,7 @@ async fn serve(world: World, questions: Receiver<Question>) -> (usize, u64) {
     (cuts, last)
 }
 
-/// Asks copies at random, until one has done it and its answer arrives.
+/// Asks replicas at random, until one has done it and its answer arrives.
 pub(super) async fn ask_any(world: &World, call: Call) -> Result<Served, StorageError> {
     loop {
         let mut ids = world.ids();
