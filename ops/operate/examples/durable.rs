@@ -43,11 +43,7 @@ struct Settings {
 pub async fn main() -> ExitCode {
     let mut logs = None; // Dropping it flushes the log, so it must outlive the tree.
     run(async {
-        logs = Some(
-            Logs::builder(NAME)
-                .levels("info,openraft=error")?
-                .install()?,
-        );
+        logs = Some(Logs::builder(NAME).levels("info")?.install()?);
         start().await
     })
     .await

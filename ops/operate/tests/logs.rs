@@ -112,6 +112,20 @@ async fn a_line_has_the_fields_of_the_elastic_common_schema_and_says_which_actor
 }
 
 #[test]
+fn openraft_is_logged_only_if_the_levels_name_it() {
+    for (levels, expected) in [("info", 1), ("info,openraft=error", 2)] {
+        let lines = Lines::default();
+        let logs = Logs::builder("shop").levels(levels).unwrap();
+        let logs = logs.to(lines.clone()).start().unwrap();
+        let _guard =
+            treewarden_testkit::subscribe(tracing_subscriber::registry().with(logs.layer()));
+        error!(target: "openraft::replication", "failed to reach a follower");
+        info!(target: "treewarden_consensus", "the Raft store has a leader");
+        assert_eq!(lines.take(&logs).len(), expected, "{levels}");
+    }
+}
+
+#[test]
 fn text_of_users_stays_text_and_errors_have_their_place() {
     let lines = Lines::default();
     let logs = Logs::builder("shop").to(lines.clone()).start().unwrap();

@@ -83,6 +83,9 @@ impl LogsBuilder {
 
     /// Sets the level filter, such as `info,treewarden_remote=debug`. The default is `info`.
     ///
+    /// The target `openraft` is off unless `levels` names it. That library logs every step of the
+    /// Raft protocol, and Treewarden logs the events that operators need.
+    ///
     /// # Errors
     ///
     /// Returns [`LogsError::Levels`] if the filter is invalid.
@@ -112,7 +115,11 @@ impl LogsBuilder {
     ///
     /// Returns [`LogsError::Thread`] if the thread cannot start.
     pub fn start(self) -> Result<Logs, LogsError> {
-        let levels = Arc::new(RwLock::new(Levels::new(self.levels)));
+        let mut settings = self.levels;
+        if !settings.iter().any(|(target, _)| target == "openraft") {
+            settings = settings.with_target("openraft", LevelFilter::OFF);
+        }
+        let levels = Arc::new(RwLock::new(Levels::new(settings)));
         let expiring = levels.clone();
         let expire = move |now| {
             let is_changed = written(&expiring).expire(now);
