@@ -155,9 +155,9 @@ impl fmt::Display for Refused {
             ),
             Self::Superseded { node, voters } => write!(
                 f,
-                "the data of {node} is outdated, because the voters were changed to {} without \
-                 it; move its directory away, restart it, and run `treewarden voters replace \
-                 {node}` (or `add`) on a voter",
+                "the data of {node} is outdated, because the store has changed without it and the \
+                 voters are {}; move its directory away, restart it, and run \
+                 `treewarden voters replace {node}` (or `add`) on a voter",
                 voters.join(", ")
             ),
             Self::ListsDiffer { node, theirs, ours } => write!(
