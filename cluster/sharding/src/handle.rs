@@ -19,7 +19,7 @@ use crate::report::{self, EntityLocation, Report};
 use crate::shared::Shared;
 use crate::state::NodeState;
 use crate::stores::Stores;
-use crate::{actions, health, metrics, service};
+use crate::{actions, cycles, health, metrics, service};
 
 /// One node's handle to a set of entity types that are sharded over a cluster. Clones share the
 /// same state.
@@ -115,6 +115,8 @@ impl Sharding {
         let sharded = ShardedKind::new(self.shared.state.clone(), stores.clone());
         let (entities, child) = kind.child_with(Arc::new(Router(Arc::downgrade(&sharded))));
         sharded.attach(&entities);
+        let state = &self.shared.state;
+        entities.join_wait_scope(cycles::scope(&state.node), &state.config.name);
         check_name("entity type", entities.kind())?;
         if !self.shared.add(sharded) {
             return Err(NameError::taken(entities.kind().to_string()));
@@ -140,9 +142,11 @@ impl Sharding {
             service::leave_max(&shared) + shared.state.config.hand_over + Duration::from_secs(4);
         let service = Child::task("service", move |cx| service::run(cx, shared.clone()));
         let kinds = std::mem::take(&mut *self.children.locked());
-        let name = format!("sharding-{}", self.shared.state.config.name);
+        let state = &self.shared.state;
+        let name = format!("sharding-{}", state.config.name);
         Supervisor::one_for_one(name)
             .intensity(4, Duration::from_secs(10))
+            .child(cycles::child(state.node.clone(), &state.config.name))
             .children(kinds)
             .child(service.shutdown(Shutdown::Timeout(limit)))
             .into()

@@ -86,6 +86,7 @@ mod catalog;
 mod config;
 mod control;
 mod coordinator;
+mod cycles;
 mod fencing;
 mod handle;
 mod health;

@@ -1,5 +1,6 @@
 //! The guarantees of sharding, with real nodes on loopback.
 
+mod cycles;
 mod durable;
 mod failures;
 mod floods;
