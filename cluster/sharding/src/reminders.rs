@@ -14,7 +14,7 @@ use tokio::time::{sleep, timeout};
 use treewarden_base::backoff::grown;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::{RemoteAskError, RemoteMessage};
-use treewarden_entities::plumbing::{ReminderCheck, Session};
+use treewarden_entities::internal::{ReminderCheck, Session};
 use treewarden_entities::{Entities, Reminders, ShardId};
 use treewarden_persistence::actor::Stored;
 use treewarden_runtime::{Actor, Context, Failure, Reply};

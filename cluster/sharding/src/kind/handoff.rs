@@ -20,7 +20,7 @@ use treewarden_base::lease::Token;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::{RemoteAskError, RemoteMessage, RemoteRef};
 use treewarden_entities::ShardId;
-use treewarden_entities::plumbing::ReplyGuard;
+use treewarden_entities::internal::ReplyGuard;
 use treewarden_runtime::MessageContext;
 
 use super::wire::{Command, HandedOver, HandoffMsg, HandoffSummary, IngressMsg, describe};

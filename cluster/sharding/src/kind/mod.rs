@@ -28,7 +28,7 @@ use tokio::task::JoinHandle;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::membership::NodeId;
 use treewarden_cluster::remote::RemoteMessage;
-use treewarden_entities::plumbing::{Letter as Envelope, OpenShardError, Shards};
+use treewarden_entities::internal::{Envelope, OpenShardError, Shards};
 use treewarden_entities::{Entities, Key, ShardId};
 use treewarden_runtime::Failure;
 

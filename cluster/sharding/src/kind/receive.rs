@@ -21,7 +21,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval_at, sleep};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::RemoteMessage;
 use treewarden_entities::ShardId;
-use treewarden_entities::plumbing::{KeyHash, NotTaken, Undelivered};
+use treewarden_entities::internal::{KeyHash, NotTaken, Undelivered};
 use treewarden_runtime::plumbing::guest;
 use treewarden_runtime::{DeadLetterReason, TellError};
 

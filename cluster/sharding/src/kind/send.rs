@@ -14,7 +14,7 @@ use tokio::time::{Instant, timeout_at};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::{RemoteMessage, RemoteRef, RemoteTellError};
 use treewarden_entities::ShardId;
-use treewarden_entities::plumbing::{Elsewhere, ReplyGuard, Session, Telling, Undelivered};
+use treewarden_entities::internal::{RemoteShards, ReplyGuard, Session, Telling, Undelivered};
 use treewarden_runtime::{MessageContext, TellError};
 
 use super::wire::IngressMsg;
@@ -137,7 +137,7 @@ pub(super) enum Forwarded<K, M> {
 /// The reference is weak because the [`ShardedKind`] owns the entities, which own the router.
 pub(crate) struct Router<K, M>(pub(crate) Weak<ShardedKind<K, M>>);
 
-impl<K: RemoteKey, M: RemoteMessage> Elsewhere<K, M> for Router<K, M> {
+impl<K: RemoteKey, M: RemoteMessage> RemoteShards<K, M> for Router<K, M> {
     fn tell(&self, envelope: Envelope<K, M>) -> Telling<'_, M> {
         Box::pin(async move {
             match self.0.upgrade() {

@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::membership::NodeName;
 use treewarden_cluster::remote::{CodecError, OpenRefusal, Payload, RemoteMessage};
-use treewarden_entities::plumbing::ReplyGuard;
+use treewarden_entities::internal::ReplyGuard;
 use treewarden_runtime::Reply;
 use treewarden_runtime::plumbing::wire::{self, ReplySource};
 

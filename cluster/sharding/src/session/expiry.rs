@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use treewarden_base::clock::unbroken;
-use treewarden_entities::plumbing::Session;
+use treewarden_entities::internal::Session;
 
 const EXPIRED: u64 = 0;
 

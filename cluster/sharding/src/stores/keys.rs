@@ -9,7 +9,7 @@ use futures_util::{StreamExt, stream};
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 use treewarden_base::sync::MutexExt;
-use treewarden_entities::plumbing::{KeyCheck, KeyEvidence};
+use treewarden_entities::internal::{KeyCheck, KeyEvidence};
 use treewarden_entities::{Key, KeyTypeError, ShardId};
 use treewarden_persistence::backup::{BackupError, StoreFiles, StoreView};
 
