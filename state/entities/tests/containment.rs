@@ -6,10 +6,12 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use tokio::sync::Barrier;
 use tokio::time::{Instant, sleep};
 use treewarden_entities::{Entities, Entity, EntityContext, Kind, Reminders};
+use treewarden_persistence::StoreOptions;
 use treewarden_persistence::actor::{Effects, EventSourced};
-use treewarden_persistence::storage::SimulatedDisk;
+use treewarden_persistence::storage::{Files, SimulatedDisk};
 use treewarden_runtime::{AskError, Failure, Reply, System, TellError};
 use treewarden_supervisor::{Child, Tree};
+use treewarden_test_support::temp_dir;
 use treewarden_testkit::LogCapture;
 
 use crate::common::{SECOND, metric};
@@ -230,8 +232,13 @@ async fn oversized_key_is_rejected_before_an_activation() {
 
 #[tokio::test(start_paused = true)]
 async fn killed_tree_releases_its_entities_tasks_and_store() {
-    let (disk, account) = (SimulatedDisk::seeded(1), Account::default());
-    let (store, made) = (open(&disk).await, account.clone());
+    let (directory, account) = (temp_dir(), Account::default());
+    let open = || {
+        StoreOptions::new()
+            .inline()
+            .open(Files::at(directory.path()))
+    };
+    let (store, made) = (open().await.unwrap(), account.clone());
     let factory = move |_, _| std::future::ready(Ok(made.clone()));
     let (accounts, child) = Kind::persistent("accounts", &store, factory).child();
     let (reminders, scheduler) = Reminders::new("accounts", &store, &accounts);
@@ -245,15 +252,13 @@ async fn killed_tree_releases_its_entities_tasks_and_store() {
 
     tree.kill();
     drop((tree, store));
-    sleep(SECOND).await;
+    // The task of the system's timers outlives its last timer by a few seconds.
+    sleep(20 * SECOND).await;
+    let runtime = tokio::runtime::Handle::current();
+    assert_eq!(runtime.metrics().num_alive_tasks(), 0);
     assert_eq!(Arc::strong_count(&account.0), 1);
-    // The handles are still alive, and must not keep the store open.
-    assert_eq!(
-        open(&disk)
-            .await
-            .journal("$reminders/accounts")
-            .last_sequence(),
-        1
-    );
+    // The handles are still alive, and must not keep the directory locked.
+    let store = open().await.unwrap();
+    assert_eq!(store.journal("$reminders/accounts").last_sequence(), 1);
     drop((accounts, reminders));
 }

@@ -453,3 +453,32 @@ async fn journal_is_compacted_when_the_reminders_exceed_one_append() {
         "it is remembered"
     );
 }
+
+#[tokio::test(start_paused = true)]
+async fn journal_of_release_8f7e94e_with_a_snapshot_is_recovered() {
+    let number = |number: u64| number.to_le_bytes().to_vec();
+    let text = |text: &str| [number(text.len() as u64), text.into()].concat();
+    // The id, key, name, due time, format, version and message of an overdue reminder.
+    let set = |id, name: &str| {
+        let head = [number(id), text("1"), text(name), number(id)];
+        [head.concat(), text("note"), number(1), text(name)].concat()
+    };
+    let disk = SimulatedDisk::seeded(1);
+    let store = open(&disk).await;
+    let journal = store.journal("$reminders/readers");
+    let payloads = [set(1, "kept"), set(2, "gone"), number(2), set(3, "later")];
+    let events = ["set", "set", "gone", "set"].iter().zip(&payloads);
+    let events = events.map(|(name, payload)| NewEvent::new(name, 1, payload));
+    let events: Vec<_> = events.collect();
+    journal.append(Expected::At(0), &events).await.unwrap();
+    let state = [number(2), number(2), set(1, "kept"), set(2, "gone")].concat();
+    let snapshot = NewEvent::new("reminders", 1, &state);
+    journal.save_snapshot(2, snapshot).await.unwrap();
+    journal.delete_to(2).await.unwrap();
+    store.close().await.unwrap();
+
+    let app = App::on(Model::Plain, &disk).await;
+    sleep(SECOND).await;
+    assert_eq!(app.pending().await, 0);
+    assert_eq!(app.stop().await, ["kept", "later"]);
+}
