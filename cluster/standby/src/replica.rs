@@ -55,7 +55,7 @@ pub(crate) enum State {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Role {
-    /// It has just started, or the store was closed.
+    /// It has just started, its follower has stopped, or the store was closed.
     Idle,
     /// It is a standby, which replicates the primary.
     Copy,
@@ -237,6 +237,23 @@ impl Drop for ResponderGuard {
 
 /// Serves the requests of other replicas.
 struct Responder(Replica);
+
+impl Drop for Responder {
+    /// Closes the files of a standby, so that a stopped follower does not keep them locked.
+    fn drop(&mut self) {
+        let close = |mut state: MutexGuard<'_, State>| {
+            if matches!(*state, State::Copies(_)) {
+                *state = State::Idle;
+            }
+        };
+        if let Ok(state) = self.0.inner.state.try_lock() {
+            close(state);
+        } else if let Ok(runtime) = tokio::runtime::Handle::try_current() {
+            let replica = self.0.clone();
+            runtime.spawn(async move { close(replica.state().await) });
+        }
+    }
+}
 
 impl Actor for Responder {
     type Msg = Message;

@@ -406,3 +406,15 @@ async fn a_directory_that_is_named_with_a_slash_at_its_end_is_put_aside_too() {
     let first = Replica::new(nodes[0].clone(), "orders", directory.path().join("a/"));
     assert_eq!(numbers(&first.open(4).await.unwrap()).await, [0, 1]);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn killed_follower_unlocks_its_directory() {
+    let directory = temp_dir();
+    let replica = Replica::new(node("a", &[]).await, "orders", directory.path());
+    let tree = follow_as_copy(&replica).await;
+    let can_open = || StoreReplica::open(Files::at(directory.path())).is_ok();
+    assert!(!can_open());
+    tree.kill();
+    until_async("the directory is unlocked", async || can_open()).await;
+    assert_eq!(replica.status().await.role, Role::Idle);
+}

@@ -68,7 +68,7 @@ fn take_over(parent: &Path, by_itself: bool, waits: bool) -> Outcome<Run> {
     nodes.children[writer].kill()?;
     let begun = Instant::now();
     if !by_itself {
-        let copy = nodes.copies(writer).next().ok_or("nobody follows")?;
+        let copy = nodes.copies(writer).next().ok_or("there is no standby")?;
         nodes.open(copy, 2)?;
     }
     // Output of the killed node may still arrive.
