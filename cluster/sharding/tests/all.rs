@@ -1,5 +1,7 @@
 //! The guarantees of sharding, with real nodes on loopback.
 
+#[cfg(unix)]
+mod cluster_processes;
 mod cycles;
 mod durable;
 mod failures;
@@ -10,8 +12,6 @@ mod lab;
 mod missing_stores;
 mod moves;
 mod names;
-#[cfg(unix)]
-mod processes;
 mod reminders;
 mod replicated;
 mod seen;

@@ -66,7 +66,7 @@ struct Plan {
 fn main() -> ExitCode {
     let args: Vec<String> = std::env::args().collect();
     let outcome = match args.get(1).map(String::as_str) {
-        Some("--node") => node::run(&args[2..]),
+        Some("--node") => node::run(&args[2..], None),
         _ => match parse() {
             Ok(Some(plan)) => run(&plan),
             Ok(None) => {

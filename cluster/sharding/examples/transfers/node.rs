@@ -35,13 +35,13 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Runs a node until it is drained or its standard input ends, which happens when the parent
 /// process exits. The arguments are `NAME DIRECTORY ACCOUNTS [SEED]...`.
-pub(crate) fn run(args: &[String]) -> Outcome {
+pub(crate) fn run(args: &[String], session: Option<Duration>) -> Outcome {
     let [name, directory, accounts, seeds @ ..] = args else {
         return Err("usage of a node: NAME DIRECTORY ACCOUNTS [SEED]...".into());
     };
     log_to(&Path::new(directory).join(format!("{name}.log")))?;
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
-    let serving = serve(name, directory.as_ref(), accounts.parse()?, seeds);
+    let serving = serve(name, directory.as_ref(), accounts.parse()?, seeds, session);
     runtime.enable_all().build()?.block_on(serving)
 }
 
@@ -55,7 +55,13 @@ fn log_to(path: &Path) -> Outcome {
         .try_init()?)
 }
 
-async fn serve(name: &str, directory: &Path, accounts: u64, seeds: &[String]) -> Outcome {
+async fn serve(
+    name: &str,
+    directory: &Path,
+    accounts: u64,
+    seeds: &[String],
+    session: Option<Duration>,
+) -> Outcome {
     let system = System::new(name);
     let seeds: Result<Vec<std::net::SocketAddr>, _> =
         seeds.iter().map(|seed| seed.parse()).collect();
@@ -70,7 +76,11 @@ async fn serve(name: &str, directory: &Path, accounts: u64, seeds: &[String]) ->
 
     let voters = ConsensusConfig::new(["a", "b", "c"], directory.join(name));
     let consensus = Consensus::new(node.clone(), voters)?;
-    let sharding = Sharding::new(node.clone(), ShardingConfig::new("bank", &consensus))?;
+    let mut config = ShardingConfig::new("bank", &consensus);
+    if let Some(session) = session {
+        config = config.session(session);
+    }
+    let sharding = Sharding::new(node.clone(), config)?;
     let kept = directory.join(format!("{name}-volumes"));
     let volumes = Volumes::new(node.clone(), VolumesConfig::new("bank", &consensus, kept));
     let of_ranges = volumes.clone();

@@ -2,7 +2,8 @@
 //!
 //! A node takes a range over in these steps:
 //!
-//! 1. It [flushes](super::flush) the messages that it has sent for the range.
+//! 1. It [flushes](super::flush) the messages that it has sent for the range, unless the owner was
+//!    lost.
 //! 2. It asks each previous owner to close the range.
 //! 3. It opens the range's store, if a previous owner had it open.
 //! 4. It waits for the messages that were queued at the previous owners.
@@ -68,9 +69,13 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             return;
         };
         self.obstacles.locked().insert(range, Obstacle::Handoff);
-        // The previous owners need no flush, because the handoff request follows all messages.
-        let from = self.state.table().place(range).from.clone();
-        while !self.flush_range(range, &from, &self.state.name).await {}
+        let place = self.state.table().place(range).clone();
+        // After a loss there is no order to keep, and a flush could deadlock: an earlier owner may
+        // already be forwarding to this node, and waiting for it to open the range.
+        if !place.was_lost() {
+            // The previous owners need no flush, because the handoff request follows all messages.
+            while !self.flush_range(range, &place.from, &self.state.name).await {}
+        }
         let handoffs = self.request_handoffs(range, token, &me).await;
         let had_store = handoffs.iter().any(|(_, summary)| summary.had_store);
         if let Some(stores) = self.stores.as_ref().filter(|_| had_store) {

@@ -1,4 +1,4 @@
-//! Nodes as processes, with durable state: the accounts of the example `transfers`.
+//! Nodes as real processes with durable state, using the accounts of the example `transfers`.
 
 #[path = "../examples/transfers/account.rs"]
 mod account;
@@ -17,15 +17,17 @@ use crate::lab::is_soak;
 
 pub(crate) type Outcome<T = ()> = Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
-/// What the process of a node is to do: it is this program of tests, too.
+/// Holds the arguments of a node, whose process is this test binary.
 const NODE: &str = "TREEWARDEN_TEST_NODE";
 const ACCOUNTS: u64 = 30;
+/// Unoptimized nodes on a busy machine would keep losing sessions of the default length.
+const SESSION: Duration = Duration::from_secs(7);
 
 fn program(args: &[String]) -> Outcome<Command> {
     let mut program = Command::new(std::env::current_exe()?);
     program.args([
         "--exact",
-        "processes::a_node_of_another_test",
+        "cluster_processes::a_node_of_another_test",
         "--nocapture",
     ]);
     program.env(NODE, args.join("\n"));
@@ -34,10 +36,10 @@ fn program(args: &[String]) -> Outcome<Command> {
 
 #[test]
 fn a_node_of_another_test() {
-    // Without that it was started as a test, and shows nothing.
+    // Without the variable, the test harness has started it, and it does nothing.
     if let Ok(args) = std::env::var(NODE) {
         let args: Vec<String> = args.lines().map(str::to_owned).collect();
-        node::run(&args).unwrap();
+        node::run(&args, Some(SESSION)).unwrap();
     }
 }
 
