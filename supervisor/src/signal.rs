@@ -13,8 +13,9 @@ pub enum Signal {
     Terminate,
 }
 
-/// Resolves at the next `SIGTERM` or Ctrl-C. From the first call on, and for the rest of the life of the process, these do not end it by
-/// themselves: whoever calls this has to end it. A second signal ends nothing unless somebody waits for it, as here:
+/// Resolves at the next `SIGTERM` or Ctrl-C. From the first call on, and for the rest of the life
+/// of the process, these signals no longer terminate it, so the caller must exit. A second signal
+/// has no effect unless the program waits for it, as here:
 ///
 /// ```no_run
 /// # async fn run(tree: treewarden_supervisor::Tree) -> std::io::Result<()> {
@@ -33,13 +34,16 @@ pub enum Signal {
 /// # }
 /// ```
 ///
-/// A kill lands at the next await; code that blocks its thread is waited for even so, unless the program ends with `std::process::exit`.
+/// A kill lands at the next await; code that blocks its thread is waited for even so, unless the
+/// program ends with `std::process::exit`.
 ///
-/// From the first signal on, the children of all trees count as ending with the program: one that ends in order by itself (an OS process also by
-/// `SIGTERM`) is not restarted, even if it is permanent. So a server among the children may wait for the same signal, and a service manager may
-/// send it to all processes of a service. One that crashes is restarted as ever: what still drains may need it.
+/// From the first signal on, the children of all trees count as ending with the program: one that
+/// ends in order by itself (an OS process also by `SIGTERM`) is not restarted, even if it is
+/// permanent. So a server among the children may wait for the same signal, and a service manager
+/// may send it to all processes of a service. One that crashes is restarted as ever: what still
+/// drains may need it.
 ///
-/// Whoever has started this process may have had the signals ignored or blocked. They are not any more.
+/// If this process was started with the signals ignored or blocked, that is undone.
 ///
 /// # Errors
 ///

@@ -34,7 +34,8 @@ impl TaskContext {
 }
 
 impl Tree {
-    /// Shuts the tree down when `token` is cancelled, and resolves when it has ended, whoever ended it; `None` if it was not the token.
+    /// Shuts the tree down when `token` is cancelled, and resolves when the tree has exited for any
+    /// reason. Returns `None` if the token was not the reason.
     ///
     /// ```
     /// # use tokio_util::sync::CancellationToken;

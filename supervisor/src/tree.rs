@@ -289,8 +289,8 @@ impl Tree {
         Inspect::inspect(&*self.cell)
     }
 
-    /// Reads the figures of everything below this supervisor, slice by slice: for sums, for the top of the tree, or for the busiest of
-    /// many.
+    /// Returns an incremental reader of the metrics of everything below this supervisor, for
+    /// example to compute totals or to find the busiest children.
     ///
     /// ```
     /// # use treewarden_runtime::System;

@@ -1,21 +1,25 @@
-//! Leases: who may do a piece of work, and the token by which a resource can tell.
+//! Leases and fencing tokens, for work that at most one owner may do at a time.
 //!
-//! A lease has a name, and one owner at a time for a while. Each time it goes to somebody, it comes with a [`Token`] that is higher than all
-//! before. What that is worth:
+//! A lease has a name, and one owner at a time for a limited period. Each grant comes with a
+//! fencing [`Token`] that is higher than all earlier ones. The guarantees are:
 //!
-//! - **At most one effect**, where the resource keeps the highest token that it has seen and refuses lower ones. An owner shows its token before it
-//!   reads what it will build on, since the one before may write until then. A journal does this by itself: its store takes a token.
-//! - **At most one owner at work** only as long as clocks run at nearly the same rate and processes aren't stopped: whoever sleeps past the end
-//!   of its lease doesn't know that it is over.
+//! - **At most one effect**, if the resource remembers the highest token that it has seen and
+//!   rejects lower ones. An owner must present its token before it reads the data that it will
+//!   build on, because the previous owner can write until then. A journal does this automatically,
+//!   because its store takes a token.
+//! - **At most one active owner**, but only if clocks run at nearly the same rate and processes are
+//!   not paused. A process that is paused beyond the end of its lease does not know that the lease
+//!   has expired.
 //!
-//! [`Lease`] is the seam to whatever grants them: a database, a consensus group, Kubernetes.
+//! [`Lease`] is the trait for a provider, such as a database, a Raft store or Kubernetes.
 
 use std::fmt;
 use std::future::Future;
 use std::pin::Pin;
 use std::time::Duration;
 
-/// Who may act: a number that only rises. Whoever has a lower one than somebody else came before him, and may no longer act.
+/// A fencing token: a number that increases with each grant of a lease. The holder of a lower token
+/// is an earlier owner, and may no longer act.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Token(pub u64);
 
@@ -29,14 +33,14 @@ impl fmt::Display for Token {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum LeaseError {
-    /// Somebody else has it. Ask again later.
+    /// Another owner holds the lease. Retry later.
     Held,
     /// There was no answer, and the lease may have been granted. Ask again as the same owner: if it was, that gives the same token.
     Unknown {
         /// What happened.
         why: String,
     },
-    /// Whoever grants leases could not be asked. Nothing was granted.
+    /// The provider could not be reached. Nothing was granted.
     Unavailable {
         /// What happened.
         why: String,
@@ -62,16 +66,19 @@ pub type LeaseFuture<'l, T> = Pin<Box<dyn Future<Output = Result<T, LeaseError>>
 
 /// Grants leases.
 pub trait Lease: fmt::Debug + Send + Sync {
-    /// Takes the lease `name` for `owner`, or keeps it if `owner` has it.
+    /// Acquires the lease `name` for `owner`, or renews it if `owner` holds it.
     ///
-    /// It then has it for `ttl`, counted from before the call. Whoever keeps it gets the token that it has; whoever takes it gets one that is
-    /// higher than all before, also if the lease had run out and was its own.
-    ///
-    /// Cancel safe: a future that was dropped may have taken the lease, as after [`LeaseError::Unknown`].
+    /// The lease lasts for `ttl`, counted from before the call. A renewal returns the same token. A
+    /// new grant returns a higher token than all earlier ones, even if the same owner held the
+    /// lease before it expired.
     ///
     /// # Errors
     ///
     /// See [`LeaseError`].
+    ///
+    /// # Cancel safety
+    ///
+    /// A dropped future may have acquired the lease, as after [`LeaseError::Unknown`].
     fn acquire<'l>(
         &'l self,
         name: &'l str,
@@ -79,10 +86,11 @@ pub trait Lease: fmt::Debug + Send + Sync {
         ttl: Duration,
     ) -> LeaseFuture<'l, Token>;
 
-    /// Gives the lease back, after the work has ended. Nothing happens if it has gone to somebody else since.
+    /// Releases the lease after the work has stopped. It has no effect if another owner holds the
+    /// lease by now.
     ///
     /// # Errors
     ///
-    /// See [`LeaseError`]. The lease then ends by itself.
+    /// See [`LeaseError`]. The lease then expires on its own.
     fn release<'l>(&'l self, name: &'l str, owner: &'l str, token: Token) -> LeaseFuture<'l, ()>;
 }

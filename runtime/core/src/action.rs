@@ -30,7 +30,7 @@ pub struct ActionOrder {
 }
 
 impl ActionOrder {
-    /// An order of somebody, without a value.
+    /// Creates a request from the operator `who`, without a value.
     pub fn by(who: impl Into<String>) -> Self {
         Self {
             by: who.into(),
@@ -80,7 +80,7 @@ pub struct Action {
     pub path: Arc<str>,
     /// What, in one word: `resize`.
     pub verb: &'static str,
-    /// What it will do and what it will not, in a sentence for whoever has to confirm it.
+    /// A sentence that tells the confirming operator what the action will and will not do.
     pub effect: String,
     /// The value that it needs.
     pub input: Option<ActionInput>,
@@ -119,8 +119,8 @@ impl Action {
         self
     }
 
-    /// The same for programs that speak with each other, as for a sign of life: people are not shown it, and nobody writes it down. It must not
-    /// need the runtime of the system, which may be busy.
+    /// Marks the action as one for other programs, such as a heartbeat. It is hidden from operators
+    /// and is not logged. It must not need the system's runtime, which may be busy.
     pub fn for_programs(mut self) -> Self {
         self.is_for_programs = true;
         self

@@ -168,7 +168,8 @@ impl MessageContext {
         self
     }
 
-    /// The same context with somebody who is told what becomes of the message. An earlier one is told that it was not handled.
+    /// Adds a receipt, which is notified of the message's outcome. An earlier receipt is notified
+    /// that the message was not handled.
     pub fn with_receipt(mut self, receipt: Receipt) -> Self {
         self.receipt = Some(receipt);
         self

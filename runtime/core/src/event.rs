@@ -7,7 +7,7 @@ use std::{any::Any, fmt, sync::Arc};
 
 use crate::{envelope::MessageContext, system::System};
 
-/// Whether anybody needs to look at an event.
+/// How much attention an event needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Severity {
     /// The usual course of things: a child was started, or was stopped.
@@ -38,7 +38,8 @@ impl fmt::Display for Severity {
     }
 }
 
-/// Something that happened, as whoever noticed it tells it. Build it with [`new`](Self::new) and the methods that add to it.
+/// An event in a system, such as a restart or a lost link. Build it with [`new`](Self::new) and the
+/// methods that follow.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Occurrence {
@@ -46,7 +47,7 @@ pub struct Occurrence {
     pub path: Arc<str>,
     /// What, as `subject.verb`: `child.exited`, `member.down`.
     pub kind: &'static str,
-    /// Whether anybody needs to look.
+    /// How much attention the event needs.
     pub severity: Severity,
     /// Why, in one word for filters: `panicked`, `left`. Empty if there is nothing to say.
     pub reason: &'static str,
@@ -101,12 +102,12 @@ impl System {
         self.event_sink().get_or_init(make)
     }
 
-    /// Whether anybody listens to events.
+    /// Returns whether the system has an event sink.
     pub fn has_event_sink(&self) -> bool {
         self.event_sink().get().is_some()
     }
 
-    /// Tells an event, if anybody listens. `describe` is called only then.
+    /// Emits an event. `describe` is called only if the system has an event sink.
     ///
     /// ```
     /// use treewarden_runtime::{Occurrence, System};

@@ -60,8 +60,8 @@ impl Failure {
         Self::new(Box::new(error), Some(text.into()), false)
     }
 
-    /// A failure that another attempt would meet again, such as data that cannot be read. A child whose restart fails with it is not
-    /// restarted again and again: it stays stopped until somebody restarts it.
+    /// Creates a failure that a retry would meet again, such as unreadable data. A child whose
+    /// restart fails with it stays stopped until it is restarted explicitly.
     #[track_caller]
     pub fn permanent(error: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
         Self::new(error.into(), None, true)

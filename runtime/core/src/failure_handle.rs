@@ -21,7 +21,8 @@ pub struct FailureHandle<M> {
 }
 
 impl<A: Actor> Context<A> {
-    /// Whether this incarnation was told to stop. Whoever waits long in `started` is polled when that happens, and can look here.
+    /// Returns whether this incarnation has been told to stop. A future that waits in `started` is
+    /// polled when that happens, and can check this.
     pub fn is_stopping(&self) -> bool {
         self.cell.core.is_stopping()
     }

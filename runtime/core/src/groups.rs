@@ -66,7 +66,7 @@ struct Member {
     reference: Box<dyn Any + Send + Sync>,
 }
 
-/// Somebody joined or left a group.
+/// An actor joined or left a group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupEvent {
     /// The group.

@@ -10,7 +10,7 @@ use std::{
 
 use treewarden_base::sync::MutexExt;
 
-/// Whether a figure can fall.
+/// The type of a metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum MetricKind {
     /// It rises and falls.
@@ -19,11 +19,12 @@ pub enum MetricKind {
     Counter,
 }
 
-/// A figure with all its samples, which differ by their labels.
+/// A metric with all its samples, which differ by their labels.
 ///
-/// Its name is in `snake_case` and ends with its unit (`seconds`, `bytes`, `ratio`) if it has one, that of a counter with `total`. Show all
-/// samples from the beginning, with 0: a counter that appears with 1 is never seen to rise. And never make a label of what is without
-/// bound: a path, an id, a user.
+/// The name is in `snake_case`. It ends with the unit (`seconds`, `bytes`, `ratio`) if there is
+/// one, and a counter's name ends with `total`. Report every sample from the start, with 0, because
+/// a counter that first appears with 1 is never seen to increase. Never use an unbounded value,
+/// such as a path, an ID or a user, as a label.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct MetricFamily {
@@ -43,12 +44,12 @@ pub struct MetricFamily {
 pub struct Sample {
     /// Names and values.
     pub labels: Vec<(&'static str, Cow<'static, str>)>,
-    /// The figure.
+    /// The value.
     pub value: f64,
 }
 
 impl MetricFamily {
-    /// A figure that can fall, without samples.
+    /// Creates a gauge without samples.
     pub fn gauge(name: impl Into<Cow<'static, str>>, help: &'static str) -> Self {
         Self {
             name: name.into(),
@@ -58,7 +59,7 @@ impl MetricFamily {
         }
     }
 
-    /// A figure that only rises, without samples.
+    /// Creates a counter without samples.
     pub fn counter(name: impl Into<Cow<'static, str>>, help: &'static str) -> Self {
         Self {
             kind: MetricKind::Counter,
@@ -89,21 +90,22 @@ impl MetricFamily {
 
 type Read = dyn Fn() -> Option<Vec<MetricFamily>> + Send + Sync;
 
-/// The figures of one [`System`](crate::System) that parts of it have shown.
+/// The metrics that the components of one [`System`](crate::System) have registered.
 #[derive(Default)]
 pub struct Metrics {
     sources: Mutex<Vec<Arc<Read>>>,
 }
 
 impl Metrics {
-    /// Shows figures for as long as `read` returns them. `None` says that their subject is gone, for good.
+    /// Registers a source of metrics. It is removed permanently when `read` returns `None`.
     ///
-    /// `read` must not block, and should hold its subject weakly.
+    /// `read` must not block, and should hold only a weak reference to its subject.
     pub fn add(&self, read: impl Fn() -> Option<Vec<MetricFamily>> + Send + Sync + 'static) {
         self.sources.locked().push(Arc::new(read));
     }
 
-    /// All figures as they are now. Families of the same name are one, with the samples of all who show it.
+    /// Returns the current values of all metrics. Families with the same name are merged into one
+    /// with the samples of all.
     pub fn read(&self) -> Vec<MetricFamily> {
         let sources = self.sources.locked().clone();
         let mut families: Vec<MetricFamily> = Vec::new();

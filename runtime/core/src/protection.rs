@@ -1,8 +1,8 @@
-//! [`Protections`]: breakers, limiters and other guards of calls that were given a name, so that they can be seen from
-//! outside.
+//! Monitoring of circuit breakers, limiters and other named guards of calls; see [`Protections`].
 //!
-//! Rules. A protection is asked only when somebody looks, never on the path of a call. Nothing here keeps one alive: who
-//! is gone says so, and is forgotten. No lock is held while a protection or a recorder is called.
+//! A protection is read only on request, and never on the path of a call. The registry does not
+//! keep a protection alive, and removes it once it is gone. No lock is held while a protection or a
+//! recorder is called.
 
 use std::{
     borrow::Cow,

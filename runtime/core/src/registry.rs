@@ -56,11 +56,12 @@ impl Registry {
         Ok(())
     }
 
-    /// The address with this name.
+    /// Returns the actor with this name.
     ///
     /// # Errors
     ///
-    /// [`LookupError::NotFound`]: nobody has the name. [`LookupError::OtherType`]: its messages are of another type.
+    /// Returns [`LookupError::NotFound`] if the name is not registered, and
+    /// [`LookupError::OtherType`] if the actor has another message type.
     pub fn lookup<M: Send + 'static>(&self, name: &str) -> Result<ActorRef<M>, LookupError> {
         let names = self.names.read(name);
         let Some(named) = names.get(name) else {
@@ -77,7 +78,7 @@ impl Registry {
             })
     }
 
-    /// Takes a name back. False if nobody had it. The address itself goes on.
+    /// Removes a name, and returns whether it was registered. The actor keeps running.
     pub fn unregister(&self, name: &str) -> bool {
         let Some(named) = self.names.remove_if(name, |_| true) else {
             return false;
@@ -152,7 +153,7 @@ impl std::error::Error for NameTaken {}
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum LookupError {
-    /// Nobody has it.
+    /// The name is not registered.
     NotFound {
         /// What was looked for.
         name: Arc<str>,

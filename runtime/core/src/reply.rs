@@ -32,9 +32,10 @@ impl<T: Send + 'static> Reply<T> {
         (Self { right }, answer)
     }
 
-    /// A reply that calls `answered` exactly once: with the answer, or with the reason why there is none.
+    /// A reply that calls `answered` exactly once: with the answer, or with the reason why there is
+    /// none.
     ///
-    /// It is called by whoever answers or drops the reply, so it must not block.
+    /// It runs in the task that sends or drops the reply, so it must not block.
     pub fn from_fn(answered: impl FnOnce(Result<T, AskError>) + Send + 'static) -> Self {
         Self {
             right: Right::calling(Box::new(answered)),

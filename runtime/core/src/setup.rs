@@ -222,8 +222,9 @@ impl fmt::Debug for Setups {
 }
 
 impl System {
-    /// How all trees and nodes are set up, and whatever was [added](Self::setups). Children that were started alike are told once. It may take some
-    /// milliseconds if there are many, and holds nobody up.
+    /// Returns the configuration of all trees and nodes, and whatever was [added](Self::setups).
+    /// Children with the same configuration are listed once. With many children this can take a few
+    /// milliseconds, but it does not block them.
     pub fn read_setups(&self) -> Vec<Setup> {
         let mut setups = self.setups_of_roots();
         setups.extend(self.setups().read());

@@ -25,7 +25,7 @@ use crate::tell::TellError;
 /// What happens when a subscriber has no room for a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SlowSubscriber {
-    /// Whoever publishes waits for it. One slow subscriber slows all that publish.
+    /// The publisher waits for the subscriber, so one slow subscriber slows all publishers.
     Wait,
     /// It misses the message, which becomes a dead letter.
     Miss,

@@ -1,5 +1,5 @@
-//! Circuit breakers, retries, rate limits and other policies for calls that fail, are slow or are overloaded. They do
-//! not need actors.
+//! Circuit breakers, retries, rate limits and other policies for calls that fail, are slow or are
+//! overloaded. They do not need actors.
 //!
 //! **Maturity: stable.** It is covered by black-box tests, and its API is settled.
 //!
@@ -16,21 +16,23 @@
 //! | limit how much of the process one dependency can use | [`bulkhead`] |
 //! | cut tail latency with a second request | [`hedge`] |
 //! | return a lesser answer instead of none | [`fallback`] |
-//! | stop when nobody is waiting any more | [`timeout`] |
+//! | stop when the caller has stopped waiting | [`timeout`] |
 //! | switch off optional features under pressure | [`degradation`] |
 //! | execute a repeated request only once | [`idempotency`] |
 //! | see which of them hold something back | [`status`] |
 //!
 //! # Combining them
 //!
-//! From the outside in: the deadline of the request; the retries with their budget; then, for each attempt, the
-//! throttle or rate limit, the breaker, the bulkhead, and the timeout of the call itself. `dependency` has the usual ones of them in this order.
+//! From the outside in: the deadline of the request; the retries with their budget; then, for each
+//! attempt, the throttle or rate limit, the breaker, the bulkhead, and the timeout of the call
+//! itself. `dependency` has the usual ones of them in this order.
 //!
-//! - Each retry asks the breaker again. If it rejects the call, the operation ends at once, unless it is told to wait.
+//! - Each retry asks the breaker again. If it rejects the call, the operation ends at once, unless
+//!   it is told to wait.
 //! - A call that the breaker rejects takes no place in the bulkhead.
-//! - The timeout is *inside* the breaker. Outside, it would cancel the call, which teaches the breaker nothing, so a
-//!   dependency that hangs would never open it. The throttle is no different.
-//! - Who is cancelled leaves nothing behind: places in line, permits, probes and unused retries go back.
+//! - The timeout is *inside* the breaker. Outside, it would cancel the call, which teaches the
+//!   breaker nothing, so a dependency that hangs would never open it. The throttle is no different.
+//! - A cancelled call releases its queue position, permits, probes and unused retries.
 //!
 //! ```
 //! # #[cfg(feature = "tokio")] {
@@ -78,20 +80,21 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! # How the modules are built
+//! # Time and randomness
 //!
-//! All have the same files:
+//! Each policy has a builder with defaults, and a [`ConfigError`] names a value that is out of
+//! bounds. The policy itself is given the time (`now`) and its random values, and never waits. With
+//! the `tokio` feature, it also has async methods that use tokio's clock, so paused time works.
+//! Each module's documentation gives the source of the policy, its defaults, and when not to use
+//! it.
 //!
-//! - `config.rs`: a builder with defaults. [`ConfigError`] names a value that is out of bounds.
-//! - `machine.rs`: the policy. It is given the time (`now`) and its random values, and never waits.
-//! - `shell.rs`: async methods that sleep or time out, on tokio's clock, so that paused time works (feature `tokio`).
-//! - The module documentation: the source of the policy, its defaults, and when not to use it.
+//! `now` is a [`std::time::Instant`]: `Instant::now()` in plain threads,
+//! `tokio::time::Instant::now().into_std()` under tokio, any fixed instant plus a duration in a
+//! simulation. A `now` earlier than a previous one counts as no time having passed. Random values
+//! are `u64`, uniform over the whole range; [`Dice`] makes them from a seed.
 //!
-//! `now` is a [`std::time::Instant`]: `Instant::now()` in plain threads, `tokio::time::Instant::now().into_std()` under
-//! tokio, any fixed instant plus a duration in a simulation. A `now` earlier than a previous one counts as no time
-//! having passed. Random values are `u64`, uniform over the whole range; [`Dice`] makes them from a seed.
-//!
-//! This crate spawns nothing, logs nothing, has no global state, and reads the clock only in the shells.
+//! This crate spawns nothing, logs nothing, has no global state, and reads the clock only in the
+//! async methods.
 
 #![forbid(unsafe_code)]
 // A struct with public fields can grow only if nobody can write it as a literal.

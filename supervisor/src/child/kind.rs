@@ -127,8 +127,9 @@ pub trait ChildKind: Send + 'static {
         let _ = node;
     }
 
-    /// Adds its figures to its node of a [reading](treewarden_runtime::Reader), as [`inspect`](Self::inspect) does for a snapshot. Taken
-    /// from there unless written out, which is worth it for a kind of which there are thousands.
+    /// Adds this child's metrics to its node of a [reading](treewarden_runtime::Reader), as
+    /// [`inspect`](Self::inspect) does for a snapshot. The default derives them from `inspect`.
+    /// Override it for a kind that has thousands of children.
     fn figures(&self, node: &mut NodeReading) {
         let mut snapshot = TreeSnapshot::new(node.path.clone(), "", "");
         self.inspect(&mut snapshot);

@@ -70,8 +70,8 @@ pub struct Child {
 }
 
 impl Child {
-    /// An actor. `factory` builds the instance for each incarnation, so the state begins anew at every restart. The
-    /// child has started when [`Actor::started`] has returned.
+    /// An actor. `factory` builds the instance for each incarnation, so every restart has fresh
+    /// state. The child has started when [`Actor::started`] has returned.
     #[track_caller]
     pub fn actor<A, F, Fut>(id: impl Into<Arc<str>>, mut factory: F) -> Self
     where
@@ -200,8 +200,8 @@ impl Child {
         Box::new(task::TaskKind::new(context, start, task::Style::Task))
     }
 
-    /// A plain future, made anew for each incarnation. It counts as started at once. To stop it, the supervisor drops
-    /// it at an await; its exit reason is then `Shutdown`.
+    /// A plain future, created for each incarnation. It counts as started at once. To stop it, the
+    /// supervisor drops it at an await; its exit reason is then `Shutdown`.
     pub fn future<F, Fut>(id: impl Into<Arc<str>>, mut factory: F) -> Self
     where
         F: FnMut() -> Fut + Send + 'static,

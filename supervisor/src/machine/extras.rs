@@ -20,7 +20,7 @@ pub struct Extras {
     pub stands_alone: bool,
     /// What it needs to run. While one of these is not there, a restart waits.
     pub needs: Vec<Need>,
-    /// When it begins anew though it has not failed.
+    /// When the child is restarted although it has not failed.
     pub recycle: Option<Recycle>,
 }
 

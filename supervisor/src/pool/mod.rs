@@ -246,10 +246,12 @@ impl<M: Send + 'static> Workers<M> {
         resizing.await.unwrap_or(Err(AdminError::ShuttingDown))
     }
 
-    /// Shows the pool to people: how many workers take messages, among the [figures](treewarden_runtime::System::metrics) of the system, and
-    /// [actions](treewarden_runtime::System::actions) to resize it. It lasts as long as the handle and its clones; use it for one handle.
+    /// Registers the pool for monitoring. It adds the number of workers to the system's
+    /// [metrics](treewarden_runtime::System::metrics), and
+    /// [actions](treewarden_runtime::System::actions) that resize the pool.
     ///
-    /// A pool that [scales by load](Self::scale_by_load) goes on doing so, from the new size.
+    /// The registration lasts as long as this handle and its clones. Call this for only one handle.
+    /// A pool that [scales by load](Self::scale_by_load) continues to do so from the new size.
     #[must_use]
     pub fn show(self) -> Self {
         shown::show(&self.inner);

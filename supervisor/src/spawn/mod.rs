@@ -33,8 +33,9 @@ const FIRST_DELAY: Duration = Duration::from_millis(100);
 const LONGEST_DELAY: Duration = Duration::from_secs(30);
 
 impl Tree {
-    /// Runs a future as a child. It takes the place of `tokio::spawn`: it does not wait, and the future begins as soon as the
-    /// supervisor is not starting or stopping another child. `make` makes it anew for each restart.
+    /// Runs a future as a child. It takes the place of `tokio::spawn`: it does not wait, and the
+    /// future begins as soon as the supervisor is not starting or stopping another child. `make`
+    /// creates it again for each restart.
     ///
     /// ```
     /// # use std::{io, time::Duration};
@@ -55,15 +56,16 @@ impl Tree {
     /// # }
     /// ```
     ///
-    /// - **When it panics or returns an error**, it is started again: after 100 ms, then after delays that double up to 30 s, for as long as it
-    ///   fails. That concerns nobody else: no sibling is restarted, and the supervisor does not give up. For other rules there is
-    ///   [`start_child`](Tree::start_child).
+    /// - **When it panics or returns an error**, it is started again: after 100 ms, then after
+    ///   delays that double up to 30 s, for as long as it fails. No sibling is restarted, and the
+    ///   supervisor does not give up. For other rules there is [`start_child`](Tree::start_child).
     /// - **When it returns**, it is done and leaves the tree.
-    /// - **When the tree stops**, it is dropped at its next await. To let it finish something first, see `spawn_with_token` (feature
-    ///   `cancellation`).
+    /// - **When the tree stops**, it is dropped at its next await. To let it finish something
+    ///   first, see `spawn_with_token` (feature `cancellation`).
     ///
-    /// Several may have the same name; the later ones get a number. If the supervisor has ended or is
-    /// [full](crate::Supervisor::children_max), nothing is started: the log says so, and [`Spawned`] does.
+    /// Several may have the same name; the later ones get a number. If the supervisor has ended or
+    /// is [full](crate::Supervisor::children_max), nothing is started: the log says so, and
+    /// [`Spawned`] does.
     #[track_caller]
     pub fn spawn<F, Fut>(&self, name: impl Into<Arc<str>>, mut make: F) -> Spawned
     where

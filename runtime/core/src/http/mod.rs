@@ -1,7 +1,8 @@
-//! Asks behind HTTP and gRPC (feature `http`): what a request brings along reaches the actors, and what they can't do becomes an answer that
-//! clients and proxies understand.
+//! Asks behind HTTP and gRPC (feature `http`): what a request brings along reaches the actors, and
+//! what they can't do becomes an answer that clients and proxies understand.
 //!
-//! With axum (feature `axum`) a reference, a router or a pool is the state, and the errors of asks and tells are answers:
+//! With axum (feature `axum`) a reference, a router or a pool is the state, and the errors of asks
+//! and tells are answers:
 //!
 //! ```
 //! # use treewarden_runtime::{ActorRef, AskError, Reply};
@@ -13,7 +14,8 @@
 //! }
 //! ```
 //!
-//! With tonic (feature `tonic`) the same errors become a `Status` with `?`. [`RequestLayer`] goes around either:
+//! With tonic (feature `tonic`) the same errors become a `Status` with `?`. [`RequestLayer`] goes
+//! around either:
 //!
 //! ```
 //! use std::time::Duration;
@@ -31,15 +33,9 @@
 //! | `priority` (RFC 9218) | the criticality: `u=0` to `u=2` critical, `u=3` default, `u=4` to `u=7` sheddable | it can only lower that of the layer, unless the callers are [trusted](RequestLayer::trust_priority) |
 //! | `traceparent` | the trace | unless a layer further outside has begun a span |
 //!
-//! All asks that are made while the request is handled inherit them, and those of the actors in turn. Headers that make no sense are passed over.
-//! [`outgoing_headers`] writes the same for a request to another service.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `refusal` | what whoever asked is told when there is no answer; pure |
-//! | `headers` | what a request says of itself; pure |
-//! | `layer` | the tower layer |
-//! | `axum`, `tonic` | errors as their answers |
+//! All asks that are made while the request is handled inherit them, and those of the actors in
+//! turn. Headers that make no sense are passed over. [`outgoing_headers`] writes the same for a
+//! request to another service.
 
 #[cfg(feature = "axum")]
 mod axum;

@@ -21,8 +21,9 @@ pub(super) const PUSHBACK: &str = "grpc-retry-pushback-ms";
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Refusal {
-    /// There is no room, or no time, or whoever had it has crashed before: the request was not handled, and is worth another try.
-    /// 503 with `Retry-After`; `UNAVAILABLE` with `grpc-retry-pushback-ms`.
+    /// The mailbox was full, the deadline passed, or the actor crashed first. The request was not
+    /// handled, and can be retried. 503 with `Retry-After`; `UNAVAILABLE` with
+    /// `grpc-retry-pushback-ms`.
     Busy,
     /// Its deadline has passed. 504; `DEADLINE_EXCEEDED`.
     TooLate,

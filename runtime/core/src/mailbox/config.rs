@@ -101,18 +101,21 @@ impl Mailbox {
         self
     }
 
-    /// Lets the senders named by a key (tenants, users, connections) take turns, instead of an overflow policy, so that one of
-    /// them that floods the mailbox neither delays the others nor takes their room.
+    /// Lets the senders named by a key (tenants, users, connections) take turns, instead of an
+    /// overflow policy, so that one of them that floods the mailbox neither delays the others nor
+    /// takes their room.
     ///
-    /// Keys take turns message by message; in a mailbox that [weighs](Self::weigh), about byte by byte. When the mailbox is
-    /// full, the newest message of the key with the most queued becomes a dead letter
-    /// ([`DeadLetterReason::OverShare`]) for a message of a key with less; a message of that key itself is refused. Nobody
-    /// waits. The order of the messages of one key is kept. Monitor messages come before all others.
+    /// Keys take turns message by message; in a mailbox that [weighs](Self::weigh), about byte by
+    /// byte. When the mailbox is full, the newest message of the key with the most queued becomes a
+    /// dead letter ([`DeadLetterReason::OverShare`]) for a message of a key with less; a message of
+    /// that key itself is refused. Senders never wait. The order of the messages of one key is
+    /// kept. Monitor messages come before all others.
     ///
-    /// Memory is held for keys that have messages queued, so for at most as many as the capacity. `key_of` is called once for
-    /// each message, in the sender's thread with no lock held. Keys are told apart by a 64-bit hash (SipHash 1-3 without
-    /// a secret); two with the same hash share their turns. `M` must be the message type of the actor; the mailbox is
-    /// refused by an actor with another one. Such a mailbox uses a queue behind a lock.
+    /// Memory is held for keys that have messages queued, so for at most as many as the capacity.
+    /// `key_of` is called once for each message, in the sender's thread with no lock held. Keys are
+    /// told apart by a 64-bit hash (SipHash 1-3 without a secret); two with the same hash share
+    /// their turns. `M` must be the message type of the actor; the mailbox is refused by an actor
+    /// with another one. Such a mailbox uses a queue behind a lock.
     ///
     /// ```
     /// use treewarden_runtime::Mailbox;

@@ -43,7 +43,8 @@ impl Ejection {
         }
     }
 
-    /// How long the first time, and how long at most. One that has been back for as long as it was last left out begins anew.
+    /// Sets the length of the first ejection, and the maximum length. The length is reset when a
+    /// worker has been back for as long as its last ejection.
     #[must_use]
     pub fn lasting(mut self, base: Duration, longest: Duration) -> Self {
         self.base = base;

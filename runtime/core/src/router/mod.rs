@@ -265,16 +265,18 @@ impl<M: Send + 'static> Router<M> {
 
 /// Sending.
 impl<M: Send + 'static> Router<M> {
-    /// Passes `message` on to the worker that is next and has room. If nobody has, it waits at its first choice, in line with other
-    /// senders; should that one stop meanwhile, at another.
+    /// Sends `message` to the next worker that has capacity.
     ///
-    /// The messages of one sender can overtake each other on their way to different workers.
+    /// If all workers are full, the router queues behind other senders at its first choice, or at
+    /// another worker if that one stops. Messages to different workers can overtake each other.
     ///
     /// # Errors
     ///
-    /// See [`RouteError`]; the message is handed back.
+    /// Returns the message in a [`RouteError`].
     ///
-    /// Cancel safety: dropping the future either leaves the message queued, or drops it.
+    /// # Cancel safety
+    ///
+    /// If the future is dropped, the message is either already queued or dropped.
     pub async fn tell(&self, message: M) -> Result<(), RouteError<M>> {
         Ok(tell(self, None, message).await?)
     }

@@ -6,8 +6,11 @@ use super::{Balancer, Router, Routes};
 use crate::{metric::MetricFamily, system::System};
 
 impl<M: Send + 'static> Router<M> {
-    /// Shows among the [figures](System::metrics) of `system` how many workers it has, until it is dropped: `ready` for messages, `ejected`, or
-    /// `away` (about to end, or restarting). Give each router a name of its own.
+    /// Registers the number of workers in the [metrics](System::metrics) of `system`, until the
+    /// router is dropped.
+    ///
+    /// A worker is `ready`, `ejected`, or `away` (stopping or restarting). Give each router a
+    /// unique name.
     pub fn show(&self, system: &System, name: impl Into<Arc<str>>) {
         let (name, inner) = (name.into(), Arc::downgrade(&self.inner));
         system.metrics().add(move || {

@@ -56,13 +56,14 @@ pub trait Inspect: Send + Sync {
     /// The node and what is below it, now. It must not block.
     fn inspect(&self) -> TreeSnapshot;
 
-    /// The figures of the node itself. Taken from [`inspect`](Self::inspect) unless written out.
+    /// Returns the metrics of this node alone. The default derives them from
+    /// [`inspect`](Self::inspect).
     fn figures(&self) -> NodeReading {
         NodeReading::of(&self.inspect())
     }
 
-    /// The figures of what is directly below it: those from this place on (0: all) that can be read without holding anybody up. All that
-    /// `inspect` shows below it, unless written out.
+    /// Returns the metrics of as many direct children, starting at the position `from`, as can be
+    /// read without delaying other work. The default returns all children from `inspect`.
     fn read(&self, from: usize) -> Slice {
         let _ = from;
         Slice::below(&self.inspect())

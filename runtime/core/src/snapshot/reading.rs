@@ -94,7 +94,7 @@ impl AddAssign for Totals {
     }
 }
 
-/// The figures of one node of a tree.
+/// The metrics of one node of a tree.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct NodeReading {
@@ -239,13 +239,14 @@ impl fmt::Debug for Slice {
     }
 }
 
-/// Reads figures slice by slice, each as it is when it is asked for.
+/// An incremental reader of a tree's metrics, which returns them in slices.
 ///
-/// A node that is there the whole time is read once, one that comes or goes meanwhile at most once. Slices are of different
-/// moments, so compare no two figures exactly.
+/// A node that exists the whole time is read once. A node that starts or stops in the meantime is
+/// read at most once. Slices are taken at different times, so their values are not exactly
+/// comparable.
 ///
-/// A slice takes some tens of microseconds. In a task, let others have their turn in between
-/// ([`yield_now`](tokio::task::yield_now)) if there may be many.
+/// A slice takes some tens of microseconds. In a task, call [`yield_now`](tokio::task::yield_now)
+/// between slices if there may be many.
 #[must_use = "nothing is read before a slice is asked for"]
 pub struct Reader {
     /// Whose children are to be read; the next one is the last.

@@ -154,7 +154,7 @@ impl System {
         &self.inner.protections
     }
 
-    /// Figures that parts of this system show.
+    /// Returns the metrics that the components of this system have registered.
     pub fn metrics(&self) -> &Metrics {
         &self.inner.metrics
     }

@@ -179,7 +179,7 @@ impl Inspect for Top {
 }
 
 impl System {
-    /// Reads the figures of all trees and single actors, slice by slice.
+    /// Returns an incremental reader of the metrics of all trees and unsupervised actors.
     pub fn read(&self) -> Reader {
         let (roots, ended, ended_trees) = self.inner.roots.all_with_ended();
         Reader::below(Arc::new(Top {

@@ -164,7 +164,8 @@ impl Breaker {
         self.force(State::ForcedClosed, now);
     }
 
-    /// Ends a forced state, or any other but closed, and begins anew: closed, nothing counted. A closed breaker keeps its counts.
+    /// Closes the breaker from a forced or any other state, and resets its counts. A breaker that
+    /// is already closed keeps its counts.
     pub fn release(&self, now: Instant) {
         self.force(State::Closed, now);
     }

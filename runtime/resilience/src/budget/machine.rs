@@ -51,7 +51,8 @@ impl Budget {
         Ok(())
     }
 
-    /// A retry that was granted at `withdrawn` was not made: somebody else may make one. Only once for each.
+    /// Returns an unused retry, which was granted at `withdrawn`, so that another caller can make
+    /// one. Call this at most once for each retry.
     pub fn give_back(&self, withdrawn: Instant) {
         self.window.locked().take_back(RETRIES, withdrawn);
     }

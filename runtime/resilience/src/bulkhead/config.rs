@@ -18,7 +18,8 @@ pub struct BulkheadConfig {
 }
 
 impl BulkheadConfig {
-    /// At most `permits` (1 to a million) at once. Nobody waits, weight is not counted.
+    /// Allows at most `permits` (1 to a million) concurrent calls, without a queue and without
+    /// weights.
     #[must_use]
     pub fn new(permits: u32) -> Self {
         Self {

@@ -54,7 +54,7 @@ pub(super) enum Entry {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Full {
-    /// Nothing is free, and nobody more may wait. Shed the call, or come back later.
+    /// No permit is free and the queue is full. Shed the call, or retry later.
     NoRoom {
         /// Callers in the queue before this one.
         waiting: u32,

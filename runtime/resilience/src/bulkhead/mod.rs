@@ -1,20 +1,22 @@
 //! A pool of permits, so that one dependency or one subtree cannot take all that the process has.
 //!
-//! **Source.** Nygard, "Release It!" (bulkheads), as a counting semaphore with two measures: how many calls, and how many bytes (or any
-//! other weight) they hold.
+//! **Source.** Nygard, "Release It!" (bulkheads), as a counting semaphore with two measures: how
+//! many calls, and how many bytes (or any other weight) they hold.
 //!
 //! **Rules.**
-//! - First come, first served: nobody overtakes, not even a light request past a heavy one, so that none starves.
-//! - The queue is bounded: who would be one too many is refused at once.
-//! - A caller that leaves the queue, by cancellation or a time-out, leaves no hole; what was granted to it meanwhile is passed on.
+//! - First come, first served: not even a light request overtakes a heavy one, so none starves.
+//! - The queue is bounded: further callers are rejected immediately.
+//! - A caller that leaves the queue, by cancellation or a time-out, leaves no hole; what was
+//!   granted to it meanwhile is passed on.
 //! - A permit gives back what it took when it is dropped.
 //! - The number of permits can be [changed](Bulkhead::set_permits) at any time.
 //!
-//! **Defaults.** None for the permits. Nobody waits; weight is not counted.
+//! **Defaults.** None for the permits. There is no queue, and weight is not counted.
 //!
-//! **When not to use it.** When the right number is not known: see [`limiter`](crate::limiter). Around an actor: its mailbox is bounded
-//! already, and one actor handles one message at a time. A bulkhead that is larger than what it protects protects nothing.
-//! It cannot be closed: callers in the queue wait for their turn or their own time-out.
+//! **When not to use it.** When the right number is not known: see [`limiter`](crate::limiter).
+//! Around an actor: its mailbox is bounded already, and one actor handles one message at a time. A
+//! bulkhead that is larger than what it protects protects nothing. It cannot be closed: callers in
+//! the queue wait for their turn or their own time-out.
 //!
 //! ```
 //! use treewarden_resilience::bulkhead::BulkheadConfig;

@@ -42,12 +42,12 @@ impl Bulkhead {
         })))
     }
 
-    /// Changes how many may be in at once (1 to a million), from now on. If they are fewer, those who are in stay, and nobody follows until
-    /// enough have left.
+    /// Changes the number of permits (1 to a million). After a decrease, current calls continue,
+    /// and no new call is admitted until enough have finished.
     ///
     /// # Errors
     ///
-    /// Beyond its bounds; nothing has changed.
+    /// Returns an error if the number is out of bounds. Nothing is changed then.
     pub fn set_permits(&self, permits: u32) -> Result<(), ConfigError> {
         check_permits(permits)?;
         self.change(|pool| pool.queue.set_permits(permits));
@@ -88,7 +88,8 @@ impl Bulkhead {
         self.0.locked().queue.occupancy()
     }
 
-    /// Lets a call of this weight in, if there is room and nobody waits. The weight is ignored by a pool that does not count it.
+    /// Admits a call of this weight if there is capacity and no caller is queued. A pool without
+    /// weights ignores `weight`.
     pub fn try_acquire(&self, weight: u64) -> Result<Permit, Full> {
         let entry = self.0.locked().queue.enter(weight, false)?;
         debug_assert_eq!(
@@ -139,7 +140,7 @@ impl Bulkhead {
 pub struct WeakBulkhead(Weak<Mutex<Pool>>);
 
 impl WeakBulkhead {
-    /// The bulkhead, if anybody still has it.
+    /// Returns the bulkhead if it still exists.
     #[must_use]
     pub fn upgrade(&self) -> Option<Bulkhead> {
         self.0.upgrade().map(Bulkhead)

@@ -1,15 +1,21 @@
-//! All calls of one dependency, as a bank or another service: each has a time-out, a breaker is around it, and retries are around that.
+//! All calls of one dependency, as a bank or another service: each has a time-out, a breaker is
+//! around it, and retries are around that.
 //!
 //! **Rules.**
 //! - The time-out is inside the breaker, so a dependency that hangs opens it.
-//! - An open breaker ends a call at once: nobody waits for a retry.
-//! - What may have been handled is repeated only if its [`Idempotency`](crate::retry::Idempotency) allows it. The caller learns whether it may have been.
-//! - An error that is the caller's fault ([`Class::Permanent`](crate::retry::Class)) is neither repeated nor held against the dependency.
+//! - An open breaker ends a call immediately, without a retry.
+//! - What may have been handled is repeated only if its [`Idempotency`](crate::retry::Idempotency)
+//!   allows it. The caller learns whether it may have been.
+//! - An error that is the caller's fault ([`Class::Permanent`](crate::retry::Class)) is neither
+//!   repeated nor held against the dependency.
 //!
-//! **Defaults.** Those of [`breaker`](crate::breaker) and [`retry`](crate::retry), with a default [`budget`](crate::budget).
+//! **Defaults.** Those of [`breaker`](crate::breaker) and [`retry`](crate::retry), with a default
+//! [`budget`](crate::budget).
 //!
-//! **When not to use it.** For several backends that can stand in for each other: they need a breaker each, and the next attempt goes to another one. For calls
-//! that need a [`bulkhead`](crate::bulkhead) or a [`rate`](crate::rate) as well: the [front page](crate#combining-them) shows how to combine them by hand.
+//! **When not to use it.** For several backends that can stand in for each other: they need a
+//! breaker each, and the next attempt goes to another one. For calls that need a
+//! [`bulkhead`](crate::bulkhead) or a [`rate`](crate::rate) as well: the [front
+//! page](crate#combining-them) shows how to combine them by hand.
 //!
 //! ```
 //! # tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build()?.block_on(async {

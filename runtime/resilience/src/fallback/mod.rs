@@ -1,17 +1,21 @@
-//! A lesser answer instead of none: the last good one, or another source. The answer says what it is.
+//! A lesser answer instead of none: the last good one, or another source. The answer says what it
+//! is.
 //!
-//! **Source.** "Addressing Cascading Failures" in the SRE book (serve degraded results), stale-if-error of RFC 5861; the warning of the
-//! Amazon Builders' Library, "Avoiding fallback in distributed systems".
+//! **Source.** "Addressing Cascading Failures" in the SRE book (serve degraded results),
+//! stale-if-error of RFC 5861; the warning of the Amazon Builders' Library, "Avoiding fallback in
+//! distributed systems".
 //!
 //! **Rules.**
-//! - An [`Answer`] carries its [`Source`], so that nobody takes a stale price for a current one by accident.
+//! - An [`Answer`] carries its [`Source`], so that a caller cannot mistake a stale price for a
+//!   current one.
 //! - Which errors may be covered up is the caller's choice: a wrong password has no fallback.
 //! - A fallback that fails gives the error of the primary, which is the one to be repaired.
 //!
 //! **Defaults.** None: how old an answer may be is for you to say.
 //!
-//! **When not to use it.** When the fallback shares what broke the primary. When it costs more than the primary: it will be called for
-//! everybody at once. When it is never exercised: a path that runs once a year does not work. For writes.
+//! **When not to use it.** When the fallback shares what broke the primary. When it costs more than
+//! the primary: it will be called for all requests at once. When it is never exercised: a path that
+//! runs once a year does not work. For writes.
 //!
 //! ```
 //! use std::time::{Duration, Instant};

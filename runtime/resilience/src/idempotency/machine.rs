@@ -53,7 +53,7 @@ pub enum Begin<A> {
     Done(A),
     /// It is being done. Come back later for the answer.
     UnderWay,
-    /// It was begun, and nobody knows whether it was done.
+    /// The operation was started, and its outcome is unknown.
     Interrupted,
     /// The key was used for another request. Nothing is done.
     Mismatch,

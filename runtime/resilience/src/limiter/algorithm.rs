@@ -18,8 +18,8 @@ pub enum Algorithm {
     Gradient {
         /// How many times the unqueued latency is still fine: 1 to 10.
         tolerance: f64,
-        /// How often the unqueued latency is measured anew, by letting in no more than the lowest limit for one window: 1 s to an
-        /// hour.
+        /// How often the unloaded latency is measured again, by admitting only the lowest limit for
+        /// one window. It can be from 1 second to an hour.
         baseline_every: Duration,
     },
 }

@@ -103,12 +103,12 @@ impl Limiter {
         self.0.learning.locked().highest
     }
 
-    /// Changes how high the limit may rise, from now on: from the lowest limit to a million. If more calls are in flight, they go on, and nobody follows
-    /// until enough have ended.
+    /// Changes the maximum of the limit, which can be from the lowest limit to a million. If more
+    /// calls are in flight, they continue, and no new call is admitted until enough have finished.
     ///
     /// # Errors
     ///
-    /// Beyond its bounds; nothing has changed.
+    /// Returns an error if the number is out of bounds. Nothing is changed then.
     pub fn set_highest(&self, highest: u32) -> Result<(), ConfigError> {
         check_highest(self.0.config.lowest, highest)?;
         let mut learning = self.0.learning.locked();
@@ -135,9 +135,10 @@ impl Limiter {
         self.try_acquire_within(1.0, now)
     }
 
-    /// As [`try_acquire`](Limiter::try_acquire), for a class of calls that is refused once `share` of the limit (0 to 1) is in flight,
-    /// whoever uses it. For example 0.6 for what can be shed, 0.9 by default, 1 for what is critical. At least one call is let in when
-    /// none is in flight.
+    /// As [`try_acquire`](Limiter::try_acquire), for a class of calls that is refused once `share`
+    /// of the limit (0 to 1) is in flight in all classes together. For example 0.6 for what can be
+    /// shed, 0.9 by default, 1 for what is critical. At least one call is let in when none is in
+    /// flight.
     pub fn try_acquire_within(&self, share: f64, now: Instant) -> Result<InFlight, Saturated> {
         // Not-a-number becomes 0, and so 1 call.
         let limit = ((f64::from(self.limit()) * share.clamp(0.0, 1.0)) as u32).max(1);
@@ -238,7 +239,7 @@ impl Watch for Limiter {
     }
 }
 
-/// A [`Limiter`] that somebody else keeps.
+/// A weak reference to a [`Limiter`].
 #[derive(Clone, Debug)]
 pub struct WeakLimiter(Weak<Shared>);
 

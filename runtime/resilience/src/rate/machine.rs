@@ -264,7 +264,7 @@ fn saturating_ns(duration: Duration) -> u64 {
 pub enum Limited {
     /// Not enough are there yet.
     NotYet {
-        /// When the same request would be admitted, if nobody else came.
+        /// The time after which the same request would be admitted, if no other request arrived.
         retry_after: Duration,
     },
     /// More than ever are there at once. Split the request, or raise the burst.

@@ -18,8 +18,8 @@ impl From<Rejected> for Failed {
 }
 
 impl Rejected {
-    /// Tells a [`retry`](crate::retry) to wait until the breaker probes, and to try again then. The caller is held for as long, which is
-    /// for work that nobody waits for.
+    /// Makes a [`retry`](crate::retry) wait until the breaker admits probes, and try again then.
+    /// The caller is blocked for that long, so use this only for background work.
     #[must_use]
     pub fn wait_for_probe(self) -> Failed {
         Failed {

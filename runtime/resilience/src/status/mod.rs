@@ -106,7 +106,7 @@ pub trait Describe {
     fn status(&self, now: Instant) -> Status;
 }
 
-/// A policy that is shared, and can be looked at by whoever knows its name.
+/// A shared policy whose status can be monitored under a name.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be watched, because it is not shared",
     note = "put a breaker, a rate, a budget or a throttle into an `Arc`, and pass a reference to that"

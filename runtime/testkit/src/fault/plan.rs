@@ -33,7 +33,8 @@ pub enum Fault {
     Delayed(Duration),
     /// It was dropped, and never reached the actor. If it was an ask, its asker was told that there is no reply.
     Dropped,
-    /// It was taken away, and never reached the actor. If it was an ask, nobody told its asker.
+    /// The message was removed, and never reached the actor. If it was an ask, the asker was not
+    /// notified.
     Lost,
     /// It was handled twice.
     Duplicated,
@@ -191,8 +192,8 @@ impl<M: Send + 'static> FaultPlan<M> {
         self.rule(when, FaultKind::Drop)
     }
 
-    /// Takes messages away without anybody hearing of it, as a network does: asks among them wait for their deadline. The
-    /// plan keeps them, see [`take_lost`](Self::take_lost).
+    /// Drops messages silently, as a network does, so asks among them wait for their deadline. The
+    /// plan keeps the messages; see [`take_lost`](Self::take_lost).
     pub fn lose(self, when: When<M>) -> Self {
         self.rule(when, FaultKind::Lose)
     }

@@ -85,13 +85,16 @@ pub struct Process {
 }
 
 impl Process {
-    /// The factory makes the command of each incarnation: program, arguments, environment, folder, standard input. Standard output and
-    /// error, the process group and what happens when it is dropped are set here.
+    /// The factory makes the command of each incarnation: program, arguments, environment, working
+    /// directory, standard input. Standard output and error, the process group and what happens
+    /// when it is dropped are set here.
     ///
-    /// Standard input is `/dev/null` unless the command says otherwise. To have it read what this process reads, say
-    /// `command.stdin(Stdio::inherit())`. But its group is in the background of a terminal, which stops whoever reads from it there.
+    /// Standard input is `/dev/null` unless the command says otherwise. To have it read what this
+    /// process reads, say `command.stdin(Stdio::inherit())`. But its group is in the background of
+    /// a terminal, so the process is stopped if it reads from that terminal.
     ///
-    /// It begins with no signal blocked, and with `SIGTERM` and `SIGCHLD` not ignored, whoever has started this process.
+    /// The process starts with no signal blocked, and with `SIGTERM` and `SIGCHLD` not ignored,
+    /// however this process was started.
     pub fn new(factory: impl FnMut() -> Command + Send + 'static) -> Self {
         Process {
             factory: Arc::new(Mutex::new(factory)),

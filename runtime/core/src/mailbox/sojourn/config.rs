@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-/// How a mailbox gives messages up when more comes in than its actor handles; for [`Mailbox::shed`](crate::Mailbox::shed).
+/// How a mailbox gives messages up when more comes in than its actor handles; for
+/// [`Mailbox::shed`](crate::Mailbox::shed).
 ///
-/// `docs/concepts/overload.md` says when not to use each, and `benches/README.md` has the figures.
+/// `docs/concepts/overload.md` says when not to use each, and `benches/README.md` has measurements.
 ///
 /// ```
 /// use std::time::Duration;
