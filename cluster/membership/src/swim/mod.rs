@@ -16,14 +16,11 @@
 //! The driver of a [`Machine`] repeats these steps:
 //!
 //! 1. Call [`Machine::handle_packet`] for every datagram that has arrived, and then
-//! [`Machine::handle_timeout`] if it is due. Packets come first, because after a pause of the
-//! process they may refute a suspicion.
-//!
+//!    [`Machine::handle_timeout`] if it is due. Packets come first, because after a pause of the
+//!    process they may refute a suspicion.
 //! 2. Send everything from [`Machine::poll_transmit`], and open a stream for everything from
-//! [`Machine::poll_call`]. Pass the packets of streams to [`Machine::handle_stream`].
-//!
+//!    [`Machine::poll_call`]. Pass the packets of streams to [`Machine::handle_stream`].
 //! 3. Pass everything from [`Machine::poll_event`] and [`Machine::poll_notice`] to the application.
-//!
 //! 4. Wait for the next datagram, or until [`Machine::poll_timeout`].
 //!
 //! Time is a [`Duration`](std::time::Duration) since any fixed instant, which must be the same for
@@ -32,22 +29,18 @@
 //! # Failure detection
 //!
 //! 1. **Probe.** In each interval, a member pings one other member from a shuffled list. Without a
-//! timely ack, it asks up to three others to ping the target. It identifies the target by name, so
-//! a relay sends only to members that it knows. Unless the target is already suspect, the ping is
-//! also repeated over a stream.
-//!
+//!    timely ack, it asks up to three others to ping the target. It identifies the target by name,
+//!    so a relay sends only to members that it knows. Unless the target is already suspect, the
+//!    ping is also repeated over a stream.
 //! 2. **Suspect.** Without an ack by the end of the interval, the target becomes suspect, and the
-//! suspicion is gossiped. A relay that gets no ack sends a *nack*.
-//!
+//!    suspicion is gossiped. A relay that gets no ack sends a *nack*.
 //! 3. **Confirm.** About 2K random members that receive the suspicion volunteer to probe the
-//! suspect next. A real failure is therefore confirmed quickly, and a false suspicion reaches its
-//! subject on several paths.
-//!
+//!    suspect next. A real failure is therefore confirmed quickly, and a false suspicion reaches
+//!    its subject on several paths.
 //! 4. **Time out.** A suspect that does not refute in time becomes unreachable. Each confirmation
-//! shortens the timeout.
-//!
+//!    shortens the timeout.
 //! 5. **Verify.** A member that receives *unreachable* treats it as *suspect* until the minimum
-//! timeout has also passed locally.
+//!    timeout has also passed locally.
 //!
 //! A member with poor local health waits longer. Its counter increases with each nack that is
 //! missing from a failed probe, each suspicion of itself and each pause. It decreases with each
