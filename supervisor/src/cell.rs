@@ -127,7 +127,7 @@ impl SupervisorCell {
         let weak: Weak<dyn Root> = self.myself.clone();
         *self.attachment.locked() = Some(self.system.attach_root(weak));
         self.system
-            .tell_event(|| occurrence::tree_starting(&self.path));
+            .emit_event(|| occurrence::tree_starting(&self.path));
         crate::shell::spawn(self.clone());
         if self.system.is_closed() {
             self.order_shutdown();
@@ -149,7 +149,7 @@ impl SupervisorCell {
         self.set_state(State::Running);
         if self.is_root() {
             self.system
-                .tell_event(|| occurrence::tree_started(&self.path));
+                .emit_event(|| occurrence::tree_started(&self.path));
         }
         if let Some(parent) = &self.parent {
             parent.on_life(Life::Started {
@@ -166,7 +166,7 @@ impl SupervisorCell {
         self.set_state(State::Ended(end));
         if self.is_root() {
             self.system
-                .tell_event(|| occurrence::tree_ended(&self.path, &reason));
+                .emit_event(|| occurrence::tree_ended(&self.path, &reason));
         }
         if let Some(parent) = &self.parent {
             // Before `Started` this counts as a failed start.
@@ -301,7 +301,7 @@ impl SupervisorCell {
             self.log.begin_shutdown(&self.path);
             if self.is_root() {
                 self.system
-                    .tell_event(|| occurrence::tree_stopping(&self.path));
+                    .emit_event(|| occurrence::tree_stopping(&self.path));
             }
         }
         let _reader = self.log.await_report(&self.path, self.is_root());

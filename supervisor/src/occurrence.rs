@@ -1,15 +1,15 @@
-//! The events of trees as the [system](treewarden_runtime::System::tell_event) tells them, beside those of everything else.
+//! The events of trees as the [system](treewarden_runtime::System::emit_event) tells them, beside those of everything else.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
-use treewarden_runtime::{ExitReason, Occurrence, Severity};
+use treewarden_runtime::{ExitReason, Severity, SystemEvent};
 
 use crate::machine::{Exceeded, Report};
 use crate::report::{TreeEvent, escalation};
 
 /// `None`: another event says it.
-pub(crate) fn of_event(event: &TreeEvent, exceeded: Option<Exceeded>) -> Option<Occurrence> {
+pub(crate) fn of_event(event: &TreeEvent, exceeded: Option<Exceeded>) -> Option<SystemEvent> {
     let (kind, severity, reason, incarnation) = match &event.report {
         Report::Started { generation, .. } => {
             let severity = match generation {
@@ -66,7 +66,7 @@ pub(crate) fn of_event(event: &TreeEvent, exceeded: Option<Exceeded>) -> Option<
             without_path.map_or(text.clone(), |text| text.trim_start().into())
         }
     });
-    let mut occurrence = Occurrence::new(event.path.clone(), kind, text)
+    let mut occurrence = SystemEvent::new(event.path.clone(), kind, text)
         .severity(severity)
         .reason(reason.map_or("", ExitReason::kind));
     occurrence.incarnation = incarnation;
@@ -78,8 +78,8 @@ pub(crate) fn of_event(event: &TreeEvent, exceeded: Option<Exceeded>) -> Option<
 }
 
 /// A tree is being started.
-pub(crate) fn tree_starting(path: &Arc<str>) -> Occurrence {
-    Occurrence::new(
+pub(crate) fn tree_starting(path: &Arc<str>) -> SystemEvent {
+    SystemEvent::new(
         path.clone(),
         "tree.starting",
         "its children are being started",
@@ -88,24 +88,24 @@ pub(crate) fn tree_starting(path: &Arc<str>) -> Occurrence {
 }
 
 /// All children of a tree have started.
-pub(crate) fn tree_started(path: &Arc<str>) -> Occurrence {
-    Occurrence::new(path.clone(), "tree.started", "all its children run")
+pub(crate) fn tree_started(path: &Arc<str>) -> SystemEvent {
+    SystemEvent::new(path.clone(), "tree.started", "all its children run")
 }
 
 /// A tree was asked to shut down.
-pub(crate) fn tree_stopping(path: &Arc<str>) -> Occurrence {
-    Occurrence::new(path.clone(), "tree.stopping", "the tree is shutting down")
+pub(crate) fn tree_stopping(path: &Arc<str>) -> SystemEvent {
+    SystemEvent::new(path.clone(), "tree.stopping", "the tree is shutting down")
         .severity(Severity::Debug)
 }
 
 /// A tree has ended.
-pub(crate) fn tree_ended(path: &Arc<str>, reason: &ExitReason) -> Occurrence {
+pub(crate) fn tree_ended(path: &Arc<str>, reason: &ExitReason) -> SystemEvent {
     let severity = match reason.is_orderly() {
         true => Severity::Info,
         false => Severity::Error,
     };
     let text = in_words(|| format!("the tree has ended: {reason}"));
-    Occurrence::new(path.clone(), "tree.ended", text)
+    SystemEvent::new(path.clone(), "tree.ended", text)
         .severity(severity)
         .reason(reason.kind())
 }

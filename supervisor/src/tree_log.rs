@@ -118,7 +118,7 @@ impl TreeLog {
         if self.0.system.has_event_sink()
             && let Some(occurrence) = occurrence::of_event(&event, exceeded)
         {
-            self.0.system.tell_event(|| occurrence);
+            self.0.system.emit_event(|| occurrence);
         }
         self.note_trouble(&event);
         if let Some(feed) = self.0.feed.get() {

@@ -8,7 +8,7 @@ use crate::common::system;
 use tokio::sync::oneshot;
 use treewarden_runtime::{
     Actor, ActorRef, AskError, Context, ExitReason, Failure, HandlerBudget, HandlerOverran,
-    Measure, Overrun, Reply, System, Whereabouts,
+    Measure, Overrun, OverrunLocation, Reply, System,
 };
 use treewarden_supervisor::{Child, Report, Supervisor, Tree, TreeEvent};
 
@@ -194,7 +194,7 @@ async fn a_handler_that_takes_too_long_is_reported_with_its_message_and_the_line
     let answer = scene.block().await;
     let overrun = scene.overrun().await;
     assert_eq!(overrun.label, "block");
-    assert_eq!(overrun.whereabouts, Whereabouts::Blocking);
+    assert_eq!(overrun.whereabouts, OverrunLocation::Blocking);
     assert_eq!(overrun.measure, Measure::Reported);
     assert!(overrun.elapsed >= BUDGET, "{overrun}");
     assert!(overrun.specified_at.file().ends_with("watchdog.rs"));
@@ -215,7 +215,7 @@ async fn a_handler_at_an_await_is_cancelled_and_counts_as_a_failure() {
         let answer = scene.ask(Order::Await).await;
         assert_eq!(answer, Err(AskError::CrashedWhileHandling));
         let overrun = scene.overrun().await;
-        assert_eq!(overrun.whereabouts, Whereabouts::Awaiting);
+        assert_eq!(overrun.whereabouts, OverrunLocation::Awaiting);
         assert_eq!(overrun.measure, Measure::Cancelled);
         let (reason, suspect) = scene.exit().await;
         let ExitReason::Failed(failure) = &reason else {

@@ -42,7 +42,7 @@ use std::sync::Arc;
 
 use treewarden_resilience::retry::Retry;
 use treewarden_resilience::status::{self, Status, Watch};
-use treewarden_runtime::protection::{Figure, Passage, ProtectionSnapshot};
+use treewarden_runtime::protection::{MetricValue, Passage, ProtectionSnapshot};
 use treewarden_runtime::{Setup, System};
 use treewarden_supervisor::Need;
 
@@ -128,9 +128,9 @@ fn picture(name: Arc<str>, status: Status) -> ProtectionSnapshot {
     let figures = status.figures.into_iter();
     figures.fold(seen, |seen, (name, figure)| {
         let figure = match figure {
-            status::Figure::Gauge(value) => Figure::Gauge(value),
-            status::Figure::Count(count) => Figure::Count(count),
+            status::MetricValue::Gauge(value) => MetricValue::Gauge(value),
+            status::MetricValue::Count(count) => MetricValue::Count(count),
         };
-        seen.figure(name, figure)
+        seen.metric(name, figure)
     })
 }

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use treewarden_consensus::{RecoverError, recover};
-use treewarden_runtime::{EventSink, Occurrence, System};
+use treewarden_runtime::{EventSink, System, SystemEvent};
 use treewarden_test_support::{temp_dir, until_some};
 
 use crate::lab::{ABC, Options, Part, start};
@@ -15,7 +15,7 @@ use crate::lab::{ABC, Options, Part, start};
 struct Events(Mutex<Vec<&'static str>>);
 
 impl EventSink for Events {
-    fn record(&self, event: Occurrence) {
+    fn record(&self, event: SystemEvent) {
         if event.kind.starts_with("voter.") {
             self.0.lock().unwrap().push(event.kind);
         }

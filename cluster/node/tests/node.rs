@@ -20,8 +20,8 @@ use treewarden_cluster::{
     remote::{Refusal, RemoteAskError, RemoteMessage, RemoteRef, RemoteTellError},
 };
 use treewarden_runtime::{
-    Actor, AskError, Context, EventSink, ExitReason, Failure, MonitorEvent, Occurrence, Reply,
-    System,
+    Actor, AskError, Context, EventSink, ExitReason, Failure, MonitorEvent, Reply, System,
+    SystemEvent,
 };
 use treewarden_test_support::soon;
 
@@ -315,7 +315,7 @@ async fn a_node_does_not_start_before_it_was_said_how_its_links_are_protected() 
 struct Heard(Mutex<Vec<String>>);
 
 impl EventSink for Heard {
-    fn record(&self, event: Occurrence) {
+    fn record(&self, event: SystemEvent) {
         let mut heard = self.0.lock().expect("nobody panics");
         heard.push(format!("{} {} {}", event.path, event.kind, event.reason));
     }

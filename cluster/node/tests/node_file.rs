@@ -12,7 +12,7 @@ use treewarden_cluster::{
     datagram::Key,
     membership::{Config, Metadata},
     node::{ConsensusSettings, NodeFileError, Preset, Rejoin, Seed, Wrong},
-    partition::{KeepMajority, KeepOldest, OfTwo, OnFlapping, Patience, StaticQuorum},
+    partition::{KeepMajority, KeepOldest, OfTwo, OnFlapping, StabilityWindow, StaticQuorum},
     remote::LinkConfig,
     transport::Credentials,
 };
@@ -195,7 +195,7 @@ fn a_file_says_what_the_builder_says() {
             NodeConfig::new("prod", "a")
                 .membership(Config::lan())
                 .policy(
-                    KeepMajority::new(Patience {
+                    KeepMajority::new(StabilityWindow {
                         stable_after: Duration::from_secs(9),
                         restless: OnFlapping::DownAll,
                     })

@@ -17,8 +17,8 @@ use treewarden_cluster::{
     membership::{Config, Lifeguard, Metadata},
     node::{Preset, Rejoin, Seed},
     partition::{
-        DownAfter, DownAll, KeepMajority, KeepOldest, LeaseMajority, OfTwo, Patience, Restless,
-        StaticQuorum,
+        DownAfter, DownAll, KeepMajority, KeepOldest, LeaseMajority, OfTwo, Restless,
+        StabilityWindow, StaticQuorum,
     },
     remote::LinkConfig,
     transport::Credentials,
@@ -69,7 +69,7 @@ fn node_a(dir: &Path) -> NodeConfig {
     links.backoff_min = Duration::from_millis(60);
     links.backoff_max = Duration::from_secs(4);
     links.close_timeout = Duration::from_secs(1);
-    let patience = Patience {
+    let patience = StabilityWindow {
         stable_after: Duration::from_secs(9),
         restless: Restless::DownAll,
     };

@@ -10,7 +10,7 @@ use treewarden_cluster::{
     Node,
     singleton::{SingletonCommand, SingletonElection, SingletonOptions, Term},
 };
-use treewarden_runtime::{ExitReason, Failure, MetricFamily, Occurrence, Setup, System};
+use treewarden_runtime::{ExitReason, Failure, MetricFamily, Setup, System, SystemEvent};
 use treewarden_supervisor::{Child, ShutdownReport, Supervisor, TaskContext, Tree};
 
 /// Returns a child that runs a supervision tree while this node is the holder of a singleton.
@@ -137,8 +137,8 @@ async fn serve(
                 Some(SingletonCommand::Begin(term)) => {
                     tracing::info!(singleton = election.name(), epoch = term.epoch, "this node now runs the singleton");
                     let path = format!("singleton/{}", election.name());
-                    system.tell_event(|| {
-                        Occurrence::new(path, "singleton.here", "this node now runs the singleton")
+                    system.emit_event(|| {
+                        SystemEvent::new(path, "singleton.here", "this node now runs the singleton")
                     });
                     // Nothing is waited for here: it may have to stop before all of it has started.
                     last_tree.set(tree.0.insert(make(term).launch(&system)?));
@@ -148,8 +148,8 @@ async fn serve(
                     stop(&mut tree, &election).await;
                     held.set(false);
                     let path = format!("singleton/{}", election.name());
-                    system.tell_event(|| {
-                        Occurrence::new(path, "singleton.gone", "this node no longer runs the singleton")
+                    system.emit_event(|| {
+                        SystemEvent::new(path, "singleton.gone", "this node no longer runs the singleton")
                     });
                     election.stopped();
                 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep, sleep_until};
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{Action, Failure, Occurrence, Severity, System};
+use treewarden_runtime::{Action, Failure, Severity, System, SystemEvent};
 
 use crate::files::checksums::BLOCK;
 use crate::shared::{HostedReplica, LocalReplicas, Shared};
@@ -69,13 +69,13 @@ fn publish(shared: &Shared, volume: u16, (found, repaired): (u64, u64)) {
     let system = shared.node.system();
     if found > 0 {
         let text = format!("damaged blocks found in the replica of volume {volume}: {found}");
-        let event = Occurrence::new(shared.path(), "volume.damaged", text);
-        system.tell_event(|| event.severity(Severity::Warn));
+        let event = SystemEvent::new(shared.path(), "volume.damaged", text);
+        system.emit_event(|| event.severity(Severity::Warn));
     }
     if repaired > 0 {
         tracing::info!(volume, blocks = repaired, "repaired a volume replica");
         let text = format!("blocks repaired in the replica of volume {volume}: {repaired}");
-        system.tell_event(|| Occurrence::new(shared.path(), "volume.repaired", text));
+        system.emit_event(|| SystemEvent::new(shared.path(), "volume.repaired", text));
     }
 }
 
@@ -175,6 +175,6 @@ pub(crate) fn offer(system: &System, shared: &Arc<Shared>) {
 async fn scrub_and_report(shared: Arc<Shared>) {
     let bytes = scrub(&shared, shared.config.rate).await;
     let text = format!("verified {bytes} bytes in the replicas of this node");
-    let event = || Occurrence::new(shared.path(), "volume.scrubbed", text);
-    shared.node.system().tell_event(event);
+    let event = || SystemEvent::new(shared.path(), "volume.scrubbed", text);
+    shared.node.system().emit_event(event);
 }

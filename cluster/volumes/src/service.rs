@@ -21,7 +21,7 @@ use treewarden_consensus::{Change, ConsensusError, raft};
 use treewarden_leases::hold;
 use treewarden_persistence::storage::Files;
 use treewarden_persistence::{OpenError, Store, StoreOptions};
-use treewarden_runtime::{Actor, ActorRef, Context, Failure, Occurrence, Severity};
+use treewarden_runtime::{Actor, ActorRef, Context, Failure, Severity, SystemEvent};
 
 use crate::group::{Environment, LOG_BOUNDS, OpenFailure, Replica};
 use crate::message::{Greeting, Message};
@@ -94,9 +94,9 @@ async fn replace_log(shared: &Shared, why: &str) -> Result<(), Failure> {
     );
     tracing::error!("{text}");
     shared.totals.damaged_logs.fetch_add(1, Ordering::Relaxed);
-    let event = Occurrence::new(shared.path(), "volume.log_damaged", text);
+    let event = SystemEvent::new(shared.path(), "volume.log_damaged", text);
     let system = shared.node.system();
-    system.tell_event(|| event.severity(Severity::Warn));
+    system.emit_event(|| event.severity(Severity::Warn));
     Ok(())
 }
 

@@ -16,7 +16,7 @@ use std::{
 
 use tokio::runtime::Handle;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{Occurrence, Severity, System, injection::WeakSystem};
+use treewarden_runtime::{Severity, System, SystemEvent, injection::WeakSystem};
 
 use crate::{
     attached::BeginError,
@@ -223,12 +223,12 @@ impl Shared {
         let text = text();
         tracing::info!(%path, "{kind}: {text}");
         if let Some(system) = self.system.upgrade() {
-            system.tell_event(|| {
+            system.emit_event(|| {
                 let severity = match kind {
                     "fault.failed" => Severity::Warn,
                     _ => Severity::Info,
                 };
-                Occurrence::new(path.clone(), kind, text)
+                SystemEvent::new(path.clone(), kind, text)
                     .severity(severity)
                     .reason(reason)
             });

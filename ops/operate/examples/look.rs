@@ -6,7 +6,7 @@
 use std::{net::SocketAddr, time::Duration};
 
 use treewarden_operate::{Operate, Outcome};
-use treewarden_runtime::{Actor, ActorRef, Context, Failure, Occurrence, System};
+use treewarden_runtime::{Actor, ActorRef, Context, Failure, System, SystemEvent};
 use treewarden_supervisor::{Backoff, Child, Supervisor};
 
 struct Worker {
@@ -61,7 +61,7 @@ async fn main() -> Result<(), Failure> {
         .child(payments)
         .child(sessions);
     let tree = app.start(&system).await?;
-    system.tell_event(|| Occurrence::new("deploy", "deploy.done", "version 3.2"));
+    system.emit_event(|| SystemEvent::new("deploy", "deploy.done", "version 3.2"));
 
     let shop = operate.requests("shop");
     let charge: ActorRef<()> = tree.actor("payments/charge")?;

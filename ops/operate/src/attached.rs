@@ -13,7 +13,7 @@ use std::{
 use tokio::runtime::Handle;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{
-    EventSink, Occurrence, Severity, System,
+    EventSink, Severity, System, SystemEvent,
     protection::{Passage, ProtectionSnapshot},
 };
 
@@ -79,7 +79,7 @@ struct Guards {
 struct Sink(Arc<Shared>);
 
 impl EventSink for Sink {
-    fn record(&self, occurrence: Occurrence) {
+    fn record(&self, occurrence: SystemEvent) {
         self.0.record(occurrence);
     }
 }
@@ -382,7 +382,7 @@ impl Shared {
         self.readiness.locked().apply(change, Instant::now());
     }
 
-    fn record(&self, occurrence: Occurrence) {
+    fn record(&self, occurrence: SystemEvent) {
         #[cfg(unix)]
         if let Some(systemd) = self.systemd.get()
             && matches!(occurrence.kind, "tree.stopping" | "tree.ended")
@@ -397,7 +397,7 @@ impl Shared {
     }
 
     /// What an event means for readiness.
-    fn change_of(&self, occurrence: &Occurrence) -> Option<Change> {
+    fn change_of(&self, occurrence: &SystemEvent) -> Option<Change> {
         let path = &occurrence.path;
         match occurrence.kind {
             "tree.starting" => Some(Change::TreeStarts(path.clone())),
@@ -447,7 +447,7 @@ impl Shared {
                 (true, false) => ("guard.passes", Severity::Info),
                 _ => continue,
             };
-            let occurrence = Occurrence::new(path, kind, format!("is {}", seen.state));
+            let occurrence = SystemEvent::new(path, kind, format!("is {}", seen.state));
             self.record(occurrence.severity(severity));
         }
     }

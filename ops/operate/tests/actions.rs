@@ -281,7 +281,7 @@ async fn in_a_browser_a_pool_is_resized_after_one_question() {
         .child(pool.child())
         .child(evil);
     let tree = app.start(&system).await.expect("it starts");
-    let workers = pool.find::<Order>(&tree).expect("it is there").show();
+    let workers = pool.find::<Order>(&tree).expect("it is there").register();
     let (_server, _, page) = serve(&operate);
     browser.open(&format!("http://{page}/#below=/app")).await;
     let click = async |selector: &str| {

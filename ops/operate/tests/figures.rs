@@ -85,7 +85,7 @@ async fn figures() -> BTreeSet<String> {
         .child(totals)
         .child(reports);
     let tree = app.start(&system).await.expect("it starts");
-    let _workers = pool.find::<Order>(&tree).expect("it is there").show();
+    let _workers = pool.find::<Order>(&tree).expect("it is there").register();
     let requests = operate.requests("shop");
     requests.record(treewarden_operate::Outcome::Ok, Duration::from_millis(1));
     system.protections().add(|| {

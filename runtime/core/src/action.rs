@@ -76,7 +76,7 @@ pub struct ActionInput {
 #[derive(Clone)]
 #[non_exhaustive]
 pub struct Action {
-    /// To whom, as in [events](crate::Occurrence::path): the path of a child, `node`, `member/b`, `breaker/card provider`.
+    /// To whom, as in [events](crate::SystemEvent::path): the path of a child, `node`, `member/b`, `breaker/card provider`.
     pub path: Arc<str>,
     /// What, in one word: `resize`.
     pub verb: &'static str,

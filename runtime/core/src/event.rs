@@ -42,7 +42,7 @@ impl fmt::Display for Severity {
 /// methods that follow.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct Occurrence {
+pub struct SystemEvent {
     /// To whom: the path of a child, `member/b`, `breaker/card provider`, ...
     pub path: Arc<str>,
     /// What, as `subject.verb`: `child.exited`, `member.down`.
@@ -61,7 +61,7 @@ pub struct Occurrence {
     pub context: Option<Arc<MessageContext>>,
 }
 
-impl Occurrence {
+impl SystemEvent {
     /// An event of [`Severity::Info`] without a reason.
     pub fn new(path: impl Into<Arc<str>>, kind: &'static str, text: impl Into<String>) -> Self {
         Self {
@@ -92,7 +92,7 @@ impl Occurrence {
 /// Hears of everything that happens in a [`System`].
 pub trait EventSink: Any + Send + Sync {
     /// Takes it down. Called from anywhere, also with locks of supervisors held: it must not block, nor call the system.
-    fn record(&self, occurrence: Occurrence);
+    fn record(&self, event: SystemEvent);
 }
 
 impl System {
@@ -110,15 +110,22 @@ impl System {
     /// Emits an event. `describe` is called only if the system has an event sink.
     ///
     /// ```
-    /// use treewarden_runtime::{Occurrence, System};
+    /// use treewarden_runtime::{SystemEvent, System};
     ///
     /// let system = System::new("shop");
-    /// system.tell_event(|| Occurrence::new("deploy", "deploy.done", "version 3.2"));
+    /// system.emit_event(|| SystemEvent::new("deploy", "deploy.done", "version 3.2"));
     /// ```
-    pub fn tell_event(&self, describe: impl FnOnce() -> Occurrence) {
+    pub fn emit_event(&self, describe: impl FnOnce() -> SystemEvent) {
         if let Some(sink) = self.event_sink().get() {
             sink.record(describe());
         }
+    }
+
+    /// The old name of [`emit_event`](Self::emit_event).
+    #[deprecated(since = "0.1.0", note = "renamed to `emit_event`")]
+    #[doc(hidden)]
+    pub fn tell_event(&self, describe: impl FnOnce() -> SystemEvent) {
+        self.emit_event(describe);
     }
 }
 
@@ -134,7 +141,7 @@ mod tests {
     struct Kinds(Mutex<Vec<&'static str>>);
 
     impl EventSink for Kinds {
-        fn record(&self, occurrence: Occurrence) {
+        fn record(&self, occurrence: SystemEvent) {
             self.0.locked().push(occurrence.kind);
         }
     }
@@ -142,11 +149,11 @@ mod tests {
     #[test]
     fn without_a_listener_nothing_is_put_into_words_and_the_first_listener_stays() {
         let system = System::new("test");
-        system.tell_event(|| unreachable!("nobody listens"));
+        system.emit_event(|| unreachable!("nobody listens"));
         let kinds = Arc::new(Kinds::default());
         system.event_sink_or(|| kinds.clone());
         system.event_sink_or(|| unreachable!("there is one"));
-        system.tell_event(|| Occurrence::new("x", "x.done", ""));
+        system.emit_event(|| SystemEvent::new("x", "x.done", ""));
         assert_eq!(*kinds.0.locked(), ["x.done"]);
     }
 }

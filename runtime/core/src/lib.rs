@@ -94,7 +94,7 @@ pub use ask::{Ask, AskError};
 pub use context::{Context, Init};
 pub use dead_letter::{DeadLetter, DeadLetterReason, DeadLetters};
 pub use envelope::{Criticality, MessageContext};
-pub use event::{EventSink, Occurrence, Severity};
+pub use event::{EventSink, Severity, SystemEvent};
 pub use exit::{ExitReason, Panic, Suspect};
 pub use failure::Failure;
 pub use failure_handle::FailureHandle;
@@ -131,7 +131,7 @@ pub use system::{Dispatcher, SpawnError, SpawnOptions, System, SystemBuilder};
 pub use tell::{Tell, TellAllError, TellError, Unsent};
 pub use timer::{MissedTicks, Timer};
 pub use topic::{Published, SlowSubscriber, Subscription, Topic};
-pub use watchdog::{HandlerBudget, HandlerOverran, Measure, Overrun, Whereabouts};
+pub use watchdog::{HandlerBudget, HandlerOverran, Measure, Overrun, OverrunLocation};
 pub use work::{PushError, Work, WorkCounts, WorkQueue, WorkQueueBuilder};
 
 /// Plumbing under the paths where it was before; see [`plumbing`].
@@ -143,6 +143,15 @@ pub use plumbing::{
 /// The old name of [`Dispatcher`]. No type alias, because its variants can be imported as well.
 #[doc(hidden)]
 pub use Dispatcher as Placement;
+
+/// The old name of [`OverrunLocation`]. It is not a type alias, so that its variants can be imported.
+#[doc(hidden)]
+pub use OverrunLocation as Whereabouts;
+
+/// The old name of [`SystemEvent`].
+#[deprecated(since = "0.1.0", note = "renamed to `SystemEvent`")]
+#[doc(hidden)]
+pub type Occurrence = SystemEvent;
 
 /// The old name of [`TreeSnapshot`].
 #[doc(hidden)]

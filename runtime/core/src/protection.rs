@@ -35,15 +35,19 @@ pub enum Passage {
     Blocked,
 }
 
-/// One number of a protection.
+/// The value of one metric of a protection.
 #[derive(Clone, Copy, Debug, PartialEq)]
 #[non_exhaustive]
-pub enum Figure {
+pub enum MetricValue {
     /// Rises and falls.
     Gauge(f64),
     /// Only rises.
     Count(u64),
 }
+
+/// The old name of [`MetricValue`]. It is not a type alias, so that its variants can be imported.
+#[doc(hidden)]
+pub use MetricValue as Figure;
 
 /// One protection at one moment. Build it with [`new`](Self::new) and the methods that add to it.
 #[derive(Clone, Debug, PartialEq)]
@@ -60,7 +64,7 @@ pub struct ProtectionSnapshot {
     /// How long it has been in this state, if it knows.
     pub since: Option<Duration>,
     /// Its numbers, by names in `snake_case`.
-    pub figures: Vec<(&'static str, Figure)>,
+    pub figures: Vec<(&'static str, MetricValue)>,
 }
 
 impl ProtectionSnapshot {
@@ -87,10 +91,17 @@ impl ProtectionSnapshot {
         self
     }
 
-    /// One more number.
-    pub fn figure(mut self, name: &'static str, figure: Figure) -> Self {
-        self.figures.push((name, figure));
+    /// Adds a metric.
+    pub fn metric(mut self, name: &'static str, value: MetricValue) -> Self {
+        self.figures.push((name, value));
         self
+    }
+
+    /// The old name of [`metric`](Self::metric).
+    #[deprecated(since = "0.1.0", note = "renamed to `metric`")]
+    #[doc(hidden)]
+    pub fn figure(self, name: &'static str, value: MetricValue) -> Self {
+        self.metric(name, value)
     }
 
     /// Whether it holds anything back.
@@ -117,12 +128,12 @@ impl fmt::Display for ProtectionSnapshot {
     }
 }
 
-impl fmt::Display for Figure {
+impl fmt::Display for MetricValue {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Figure::Gauge(value) if value.fract() != 0.0 => write!(f, "{value:.2}"),
-            Figure::Gauge(value) => write!(f, "{value}"),
-            Figure::Count(count) => write!(f, "{count}"),
+            MetricValue::Gauge(value) if value.fract() != 0.0 => write!(f, "{value:.2}"),
+            MetricValue::Gauge(value) => write!(f, "{value}"),
+            MetricValue::Count(count) => write!(f, "{count}"),
         }
     }
 }
@@ -179,7 +190,7 @@ impl Protections {
     /// ```
     /// use std::sync::Arc;
     /// use treewarden_runtime::System;
-    /// use treewarden_runtime::protection::{Figure, Passage, ProtectionSnapshot};
+    /// use treewarden_runtime::protection::{MetricValue, Passage, ProtectionSnapshot};
     ///
     /// let system = System::new("shop");
     /// let permits = Arc::new(tokio::sync::Semaphore::new(0));
@@ -191,7 +202,7 @@ impl Protections {
     ///         _ => ("free", Passage::Free),
     ///     };
     ///     let seen = ProtectionSnapshot::new("printer", "semaphore", state, passage);
-    ///     Some(seen.figure("permits_left", Figure::Gauge(left as f64)))
+    ///     Some(seen.metric("permits_left", MetricValue::Gauge(left as f64)))
     /// });
     /// let text = system.snapshot().to_string();
     /// assert!(text.contains("printer [semaphore] exhausted, permits left 0"), "{text}");

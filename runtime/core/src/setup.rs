@@ -38,7 +38,7 @@ pub enum Setting {
 pub struct Setup {
     /// What it is: `child`, `node`, `singleton`, ...
     pub kind: &'static str,
-    /// Which one, as in [events](crate::Occurrence::path): the path of a child, `member/b`, `singleton/cron`.
+    /// Which one, as in [events](crate::SystemEvent::path): the path of a child, `member/b`, `singleton/cron`.
     pub path: Arc<str>,
     settings: Vec<(&'static str, Setting)>,
 }

@@ -10,7 +10,7 @@ use std::{
 
 use treewarden_runtime::{
     System,
-    protection::{Figure, Passage, ProtectionSnapshot},
+    protection::{MetricValue, Passage, ProtectionSnapshot},
 };
 
 /// A breaker that is open from the fifth failure on.
@@ -26,8 +26,8 @@ fn show(system: &System, name: &'static str) -> Arc<AtomicU64> {
         let seen = ProtectionSnapshot::new(name, "breaker", state, passage);
         let seen = seen.since(Duration::from_millis(2_900));
         Some(
-            seen.figure("failures_in_all", Figure::Count(failures))
-                .figure("ratio", Figure::Gauge(failures as f64 / 8.0)),
+            seen.metric("failures_in_all", MetricValue::Count(failures))
+                .metric("ratio", MetricValue::Gauge(failures as f64 / 8.0)),
         )
     });
     failures

@@ -13,7 +13,7 @@ use treewarden_persistence::follow::{
 };
 use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
 use treewarden_persistence::{Expected, NewEvent, Store};
-use treewarden_runtime::protection::Figure;
+use treewarden_runtime::protection::MetricValue;
 use treewarden_runtime::{ActionOrder, Failure, System};
 use treewarden_supervisor::{Child, Tree};
 use treewarden_testkit::LogCapture;
@@ -181,14 +181,14 @@ fn assert_failing(tree: &Tree, parts: &[&str]) {
     assert!(parts.iter().all(|part| text.contains(part)), "{text}");
     assert!(!problems[0].blocks_readiness);
     let failing = figure(tree.system(), "projection", "failing");
-    assert_eq!(failing, Figure::Gauge(1.0));
+    assert_eq!(failing, MetricValue::Gauge(1.0));
 }
 
 #[track_caller]
 fn assert_healthy(tree: &Tree) {
     assert_eq!(tree.system().health().read(), []);
     let failing = figure(tree.system(), "projection", "failing");
-    assert_eq!(failing, Figure::Gauge(0.0));
+    assert_eq!(failing, MetricValue::Gauge(0.0));
 }
 
 #[tokio::test(start_paused = true)]
@@ -221,7 +221,7 @@ async fn a_bad_event_is_isolated_reported_and_can_be_skipped() {
         assert_healthy(&tree);
         assert_eq!(model.numbers(), [1, 2, 3, 4]);
         let skipped = figure(tree.system(), "projection", "skipped");
-        assert_eq!(skipped, Figure::Count(1));
+        assert_eq!(skipped, MetricValue::Count(1));
     }
 }
 
@@ -380,7 +380,10 @@ async fn read_models_of_one_name_are_summed() {
     });
     let system = System::new("test");
     let _tree = start_strict(&system, children.into()).await;
-    assert_eq!(figure(&system, "projection", "failing"), Figure::Gauge(2.0));
+    assert_eq!(
+        figure(&system, "projection", "failing"),
+        MetricValue::Gauge(2.0)
+    );
     assert_eq!(system.health().read().len(), 2);
 }
 

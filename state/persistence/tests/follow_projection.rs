@@ -11,7 +11,7 @@ use treewarden_persistence::follow::{
 };
 use treewarden_persistence::storage::SimulatedDisk;
 use treewarden_persistence::{Expected, Journal, NewEvent, Store, StoreOptions};
-use treewarden_runtime::protection::{Figure, ProtectionSnapshot};
+use treewarden_runtime::protection::{MetricValue, ProtectionSnapshot};
 use treewarden_runtime::{Failure, System};
 use treewarden_supervisor::{Child, Supervisor, Tree};
 
@@ -146,7 +146,11 @@ async fn a_projection_goes_on_where_it_was_after_an_outage_and_after_a_crash_of_
         tokio::time::sleep(Duration::from_secs(3600)).await;
         let failing = shown(&tree);
         assert_eq!(&*failing.state, "failing");
-        assert!(failing.figures.contains(&("appends", Figure::Gauge(1.0))));
+        assert!(
+            failing
+                .figures
+                .contains(&("appends", MetricValue::Gauge(1.0)))
+        );
         database.0.lock().unwrap().is_away = false;
         tokio::time::sleep(Duration::from_secs(30)).await;
         assert_eq!(&*shown(&tree).state, "up to date");

@@ -7,7 +7,7 @@ use treewarden_persistence::outbox::{NotDelivered, Outbox};
 use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
 use treewarden_persistence::{Expected, NewEvent, Store};
 use treewarden_runtime::System;
-use treewarden_runtime::protection::Figure;
+use treewarden_runtime::protection::MetricValue;
 
 use crate::common::{Blob, figure, open_inline, start_strict};
 
@@ -31,12 +31,18 @@ async fn outboxes_of_one_name_are_summed() {
     }
     let tree = start_strict(&system, senders).await;
     sleep(Duration::from_secs(60)).await;
-    assert_eq!(figure(&system, "outbox", "waiting"), Figure::Gauge(19.0));
-    assert_eq!(figure(&system, "outbox", "died"), Figure::Count(19));
+    assert_eq!(
+        figure(&system, "outbox", "waiting"),
+        MetricValue::Gauge(19.0)
+    );
+    assert_eq!(figure(&system, "outbox", "died"), MetricValue::Count(19));
 
     tree.terminate_child("mail-0").await.unwrap();
-    assert_eq!(figure(&system, "outbox", "waiting"), Figure::Gauge(18.0));
-    assert_eq!(figure(&system, "outbox", "died"), Figure::Count(19));
+    assert_eq!(
+        figure(&system, "outbox", "waiting"),
+        MetricValue::Gauge(18.0)
+    );
+    assert_eq!(figure(&system, "outbox", "died"), MetricValue::Count(19));
     tree.shutdown().await;
     assert!(system.protections().snapshot().is_empty());
 }

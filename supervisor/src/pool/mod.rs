@@ -253,9 +253,17 @@ impl<M: Send + 'static> Workers<M> {
     /// The registration lasts as long as this handle and its clones. Call this for only one handle.
     /// A pool that [scales by load](Self::scale_by_load) continues to do so from the new size.
     #[must_use]
-    pub fn show(self) -> Self {
+    pub fn register(self) -> Self {
         shown::show(&self.inner);
         self
+    }
+
+    /// The old name of [`register`](Self::register).
+    #[deprecated(since = "0.1.0", note = "renamed to `register`")]
+    #[doc(hidden)]
+    #[must_use]
+    pub fn show(self) -> Self {
+        self.register()
     }
 
     /// Grows and shrinks by load until the tree ends. To be run as a task, or better as a child:

@@ -12,7 +12,7 @@ const WORKERS_MAX: u64 = 10_000;
 
 pub(super) fn show<M: Send + 'static>(pool: &Arc<Inner<M>>) {
     let (system, path) = (pool.tree.system(), pool.tree.path().clone());
-    pool.router.show(system, path.clone());
+    pool.router.register_metrics(system, path.clone());
     let pool = Arc::downgrade(pool);
     system.actions().add(move || {
         let now = pool.upgrade()?.workers.locked().len();

@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep};
 use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::storage::Files;
-use treewarden_runtime::{Failure, Occurrence, Severity};
+use treewarden_runtime::{Failure, Severity, SystemEvent};
 
 use super::error::ConsensusError;
 use super::handle::Consensus;
@@ -123,8 +123,8 @@ async fn retire(
     let node = &consensus.inner.node;
     let text = format!("{damage}; this node rejoins as a new voter and keeps the damaged files");
     tracing::error!("{text}");
-    let event = Occurrence::new("consensus", "voter.damaged", text).severity(Severity::Error);
-    node.system().tell_event(|| event);
+    let event = SystemEvent::new("consensus", "voter.damaged", text).severity(Severity::Error);
+    node.system().emit_event(|| event);
     let successor = Identity::successor(node.id().name.as_str(), fresh_seed(), damaged);
     store(consensus, successor).await
 }
@@ -170,8 +170,8 @@ impl Voter {
         };
         let text = format!("this node has caught up and votes again; {unused} can be deleted");
         tracing::info!("{text}");
-        let event = Occurrence::new("consensus", "voter.recovered", text);
-        self.node.system().tell_event(|| event);
+        let event = SystemEvent::new("consensus", "voter.recovered", text);
+        self.node.system().emit_event(|| event);
         Ok(())
     }
 

@@ -31,7 +31,7 @@ impl Preset {
     }
 
     /// Returns how long the default policy waits for a view of up to ten members to be stable. See
-    /// [`Patience`](crate::partition::Patience).
+    /// [`StabilityWindow`](crate::partition::StabilityWindow).
     pub fn stable_after(self) -> Duration {
         match self {
             Self::Local => Duration::from_secs(1),

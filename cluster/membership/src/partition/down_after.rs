@@ -1,27 +1,27 @@
 //! Whoever stays unreachable goes down. Both sides of a partition do that to each other: only for work where that is harmless.
 
-use super::{PartitionPolicy, Patience, Verdict, View};
+use super::{PartitionPolicy, StabilityWindow, Verdict, View};
 
 /// A policy that declares unreachable members down once the view is stable. Every side of a
 /// partition survives.
 #[derive(Clone, Copy, Debug)]
 pub struct DownAfter {
-    patience: Patience,
+    stability: StabilityWindow,
 }
 
 impl DownAfter {
     /// Creates the policy with this wait for a stable view.
     #[must_use]
-    pub fn new(patience: impl Into<Patience>) -> Self {
+    pub fn new(stability: impl Into<StabilityWindow>) -> Self {
         Self {
-            patience: patience.into(),
+            stability: stability.into(),
         }
     }
 }
 
 impl PartitionPolicy for DownAfter {
     fn decide(&self, view: &View) -> Verdict {
-        self.patience
+        self.stability
             .instead(view)
             .unwrap_or(Verdict::DownUnreachable)
     }

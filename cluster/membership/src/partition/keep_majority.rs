@@ -11,7 +11,7 @@
 use std::cmp::Ordering;
 
 use super::tally::{Tally, Whereabouts};
-use super::{PartitionPolicy, Patience, Undecided, Verdict, View};
+use super::{PartitionPolicy, StabilityWindow, Undecided, Verdict, View};
 
 /// What [`KeepMajority`] does when there are two voting members and they lose contact.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -31,7 +31,7 @@ pub enum OfTwo {
 /// A policy that keeps the side with the majority of the current view.
 #[derive(Clone, Debug)]
 pub struct KeepMajority {
-    patience: Patience,
+    stability: StabilityWindow,
     role: Option<String>,
     of_two: OfTwo,
 }
@@ -40,9 +40,9 @@ impl KeepMajority {
     /// Creates the policy with this wait for a stable view. A plain duration is how long a view of
     /// up to ten members must be stable.
     #[must_use]
-    pub fn new(patience: impl Into<Patience>) -> Self {
+    pub fn new(stability: impl Into<StabilityWindow>) -> Self {
         Self {
-            patience: patience.into(),
+            stability: stability.into(),
             role: None,
             of_two: OfTwo::AskOperator,
         }
@@ -65,7 +65,7 @@ impl KeepMajority {
 
 impl PartitionPolicy for KeepMajority {
     fn decide(&self, view: &View) -> Verdict {
-        if let Some(verdict) = self.patience.instead(view) {
+        if let Some(verdict) = self.stability.instead(view) {
             return verdict;
         }
         let votes = Tally::of(view, self.role.as_deref());

@@ -4,12 +4,12 @@
 //! cluster. As in Pekko (`down-if-alone`), this can be switched off.
 
 use super::tally::{Tally, Whereabouts};
-use super::{PartitionPolicy, Patience, Verdict, View};
+use super::{PartitionPolicy, StabilityWindow, Verdict, View};
 
 /// A policy that keeps the side with the oldest process.
 #[derive(Clone, Debug)]
 pub struct KeepOldest {
-    patience: Patience,
+    stability: StabilityWindow,
     role: Option<String>,
     yields_if_alone: bool,
 }
@@ -18,9 +18,9 @@ impl KeepOldest {
     /// Creates the policy with this wait for a stable view. By default, the oldest member goes down
     /// if it is alone.
     #[must_use]
-    pub fn new(patience: impl Into<Patience>) -> Self {
+    pub fn new(stability: impl Into<StabilityWindow>) -> Self {
         Self {
-            patience: patience.into(),
+            stability: stability.into(),
             role: None,
             yields_if_alone: true,
         }
@@ -43,7 +43,7 @@ impl KeepOldest {
 
 impl PartitionPolicy for KeepOldest {
     fn decide(&self, view: &View) -> Verdict {
-        if let Some(verdict) = self.patience.instead(view) {
+        if let Some(verdict) = self.stability.instead(view) {
             return verdict;
         }
         let votes = Tally::of(view, self.role.as_deref());

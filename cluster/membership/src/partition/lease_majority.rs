@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::keep_majority::majority;
 use super::tally::Tally;
-use super::{LeaseAnswer, PartitionPolicy, Patience, Verdict, View};
+use super::{LeaseAnswer, PartitionPolicy, StabilityWindow, Verdict, View};
 
 /// How many times as long as the view had to be stable a minority waits for, by default, before it asks.
 const MINORITY_WAITS_DEFAULT: Duration = Duration::from_secs(2);
@@ -13,7 +13,7 @@ const MINORITY_WAITS_DEFAULT: Duration = Duration::from_secs(2);
 /// A policy that keeps the side that acquires a lease.
 #[derive(Clone, Debug)]
 pub struct LeaseMajority {
-    patience: Patience,
+    stability: StabilityWindow,
     role: Option<String>,
     minority_waits: Duration,
 }
@@ -21,9 +21,9 @@ pub struct LeaseMajority {
 impl LeaseMajority {
     /// Creates the policy with this wait for a stable view. A minority waits 2 seconds longer.
     #[must_use]
-    pub fn new(patience: impl Into<Patience>) -> Self {
+    pub fn new(stability: impl Into<StabilityWindow>) -> Self {
         Self {
-            patience: patience.into(),
+            stability: stability.into(),
             role: None,
             minority_waits: MINORITY_WAITS_DEFAULT,
         }
@@ -51,14 +51,14 @@ impl PartitionPolicy for LeaseMajority {
             Some(LeaseAnswer::Refused) => return Verdict::DownMyself,
             None => {}
         }
-        if let Some(verdict) = self.patience.instead(view) {
+        if let Some(verdict) = self.stability.instead(view) {
             return verdict;
         }
         match majority(&Tally::of(view, self.role.as_deref())) {
             Verdict::DownUnreachable => Verdict::AskLease,
             // A minority, or who cannot know: it waits, and then asks all the same.
             _ => {
-                let stable_after = self.patience.stable_after(view.len());
+                let stable_after = self.stability.stable_after(view.len());
                 let asks_after = stable_after.saturating_add(self.minority_waits);
                 match asks_after.saturating_sub(view.stable_for) {
                     Duration::ZERO => Verdict::AskLease,

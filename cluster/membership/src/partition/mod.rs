@@ -38,7 +38,7 @@ mod keep_majority;
 mod keep_oldest;
 mod lease;
 mod lease_majority;
-mod patience;
+mod stability;
 mod static_quorum;
 mod tally;
 #[cfg(test)]
@@ -54,13 +54,18 @@ pub use keep_majority::{KeepMajority, OfTwo};
 pub use keep_oldest::KeepOldest;
 pub use lease::{Lease, LeaseAnswer, LeaseFuture, SideLease};
 pub use lease_majority::LeaseMajority;
-pub use patience::{OnFlapping, Patience};
+pub use stability::{OnFlapping, StabilityWindow};
 pub use static_quorum::StaticQuorum;
 pub use view::{Peer, Unreachable, View};
 
 /// The earlier name of [`OnFlapping`]. It is no deprecated type alias, because variants can't be imported through one.
 #[doc(hidden)]
-pub use self::patience::OnFlapping as Restless;
+pub use self::stability::OnFlapping as Restless;
+
+/// The old name of [`StabilityWindow`].
+#[deprecated(since = "0.1.0", note = "renamed to `StabilityWindow`")]
+#[doc(hidden)]
+pub type Patience = StabilityWindow;
 
 /// The decision of a partition policy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

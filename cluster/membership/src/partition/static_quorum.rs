@@ -10,12 +10,12 @@
 use std::cmp::Ordering;
 
 use super::tally::Tally;
-use super::{PartitionPolicy, Patience, Verdict, View};
+use super::{PartitionPolicy, StabilityWindow, Verdict, View};
 
 /// A policy that keeps a side with at least a fixed number of members.
 #[derive(Clone, Debug)]
 pub struct StaticQuorum {
-    patience: Patience,
+    stability: StabilityWindow,
     size: usize,
     role: Option<String>,
 }
@@ -24,9 +24,9 @@ impl StaticQuorum {
     /// Creates the policy with a quorum of `size` members. Choose a majority of the largest size
     /// that the cluster will ever have: 2 of 3, 3 of 5, or 4 of 7. A quorum of 0 counts as 1.
     #[must_use]
-    pub fn new(size: usize, patience: impl Into<Patience>) -> Self {
+    pub fn new(size: usize, stability: impl Into<StabilityWindow>) -> Self {
         Self {
-            patience: patience.into(),
+            stability: stability.into(),
             size: size.max(1),
             role: None,
         }
@@ -42,7 +42,7 @@ impl StaticQuorum {
 
 impl PartitionPolicy for StaticQuorum {
     fn decide(&self, view: &View) -> Verdict {
-        if let Some(verdict) = self.patience.instead(view) {
+        if let Some(verdict) = self.stability.instead(view) {
             return verdict;
         }
         let votes = Tally::of(view, self.role.as_deref());

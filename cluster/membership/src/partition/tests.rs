@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::{
     DownAfter, DownAll, KeepMajority, KeepOldest, LeaseAnswer, LeaseMajority, OfTwo, OnFlapping,
-    PartitionPolicy, Patience, Peer, StaticQuorum, Undecided, Unreachable, Verdict, View,
+    PartitionPolicy, Peer, StabilityWindow, StaticQuorum, Undecided, Unreachable, Verdict, View,
 };
 use crate::swim::{BootUid, Metadata, NodeId, NodeName, Record};
 
@@ -345,15 +345,15 @@ fn members_whose_hosts_say_that_they_are_gone_are_waited_for_a_twentieth_of_the_
 
 #[test]
 fn a_view_that_never_settles_is_decided_upon_in_the_end_or_ends_all_by_choice() {
-    let down_all = Patience {
+    let down_all = StabilityWindow {
         restless: OnFlapping::DownAll,
-        ..Patience::new(STABLE_AFTER)
+        ..StabilityWindow::new(STABLE_AFTER)
     };
-    for (patience, in_the_end) in [
-        (Patience::new(STABLE_AFTER), Verdict::DownUnreachable),
+    for (stability, in_the_end) in [
+        (StabilityWindow::new(STABLE_AFTER), Verdict::DownUnreachable),
         (down_all, Verdict::DownMyself),
     ] {
-        let policy = KeepMajority::new(patience);
+        let policy = KeepMajority::new(stability);
         let mut flapping = view(&[1, 2], &[], &[3], Duration::from_secs(1));
         flapping.unreachable[0].for_duration = Duration::from_secs(19);
         assert_eq!(

@@ -24,8 +24,8 @@ use crate::{
         wire::{VERSION_MAX, VERSION_MIN, Versions},
     },
     partition::{
-        DownAfter, DownAll, KeepMajority, KeepOldest, LeaseMajority, OfTwo, OnFlapping, Patience,
-        StaticQuorum,
+        DownAfter, DownAll, KeepMajority, KeepOldest, LeaseMajority, OfTwo, OnFlapping,
+        StabilityWindow, StaticQuorum,
     },
     remote::LinkConfig,
     transport::Credentials,
@@ -416,7 +416,7 @@ fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, Nod
     let policy = section
         .word("policy", &policies)?
         .unwrap_or(Policy::KeepMajority);
-    let mut patience = Patience::new(config.preset.stable_after());
+    let mut patience = StabilityWindow::new(config.preset.stable_after());
     set(
         &mut patience.stable_after,
         section.duration("stable_after", POSITIVE)?,

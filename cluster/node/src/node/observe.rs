@@ -7,7 +7,7 @@ use std::{
 
 use tokio::runtime::Handle;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{HealthProblem, MetricFamily, Occurrence, Severity};
+use treewarden_runtime::{HealthProblem, MetricFamily, Severity, SystemEvent};
 
 use super::{Inner, state_kind};
 use crate::{
@@ -28,7 +28,7 @@ pub(super) fn show_figures(node: Weak<Inner>) {
         let system = system.clone();
         let tell = move |what, count| {
             if let Some(occurrence) = of_link(what, count) {
-                system.tell_event(|| occurrence);
+                system.emit_event(|| occurrence);
             }
         };
         node.links.counters().listen(tell);
@@ -37,7 +37,7 @@ pub(super) fn show_figures(node: Weak<Inner>) {
             .counters()
             .listen_to_refusals(move |to, refused| {
                 if let Some(occurrence) = of_refusal(&to.name, refused) {
-                    system.tell_event(|| occurrence);
+                    system.emit_event(|| occurrence);
                 }
             });
     }
@@ -184,7 +184,7 @@ fn gossip(stats: &AgentStats) -> [MetricFamily; 2] {
 }
 
 /// What happened on a link. `None`: it is counted, and that is enough.
-fn of_link(what: LinkCount, count: u64) -> Option<Occurrence> {
+fn of_link(what: LinkCount, count: u64) -> Option<SystemEvent> {
     let (kind, severity, text) = match what {
         LinkCount::LinksDialed | LinkCount::LinksAccepted => (
             "link.up",
@@ -207,12 +207,12 @@ fn of_link(what: LinkCount, count: u64) -> Option<Occurrence> {
         }
         _ => return None,
     };
-    let occurrence = Occurrence::new("links", kind, text);
+    let occurrence = SystemEvent::new("links", kind, text);
     Some(occurrence.severity(severity).reason(what.kind()))
 }
 
 /// A link to another member did not come about. `None`: it will a moment later, or nobody needs it.
-fn of_refusal(name: &dyn std::fmt::Display, refused: Refused) -> Option<Occurrence> {
+fn of_refusal(name: &dyn std::fmt::Display, refused: Refused) -> Option<SystemEvent> {
     let (Refused::ByUs(why) | Refused::ByThem(why)) = refused;
     let text = match (why, refused) {
         (Refusal::WrongCertificate, Refused::ByUs(_)) => {
@@ -228,7 +228,7 @@ fn of_refusal(name: &dyn std::fmt::Display, refused: Refused) -> Option<Occurren
         }
         _ => return None,
     };
-    let occurrence = Occurrence::new(format!("member/{name}"), "link.refused", text);
+    let occurrence = SystemEvent::new(format!("member/{name}"), "link.refused", text);
     Some(occurrence.severity(Severity::Error).reason(why.kind()))
 }
 
@@ -241,17 +241,17 @@ pub(super) async fn tell_events(node: Weak<Inner>, mut events: Events) {
         if node.system.has_event_sink()
             && let Some(occurrence) = occurrence(&event)
         {
-            node.system.tell_event(|| occurrence);
+            node.system.emit_event(|| occurrence);
         }
     }
 }
 
 /// `None`: nobody needs to know.
-fn occurrence(event: &Event) -> Option<Occurrence> {
+fn occurrence(event: &Event) -> Option<SystemEvent> {
     let member = |name: &dyn std::fmt::Display, kind, text: String| {
-        Occurrence::new(format!("member/{name}"), kind, text)
+        SystemEvent::new(format!("member/{name}"), kind, text)
     };
-    let node = |kind, text: String| Occurrence::new("node", kind, text);
+    let node = |kind, text: String| SystemEvent::new("node", kind, text);
     let down = |reason: &DownReason| match reason {
         DownReason::Left => ("left", Severity::Info),
         DownReason::Policy => ("policy", Severity::Error),

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use tokio::time::sleep;
-use treewarden_runtime::Occurrence;
+use treewarden_runtime::SystemEvent;
 
 use super::{Inner, Node};
 use crate::{
@@ -85,13 +85,13 @@ impl Inner {
             |metadata: &mut Metadata| drop(metadata.values.insert(CORDON.into(), note.into()));
         self.agent.change_metadata(cordon).await?;
         let told = || {
-            Occurrence::new(
+            SystemEvent::new(
                 "node",
                 "node.cordoned",
                 format!("taken out of service: {note}"),
             )
         };
-        self.system.tell_event(told);
+        self.system.emit_event(told);
         Ok(())
     }
 
@@ -107,7 +107,7 @@ impl Inner {
         };
         self.agent.change_metadata(uncordon).await?;
         self.system
-            .tell_event(|| Occurrence::new("node", "node.uncordoned", "back in service"));
+            .emit_event(|| SystemEvent::new("node", "node.uncordoned", "back in service"));
         Ok(())
     }
 
@@ -118,8 +118,8 @@ impl Inner {
     }
 
     pub(super) async fn retire(&self, timeout: Duration) -> Drained {
-        self.system.tell_event(|| {
-            Occurrence::new(
+        self.system.emit_event(|| {
+            SystemEvent::new(
                 "node",
                 "node.retires",
                 "this node stops when its pending asks are done",

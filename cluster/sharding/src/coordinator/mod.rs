@@ -24,7 +24,7 @@ use treewarden_base::lease::{LeaseError, Token};
 use treewarden_cluster::membership::NodeName;
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_leases::{Held, hold};
-use treewarden_runtime::{MessageContext, Occurrence};
+use treewarden_runtime::{MessageContext, SystemEvent};
 
 use self::roster::Roster;
 use crate::allocator::{Allocator, BrokenLinks, Member, View};
@@ -339,9 +339,9 @@ impl Term<'_> {
         }
         for ((why, to), count) in moves {
             tracing::info!(sharding = name, why, to, ranges = count, "assigned ranges");
-            self.shared.state.node.system().tell_event(|| {
+            self.shared.state.node.system().emit_event(|| {
                 let text = format!("assigned {count} ranges to {to}");
-                Occurrence::new(format!("sharding/{name}"), "ranges.moved", text).reason(why)
+                SystemEvent::new(format!("sharding/{name}"), "ranges.moved", text).reason(why)
             });
         }
     }

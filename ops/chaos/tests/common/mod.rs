@@ -6,7 +6,9 @@ use std::{
 };
 
 use treewarden_chaos::{BeginError, Begun, Chaos, Settings};
-use treewarden_runtime::{Actor, ActorRef, Context, EventSink, Failure, Occurrence, Reply, System};
+use treewarden_runtime::{
+    Actor, ActorRef, Context, EventSink, Failure, Reply, System, SystemEvent,
+};
 use treewarden_supervisor::{Child, Supervisor, Tree};
 
 /// Answers with its incarnation.
@@ -28,10 +30,10 @@ impl Actor for Worker {
 
 /// Keeps all events.
 #[derive(Default)]
-pub(crate) struct Heard(Mutex<Vec<Occurrence>>);
+pub(crate) struct Heard(Mutex<Vec<SystemEvent>>);
 
 impl EventSink for Heard {
-    fn record(&self, occurrence: Occurrence) {
+    fn record(&self, occurrence: SystemEvent) {
         self.0.lock().expect("nobody panics").push(occurrence);
     }
 }
@@ -41,7 +43,7 @@ impl Heard {
     pub(crate) fn of(&self, kind: &str) -> Vec<String> {
         let heard = self.0.lock().expect("nobody panics");
         let heard = heard.iter().filter(|event| event.kind.starts_with(kind));
-        let line = |event: &Occurrence| format!("{} {}: {}", event.kind, event.path, event.text);
+        let line = |event: &SystemEvent| format!("{} {}: {}", event.kind, event.path, event.text);
         heard.map(line).collect()
     }
 }

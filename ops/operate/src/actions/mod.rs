@@ -6,7 +6,7 @@
 mod access;
 mod routes;
 
-use treewarden_runtime::{Action, ActionOrder, Failure, Occurrence, Severity, System};
+use treewarden_runtime::{Action, ActionOrder, Failure, Severity, System, SystemEvent};
 
 use crate::Operate;
 
@@ -153,8 +153,8 @@ impl Operate {
     }
 
     fn note(&self, action: &Action, kind: &'static str, severity: Severity, text: String) {
-        let occurrence = Occurrence::new(action.path.clone(), kind, text);
-        self.system().tell_event(|| occurrence.severity(severity));
+        let occurrence = SystemEvent::new(action.path.clone(), kind, text);
+        self.system().emit_event(|| occurrence.severity(severity));
     }
 }
 

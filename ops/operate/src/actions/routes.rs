@@ -12,7 +12,7 @@ use axum::{
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
-use treewarden_runtime::{Action, ActionOrder, Occurrence, Severity};
+use treewarden_runtime::{Action, ActionOrder, Severity, SystemEvent};
 
 use super::{Access, ActError, access::Refused};
 use crate::Operate;
@@ -84,9 +84,9 @@ async fn act(
     let known = match access.check(&head) {
         Ok(known) => known,
         Err(Refused { status, why }) => {
-            let refused = Occurrence::new("actions", "action.refused", why);
+            let refused = SystemEvent::new("actions", "action.refused", why);
             let refused = refused.severity(Severity::Warn);
-            operate.system().tell_event(|| refused);
+            operate.system().emit_event(|| refused);
             return refuse(status, why);
         }
     };

@@ -8,7 +8,7 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use treewarden_runtime::Occurrence;
+use treewarden_runtime::SystemEvent;
 
 use super::{
     Event,
@@ -82,7 +82,7 @@ struct Kept {
 
 impl EventLog {
     /// Takes down what has happened. Returns its number.
-    pub(crate) fn record(&mut self, occurrence: Occurrence, at: SystemTime) -> u64 {
+    pub(crate) fn record(&mut self, occurrence: SystemEvent, at: SystemTime) -> u64 {
         self.last.change += 1;
         let seen = self.repeats.look(&occurrence, at);
         if let Seen::Again(number) = &seen
@@ -112,7 +112,7 @@ impl EventLog {
     }
 
     /// False: it is not there any more.
-    fn repeat(&mut self, number: u64, occurrence: &Occurrence, at: SystemTime) -> bool {
+    fn repeat(&mut self, number: u64, occurrence: &SystemEvent, at: SystemTime) -> bool {
         let change = self.last.change;
         let Some(kept) = self.find_mut(number) else {
             return false;

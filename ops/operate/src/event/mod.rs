@@ -8,7 +8,7 @@ mod tests;
 
 use std::{num::NonZeroU64, sync::Arc, time::SystemTime};
 
-use treewarden_runtime::{Occurrence, Severity};
+use treewarden_runtime::{Severity, SystemEvent};
 
 pub(crate) use log::EventLog;
 pub use log::{Cursor, EventPage};
@@ -52,7 +52,7 @@ pub struct Event {
 }
 
 impl Event {
-    fn new(number: u64, occurrence: Occurrence, at: SystemTime) -> Self {
+    fn new(number: u64, occurrence: SystemEvent, at: SystemTime) -> Self {
         let context = occurrence.context.as_deref();
         Self {
             number,

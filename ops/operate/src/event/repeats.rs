@@ -14,7 +14,7 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use treewarden_runtime::{Occurrence, Severity};
+use treewarden_runtime::{Severity, SystemEvent};
 
 use super::log::since;
 
@@ -49,7 +49,7 @@ struct Last {
 }
 
 impl Repeats {
-    pub(super) fn look(&mut self, occurrence: &Occurrence, at: SystemTime) -> Seen {
+    pub(super) fn look(&mut self, occurrence: &SystemEvent, at: SystemTime) -> Seen {
         self.forget(at);
         let is_by_hand = occurrence.kind.starts_with("action.");
         let text = match occurrence.severity >= Severity::Warn || is_by_hand {
@@ -120,7 +120,7 @@ impl Repeats {
     }
 }
 
-fn key_of(path: &str, occurrence: &Occurrence, text: &str) -> u64 {
+fn key_of(path: &str, occurrence: &SystemEvent, text: &str) -> u64 {
     let mut hasher = DefaultHasher::new();
     (path, occurrence.kind, occurrence.reason, text).hash(&mut hasher);
     hasher.finish()

@@ -1,6 +1,6 @@
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use treewarden_runtime::{Occurrence, Severity};
+use treewarden_runtime::{Severity, SystemEvent};
 
 use super::*;
 
@@ -8,8 +8,8 @@ fn at(seconds: u64) -> SystemTime {
     UNIX_EPOCH + Duration::from_secs(1_000_000 + seconds)
 }
 
-fn crash(path: &str, text: &str) -> Occurrence {
-    Occurrence::new(path, "child.exited", text)
+fn crash(path: &str, text: &str) -> SystemEvent {
+    SystemEvent::new(path, "child.exited", text)
         .severity(Severity::Warn)
         .reason("failed")
 }
@@ -38,7 +38,7 @@ fn the_same_within_ten_seconds_is_one_event_with_a_count() {
 #[test]
 fn what_people_do_is_told_one_by_one_and_by_name() {
     let mut log = EventLog::default();
-    let begun = |path: &str, text: &str| Occurrence::new(path, "action.begun", text);
+    let begun = |path: &str, text: &str| SystemEvent::new(path, "action.begun", text);
     log.record(begun("/app/a", "stop, by eve"), at(0));
     log.record(begun("/app/a", "start, by eve"), at(1));
     log.record(begun("/app/a", "start, by bob"), at(2));
@@ -73,7 +73,7 @@ fn what_is_usual_does_not_push_out_trouble_and_a_reader_knows_what_it_missed() {
     let mut log = EventLog::default();
     log.record(crash("/app/a", "first"), at(0));
     let cursor = log.since(Cursor::default()).next;
-    let usual = |number: u64| Occurrence::new(format!("x{number}"), "x.done", "");
+    let usual = |number: u64| SystemEvent::new(format!("x{number}"), "x.done", "");
     for number in 0..10_000 {
         log.record(usual(number), at(number));
     }
@@ -122,12 +122,12 @@ fn a_supervisor_that_gives_up_points_at_the_crash_that_led_to_it() {
     let mut log = EventLog::default();
     let first = log.record(crash("/app/db/pool", "connection refused"), at(0));
     log.record(crash("/mail", "another one"), at(0));
-    let gives_up = Occurrence::new("/app/db/pool", "child.escalated", "too often")
+    let gives_up = SystemEvent::new("/app/db/pool", "child.escalated", "too often")
         .severity(Severity::Error)
         .reason("failed");
     let gives_up = log.record(gives_up, at(1));
     let ends = log.record(crash("/app/db", "").reason("escalated"), at(1));
-    let mut again = Occurrence::new("/app/db/pool", "child.started", "");
+    let mut again = SystemEvent::new("/app/db/pool", "child.started", "");
     again.incarnation = 2;
     let again = log.record(again, at(1));
     let events = log.since(Cursor::default()).events;

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use treewarden_runtime::{
     Criticality, MetricFamily,
-    protection::{Figure, ProtectionSnapshot},
+    protection::{MetricValue, ProtectionSnapshot},
 };
 
 use crate::reading::{GroupReading, ProcessReading, Reading, WorkersReading};
@@ -274,12 +274,12 @@ fn protections(protections: &[ProtectionSnapshot]) -> Vec<MetricFamily> {
         for (figure, value) in &seen.figures {
             let name = format!("{}_{figure}", seen.kind);
             match value {
-                Figure::Count(count) => {
+                MetricValue::Count(count) => {
                     let name = format!("{}_total", name.trim_end_matches("_total"));
                     let family = MetricFamily::counter(name, "A counter of this protection.");
                     add(family, &seen.name, *count as f64);
                 }
-                Figure::Gauge(value) => {
+                MetricValue::Gauge(value) => {
                     add(
                         MetricFamily::gauge(name, "A current value of this protection."),
                         &seen.name,

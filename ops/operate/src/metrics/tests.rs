@@ -2,7 +2,7 @@ use std::time::Duration;
 
 use treewarden_runtime::{
     MetricFamily,
-    protection::{Figure, Passage, ProtectionSnapshot},
+    protection::{MetricValue, Passage, ProtectionSnapshot},
 };
 
 use super::*;
@@ -13,7 +13,7 @@ fn names_of_users_stay_one_label_whatever_is_in_them() {
     let mut reading = nothing();
     let name = "a\"} 1\nevil{x=\"\\";
     let seen = ProtectionSnapshot::new(name, "breaker", "open", Passage::Blocked);
-    reading.protections = vec![seen.figure("opened", Figure::Count(3))];
+    reading.protections = vec![seen.metric("opened", MetricValue::Count(3))];
     let text = text(&reading);
     let label = r#"{name="a\"} 1\nevil{x=\"\\"}"#;
     assert!(
@@ -66,7 +66,7 @@ fn duplicate_series_are_summed_unless_a_sum_hides_the_problem() {
         twice(MetricFamily::gauge("lag_seconds", ""), 7.0, 9.0),
     ];
     let breaker = ProtectionSnapshot::new("db", "breaker", "open", Passage::Blocked);
-    reading.protections = vec![breaker.figure("opened", Figure::Count(3)); 2];
+    reading.protections = vec![breaker.metric("opened", MetricValue::Count(3)); 2];
     let text = text(&reading);
     for line in [
         r#"outbox_pending{a="1",b="2"} 19"#,

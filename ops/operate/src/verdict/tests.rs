@@ -1,6 +1,6 @@
 use std::time::{Duration, UNIX_EPOCH};
 
-use treewarden_runtime::{NodeReading, Occurrence, Severity, Slice};
+use treewarden_runtime::{NodeReading, Severity, Slice, SystemEvent};
 
 use super::*;
 use crate::{Cursor, event::EventLog, health::HealthReport as Report};
@@ -33,7 +33,7 @@ impl Scene {
             _ => Severity::Info,
         };
         let text = format!("{kind} {reason}");
-        let occurrence = Occurrence::new(path, kind, text)
+        let occurrence = SystemEvent::new(path, kind, text)
             .severity(severity)
             .reason(reason);
         self.0.record(occurrence, at(second));

@@ -181,7 +181,7 @@ async fn a_pool_without_workers_works_again_when_they_are_started() {
     let system = system("shop");
     let pool = Pool::new("mail", 2, |number| worker(&number.to_string()));
     let tree = start(&system, app().child(pool.child())).await;
-    let workers = pool.find::<Order>(&tree).expect("it is there").show();
+    let workers = pool.find::<Order>(&tree).expect("it is there").register();
     let ready = "treewarden_router_workers{router=\"/app/mail\",state=\"ready\"}";
     let all = async |verb: &str| {
         for number in 0..workers.count() {

@@ -132,7 +132,7 @@ async fn a_pool_of_one_is_given_a_second_worker_by_hand() {
         .with(|pool| pool.intensity(100, SECOND));
     let tree = start(&system, app().child(pool.child())).await;
     let workers = pool.find::<crate::common::Order>(&tree);
-    let _workers = workers.expect("it is there").show();
+    let _workers = workers.expect("it is there").register();
     expect(&system, "OneWorker", "/app/mail").await;
     let two = ActionOrder::by("eve").value("2");
     let operate = Operate::attach(&system);

@@ -10,7 +10,7 @@ use treewarden_operate::{
     alerts::{Evaluator, Needs, rules},
     metrics,
 };
-use treewarden_runtime::{EventSink, Occurrence, System};
+use treewarden_runtime::{EventSink, System, SystemEvent};
 use treewarden_test_support::until_async;
 
 use crate::common::samples;
@@ -61,7 +61,7 @@ impl Watch {
 struct Nobody;
 
 impl EventSink for Nobody {
-    fn record(&self, _: Occurrence) {}
+    fn record(&self, _: SystemEvent) {}
 }
 
 /// A system whose figures can be read at any time: without events, each look is one of its own.

@@ -5,7 +5,7 @@ use std::{mem, sync::Arc};
 use metrics::{counter, gauge};
 use treewarden_base::sync::MutexExt;
 
-use super::{Figure, ProtectionSnapshot, Protections, Shown};
+use super::{MetricValue, ProtectionSnapshot, Protections, Shown};
 
 /// What recorders were told of one protection.
 #[derive(Default)]
@@ -42,7 +42,7 @@ impl Protections {
     /// | name | kind | |
     /// |---|---|---|
     /// | `breaker.state`, `limiter.state`, ... | gauge | the [`Passage`](super::Passage): 0 free, 1 limited, 2 blocked |
-    /// | `breaker.opened`, `limiter.in_flight`, ... | by the [`Figure`] | each number |
+    /// | `breaker.opened`, `limiter.in_flight`, ... | by the [`MetricValue`] | each number |
     ///
     /// The gauges of a protection that is gone are set to 0 once. Of two with the same kind and name, gauges show the one
     /// that is worse off, and counters add up.
@@ -68,8 +68,8 @@ impl Shown {
         set(&seen, "state", f64::from(seen.passage as u8));
         for (figure, value) in &seen.figures {
             match *value {
-                Figure::Gauge(value) => set(&seen, figure, value),
-                Figure::Count(now) => {
+                MetricValue::Gauge(value) => set(&seen, figure, value),
+                MetricValue::Count(now) => {
                     let risen = self.published.locked().risen(figure, now);
                     counter!(metric(&seen, figure), "name" => label(&seen)).increment(risen);
                 }
@@ -83,7 +83,7 @@ impl Shown {
         let Some(last) = last else { return };
         set(&last, "state", 0.0);
         for (figure, value) in &last.figures {
-            if let Figure::Gauge(_) = value {
+            if let MetricValue::Gauge(_) = value {
                 set(&last, figure, 0.0);
             }
         }

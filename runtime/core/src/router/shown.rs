@@ -11,7 +11,7 @@ impl<M: Send + 'static> Router<M> {
     ///
     /// A worker is `ready`, `ejected`, or `away` (stopping or restarting). Give each router a
     /// unique name.
-    pub fn show(&self, system: &System, name: impl Into<Arc<str>>) {
+    pub fn register_metrics(&self, system: &System, name: impl Into<Arc<str>>) {
         let (name, inner) = (name.into(), Arc::downgrade(&self.inner));
         system.metrics().add(move || {
             let router = Router {
@@ -19,6 +19,13 @@ impl<M: Send + 'static> Router<M> {
             };
             Some(vec![family(&name, router.balancer(), &router)])
         });
+    }
+
+    /// The old name of [`register_metrics`](Self::register_metrics).
+    #[deprecated(since = "0.1.0", note = "renamed to `register_metrics`")]
+    #[doc(hidden)]
+    pub fn show(&self, system: &System, name: impl Into<Arc<str>>) {
+        self.register_metrics(system, name);
     }
 }
 
@@ -63,7 +70,7 @@ mod tests {
             router.add(worker.clone());
         }
         router.eject(&workers[0], None);
-        router.show(&system, "idlers");
+        router.register_metrics(&system, "idlers");
         let seen = system.metrics().read();
         let counts: Vec<_> = seen[0].samples.iter().map(|sample| sample.value).collect();
         assert_eq!(counts, [2.0, 1.0, 0.0]);

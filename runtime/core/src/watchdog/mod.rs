@@ -91,16 +91,16 @@ pub struct Overrun {
     /// For how long it had been at work when this was noticed. It may have been a little longer.
     pub elapsed: Duration,
     /// Where it was.
-    pub whereabouts: Whereabouts,
+    pub whereabouts: OverrunLocation,
     /// What was done.
     pub measure: Measure,
     /// The line at which the child was specified.
     pub specified_at: &'static Location<'static>,
 }
 
-/// Where a handler was that took too long.
+/// Where a handler was when it exceeded its budget.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Whereabouts {
+pub enum OverrunLocation {
     /// At an await.
     Awaiting,
     /// In code that blocks its thread.
@@ -124,8 +124,8 @@ pub enum Measure {
 impl fmt::Display for Overrun {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let whereabouts = match self.whereabouts {
-            Whereabouts::Awaiting => "awaits",
-            Whereabouts::Blocking => "blocks its thread",
+            OverrunLocation::Awaiting => "awaits",
+            OverrunLocation::Blocking => "blocks its thread",
         };
         let measure = match self.measure {
             Measure::Reported => "",

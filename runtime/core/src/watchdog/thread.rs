@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 use treewarden_base::sync::MutexExt;
 
 use super::entry::{HandlerView, WatchEntry};
-use super::{Measure, OnOverrun, Overrun, Whereabouts};
+use super::{Measure, OnOverrun, Overrun, OverrunLocation};
 
 /// Looks within one budget.
 const LOOKS: u32 = 4;
@@ -48,7 +48,7 @@ struct Observation {
     handler_since: Instant,
     poll_since: Instant,
     /// What was told about it.
-    told: Option<(Whereabouts, Measure)>,
+    told: Option<(OverrunLocation, Measure)>,
 }
 
 /// The watchdog of a system.
@@ -180,7 +180,10 @@ impl Watchdog {
         };
         match self.act(tracked, &address, view, blocks, &overrun) {
             Some((_, Measure::GivenUp)) => {
-                log(&address, &overrun(Whereabouts::Blocking, Measure::GivenUp));
+                log(
+                    &address,
+                    &overrun(OverrunLocation::Blocking, Measure::GivenUp),
+                );
                 tracked.seen = None; // its successor begins anew
             }
             Some((whereabouts, measure)) => {
@@ -205,13 +208,15 @@ impl Watchdog {
         address: &Arc<dyn WatchTarget>,
         view: HandlerView,
         blocks: bool,
-        overrun: &dyn Fn(Whereabouts, Measure) -> Overrun,
-    ) -> Option<(Whereabouts, Measure)> {
+        overrun: &dyn Fn(OverrunLocation, Measure) -> Overrun,
+    ) -> Option<(OverrunLocation, Measure)> {
         let told = tracked.seen.as_ref()?.told;
         match (tracked.entry.budget.on_overrun, blocks, told) {
             (OnOverrun::Report, _, Some(_)) => None,
-            (OnOverrun::Report, true, None) => Some((Whereabouts::Blocking, Measure::Reported)),
-            (OnOverrun::Report, false, None) => Some((Whereabouts::Awaiting, Measure::Reported)),
+            (OnOverrun::Report, true, None) => Some((OverrunLocation::Blocking, Measure::Reported)),
+            (OnOverrun::Report, false, None) => {
+                Some((OverrunLocation::Awaiting, Measure::Reported))
+            }
             // One that is to be cancelled at its next await may never come to it.
             (OnOverrun::Cancel, _, Some((_, Measure::Cancelled)))
             | (OnOverrun::GiveUp, false, Some((_, Measure::Cancelled))) => None,
@@ -219,17 +224,17 @@ impl Watchdog {
                 if !tracked.entry.cancel(view) {
                     return None;
                 }
-                Some((Whereabouts::Awaiting, Measure::Cancelled))
+                Some((OverrunLocation::Awaiting, Measure::Cancelled))
             }
             (OnOverrun::Cancel, true, Some(_)) => None,
-            (OnOverrun::Cancel, true, None) => Some((Whereabouts::Blocking, Measure::Reported)),
+            (OnOverrun::Cancel, true, None) => Some((OverrunLocation::Blocking, Measure::Reported)),
             (OnOverrun::GiveUp, true, told) => {
                 match self.give_up(&tracked.entry, address, view, overrun) {
-                    true => Some((Whereabouts::Blocking, Measure::GivenUp)),
+                    true => Some((OverrunLocation::Blocking, Measure::GivenUp)),
                     // It may have come back in this moment; then there is nothing to tell.
                     false if tracked.entry.look() != Some(view) => None,
-                    false if told == Some((Whereabouts::Blocking, Measure::NotGivenUp)) => None,
-                    false => Some((Whereabouts::Blocking, Measure::NotGivenUp)),
+                    false if told == Some((OverrunLocation::Blocking, Measure::NotGivenUp)) => None,
+                    false => Some((OverrunLocation::Blocking, Measure::NotGivenUp)),
                 }
             }
         }
@@ -240,7 +245,7 @@ impl Watchdog {
         entry: &WatchEntry,
         address: &Arc<dyn WatchTarget>,
         view: HandlerView,
-        overrun: &dyn Fn(Whereabouts, Measure) -> Overrun,
+        overrun: &dyn Fn(OverrunLocation, Measure) -> Overrun,
     ) -> bool {
         // This thread alone adds to the number.
         if self.hung() >= self.hung_max {
@@ -253,7 +258,7 @@ impl Watchdog {
             }
             taken
         };
-        let overrun = overrun(Whereabouts::Blocking, Measure::GivenUp);
+        let overrun = overrun(OverrunLocation::Blocking, Measure::GivenUp);
         address.clone().rescue(&overrun, &take)
     }
 }

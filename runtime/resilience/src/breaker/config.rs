@@ -31,7 +31,7 @@ pub struct BreakerConfig {
     pub(super) open_for: Duration,
     pub(super) open_for_max: Duration,
     pub(super) probes: u32,
-    pub(super) probe_patience: Duration,
+    pub(super) probe_timeout: Duration,
     pub(super) listener: Option<Listener>,
 }
 
@@ -58,7 +58,7 @@ impl Default for BreakerConfig {
             open_for: Duration::from_secs(5),
             open_for_max: Duration::from_secs(60),
             probes: 5,
-            probe_patience: Duration::from_secs(30),
+            probe_timeout: Duration::from_secs(30),
             listener: None,
         }
     }
@@ -126,9 +126,17 @@ impl BreakerConfig {
 
     /// Begins another round when probes have not come back after this: 1 ms to an hour. Should exceed the calls' own time-out.
     #[must_use]
-    pub fn probe_patience(mut self, probe_patience: Duration) -> Self {
-        self.probe_patience = probe_patience;
+    pub fn probe_timeout(mut self, probe_timeout: Duration) -> Self {
+        self.probe_timeout = probe_timeout;
         self
+    }
+
+    /// The old name of [`probe_timeout`](Self::probe_timeout).
+    #[deprecated(since = "0.1.0", note = "renamed to `probe_timeout`")]
+    #[doc(hidden)]
+    #[must_use]
+    pub fn probe_patience(self, probe_timeout: Duration) -> Self {
+        self.probe_timeout(probe_timeout)
     }
 
     /// Is told of each change of state, in the thread that caused it, without a lock. Must not block.
@@ -162,7 +170,7 @@ impl BreakerConfig {
         bounds.within("open_for", self.open_for, MILLISECOND..=HOUR)?;
         bounds.within("open_for_max", self.open_for_max, self.open_for..=HOUR)?;
         bounds.within("probes", self.probes, 1..=PERMITS_MAX)?;
-        bounds.within("probe_patience", self.probe_patience, MILLISECOND..=HOUR)?;
+        bounds.within("probe_timeout", self.probe_timeout, MILLISECOND..=HOUR)?;
         Ok(Breaker::new(self, window))
     }
 }
@@ -177,7 +185,7 @@ impl fmt::Debug for BreakerConfig {
             .field("open_for", &self.open_for)
             .field("open_for_max", &self.open_for_max)
             .field("probes", &self.probes)
-            .field("probe_patience", &self.probe_patience)
+            .field("probe_timeout", &self.probe_timeout)
             .field("listener", &self.listener.is_some())
             .finish()
     }

@@ -312,7 +312,7 @@ impl Breaker {
         self.transition(now, |word, round| {
             (word.generation() == seen.generation()).then(|| {
                 round.probes = Counts::default();
-                let patience_ms = self.ms_after(now, self.config.probe_patience);
+                let patience_ms = self.ms_after(now, self.config.probe_timeout);
                 (
                     word.next(State::HalfOpen, self.config.probes, patience_ms),
                     cause,

@@ -16,7 +16,7 @@
 //!   change of state is ignored.
 //! - A permit that is dropped without an outcome is given back and counts as nothing: cancelled is
 //!   not failed.
-//! - A permit that never comes back (a hung probe) blocks nothing for ever: after `probe_patience`
+//! - A permit that never comes back (a hung probe) blocks nothing for ever: after `probe_timeout`
 //!   a new round begins.
 //! - A retry around an open breaker ends at once, unless it is told to wait
 //!   ([`Rejected::wait_for_probe`]).

@@ -47,14 +47,18 @@ pub enum Passage {
     Blocked,
 }
 
-/// One number of a policy.
+/// The value of one metric of a policy.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Figure {
+pub enum MetricValue {
     /// Rises and falls.
     Gauge(f64),
     /// Only rises, from when the policy was built.
     Count(u64),
 }
+
+/// The old name of [`MetricValue`]. It is not a type alias, so that its variants can be imported.
+#[doc(hidden)]
+pub use MetricValue as Figure;
 
 /// A policy at one moment.
 #[derive(Clone, Debug, PartialEq)]
@@ -69,7 +73,7 @@ pub struct Status {
     /// How long it has been in this state, if it knows.
     pub since: Option<Duration>,
     /// Its numbers, by names in `snake_case`.
-    pub figures: Vec<(&'static str, Figure)>,
+    pub figures: Vec<(&'static str, MetricValue)>,
 }
 
 impl Status {
@@ -88,14 +92,14 @@ impl Status {
     /// One more number that rises and falls.
     #[must_use]
     pub fn gauge(mut self, name: &'static str, value: impl Into<f64>) -> Self {
-        self.figures.push((name, Figure::Gauge(value.into())));
+        self.figures.push((name, MetricValue::Gauge(value.into())));
         self
     }
 
     /// One more number that only rises.
     #[must_use]
     pub fn count(mut self, name: &'static str, value: u64) -> Self {
-        self.figures.push((name, Figure::Count(value)));
+        self.figures.push((name, MetricValue::Count(value)));
         self
     }
 }

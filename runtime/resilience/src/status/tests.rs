@@ -15,9 +15,9 @@ use crate::throttle::ThrottleConfig;
 #[track_caller]
 fn check(watched: &Watched, now: Instant, state: &str, passage: Passage, figures: &str) {
     let status = watched.status(now).expect("it is still there");
-    let figure = |(name, figure): &(&str, Figure)| match figure {
-        Figure::Gauge(value) => format!("{name} {value}"),
-        Figure::Count(count) => format!("{name} {count}"),
+    let figure = |(name, figure): &(&str, MetricValue)| match figure {
+        MetricValue::Gauge(value) => format!("{name} {value}"),
+        MetricValue::Count(count) => format!("{name} {count}"),
     };
     let told: Vec<_> = status.figures.iter().map(figure).collect();
     assert_eq!(

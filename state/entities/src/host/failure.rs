@@ -4,7 +4,7 @@ use std::mem;
 
 use tokio::time::Instant;
 use treewarden_base::lease::Token;
-use treewarden_runtime::{DeadLetterReason, ExitReason, Occurrence, Severity};
+use treewarden_runtime::{DeadLetterReason, ExitReason, Severity, SystemEvent};
 
 use super::handlers::{Done, Task, Work};
 use super::lifecycle::{Deferred, Lifecycle};
@@ -117,9 +117,9 @@ where
             }
         };
         tracing::warn!(%path, %reason, handling = label, "an entity failed {while_}; {follows}");
-        self.system.tell_event(|| {
+        self.system.emit_event(|| {
             let text = format!("{reason}; {follows}");
-            let mut occurrence = Occurrence::new(path, "entity.failed", text)
+            let mut occurrence = SystemEvent::new(path, "entity.failed", text)
                 .severity(Severity::Warn)
                 .reason(reason.kind());
             occurrence.handling = label;

@@ -14,7 +14,7 @@ use treewarden_persistence::actor::{CodecError, Stored};
 use treewarden_runtime::plumbing::guest::{self, Travelling};
 use treewarden_runtime::{
     Actor, ActorRef, AskError, Context, DeadLetterReason, ExitReason, Failure, MessageContext,
-    Occurrence, Receipt, Reply, Severity, System, Timer,
+    Receipt, Reply, Severity, System, SystemEvent, Timer,
 };
 
 use super::machine::{DELAY_MAX, Limits, Machine, Now, Outcome};
@@ -364,5 +364,5 @@ fn report_dead<K: Key, M: Send + 'static>(
         Travelling::default(),
         reason,
     );
-    system.tell_event(|| Occurrence::new(path, "reminder.dead", text).severity(Severity::Error));
+    system.emit_event(|| SystemEvent::new(path, "reminder.dead", text).severity(Severity::Error));
 }

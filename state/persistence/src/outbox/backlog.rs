@@ -5,7 +5,7 @@ use std::time::SystemTime;
 
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::System;
-use treewarden_runtime::protection::{Figure, Passage, ProtectionSnapshot};
+use treewarden_runtime::protection::{MetricValue, Passage, ProtectionSnapshot};
 
 use crate::group::{Group, Member, Membership};
 
@@ -38,16 +38,16 @@ impl Backlog {
             _ => ("delivering", Passage::Free),
         };
         let age = self.oldest.and_then(|oldest| oldest.elapsed().ok());
-        let gauge = |count: usize| Figure::Gauge(count as f64);
+        let gauge = |count: usize| MetricValue::Gauge(count as f64);
         ProtectionSnapshot::new(name.clone(), "outbox", state, passage)
-            .figure("waiting", gauge(self.waiting))
-            .figure("under_way", gauge(self.under_way))
-            .figure("retrying", gauge(self.retrying))
-            .figure(
+            .metric("waiting", gauge(self.waiting))
+            .metric("under_way", gauge(self.under_way))
+            .metric("retrying", gauge(self.retrying))
+            .metric(
                 "oldest_s",
-                Figure::Gauge(age.unwrap_or_default().as_secs() as f64),
+                MetricValue::Gauge(age.unwrap_or_default().as_secs() as f64),
             )
-            .figure("died", Figure::Count(self.died))
+            .metric("died", MetricValue::Count(self.died))
     }
 }
 

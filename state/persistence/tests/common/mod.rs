@@ -10,7 +10,7 @@ pub(crate) use self::blob::Blob;
 use treewarden_persistence::storage::SimulatedDisk;
 use treewarden_persistence::{Store, StoreOptions};
 use treewarden_runtime::System;
-use treewarden_runtime::protection::Figure;
+use treewarden_runtime::protection::MetricValue;
 use treewarden_supervisor::{Child, Supervisor, Tree};
 
 /// Opens a store that works with a paused clock.
@@ -27,7 +27,7 @@ pub(crate) async fn start_strict(system: &System, children: Vec<Child>) -> Tree 
 }
 
 /// Returns a value of the only protection of this kind.
-pub(crate) fn figure(system: &System, kind: &str, name: &str) -> Figure {
+pub(crate) fn figure(system: &System, kind: &str, name: &str) -> MetricValue {
     let mut all = system.protections().snapshot();
     all.retain(|protection| protection.kind == kind);
     assert_eq!(all.len(), 1, "{all:?}");

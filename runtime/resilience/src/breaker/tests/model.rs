@@ -128,7 +128,7 @@ fn pair(random: &mut Xorshift) -> (Breaker, Model) {
         .open_for(ms(open_for_ms))
         .open_for_max(ms(open_for_max_ms))
         .probes(probes as u32)
-        .probe_patience(ms(PATIENCE_MS));
+        .probe_timeout(ms(PATIENCE_MS));
     let model = Model {
         state: State::Closed,
         period: 0,

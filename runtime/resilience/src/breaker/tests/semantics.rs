@@ -120,7 +120,7 @@ fn a_probe_that_is_dropped_gives_its_place_to_another_call() {
 
 #[test]
 fn probes_that_never_come_back_block_nothing_for_ever() {
-    let (breaker, now) = opened(config().probe_patience(secs(5)));
+    let (breaker, now) = opened(config().probe_timeout(secs(5)));
     let now = now + secs(1);
     let lost = [(); 3].map(|()| breaker.try_acquire(now).unwrap());
     calls(&breaker, "!", now + ms(4999));
@@ -194,7 +194,7 @@ fn each_change_is_told_once_in_order_with_its_cause() {
     let telling = told.clone();
     let breaker = config()
         .slow_calls(secs(2), 1.0)
-        .probe_patience(secs(5))
+        .probe_timeout(secs(5))
         .on_transition(move |transition| telling.lock().unwrap().push(transition))
         .build()
         .unwrap();
@@ -283,7 +283,7 @@ fn each_bound_is_refused_by_the_name_of_its_field() {
         ),
         ("probes", good().probes(0)),
         ("probes", good().probes(1024)),
-        ("probe_patience", good().probe_patience(Duration::MAX)),
+        ("probe_timeout", good().probe_timeout(Duration::MAX)),
     ];
     for (field, config) in bad {
         assert_eq!(config.build().unwrap_err().field, field);

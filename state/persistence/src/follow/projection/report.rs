@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use treewarden_runtime::protection::{Figure, Passage, ProtectionSnapshot};
+use treewarden_runtime::protection::{MetricValue, Passage, ProtectionSnapshot};
 use treewarden_runtime::{Action, ActionOrder, Failure, HealthProblem, System};
 
 use super::handle::Request;
@@ -63,11 +63,11 @@ fn snapshot(group: &Group<Status>) -> Option<ProtectionSnapshot> {
         _ => ("reading", Passage::Free),
     };
     let snapshot = ProtectionSnapshot::new(group.name.clone(), "projection", state, passage)
-        .figure("existing", Figure::Gauge(lag.existing as f64))
-        .figure("appends", Figure::Gauge(lag.appends as f64))
-        .figure("age_s", Figure::Gauge(lag.age.as_secs() as f64))
-        .figure("failing", Figure::Gauge(failing.into()))
-        .figure("skipped", Figure::Count(skipped));
+        .metric("existing", MetricValue::Gauge(lag.existing as f64))
+        .metric("appends", MetricValue::Gauge(lag.appends as f64))
+        .metric("age_s", MetricValue::Gauge(lag.age.as_secs() as f64))
+        .metric("failing", MetricValue::Gauge(failing.into()))
+        .metric("skipped", MetricValue::Count(skipped));
     Some(snapshot)
 }
 

@@ -30,7 +30,7 @@ pub enum OnFlapping {
 
 /// How long a partition policy waits for a stable view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Patience {
+pub struct StabilityWindow {
     /// How long a view of up to ten members must be stable.
     ///
     /// A view of `n` members must be stable `max(1, log10 n)` times as long, because detecting all
@@ -42,7 +42,7 @@ pub struct Patience {
     pub restless: OnFlapping,
 }
 
-impl Patience {
+impl StabilityWindow {
     /// Waits until the view has been stable for `stable_after` times `max(1, log10 n)`. A flapping
     /// view is decided as it is.
     #[must_use]
@@ -85,7 +85,7 @@ impl Patience {
     }
 }
 
-impl From<Duration> for Patience {
+impl From<Duration> for StabilityWindow {
     fn from(stable_after: Duration) -> Self {
         Self::new(stable_after)
     }
