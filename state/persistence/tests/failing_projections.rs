@@ -275,6 +275,23 @@ async fn a_skip_survives_a_power_cut_and_ends_with_a_rebuild() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_rebuild_is_refused_if_followed_events_were_deleted() {
+    let (store, model) = (new_store(), Model::new(false));
+    append(&store, &[1, 2]);
+    let (tree, handle) = model.start(&store).await;
+    sleep(MINUTE).await;
+    store.journal("a").delete_to(1).wait().unwrap();
+    let refused = handle.rebuild().await;
+    assert!(
+        matches!(refused, Err(ProjectionError::Incomplete(_))),
+        "{refused:?}"
+    );
+    sleep(MINUTE).await;
+    assert_eq!(model.numbers(), [1, 2]);
+    assert_healthy(&tree);
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_operator_skips_and_rebuilds_through_actions() {
     let (store, model) = (new_store(), Model::new(false));
     let (tree, _) = model.start(&store).await;

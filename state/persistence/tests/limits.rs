@@ -119,7 +119,10 @@ async fn a_message_that_cannot_be_stored_is_rejected_with_its_limit() {
             too_large(16 * MIB),
         ),
         (vec![Persist(1), Deliver(5 * MIB)], too_large(4 * MIB)),
-        (vec![Persist(1), Timer("x".repeat(1025))], too_large(1024)),
+        (
+            vec![Persist(1), Timer("x".repeat(17 * MIB))],
+            too_large(16 * MIB),
+        ),
         (
             vec![Deliver(1), Persist(usize::MAX)],
             Err(AskError::NotEncoded),

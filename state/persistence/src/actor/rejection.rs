@@ -72,7 +72,6 @@ fn caller_error(error: &(dyn Error + 'static)) -> Option<AskError> {
         };
     }
     match error.downcast_ref()? {
-        TimersError::NameTooLong { bytes_max, .. } => Some(too_large(*bytes_max)),
         TimersError::TooMany => Some(AskError::TooMany {
             count_max: limit(crate::timers::TIMERS_MAX),
         }),

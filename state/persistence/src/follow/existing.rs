@@ -7,7 +7,7 @@ use std::collections::HashMap;
 use super::batch::Batch;
 use super::selection::Filter;
 use super::tail::Tail;
-use super::{BATCH_BYTES, BATCH_EVENTS, FollowError};
+use super::{BATCH_BYTES, BATCH_EVENTS, Follow, FollowError};
 use crate::ReadError;
 use crate::log::Shared;
 use crate::log::format::entry::Kind;
@@ -145,6 +145,29 @@ fn journals(shared: &Shared, filter: &Filter, first: u32) -> Vec<Rest> {
             }
         }
     }
+}
+
+/// Returns the error at which a reader of `follow` would fail if it began with the first event.
+pub(super) fn find_deleted(shared: &Shared, follow: &Follow) -> Option<FollowError> {
+    if follow.without_deleted {
+        return None;
+    }
+    for first in (0..).step_by(SLICE) {
+        let index = shared.index();
+        let mut slice = index.journals().iter().skip(first).take(SLICE);
+        if slice.len() == 0 {
+            break;
+        }
+        let found = slice.find(|journal| {
+            let has_events = !journal.snapshots[0].is_some_and(|newest| newest.is_state);
+            has_events && journal.deleted > 0 && follow.has_journal(&journal.name)
+        });
+        if let Some(journal) = found {
+            let (journal, first) = (journal.name.clone(), journal.deleted + 1);
+            return Some(FollowError::Deleted { journal, first });
+        }
+    }
+    None
 }
 
 /// The first event of each journal that was appended from a position on.

@@ -7,7 +7,6 @@ use std::time::Duration;
 use super::error::TimersError;
 use super::timers::{Due, Fired, TIMERS, Timers, VERSION};
 use crate::actor::{Effects, EventSourced};
-use crate::store::NAME_MAX;
 use crate::{Expected, NewEvent};
 
 /// Old versions of the timers are deleted after so many changes.
@@ -21,9 +20,8 @@ impl<A: EventSourced> Effects<'_, A> {
     ///
     /// # Errors
     ///
-    /// Fails with [`TimersError::TooMany`], [`TimersError::NameTooLong`] or
-    /// [`TimersError::OtherStore`]. The timers are unchanged. If the handler returns one of the
-    /// first two, the message is rejected and the actor keeps running.
+    /// Fails with [`TimersError::TooMany`] or [`TimersError::OtherStore`]. The timers are unchanged.
+    /// If the handler returns the former, the message is rejected and the actor keeps running.
     pub fn timer(
         &mut self,
         timers: &mut Timers<A::Msg>,
@@ -85,12 +83,6 @@ impl<A: EventSourced> Effects<'_, A> {
     ) -> Result<(), TimersError> {
         let owned = self.store.check_owns(&timers.journal);
         owned.map_err(TimersError::OtherStore)?;
-        if name.len() > NAME_MAX && timers.shared.schedule().get(&name).is_none() {
-            return Err(TimersError::NameTooLong {
-                bytes: name.len(),
-                bytes_max: NAME_MAX,
-            });
-        }
         self.undo_on_rejection(timers, name.clone());
         let now = timers.now();
         if !timers.shared.schedule().set(name, delay, period, now) {

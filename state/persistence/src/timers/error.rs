@@ -18,14 +18,6 @@ pub enum TimersError {
     /// [`AppendError::OtherStore`].
     #[error("the timer was not set: {0}")]
     OtherStore(AppendError),
-    /// The name of the timer is too long.
-    #[error("the timer was not set: its name has {bytes} bytes, and the limit is {bytes_max}")]
-    NameTooLong {
-        /// The length of the name.
-        bytes: usize,
-        /// The limit.
-        bytes_max: usize,
-    },
 }
 
 impl From<AppendError> for TimersError {

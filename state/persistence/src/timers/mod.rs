@@ -71,7 +71,7 @@
 //!
 //! # Limits
 //!
-//! An actor has at most 1000 timers, with names of up to 1024 bytes. A message that changes a timer
+//! An actor has at most 1000 timers, whose names total at most 16 MiB. A message that changes a timer
 //! rewrites all of them, which takes a few dozen bytes each. Delays are rounded up to milliseconds.
 
 mod effects;

@@ -34,6 +34,10 @@ pub enum ProjectionError {
          the child, clear the read model and its cursor, and start the child again"
     )]
     NoReset,
+    /// Some of the followed events were deleted, so a rebuild could not restore the read model.
+    /// Nothing was changed.
+    #[error("the read model was not cleared, because it could not be rebuilt: {0}")]
+    Incomplete(crate::follow::FollowError),
     /// The projection or the store returned an error. The request can be repeated.
     #[error("the request failed, and can be repeated: {0:#}")]
     Failed(Failure),

@@ -21,6 +21,7 @@ use super::handle::{Command, ProjectionError, Request};
 use super::isolation::Suspects;
 use super::status::{EventId, Operation, Part, ProjectionFailure, Status};
 use super::{Projection, ProjectionOptions, report, skipped};
+use crate::follow::existing::find_deleted;
 use crate::follow::{Batch, Cursor, Follow, FollowError, Followed, Follower};
 use crate::{AppendError, Journal, Store};
 
@@ -412,6 +413,10 @@ impl Runner {
         &mut self,
         factory: &mut impl FnMut() -> P,
     ) -> Result<Result<(), ProjectionError>, Interruption> {
+        // The read model may be the only remaining record of those events.
+        if let Some(deleted) = find_deleted(&self.store.inner.shared, &self.follow) {
+            return Ok(Err(ProjectionError::Incomplete(deleted)));
+        }
         let mut projection = factory();
         let resetting = projection.reset(FollowError::RebuildRequested);
         match self.call("Projection::reset", None, resetting).await {
