@@ -19,6 +19,10 @@ pub struct Receipt {
     pub(crate) tag: Option<Arc<dyn Any + Send + Sync>>,
 }
 
+// The tag is immutable, so a panic cannot leave it inconsistent.
+impl std::panic::UnwindSafe for Receipt {}
+impl std::panic::RefUnwindSafe for Receipt {}
+
 type Tell = Box<dyn FnOnce(bool) + Send>;
 
 impl Receipt {

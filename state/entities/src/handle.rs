@@ -10,6 +10,7 @@ use std::sync::{Arc, OnceLock};
 
 use treewarden_base::lease::Token;
 use treewarden_base::random;
+use treewarden_runtime::plumbing::guest;
 use treewarden_runtime::{ActorRef, MessageContext, Reply, System, TellError};
 
 use crate::ask::Ask;
@@ -440,12 +441,17 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
             return Ok(());
         }
         let passing = gates.pass(hash);
-        if cycle::current_entity() == 0 {
+        let waiter = cycle::current_entity();
+        if waiter == 0 {
             return passing.await;
         }
-        // Two entities that wait for capacity in each other's queues would deadlock.
-        let passed = tokio::time::timeout(cycle::TIMEOUT, passing).await;
-        passed.unwrap_or_else(|_| {
+        // Two entities that wait for capacity in each other's queues would deadlock. A plain entity
+        // stops waiting after a timeout. An actor entity does so only if it is part of a cycle.
+        let passed = match guest::current() == waiter {
+            true => tokio::time::timeout(cycle::TIMEOUT, passing).await.ok(),
+            false => cycle::unless_deadlocked(waiter, self.guest(hash), passing).await,
+        };
+        passed.unwrap_or_else(|| {
             tracing::warn!(
                 kind = %self.kind, shard = %ShardId::of_hash(hash),
                 "the handler of an entity has waited {:?} for capacity in the queue of another \

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
 
 use tokio::sync::Barrier;
 use tokio::time::{Instant, sleep};
@@ -23,6 +24,10 @@ enum Msg {
     Pay(Reply<()>),
     /// Asks another entity once all handlers have reached the barrier.
     AskOther(Accounts, String, Arc<Barrier>, Reply<Result<(), AskError>>),
+    /// Sends another entity more messages than its queue holds, once all handlers have reached
+    /// the barrier. Replies whether all of them were accepted.
+    Flood(Accounts, String, Arc<Barrier>, Reply<bool>),
+    Sleep(Duration),
     /// Stops now, and during each later recovery.
     Close(Reply<()>),
     Stop,
@@ -45,9 +50,26 @@ impl Account {
 }
 
 async fn ask_other(msg: Msg) {
-    if let Msg::AskOther(accounts, other, barrier, reply) = msg {
-        barrier.wait().await;
-        reply.send(accounts.ask(&other, Msg::Pay).await);
+    match msg {
+        Msg::AskOther(accounts, other, barrier, reply) => {
+            barrier.wait().await;
+            reply.send(accounts.ask(&other, Msg::Pay).await);
+        }
+        Msg::Flood(accounts, other, barrier, reply) => {
+            barrier.wait().await;
+            for _ in 0..5000 {
+                if accounts
+                    .tell(&other, Msg::Sleep(Duration::ZERO))
+                    .await
+                    .is_err()
+                {
+                    return reply.send(false);
+                }
+            }
+            reply.send(true);
+        }
+        Msg::Sleep(time) => sleep(time).await,
+        _ => {}
     }
 }
 
@@ -158,6 +180,26 @@ async fn one_ask_of_a_cycle_of_persistent_entities_times_out() {
         assert!(format!("{log:?}").contains("deadlock"), "{log:?}");
     }
     assert_eq!(ask_in_a_cycle(&[alice]).await, [AskError::SelfAsk]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn persistent_entity_waits_for_capacity_unless_it_is_in_a_cycle() {
+    let (accounts, _system, _tree) = persistent(&Account::default()).await;
+    let flood = async |from: &str, to: &str, barrier: &Arc<Barrier>| {
+        let flood = |reply| Msg::Flood(accounts.clone(), to.into(), barrier.clone(), reply);
+        let flooded = accounts
+            .ask(&from.into(), flood)
+            .timeout(600 * SECOND)
+            .await;
+        flooded.expect("the handler ends")
+    };
+    let stall = Msg::Sleep(60 * SECOND);
+    assert!(accounts.tell(&"bob".into(), stall).await.is_ok());
+    assert!(flood("alice", "bob", &Arc::new(Barrier::new(1))).await);
+
+    let barrier = Arc::new(Barrier::new(2));
+    let (one, other) = tokio::join!(flood("eve", "max", &barrier), flood("max", "eve", &barrier));
+    assert_ne!(one, other, "exactly one of them gets its message back");
 }
 
 #[tokio::test(start_paused = true)]

@@ -13,9 +13,9 @@ mod cluster;
 use std::cell::Cell;
 use std::collections::HashMap;
 use std::future::{Future, poll_fn};
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::sync::{LazyLock, Mutex};
-use std::task::Context;
+use std::task::{Context, Poll};
 use std::time::Duration;
 
 use tokio::sync::oneshot;
@@ -88,6 +88,26 @@ pub(crate) fn as_entity<F: Future + ?Sized>(
         let _restore = Restore(ACTOR_ENTITY.replace(entity));
         future.as_mut().poll(cx)
     })
+}
+
+/// Awaits `future`, which needs `target` to make progress. Returns `None` to break a cycle.
+pub(crate) async fn unless_deadlocked<F: Future>(
+    waiter: usize,
+    target: usize,
+    future: F,
+) -> Option<F::Output> {
+    let (mut future, mut wait) = (pin!(future), None);
+    poll_fn(|cx| {
+        if let Poll::Ready(output) = future.as_mut().poll(cx) {
+            return Poll::Ready(Some(output));
+        }
+        let wait = wait.get_or_insert_with(|| Wait::new(waiter, target, None));
+        match wait.poll_deadlock(cx) {
+            true => Poll::Ready(None),
+            false => Poll::Pending,
+        }
+    })
+    .await
 }
 
 /// An edge of the graph, which exists until this value is dropped.
