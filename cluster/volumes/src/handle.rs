@@ -52,7 +52,7 @@ impl Volumes {
     /// [`Store`](treewarden_persistence::Store) can be opened.
     ///
     /// This works on every node, including nodes without a replica. Calls wait up to a minute for a
-    /// majority of the replicas. They fail if `folder` is longer than 1024 bytes.
+    /// majority of the replicas. They fail if `folder` is longer than 64 KiB.
     pub fn storage(&self, folder: impl Into<String>) -> VolumeStorage {
         let folder = folder.into();
         let volume = volume_of(&folder, self.shared.config.volumes);

@@ -73,7 +73,7 @@ pub(crate) enum Call {
 }
 
 /// The longest name of a folder, in bytes.
-const FOLDER_BYTES_MAX: usize = 1024;
+const FOLDER_BYTES_MAX: usize = 64 << 10;
 /// The most bytes that one call reads or writes. Our client sends larger amounts in pieces.
 const CALL_BYTES_MAX: usize = 4 << 20;
 /// The highest epoch that a claim may ask for. Later claims need room to count up.

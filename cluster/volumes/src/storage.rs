@@ -513,7 +513,7 @@ mod tests {
         let mut long = VolumeStorage::through(Box::new(unreachable), "test".into(), 0, folder);
         for error in [long.claim(Epoch(0)).unwrap_err(), long.list().unwrap_err()] {
             let error = error.to_string();
-            assert!(error.len() < 200 && error.contains("the limit is 1024"));
+            assert!(error.len() < 200 && error.contains("the limit is 65536"));
         }
 
         let mut writer = storage(&Arc::default());

@@ -58,7 +58,11 @@ where
         same.map(|(_, child)| child.clone()).collect()
     };
     for predecessor in predecessors {
-        predecessor.closed().await;
+        tracing::info!(dir = %dir.display(), "waiting for a killed child to close its files");
+        tokio::select! {
+            () = predecessor.closed() => {}
+            () = cx.cancelled() => return Ok(()),
+        }
     }
     let (kill, killed) = watch::channel(false);
     let unfinished = killed.clone();

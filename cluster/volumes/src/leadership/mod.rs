@@ -17,6 +17,7 @@ use treewarden_cluster::membership::{Metadata, State};
 use self::balancer::{Balancer, View};
 use crate::message::Message;
 use crate::shared::{LocalReplicas, Shared};
+use crate::table::Stage;
 
 const POLL: Duration = Duration::from_millis(500);
 /// How many election timeouts pass before a volume is transferred for the first time.
@@ -72,6 +73,10 @@ fn view(shared: &Shared) -> View {
 /// Transfers a volume to the replica `to`. Returns `None` if that replica is not fit to lead.
 async fn transfer(shared: &Shared, volume: u16, to: u64) -> Option<()> {
     let (replica, assignment) = (shared.hosted(volume)?.replica, shared.assignment(volume)?);
+    // A new leader would restart the snapshot transfer to a replica that is being added.
+    if assignment.stage == Stage::Changing {
+        return None;
+    }
     let node = assignment.node(to)?;
     // Raft only knows whether the follower has the log. A leader must also be able to apply it.
     let applied = replica.applied();
