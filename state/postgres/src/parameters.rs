@@ -145,6 +145,7 @@ impl Parameters {
         let names_host = self.get("host").or(self.get("hostaddr")).is_some();
         // The default database is named after the user.
         let names_database = self.get("dbname").is_some();
+        let follows_libpq = matches!(self.flag("uselibpqcompat"), Ok(Some(true)));
         for &(name, source) in PARAMETERS {
             let Some((source, value)) = source.zip(source.and_then(variable)) else {
                 continue;
@@ -161,6 +162,10 @@ impl Parameters {
                 "host" | "hostaddr" | "port" | "dbname" | "user" if names_host => {
                     Some("the PostgreSQL address names a host; add the value to the address")
                 }
+                "sslmode" if matches!(&*value, "disable" | "allow") && !follows_libpq => Some(
+                    "it would turn off the verification of the PostgreSQL server; to confirm that, \
+                     set sslmode or uselibpqcompat=true in the address",
+                ),
                 "sslrootcert" if is_verified || value == "system" => None,
                 // libpq ignores these too, and some environments rely on that.
                 "sslcert" | "sslrootcert" if is_missing() => Some("its file does not exist"),
@@ -169,12 +174,6 @@ impl Parameters {
             if let Some(reason) = ignored {
                 warn_once(format!("ignoring {source} because {reason}"));
                 continue;
-            }
-            if name == "sslmode" && matches!(&*value, "disable" | "allow") {
-                warn_once(format!(
-                    "{source}={value} turns off the verification of the PostgreSQL server; set \
-                     sslmode in the address to confirm or override this"
-                ));
             }
             self.values.insert(name, value);
             self.variables.push(source);

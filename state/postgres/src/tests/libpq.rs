@@ -277,8 +277,9 @@ async fn credentials_come_from_the_url_the_environment_or_default_files() {
     assert!(error.contains("/missing"), "{error}");
     let located = "PGHOST=localhost PGPORT=$PORT PGUSER=app PGDATABASE=postgres";
     f.same(&format!("{verified} {located} "), Encrypted).await;
-    f.same(&format!("PGSSLMODE=disable {NAMED}/postgres"), Plain)
-        .await;
+    let disabled = format!("PGSSLMODE=disable {NAMED}/postgres");
+    f.compatible(&disabled, Plain).await;
+    assert_ne!(f.connect(&disabled).await.0, Plain, "only with the opt-in");
 
     let error = f.same(&cert, Refused).await;
     assert!(error.contains("sslcert"), "{error}");
