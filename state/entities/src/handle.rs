@@ -242,7 +242,7 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
     /// Returns the number that identifies the entity while its handler is polled.
     #[inline]
     pub(crate) fn guest(&self, hash: u64) -> usize {
-        (hash ^ self.inner.guests.load(Ordering::Relaxed)) as usize | 1
+        self.inner.guest(hash)
     }
 
     /// Gives the entities numbers that all nodes of `sharding` share, so that wait cycles across
@@ -432,6 +432,12 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
                 Err(Undelivered::NotHere(envelope))
             }
         }
+    }
+
+    /// Returns the guest number of the entity with this key hash.
+    #[inline]
+    fn guest(&self, hash: u64) -> usize {
+        (hash ^ self.guests.load(Ordering::Relaxed)) as usize | 1
     }
 
     /// Waits until the entity's queue has capacity.
