@@ -134,9 +134,9 @@ fn start_nginx(program: &Path, folder: &TempDir, net: &str, front: &str) -> Runn
     let temporary = temporary
         .map(|kind| format!("{kind}_temp_path {path}/{kind};\n"))
         .concat();
-    // As Debian's own, but for the places of files.
+    // One process, because workers would survive when the test kills their master.
     let main = format!(
-        "daemon off; pid {path}/pid; worker_processes 2; error_log stderr crit;\nevents {{ worker_connections 1024; }}\n\
+        "daemon off; pid {path}/pid; master_process off; error_log stderr crit;\nevents {{ worker_connections 1024; }}\n\
          http {{ access_log off;\n{temporary}include {path}/service.conf; }}\n"
     );
     let file = write(folder, "nginx.conf", &main);
