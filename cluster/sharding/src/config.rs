@@ -126,7 +126,7 @@ impl ShardingConfig {
     /// seconds.
     ///
     /// A node that gave up its ranges because of a broken link gets none for ten times as long
-    /// after the link has healed.
+    /// after the link has healed, but for at most a minute.
     #[must_use]
     pub fn balance_after(mut self, calm: Duration) -> Self {
         self.calm = calm;

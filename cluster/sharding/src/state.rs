@@ -75,8 +75,14 @@ impl NodeState {
             if known.version() >= table.version() {
                 return false;
             }
+            let mut lost = self.lost.locked();
+            // A node that missed some versions can mistake a drained owner for a lost one.
+            for owner in table.owners() {
+                if lost.get(&owner.node.name) == Some(&owner.session) {
+                    lost.remove(&owner.node.name);
+                }
+            }
             for owner in table.lost_since(known) {
-                let mut lost = self.lost.locked();
                 let latest = lost.entry(owner.node.name.clone()).or_default();
                 *latest = owner.session.max(*latest);
             }

@@ -42,6 +42,9 @@ const IDLE_INTERVAL: Duration = Duration::from_millis(500);
 /// The time between two rounds after a change, or while an owner is silent.
 const BUSY_INTERVAL: Duration = Duration::from_millis(50);
 
+/// The longest time that a node gets no ranges after its broken link has healed.
+const LINK_HOLD_MAX: Duration = Duration::from_secs(60);
+
 /// Coordinates whenever this node holds the coordinator's lease, until `stop` resolves.
 pub(crate) async fn run(shared: Arc<Shared>, stop: impl Future<Output = ()>) {
     let mut stop = pin!(stop);
@@ -62,7 +65,7 @@ pub(crate) async fn run(shared: Arc<Shared>, stop: impl Future<Output = ()>) {
         let mut term = Term {
             shared: &shared,
             allocator: Allocator::new(config.limits()),
-            links: BrokenLinks::new(config.calm.saturating_mul(10)),
+            links: BrokenLinks::new(config.calm.saturating_mul(10).min(LINK_HOLD_MAX)),
             roster: Roster::default(),
             since: Instant::now(),
             lease: (name, holder, ttl),

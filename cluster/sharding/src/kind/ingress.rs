@@ -104,7 +104,15 @@ impl<K: RemoteKey, M: RemoteMessage> Actor for Ingress<K, M> {
                 token,
                 asker,
                 reply,
-            }) => reply.send(Box::pin(kind.hand_over(self.range, token, &asker)).await),
+            }) => {
+                // A range that has begun to close must finish even if this actor is killed, because
+                // the next run of the sharding child waits for it.
+                let (kind, range) = (kind.clone(), self.range);
+                let handoff = async move { kind.hand_over(range, token, &asker).await };
+                if let Ok(handed_over) = tokio::spawn(handoff).await {
+                    reply.send(handed_over);
+                }
+            }
         }
         Ok(())
     }
