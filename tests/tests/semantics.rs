@@ -1,13 +1,13 @@
-//! Every promise in docs/internals/guarantees.md names a test, and every test that it names exists.
+//! Every promise in docs/internals/guarantees names a test, and every test that it names exists.
 
 use std::{fs, path::Path};
 
-/// The references to tests of a page, `file::name` or `module::..::name`, each with the folders that the heading above it gives.
+/// The references to tests of a page, `file::name` or `module::..::name`, each with the directories that its section lists.
 fn promised_tests(page: &str) -> Vec<(Vec<String>, String)> {
     let mut folders: Vec<String> = Vec::new();
     let mut found = Vec::new();
     for line in page.lines() {
-        if line.starts_with("## ") {
+        if line.starts_with("Tests in: ") {
             folders = code_spans(line);
         } else if line.starts_with('|') {
             for span in code_spans(line.rsplit('|').nth(1).unwrap_or("")) {
@@ -51,8 +51,10 @@ fn read_all(folder: &Path, into: &mut String) {
 
 #[test]
 fn every_promise_names_a_test_that_exists() {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/internals/guarantees.md");
-    let promised = promised_tests(&fs::read_to_string(page).unwrap());
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/internals/guarantees");
+    let mut pages = String::new();
+    read_all(&dir, &mut pages);
+    let promised = promised_tests(&pages);
     assert!(promised.len() > 20, "the page was read: {}", promised.len());
     let missing: Vec<_> = promised
         .into_iter()
