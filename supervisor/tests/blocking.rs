@@ -8,13 +8,7 @@ use crate::common::{Log, puppet, system};
 use crossbeam_channel::{bounded, select};
 use treewarden_runtime::{ExitReason, Failure};
 use treewarden_supervisor::{BlockingContext, Child, Report, Restart, Shutdown, Supervisor};
-
-const LIMIT: Duration = Duration::from_secs(30);
-
-async fn within_limit<T>(future: impl Future<Output = T>) -> T {
-    let waited = tokio::time::timeout(LIMIT, future).await;
-    waited.expect("it happens within the limit")
-}
+use treewarden_test_support::soon;
 
 #[tokio::test]
 async fn how_a_blocking_function_returns_is_its_exit_reason() {
@@ -35,11 +29,9 @@ async fn how_a_blocking_function_returns_is_its_exit_reason() {
         let tree = tree.expect("it starts");
         let mut events = tree.events();
         let child = Child::blocking("work", function).restart(Restart::Temporary);
-        within_limit(tree.start_child(child))
-            .await
-            .expect("it starts");
+        soon(tree.start_child(child)).await.expect("it starts");
         let is_exit = |report: &Report<ExitReason>| matches!(report, Report::Exited { .. });
-        let event = within_limit(crate::common::next(&mut events, is_exit)).await;
+        let event = soon(crate::common::next(&mut events, is_exit)).await;
         let Report::Exited { reason, .. } = event.report else {
             panic!("an exit");
         };
@@ -59,21 +51,15 @@ async fn it_can_use_the_runtime_of_its_tree() {
         Ok::<(), Failure>(())
     });
     let tree = Supervisor::one_for_one("app").child(child);
-    let tree = within_limit(tree.start(&system())).await;
-    assert!(
-        within_limit(tree.expect("it starts").shutdown())
-            .await
-            .is_clean()
-    );
+    let tree = soon(tree.start(&system())).await;
+    assert!(soon(tree.expect("it starts").shutdown()).await.is_clean());
 }
 
 #[tokio::test]
 async fn one_that_fails_before_it_is_ready_has_failed_to_start() {
     let child = Child::blocking("work", |_| Err(Failure::msg("no file")));
     let tree = Supervisor::one_for_one("app").child(child);
-    let error = within_limit(tree.start(&system()))
-        .await
-        .expect_err("it fails");
+    let error = soon(tree.start(&system())).await.expect_err("it fails");
     assert!(error.to_string().contains("no file"), "{error}");
 }
 
@@ -96,9 +82,9 @@ async fn it_works_off_a_channel_that_outlives_its_crashes() {
         jobs.send(job).expect("it takes jobs");
     }
     let done = tokio::task::spawn_blocking(move || results.iter().take(4).collect::<Vec<_>>());
-    let done = within_limit(done).await.expect("no panic");
+    let done = soon(done).await.expect("no panic");
     assert_eq!(done, [(1, 1), (2, 1), (4, 2), (5, 2)]);
-    assert!(within_limit(tree.shutdown()).await.is_clean());
+    assert!(soon(tree.shutdown()).await.is_clean());
 }
 
 #[tokio::test]
@@ -126,7 +112,7 @@ async fn it_hears_of_the_order_to_stop_in_a_select_and_by_looking() {
         .start(&system())
         .await
         .expect("it starts");
-    let report = within_limit(tree.shutdown()).await;
+    let report = soon(tree.shutdown()).await;
     assert!(report.is_clean(), "{report}");
 }
 
@@ -166,7 +152,7 @@ async fn one_that_does_not_listen_is_reported_and_left_behind_and_one_that_comes
         crate::common::next(&mut events, is_stall).await;
         drop(holds);
     };
-    let (report, ()) = tokio::join!(within_limit(tree.shutdown()), within_limit(lets_go));
+    let (report, ()) = tokio::join!(soon(tree.shutdown()), soon(lets_go));
     let stalled: Vec<_> = report
         .stalled
         .iter()

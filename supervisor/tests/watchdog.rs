@@ -11,15 +11,10 @@ use treewarden_runtime::{
     Measure, Overrun, OverrunLocation, Reply, System,
 };
 use treewarden_supervisor::{Child, Report, Supervisor, Tree, TreeEvent};
+use treewarden_test_support::soon;
 
 /// So long that a thread which merely waits for its turn on a busy machine does not exceed it.
 const BUDGET: Duration = Duration::from_millis(400);
-const LIMIT: Duration = Duration::from_secs(30);
-
-async fn within_limit<T>(future: impl Future<Output = T>) -> T {
-    let waited = tokio::time::timeout(LIMIT, future).await;
-    waited.expect("it happens within the limit")
-}
 
 enum Order {
     /// Waits at an await for ever.
@@ -144,7 +139,7 @@ impl Scene {
             return self.earlier.remove(at);
         }
         loop {
-            let event = within_limit(self.events.recv()).await.expect("not behind");
+            let event = soon(self.events.recv()).await.expect("not behind");
             if wanted(&event.report) {
                 return event;
             }
@@ -184,7 +179,7 @@ impl Scene {
     }
 
     async fn ask<T: Send + 'static>(&self, order: fn(Reply<T>) -> Order) -> Result<T, AskError> {
-        within_limit(self.worker.ask(order)).await
+        soon(self.worker.ask(order)).await
     }
 }
 
@@ -201,7 +196,7 @@ async fn a_handler_that_takes_too_long_is_reported_with_its_message_and_the_line
     assert_eq!(overrun.specified_at.line(), scene.line);
     // It is left alone, and what it does counts.
     scene.gate.send(()).expect("it waits");
-    assert_eq!(within_limit(answer).await.expect("answered"), Ok(()));
+    assert_eq!(soon(answer).await.expect("answered"), Ok(()));
     assert_eq!(scene.exit().await.0.kind(), "normal");
 }
 
@@ -236,7 +231,7 @@ async fn a_handler_that_blocks_is_not_cancelled_before_it_comes_to_an_await() {
     assert_eq!(overrun.measure, Measure::Reported);
     scene.gate.send(()).expect("it waits");
     // It has finished its work; failing it now would be of no use to anybody.
-    assert_eq!(within_limit(answer).await.expect("answered"), Ok(()));
+    assert_eq!(soon(answer).await.expect("answered"), Ok(()));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -254,19 +249,19 @@ async fn a_handler_that_blocks_is_given_up_by_choice_and_the_queue_goes_on() {
     assert!(scene.dropped.try_recv().is_err(), "it keeps its state");
     // When it comes back its state is dropped; its stop, its answer, what it stashes and its timers have no effect.
     scene.gate.send(()).expect("it waits");
-    let answer = within_limit(answer).await.expect("answered");
+    let answer = soon(answer).await.expect("answered");
     assert_eq!(answer, Err(AskError::CrashedWhileHandling));
     let dropped = scene.dropped;
     let dropped = tokio::task::spawn_blocking(move || dropped.recv());
-    assert_eq!(within_limit(dropped).await.expect("no panic"), Ok(1));
+    assert_eq!(soon(dropped).await.expect("no panic"), Ok(1));
     assert_eq!(scene.worker.ask(Order::Incarnation).await, Ok((2, 2)));
-    within_limit(async {
+    soon(async {
         while system.hung() > 0 {
             tokio::task::yield_now().await;
         }
     })
     .await;
-    let report = within_limit(scene.tree.shutdown()).await;
+    let report = soon(scene.tree.shutdown()).await;
     assert!(report.is_clean(), "{report}");
 }
 
@@ -281,7 +276,7 @@ async fn one_that_was_given_up_may_panic_when_it_comes_back() {
         .expect("it runs");
     assert_eq!(scene.exit().await.0.kind(), "hung");
     scene.gate.send(()).expect("it waits");
-    within_limit(async {
+    soon(async {
         while system.hung() > 0 {
             tokio::time::sleep(Duration::from_millis(1)).await;
         }
@@ -358,7 +353,7 @@ async fn the_next_incarnation_of_one_that_was_killed_in_its_handler_begins_anew(
                 .tell(Order::Await(reply))
                 .await
                 .expect("it runs");
-            within_limit(async {
+            soon(async {
                 while scene.worker.queue_depth() > 0 {
                     tokio::task::yield_now().await;
                 }
@@ -372,7 +367,7 @@ async fn the_next_incarnation_of_one_that_was_killed_in_its_handler_begins_anew(
             }
         }
     };
-    let mut scene = within_limit(killed_in_time).await;
+    let mut scene = soon(killed_in_time).await;
     // It has nothing to do for longer than a handler may take.
     tokio::time::sleep(3 * BUDGET).await;
     assert_eq!(scene.ask(Order::Incarnation).await, Ok((2, 1)));

@@ -4,6 +4,8 @@ use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
+use treewarden_test_support::until_async;
+
 use super::{Agent, AgentConfig, AgentHandle, Preset, Seed, skew};
 use crate::datagram::Key;
 use crate::swim::{DownReason, Event, State};
@@ -30,16 +32,6 @@ fn any_port() -> SocketAddr {
     (Ipv4Addr::LOCALHOST, 0).into()
 }
 
-async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
-    let wait = async {
-        while !holds().await {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-    };
-    let waited = tokio::time::timeout(LIMIT, wait).await;
-    assert!(waited.is_ok(), "waited in vain until {what}");
-}
-
 /// Whether `node` takes exactly this process for a member that works.
 fn knows(node: &AgentHandle, other: &AgentHandle) -> bool {
     let row = node.member(other.id().name.as_str());
@@ -54,14 +46,14 @@ async fn until_all_know_each_other(nodes: &[&AgentHandle]) {
         let mut others = pairs.filter(|(a, b)| a.id().name != b.id().name);
         others.all(|(a, b)| knows(a, b))
     };
-    until("all know each other", async || all_know()).await;
+    until_async("all know each other", async || all_know()).await;
 }
 
 /// Waits until a node has heard so many more packets.
 async fn hear(node: &AgentHandle, packets: u64) {
     let heard = async || node.stats().await.unwrap().membership.packets_received;
     let enough = heard().await + packets;
-    until("it has heard more", async || heard().await >= enough).await;
+    until_async("it has heard more", async || heard().await >= enough).await;
 }
 
 #[tokio::test]
@@ -86,7 +78,7 @@ async fn a_node_whose_clock_was_ahead_is_back_above_the_identity_that_the_others
         c.leave().await.unwrap();
         // What follows begins above it.
         let is_known = |node: &AgentHandle| node.member("c").is_some_and(|row| row.state.is_down());
-        until("its leave is known", async || is_known(&a) && is_known(&b)).await;
+        until_async("its leave is known", async || is_known(&a) && is_known(&b)).await;
     }
 }
 
@@ -100,7 +92,7 @@ async fn a_node_is_kept_out_for_as_long_as_another_process_of_its_name_lives() {
     skew::AHEAD.set(Duration::ZERO);
     let second = start("c", any_port(), &[&a]).await;
     let replaced = State::Down(DownReason::Replaced);
-    until("it hears of the other", async || second.state() == replaced).await;
+    until_async("it hears of the other", async || second.state() == replaced).await;
     hear(&second, 20).await;
     assert_eq!(second.state(), replaced);
     assert!(knows(&a, &first) && first.state() == State::Alive);
@@ -118,7 +110,7 @@ async fn a_process_that_was_replaced_does_not_come_back_when_its_successor_ends(
     let second = start("c", any_port(), &[&a]).await;
     until_all_know_each_other(&[&a, &b, &second]).await;
     let replaced = State::Down(DownReason::Replaced);
-    until("it is replaced", async || first.state() == replaced).await;
+    until_async("it is replaced", async || first.state() == replaced).await;
     second.leave().await.unwrap();
     hear(&first, 20).await;
     assert_eq!(first.state(), replaced);

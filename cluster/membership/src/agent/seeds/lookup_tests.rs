@@ -171,8 +171,7 @@ async fn a_file_that_hangs_holds_up_no_other_seed_and_takes_one_thread() {
     let file = Scratch::new("pipe");
     let made = std::process::Command::new("mkfifo").arg(&file.0).status();
     if !made.is_ok_and(|status| status.success()) {
-        println!("skipped: there is no mkfifo");
-        return;
+        return treewarden_test_support::skip("mkfifo");
     }
     let (names, _) = lookup([]);
     let seeds = vec![
