@@ -18,7 +18,7 @@ use treewarden_cluster::{
 use treewarden_entities::{Entity, EntityContext, Kind};
 use treewarden_operate::{Listen, Operate};
 use treewarden_persistence::{Expected, NewEvent, Store, backup, storage::Files};
-use treewarden_runtime::{Action, ActionOrder, Failure, System};
+use treewarden_runtime::{Action, ActionOrder, Actor, Context, Failure, System};
 use treewarden_supervisor::{Child, Shutdown, Supervisor, Tree};
 use treewarden_test_support::{temp_dir, until_async};
 
@@ -39,10 +39,24 @@ fn treewarden(arguments: &[&str], answer: &str) -> Output {
     child.wait_with_output().expect("it ends")
 }
 
+struct Idle;
+
+impl Actor for Idle {
+    type Msg = ();
+    type Error = Failure;
+
+    async fn handle(&mut self, (): (), _: &mut Context<Self>) -> Result<(), Failure> {
+        Ok(())
+    }
+}
+
 async fn service() -> (Tree, String) {
+    service_with(Child::future("mail", std::future::pending::<()>)).await
+}
+
+async fn service_with(child: Child) -> (Tree, String) {
     let system = System::new("shop");
-    let forever = || async { std::future::pending::<()>().await };
-    let app = Supervisor::one_for_one("app").child(Child::future("mail", forever));
+    let app = Supervisor::one_for_one("app").child(child);
     let server = Operate::attach(&system).serve(SocketAddr::from(([127, 0, 0, 1], 0)));
     let page = server.expect("there are ports").page_addr();
     let tree = app.start(&system).await.expect("it starts");
@@ -179,7 +193,8 @@ async fn endure(tree: &Tree) {
 
 #[tokio::test]
 async fn weak_places_are_told_with_an_exit_code_until_they_are_accepted_or_mended() {
-    let (tree, page) = service().await;
+    let mail = Child::actor("mail", |_| async { Ok(Idle) });
+    let (tree, page) = service_with(mail).await;
     let (text, code) = run(&["audit", &page], "").await;
     assert!(
         text.starts_with("HIGH CrashesEndAll\n  /app/mail: 2 crashes in a row end the tree /app\n"),

@@ -235,7 +235,8 @@ fn the_map_has_every_module_of_every_crate() {
 #[test]
 fn every_feature_of_a_crate_is_in_its_documentation() {
     let mut missing = Vec::new();
-    for folder in crates() {
+    // The features of the facade have a page in the book, which another test checks.
+    for folder in crates().into_iter().filter(|folder| folder != "treewarden") {
         let manifest = read(root().join(&folder).join("Cargo.toml"));
         let Some((_, features)) = manifest.split_once("\n[features]\n") else {
             continue;

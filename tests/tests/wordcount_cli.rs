@@ -45,7 +45,7 @@ fn flags_that_make_no_sense_are_refused() {
         "none, raft, etcd=HOST:PORT or postgres=URL",
     );
     check("--lease etcd", "needs an address");
-    check("--lease postgres=nonsense", "--lease postgres: the address");
+    check("--lease postgres=nonsense", "invalid PostgreSQL address");
     check("--input", "--input needs at least one file or folder");
     check("--unknown", "--unknown");
     check("stray", "stray");

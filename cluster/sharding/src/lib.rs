@@ -77,6 +77,9 @@
 //! and keeps the order of each sender. The order can break if the move is redirected to another
 //! node, or if the previous owner stops responding. If a node or a connection is lost, the messages
 //! in flight to it are lost too.
+//!
+//! The feature `simulation` exports the cluster simulation for the tests of other crates. It is not
+//! part of the stable API.
 
 #![forbid(unsafe_code)]
 

@@ -68,8 +68,12 @@ async fn nodes_agree_through_the_replicated_store_and_go_on_without_one_of_them(
     })
     .await;
     for key in 0..20 {
-        let first = until(async || place(&parts[0], key).await).await;
-        until(async || (place(&parts[2], key).await.as_ref() == Some(&first)).then_some(())).await;
+        // Rebalancing may still move the key, so both nodes are asked in each attempt.
+        until(async || {
+            let first = place(&parts[0], key).await?;
+            (place(&parts[2], key).await? == first).then_some(())
+        })
+        .await;
     }
     let a = parts.remove(0);
     soon(a.tree.shutdown()).await;

@@ -1,21 +1,15 @@
-//! What the crates of Treewarden share, without a dependency of its own unless a feature asks for it.
+//! Code that the crates of Treewarden share. It has no dependencies unless a feature adds them.
 //!
-//! **Maturity: internal.** Everything except the `lease` module can change in any version.
+//! **Maturity: internal.** Only [`lease`] is for users, who find it as `treewarden::lease`. It has
+//! the lease trait and fencing tokens. Everything else can change in any version.
 //!
-//! | module | subject |
+//! | Feature | Adds |
 //! |---|---|
-//! | [`lease`] | who may do a piece of work, and the token by which a resource can tell |
-//! | [`random`] | numbers that follow from a seed |
-//! | [`backoff`] | how delays grow |
-//! | [`drivers`] | detection of a tokio runtime without timers or I/O |
-//! | [`duration`] | durations in files of settings |
-//! | [`sync`] | locks that outlive a panic |
-//! | [`local`] | thread-local cells on the paths of messages |
-//! | [`clock`] | the time of day, and clocks that count through the suspension of a machine (feature `clock`; `skewed-clocks` for tests) |
-//! | [`text`] | text files as people save them |
-//! | `tls` | TLS for connections to servers that somebody else runs (feature `tls`) |
-//!
-//! [`lease`] is for users, who find it as `treewarden::lease`. The rest is plumbing and may change with any version.
+//! | `clock` | The wall clock, and monotonic clocks that count during a suspend |
+//! | `skewed-clocks` | Clocks that a test can move |
+//! | `config` | The reader of all TOML formats |
+//! | `tls` | TLS for connections to external servers |
+//! | `postgres` | The same as `tls`; PostgreSQL connections are in `treewarden-postgres` |
 
 #![forbid(unsafe_code)]
 

@@ -15,7 +15,7 @@ use treewarden_sharding::simulation::{self as cluster, Entities};
 use super::stores::{Question, ask_any, storage};
 use super::*;
 
-const SEEDS: u64 = 2;
+const SEEDS: u64 = 4;
 /// So many ranges have an entity.
 const RANGES: u16 = 8;
 /// How long a call waits for a majority.
