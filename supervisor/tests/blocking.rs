@@ -135,13 +135,13 @@ async fn one_that_does_not_listen_is_reported_and_left_behind_and_one_that_comes
         let _ = held.recv();
         Ok::<(), Failure>(())
     });
-    let soon = Shutdown::Timeout(Duration::from_millis(20));
+    let briefly = Shutdown::Timeout(Duration::from_millis(20));
     let tree = Supervisor::one_for_one("app")
         // The late one has so long to come back, on a busy machine too.
         .report_hung_after(Duration::from_secs(4))
         .abandon_hung_on_shutdown()
-        .child(deaf.shutdown(soon))
-        .child(late.shutdown(soon))
+        .child(deaf.shutdown(briefly))
+        .child(late.shutdown(briefly))
         .start(&system())
         .await
         .expect("it starts");
