@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
+use tokio::task::JoinSet;
 use tokio::time::Instant;
 use treewarden_cluster::Node;
 use treewarden_cluster::remote::{Lane, RemoteMessage};
@@ -40,7 +41,11 @@ pub(crate) fn child(node: Arc<Node>, name: &str) -> Child {
     Child::actor("$cycles", move |init| {
         let (node, target) = (node.clone(), target.clone());
         let exposed = node.expose(&target, &init.myself());
-        let detector = exposed.map(|()| Detector { node, target });
+        let detector = exposed.map(|()| Detector {
+            node,
+            target,
+            checks: JoinSet::new(),
+        });
         async move { Ok(detector?) }
     })
 }
@@ -48,13 +53,15 @@ pub(crate) fn child(node: Arc<Node>, name: &str) -> Child {
 struct Detector {
     node: Arc<Node>,
     target: String,
+    /// The endless check. It is not a task of the actor, because a graceful stop waits for those.
+    checks: JoinSet<()>,
 }
 
 impl Actor for Detector {
     type Msg = ListWaits;
     type Error = Failure;
 
-    async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+    async fn started(&mut self, _: &mut Context<Self>) -> Result<(), Failure> {
         let (node, target) = (self.node.clone(), self.target.clone());
         let checking = async move {
             loop {
@@ -62,7 +69,7 @@ impl Actor for Detector {
                 check(&node, &target).await;
             }
         };
-        cx.spawn(checking).await;
+        self.checks.spawn(checking);
         Ok(())
     }
 

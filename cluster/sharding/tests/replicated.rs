@@ -76,7 +76,8 @@ async fn nodes_agree_through_the_replicated_store_and_go_on_without_one_of_them(
         .await;
     }
     let a = parts.remove(0);
-    soon(a.tree.shutdown()).await;
+    let report = soon(a.tree.shutdown()).await;
+    assert!(report.is_clean(), "{report}");
     soon(a.node.shutdown()).await;
     for key in 0..20 {
         let now = until(async || place(&parts[0], key).await).await;
