@@ -1,12 +1,14 @@
 //! Leases and the map, from each node.
 
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use treewarden_base::lease::LeaseError;
+use treewarden_cluster::transport::Gate;
 use treewarden_consensus::{ConsensusError, Unserved};
 use treewarden_test_support::{soon, temp_dir, until_some};
 
-use crate::lab::{Part, start};
+use crate::lab::{ABC, Options, Part, start};
 
 const TTL: Duration = Duration::from_secs(30);
 
@@ -176,4 +178,27 @@ async fn a_client_that_asks_nothing_sends_nothing_and_has_no_task() {
     assert!(!scratch.path().join("d").exists(), "only voters write");
     soon(d.consensus.put("k", "v")).await.unwrap();
     assert!(asked() > before);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_client_with_a_broken_link_to_the_leader_calls_through_a_follower() {
+    static GATE: LazyLock<Gate> = LazyLock::new(Gate::new);
+    let scratch = temp_dir();
+    let voters = start(&scratch, &ABC).await;
+    let options = Options {
+        node: |config| config.gate(GATE.clone()),
+        ..Options::default()
+    };
+    let seeds: Vec<&Part> = voters.iter().collect();
+    let client = Part::with(options, "d", &ABC, &scratch.path().join("d"), &seeds).await;
+    let store = &client.consensus;
+    let leader = until_some("a leader", async || store.report().await.ok()?.leader).await;
+    let leader = voters
+        .iter()
+        .find(|part| part.node.id().name.as_str() == leader);
+    GATE.cut(leader.unwrap().node.local_addr());
+
+    until_some("a write", async || store.put("key", "value").await.ok()).await;
+    let entry = until_some("a read", async || store.get("key").await.ok()).await;
+    assert_eq!(*entry.unwrap().value, *b"value");
 }

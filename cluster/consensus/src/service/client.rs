@@ -25,6 +25,9 @@ const GREET_MAX: Duration = Duration::from_millis(200);
 
 /// Longer timeouts are cut to this, so that a deadline cannot overflow.
 const TIMEOUT_MAX: Duration = Duration::from_secs(365 * 24 * 60 * 60);
+/// How long a leader must be unreachable before calls go through a follower. Followers stop naming
+/// a dead leader sooner, so relaying does not delay a failover.
+const RELAY_AFTER: Duration = Duration::from_secs(3);
 
 #[derive(Default)]
 pub(crate) struct Client {
@@ -38,6 +41,8 @@ struct Known {
     voters: HashMap<String, RemoteRef<Message>>,
     /// The voters whose last call got no response.
     suspects: HashSet<String>,
+    /// The time since which each voter has not responded to this node.
+    silent_since: HashMap<String, Instant>,
 }
 
 /// The result of sending a call to one voter.
@@ -92,6 +97,7 @@ impl Client {
             },
             None => why.into(),
         };
+        let mut silent = HashSet::new();
         loop {
             let voter = match search.next() {
                 Step::Ask(voter) => voter,
@@ -110,9 +116,24 @@ impl Client {
                 true => left.min(ATTEMPT_MAX + call.wait()),
                 false => left,
             };
-            match self.ask(consensus, &voter, &call, limit).await {
+            let mut asked = self.ask(consensus, &voter, &call, limit).await;
+            self.note_silence(&voter, &asked, &mut silent);
+            let mut is_relayed = false;
+            if let Asked::Not(Rejection::Follows {
+                leader: Some(leader),
+            }) = &asked
+                && silent.contains(leader)
+                && self.is_long_silent(leader)
+            {
+                let limit = limit.min(deadline.saturating_duration_since(Instant::now()));
+                let node = &consensus.inner.node;
+                if let Some(relayed) = self.ask_through(node, &voter, leader, &call, limit).await {
+                    (asked, is_relayed) = (relayed, true);
+                }
+            }
+            match asked {
                 Asked::Served(answer) => {
-                    if !matches!(call, Call::Changes { .. }) {
+                    if !is_relayed && !matches!(call, Call::Changes { .. }) {
                         self.known(|known| {
                             if known.leader.as_deref() != Some(&voter) {
                                 known.leader = Some(voter);
@@ -135,6 +156,76 @@ impl Client {
                     return Err(ConsensusError::Unknown { why });
                 }
             }
+        }
+    }
+
+    /// Records whether a voter has responded. `silent` holds those that have not in this call.
+    fn note_silence(&self, voter: &str, asked: &Asked, silent: &mut HashSet<String>) {
+        if let Asked::Not(Rejection::Unreachable { .. }) | Asked::Unknown(_) = asked {
+            silent.insert(voter.to_owned());
+            let now = Instant::now();
+            self.known(|known| *known.silent_since.entry(voter.to_owned()).or_insert(now));
+        } else {
+            silent.remove(voter);
+            self.known(|known| known.silent_since.remove(voter));
+        }
+    }
+
+    fn is_long_silent(&self, voter: &str) -> bool {
+        let since = self.known(|known| known.silent_since.get(voter).copied());
+        since.is_some_and(|since| since.elapsed() >= RELAY_AFTER)
+    }
+
+    /// Sends a call to `leader` through `follower`, around a broken link. Returns `None` if the
+    /// call had no effect.
+    async fn ask_through(
+        &self,
+        node: &Node,
+        follower: &str,
+        leader: &str,
+        call: &Call,
+        limit: Duration,
+    ) -> Option<Asked> {
+        if node.id().name.as_str() == follower {
+            return None;
+        }
+        let remote = self.reference(node, follower).ok()?;
+        let (leader, call) = (leader.to_owned(), call.clone());
+        let asked = remote.ask(|reply| Message::Relay {
+            leader,
+            call,
+            reply,
+        });
+        match asked.timeout(limit).await {
+            Ok(Ok(answer)) => Some(Asked::Served(answer)),
+            Ok(Err(refusal)) => {
+                Some(refusal.into()).filter(|asked| !matches!(asked, Asked::Not(_)))
+            }
+            Err(error) if error.is_safe_to_retry() => None,
+            Err(error) => Some(Asked::Unknown(error.to_string())),
+        }
+    }
+
+    /// Passes on the call of a client that cannot reach `leader`.
+    pub(crate) async fn relay(
+        &self,
+        node: &Node,
+        leader: &str,
+        call: Call,
+    ) -> Result<Served, NotServed> {
+        let not_sent = || NotServed::Follows { leader: None };
+        let remote = self.reference(node, leader).map_err(|_| not_sent())?;
+        // A call to a paused leader would have an unknown outcome, and a greeting has none.
+        let greeted = remote.ask(|reply| Message::Greet { reply });
+        greeted.timeout(GREET_MAX).await.map_err(|_| not_sent())?;
+        let limit = ATTEMPT_MAX.saturating_add(call.wait()).min(TIMEOUT_MAX);
+        let asked = remote.ask(|reply| Message::Call { call, reply });
+        match asked.timeout(limit).await {
+            Ok(result) => result,
+            Err(error) if error.is_safe_to_retry() => Err(not_sent()),
+            Err(error) => Err(NotServed::Unknown {
+                why: error.to_string(),
+            }),
         }
     }
 

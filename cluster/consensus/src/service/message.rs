@@ -30,6 +30,13 @@ pub(crate) enum Message {
         call: Call,
         reply: Reply<Result<Served, NotServed>>,
     },
+    /// A call that the voter passes on to a leader which the client cannot reach. Release 8f7e94e
+    /// cannot decode this message.
+    Relay {
+        leader: String,
+        call: Call,
+        reply: Reply<Result<Served, NotServed>>,
+    },
 }
 
 impl RemoteMessage for Message {

@@ -10,12 +10,12 @@ use tokio::time::{Instant, sleep};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::remote::RemoteRef;
-use treewarden_runtime::{Actor, ActorRef, Context, Failure};
+use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply};
 
 use super::bootstrap::{Greeting, Standing, Store, Waits, standing};
-use super::client::locate;
+use super::client::{Client, locate};
 use super::handle::Consensus;
-use super::message::{Message, NotServed, TARGET};
+use super::message::{Message, NotServed, Served, TARGET};
 use super::peers::NodePeers;
 use super::rejoin::{self, Recovery};
 use super::status_log::StatusLog;
@@ -85,7 +85,10 @@ pub(crate) async fn run(stop: Stop, consensus: Consensus) -> Result<(), Failure>
 
 /// Runs the voter until the child is to stop (`None`), or until the voter fails.
 async fn vote(stop: &Stop, consensus: &Consensus, voter: Arc<Voter>) -> Option<Failure> {
-    let actor = stop.cx.system().spawn(Ingress(voter.clone()));
+    let actor = stop
+        .cx
+        .system()
+        .spawn(Ingress(voter.clone(), Arc::default()));
     let exposed = voter.node.expose(TARGET, &actor);
     let registration = Registration {
         actor,
@@ -352,8 +355,29 @@ pub(crate) fn list_mismatch(node: &str, list: &[String], status: &Status) -> Opt
     })
 }
 
-/// The actor that receives messages from other nodes.
-struct Ingress(Arc<Voter>);
+/// The actor that receives messages from other nodes. Its client relays calls to the leader.
+struct Ingress(Arc<Voter>, Arc<Client>);
+
+impl Ingress {
+    /// Replies with the result of `call` from a task of its own, within the limit on calls.
+    fn serve(
+        &self,
+        reply: Reply<Result<Served, NotServed>>,
+        call: impl Future<Output = Result<Served, NotServed>> + Send + 'static,
+    ) {
+        match self.0.calls.clone().try_acquire_owned() {
+            Ok(permit) => {
+                tokio::spawn(async move {
+                    reply.send(call.await);
+                    drop(permit);
+                });
+            }
+            Err(_) => reply.send(Err(NotServed::NotReady {
+                why: format!("it has reached its limit of {CALLS_MAX} concurrent calls"),
+            })),
+        }
+    }
+}
 
 impl Actor for Ingress {
     type Msg = Message;
@@ -378,17 +402,19 @@ impl Actor for Ingress {
                     reply.send(Some(answer.into()));
                 });
             }
-            Message::Call { call, reply } => match voter.calls.clone().try_acquire_owned() {
-                Ok(permit) => {
-                    tokio::spawn(async move {
-                        reply.send(voter.serve(call).await);
-                        drop(permit);
-                    });
-                }
-                Err(_) => reply.send(Err(NotServed::NotReady {
-                    why: format!("it has reached its limit of {CALLS_MAX} concurrent calls"),
-                })),
-            },
+            Message::Call { call, reply } => {
+                self.serve(reply, async move { voter.serve(call).await })
+            }
+            Message::Relay {
+                leader,
+                call,
+                reply,
+            } => {
+                let client = self.1.clone();
+                self.serve(reply, async move {
+                    client.relay(&voter.node, &leader, call).await
+                });
+            }
         }
         Ok(())
     }
