@@ -1,4 +1,4 @@
-//! Whoever writes a `[consensus]` section for a program that has no use for it hears of it.
+//! A node reports a `[consensus]` section that its program does not use.
 
 use std::time::Duration;
 

@@ -82,7 +82,7 @@ async fn systemd_is_notified_of_readiness_liveness_and_shutdown() {
     problems.lock().unwrap().clear();
     receive(&socket, "READY=1").await;
 
-    // The service goes on when one of several trees stops.
+    // The service keeps running when one of several trees stops.
     let import = Supervisor::one_for_one("import").start(&system).await;
     import.unwrap().shutdown().await;
     problems

@@ -149,7 +149,7 @@ mod tests {
     #[test]
     fn without_a_listener_nothing_is_put_into_words_and_the_first_listener_stays() {
         let system = System::new("test");
-        system.emit_event(|| unreachable!("nobody listens"));
+        system.emit_event(|| unreachable!("there is no subscriber"));
         let kinds = Arc::new(Kinds::default());
         system.event_sink_or(|| kinds.clone());
         system.event_sink_or(|| unreachable!("there is one"));

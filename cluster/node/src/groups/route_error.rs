@@ -10,7 +10,7 @@ use crate::remote::RemoteAskError;
 pub enum GroupRouteError<M> {
     /// No member is eligible: the group is empty, or all members are unreachable, draining, stopped
     /// or ejected.
-    #[error("{NOBODY}")]
+    #[error("{NO_MEMBER}")]
     NobodyEligible(M),
     /// All eligible members are full.
     #[error("all members of the group are full; the message was not sent")]
@@ -30,7 +30,7 @@ impl<M> GroupRouteError<M> {
     }
 }
 
-const NOBODY: &str = "the group has no eligible member: it is empty, or all are unreachable, draining, stopped or ejected; the message was not sent";
+const NO_MEMBER: &str = "the group has no eligible member: it is empty, or all are unreachable, draining, stopped or ejected; the message was not sent";
 
 impl<M> fmt::Debug for GroupRouteError<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -43,7 +43,7 @@ impl<M> fmt::Debug for GroupRouteError<M> {
 pub enum GroupAskError {
     /// No member is eligible, or in a [gather](super::GroupRouter::request_all), this member is
     /// not. The message was not created.
-    #[error("{}", NOBODY)]
+    #[error("{}", NO_MEMBER)]
     NobodyEligible,
     /// The ask to the chosen member failed.
     #[error("{0}")]

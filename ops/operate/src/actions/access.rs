@@ -70,8 +70,8 @@ pub(crate) enum Access {
     Open,
     /// The application that this is a part of knows its users.
     Asked(Arc<Who>),
-    /// It only shows.
-    Nobody,
+    /// The dashboard allows no actions.
+    ReadOnly,
 }
 
 /// Why a request may not act.
@@ -93,7 +93,7 @@ impl Access {
     pub(super) fn check(&self, head: &HeaderMap) -> Result<Option<String>, Refused> {
         check_origin(head)?;
         match self {
-            Self::Nobody => Err(forbidden("this dashboard is read-only")),
+            Self::ReadOnly => Err(forbidden("this dashboard is read-only")),
             Self::Open => Err(forbidden(
                 "actions from other machines need TLS and a token; set both, or keep the dashboard on loopback and reach it with ssh -L, \
                  kubectl port-forward or a local TLS proxy",
@@ -119,7 +119,7 @@ impl Access {
         match self {
             Self::Remote(_) => true,
             Self::Local(token) => token.is_some() && !is_from_here(head),
-            Self::Open | Self::Asked(_) | Self::Nobody => false,
+            Self::Open | Self::Asked(_) | Self::ReadOnly => false,
         }
     }
 }
@@ -132,7 +132,7 @@ impl fmt::Debug for Access {
             Self::Remote(_) => "With a token",
             Self::Open => "Open",
             Self::Asked(_) => "Asked",
-            Self::Nobody => "Nobody",
+            Self::ReadOnly => "ReadOnly",
         })
     }
 }
@@ -307,7 +307,7 @@ mod tests {
     #[test]
     fn nobody_acts_on_an_open_port_and_an_application_says_who_does() {
         assert!(Access::Open.check(&head(&OWN)).is_err());
-        assert!(Access::Nobody.check(&head(&OWN)).is_err());
+        assert!(Access::ReadOnly.check(&head(&OWN)).is_err());
         let asked = Access::Asked(Arc::new(|head| Some(text(head, "x-user")?.to_owned())));
         assert!(asked.check(&head(&OWN)).is_err());
         let known = asked.check(&with(&OWN, ("x-user", "eve")));

@@ -165,7 +165,7 @@ impl Listen {
             )));
         }
         Ok(match &self.token {
-            _ if self.is_read_only => Access::Nobody,
+            _ if self.is_read_only => Access::ReadOnly,
             token if self.is_local() => Access::Local(token.clone()),
             Some(token) if is_tls => Access::Remote(token.clone()),
             _ => Access::Open,

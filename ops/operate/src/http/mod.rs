@@ -159,7 +159,7 @@ impl Operate {
     /// [`page_router_for`](Self::page_router_for).
     pub fn page_router(&self, hosts: impl IntoIterator<Item = String>) -> Router {
         let hosts = hosts.into_iter().map(|host| host.to_ascii_lowercase());
-        self.page(hosts.collect(), Access::Nobody, None)
+        self.page(hosts.collect(), Access::ReadOnly, None)
     }
 
     /// Returns a dashboard like [`page_router`](Self::page_router) that also allows actions.

@@ -12,8 +12,8 @@
 //!
 //! **Defaults.** None.
 //!
-//! **When not to use it.** For work that goes on when the caller has gone. A future that blocks its
-//! thread is not stopped by any time-out.
+//! **When not to use it.** Do not use it for work that must continue after its caller is cancelled.
+//! No timeout can stop a future that blocks its thread.
 //!
 //! ```
 //! use std::time::{Duration, Instant};

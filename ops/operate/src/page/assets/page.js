@@ -227,8 +227,8 @@ function showTree({ all, rows }) {
   });
   if (!isSame) body.replaceChildren(...shown);
   const left = all - rows.length;
-  const nobody = place.search ? "No path contains this text." : "There are no children.";
-  $("#more").textContent = left > 0 ? `and ${count(left)} more with fewer failures and less load; use the search to find them` : all ? "" : nobody;
+  const emptyText = place.search ? "No path contains this text." : "There are no children.";
+  $("#more").textContent = left > 0 ? `and ${count(left)} more with fewer failures and less load; use the search to find them` : all ? "" : emptyText;
 }
 
 function fillRow(line, row) {
