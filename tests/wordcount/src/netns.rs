@@ -40,6 +40,9 @@ pub struct Traffic {
 impl Lab {
     /// What this machine lacks for a lab, if anything.
     pub fn missing() -> Option<String> {
+        // All probes of a process use one name, so they must not overlap.
+        static PROBING: std::sync::Mutex<()> = std::sync::Mutex::new(());
+        let _probing = PROBING.lock();
         let name = format!("{PREFIX}-{}-try", std::process::id());
         let tried = ip(&["netns", "add", &name]);
         let _ = ip(&["netns", "del", &name]);
