@@ -299,6 +299,8 @@ pub use treewarden_testkit as testkit;
 #[doc(inline)]
 pub use treewarden_volumes as volumes;
 
+#[cfg(feature = "app")]
+pub mod app;
 pub mod protection;
 pub mod steps;
 

@@ -80,6 +80,8 @@
 //! [`NotEncoded`](treewarden_runtime::AskError::NotEncoded), and the actor logs a warning. The
 //! writes of one message are limited to 16 MiB, and names to 1024 bytes.
 
+#[cfg(feature = "serde")]
+pub mod cbor;
 mod child;
 mod claim;
 mod effects;

@@ -11,6 +11,7 @@
 //! backend, implement [`Storage`] and [`Reader`], and run the suite in the module `conformance`
 //! (feature `conformance`).
 
+mod asynchronous;
 pub(crate) mod closing;
 mod end;
 mod error;
@@ -23,6 +24,7 @@ mod simulated;
 use std::fmt;
 use std::sync::Arc;
 
+pub use self::asynchronous::{AsyncReader, AsyncStorage, StorageFuture};
 pub use self::end::DurableEnd;
 pub use self::error::{StorageError, StorageErrorKind};
 pub use self::files::Files;
@@ -204,6 +206,12 @@ pub trait Storage: Send + 'static {
 
     /// Returns a reader of the same files, which any thread can use concurrently with the writer.
     fn reader(&self) -> Arc<dyn Reader>;
+
+    /// Returns the asynchronous methods of a storage that waits for a network. Its other methods,
+    /// such as [`is_copy`](Self::is_copy), must not block then. The default is `None`.
+    fn as_async(&mut self) -> Option<&mut dyn AsyncStorage> {
+        None
+    }
 }
 
 /// Reads the files of a [`Storage`].
@@ -215,6 +223,12 @@ pub trait Reader: Send + Sync + 'static {
     ///
     /// Fails with [`NotFound`](StorageErrorKind::NotFound) if the file does not exist.
     fn read(&self, file: &FileName, offset: u64, into: &mut [u8]) -> Result<usize, StorageError>;
+
+    /// Returns the asynchronous reader of a storage that waits for a network. The default is
+    /// `None`.
+    fn as_async(&self) -> Option<&dyn AsyncReader> {
+        None
+    }
 }
 
 impl Storage for Box<dyn Storage> {
@@ -280,5 +294,9 @@ impl Storage for Box<dyn Storage> {
 
     fn reader(&self) -> Arc<dyn Reader> {
         (**self).reader()
+    }
+
+    fn as_async(&mut self) -> Option<&mut dyn AsyncStorage> {
+        (**self).as_async()
     }
 }
