@@ -1,1 +1,34 @@
-//! One entry point for durable services.
+//! [`App`]: durable entities that run unchanged in one process or on a cluster.
+//!
+//! **Maturity: beta.** It is complete, but still being hardened.
+//!
+//! An app joins the stores, sharding, Raft and volumes of the other modules. Its
+//! [configuration](AppConfig) alone selects where the data is kept:
+//!
+//! | Configuration | Processes | Data |
+//! |---|---|---|
+//! | none | one | a directory |
+//! | `database_url` | one | PostgreSQL |
+//! | `node_file` | three or more | Raft volumes on the nodes' own disks |
+//! | both | three or more | PostgreSQL |
+//!
+//! See `docs/concepts/app.md` for an example, and for the guarantees.
+
+mod builder;
+mod config;
+mod data_dir;
+mod deployment;
+mod entity;
+mod error;
+mod ranges;
+mod run;
+mod shared;
+
+pub use treewarden_persistence::actor::{Model, Snapshots, Stored};
+
+pub use self::builder::App;
+pub use self::config::AppConfig;
+pub use self::entity::{
+    Call, CallError, Context, DurableEntity, Entities, EntityOptions, EntityRef, IntoKey,
+};
+pub use self::error::AppError;

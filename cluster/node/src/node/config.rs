@@ -228,6 +228,11 @@ impl NodeConfig {
         self
     }
 
+    /// Returns the name of the node.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
     /// Returns the configuration of the cluster's Raft store, if there is one.
     pub fn consensus_settings(&self) -> Option<&ConsensusSettings> {
         self.consensus.as_ref()

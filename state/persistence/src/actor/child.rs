@@ -84,6 +84,16 @@ impl<A: EventSourced> PersistentOptions<A> {
         }
     }
 
+    /// Creates the options for either model. With [`StateStored`](super::Model::StateStored), each
+    /// event must be a whole state. Not part of the public API.
+    #[doc(hidden)]
+    pub fn with_model(model: super::Model) -> Self {
+        Self {
+            is_whole: model == super::Model::StateStored,
+            ..Self::new()
+        }
+    }
+
     /// Sets when snapshots are saved.
     pub fn snapshots(mut self, snapshots: Snapshots<A::State>) -> Self {
         self.snapshots = snapshots;

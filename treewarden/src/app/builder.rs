@@ -1,0 +1,152 @@
+//! [`App`].
+
+use std::any::TypeId;
+use std::fmt;
+use std::sync::Arc;
+
+use treewarden_cluster::Node;
+use treewarden_consensus::Consensus;
+use treewarden_runtime::System;
+use treewarden_sharding::Sharding;
+use treewarden_supervisor::Child;
+use treewarden_volumes::Volumes;
+
+use super::config::{AppConfig, check_name};
+use super::deployment::Deployment;
+use super::entity::{self, DurableEntity, Entities, EntityOptions};
+use super::error::AppError;
+use super::ranges::RangeServices;
+use super::shared::{Registry, Shared};
+
+/// A durable service that is being assembled.
+///
+/// Add its entity types, and then start its [child](Self::child) in your supervision tree. An app
+/// takes over no runtime, signals or logging. For a new program, [`run`](Self::run) does all that.
+pub struct App {
+    pub(super) config: AppConfig,
+    pub(super) shared: Arc<Shared>,
+    pub(super) deployment: Deployment,
+    pub(super) registry: Registry,
+    pub(super) range_services: RangeServices,
+    /// Children that start after the entities, and stop before them.
+    pub(super) children: Vec<Child>,
+}
+
+impl App {
+    /// Checks the configuration and the data directory. In a cluster, it also starts the node. No
+    /// store is opened until the [child](Self::child) starts.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the settings are invalid or incomplete, if the data directory belongs to another
+    /// app, node or deployment, or if the node cannot start.
+    pub async fn open(system: &System, mut config: AppConfig) -> Result<Self, AppError> {
+        config.check()?;
+        let deployment = Deployment::open(system, &mut config).await?;
+        let call_timeout = config.settings.call_timeout;
+        Ok(Self {
+            shared: Shared::new(config.name.clone(), system.clone(), call_timeout),
+            config,
+            deployment,
+            registry: Registry::default(),
+            range_services: RangeServices::default(),
+            children: Vec::new(),
+        })
+    }
+
+    /// Adds an entity type, and returns the handle that reaches its entities.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the type's [name](DurableEntity::NAME) is invalid or taken.
+    pub fn entities<E: DurableEntity>(&mut self) -> Result<Entities<E>, AppError> {
+        self.entities_with(EntityOptions::new())
+    }
+
+    /// Like [`entities`](Self::entities), with limits such as the time until passivation.
+    ///
+    /// # Errors
+    ///
+    /// See [`entities`](Self::entities).
+    pub fn entities_with<E: DurableEntity>(
+        &mut self,
+        options: EntityOptions,
+    ) -> Result<Entities<E>, AppError> {
+        check_name("entity type", E::NAME)?;
+        if self.registry.entity_types.contains_key(E::NAME) {
+            return Err(AppError::Invalid(format!(
+                "the app already has an entity type named {:?}; clone its handle instead",
+                E::NAME
+            )));
+        }
+        let kind = entity::kind::<E>(self.shared.clone(), self.deployment.store_of());
+        let requests = self.deployment.add(options.apply(kind))?;
+        self.registry.entity_types.insert(E::NAME, requests);
+        Ok(Entities::new(self.shared.clone()))
+    }
+
+    /// Makes a value, such as an HTTP client, available to handlers as a
+    /// [resource](super::Context::resource). It replaces an earlier value of the same type.
+    pub fn provide<T: Send + Sync + 'static>(&mut self, resource: T) {
+        let resources = &mut self.registry.resources;
+        resources.insert(TypeId::of::<T>(), Box::new(resource));
+    }
+
+    /// Adds a child of your own, which starts after the entities and stops before them.
+    pub fn supervise(&mut self, child: impl Into<Child>) {
+        self.children.push(child.into());
+    }
+
+    /// Returns the child that runs the app. Its ID is the app's name.
+    ///
+    /// In a single process, it has started once the store is open. In a cluster, it starts at once,
+    /// and the node is unready until it can serve. When the child is stopped, it hands its ranges
+    /// to other nodes and closes its stores.
+    pub fn child(mut self) -> Child {
+        let kind = self.range_services.into_kind(self.deployment.store_of());
+        let calls = self.deployment.add(kind);
+        self.registry.range_calls = Some(calls.expect("no other entity type has a $ in its name"));
+        self.shared.publish(self.registry);
+        let supervisor = self.deployment.into_supervisor(&self.shared.name);
+        supervisor.children(self.children).into()
+    }
+
+    /// Returns the system in which the app runs.
+    #[must_use]
+    pub fn system(&self) -> &System {
+        &self.shared.system
+    }
+
+    /// Returns the node, or `None` in a single process.
+    #[must_use]
+    pub fn node(&self) -> Option<&Arc<Node>> {
+        Some(&self.deployment.cluster()?.node)
+    }
+
+    /// Returns the Raft store, or `None` in a single process.
+    #[must_use]
+    pub fn consensus(&self) -> Option<&Consensus> {
+        Some(&self.deployment.cluster()?.consensus)
+    }
+
+    /// Returns the sharding, or `None` in a single process.
+    #[must_use]
+    pub fn sharding(&self) -> Option<&Sharding> {
+        Some(&self.deployment.cluster()?.sharding)
+    }
+
+    /// Returns the volumes, or `None` in a single process or on PostgreSQL.
+    #[must_use]
+    pub fn volumes(&self) -> Option<&Volumes> {
+        self.deployment.cluster()?.volumes.as_ref()
+    }
+}
+
+impl fmt::Debug for App {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("App")
+            .field("config", &self.config)
+            .field("entity_types", &self.registry.entity_types.keys())
+            .finish_non_exhaustive()
+    }
+}

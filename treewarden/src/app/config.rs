@@ -1,0 +1,265 @@
+//! [`AppConfig`]: the settings that select a deployment.
+
+use std::ffi::OsString;
+use std::fmt;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use treewarden_cluster::NodeConfig;
+use treewarden_supervisor::config::{self, Config, Sources};
+
+use super::error::AppError;
+
+const PREFIX: &str = "TREEWARDEN";
+/// The variable that names a configuration file.
+const FILE_VARIABLE: &str = "TREEWARDEN_CONFIG";
+/// The settings that select the data. Ignoring a misspelled one would start the app without it.
+const SELECTORS: [&str; 4] = ["DATA_DIR", "DATABASE_URL", "DATABASE_SCHEMA", "NODE_FILE"];
+const NAME_BYTES_MAX: usize = 48;
+
+/// The configuration of an [`App`](super::App).
+///
+/// | Setting | Default | Meaning |
+/// |---|---|---|
+/// | `data_dir` | `data/NAME` | this process's own data directory |
+/// | `database_url` | | the PostgreSQL server that stores the entities |
+/// | `database_schema` | the app's name | the schema for the app's tables |
+/// | `node_file` | | the [node's configuration](NodeConfig::from_file), which selects a cluster |
+/// | `replicas` | 3, or 1 with a single voter | the number of replicas of each volume |
+/// | `call_timeout` | `"30s"` | how long a call waits unless it has its own timeout |
+/// | `listen` | `127.0.0.1:8080` | the address of the HTTP server |
+/// | `operate` | `127.0.0.1:9464` | the address of metrics and probes; the dashboard has the next port |
+/// | `notice` | `"5s"`, or 0 on loopback | how long the HTTP server keeps serving after `SIGTERM` |
+/// | `log` | `info` | the log levels |
+///
+/// Only [`App::run`](super::App::run) uses the last four.
+#[must_use = "pass it to App::open"]
+pub struct AppConfig {
+    pub(super) name: String,
+    pub(super) settings: Settings,
+    pub(super) node: Option<NodeConfig>,
+    /// What was read, including the settings for the supervision tree.
+    pub(super) read: Option<Config<Settings>>,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Settings {
+    pub(super) data_dir: Option<PathBuf>,
+    pub(super) database_url: Option<String>,
+    pub(super) database_schema: Option<String>,
+    pub(super) node_file: Option<PathBuf>,
+    pub(super) replicas: Option<usize>,
+    #[serde(with = "config::time")]
+    pub(super) call_timeout: Duration,
+    pub(super) listen: SocketAddr,
+    pub(super) operate: SocketAddr,
+    pub(super) notice: Option<Notice>,
+    pub(super) log: String,
+}
+
+#[derive(Clone, Copy, Serialize, Deserialize)]
+#[serde(transparent)]
+pub(super) struct Notice(#[serde(with = "config::time")] pub(super) Duration);
+
+impl Default for Settings {
+    fn default() -> Self {
+        Self {
+            data_dir: None,
+            database_url: None,
+            database_schema: None,
+            node_file: None,
+            replicas: None,
+            call_timeout: Duration::from_secs(30),
+            listen: ([127, 0, 0, 1], 8080).into(),
+            operate: ([127, 0, 0, 1], 9464).into(),
+            notice: None,
+            log: "info".into(),
+        }
+    }
+}
+
+impl AppConfig {
+    /// Creates the default configuration: one process with the directory `data/NAME`.
+    ///
+    /// The name has up to 48 of the characters `a` to `z`, `0` to `9`, `_` and `-`, and starts with
+    /// a letter. It is recorded with the data, so it cannot be changed later.
+    pub fn new(name: impl Into<String>) -> Self {
+        Self {
+            name: name.into(),
+            settings: Settings::default(),
+            node: None,
+            read: None,
+        }
+    }
+
+    /// Reads the TOML file that `TREEWARDEN_CONFIG` names, if it is set, and then variables such as
+    /// `TREEWARDEN__DATABASE_URL`, which take precedence. Relative paths start at the working
+    /// directory.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a setting is unknown or invalid, or if the file cannot be read.
+    pub fn from_env(name: impl Into<String>) -> Result<Self, AppError> {
+        Self::from_variables(name, std::env::vars_os())
+    }
+
+    /// Like [`from_env`](Self::from_env), with these variables instead of the environment.
+    ///
+    /// # Errors
+    ///
+    /// See [`from_env`](Self::from_env).
+    pub fn from_variables(
+        name: impl Into<String>,
+        variables: impl IntoIterator<Item = (impl Into<OsString>, impl Into<OsString>)>,
+    ) -> Result<Self, AppError> {
+        let variables = variables.into_iter();
+        let variables: Vec<(OsString, OsString)> = variables
+            .map(|(name, value)| (name.into(), value.into()))
+            .collect();
+        let value_of = |name: &str| variables.iter().find(|(other, _)| other == name);
+        for selector in SELECTORS {
+            let (wrong, right) = (
+                format!("{PREFIX}_{selector}"),
+                format!("{PREFIX}__{selector}"),
+            );
+            if value_of(&wrong).is_some() && value_of(&right).is_none() {
+                return Err(AppError::Invalid(format!(
+                    "{wrong} is not a setting; write {right}, with two underscores"
+                )));
+            }
+        }
+        let mut sources = Sources::new();
+        if let Some((_, file)) = value_of(FILE_VARIABLE) {
+            sources = sources.file(file);
+        }
+        let read = sources.variables(PREFIX, variables).read::<Settings>()?;
+        Ok(Self {
+            settings: Settings::clone(&read),
+            read: Some(read),
+            ..Self::new(name)
+        })
+    }
+
+    /// Sets this process's own data directory.
+    pub fn data_dir(mut self, dir: impl Into<PathBuf>) -> Self {
+        self.settings.data_dir = Some(dir.into());
+        self
+    }
+
+    /// Stores the entities in PostgreSQL.
+    pub fn database_url(mut self, url: impl Into<String>) -> Self {
+        self.settings.database_url = Some(url.into());
+        self
+    }
+
+    /// Sets the PostgreSQL schema. The default is the app's name, with `_` for each `-`.
+    pub fn database_schema(mut self, schema: impl Into<String>) -> Self {
+        self.settings.database_schema = Some(schema.into());
+        self
+    }
+
+    /// Makes this process a node of a cluster. It replaces the setting `node_file`. The node's
+    /// configuration must name the [voters](NodeConfig::consensus).
+    pub fn node(mut self, node: NodeConfig) -> Self {
+        self.node = Some(node);
+        self
+    }
+
+    /// Sets the number of replicas of each volume. Use the same number on all nodes.
+    pub fn replicas(mut self, replicas: usize) -> Self {
+        self.settings.replicas = Some(replicas);
+        self
+    }
+
+    /// Sets how long a call waits unless it has [its own timeout](super::Call::timeout).
+    pub fn call_timeout(mut self, timeout: Duration) -> Self {
+        self.settings.call_timeout = timeout;
+        self
+    }
+
+    /// Sets the address of the HTTP server of [`App::run`](super::App::run).
+    pub fn listen(mut self, address: SocketAddr) -> Self {
+        self.settings.listen = address;
+        self
+    }
+
+    /// Sets the address at which [`App::run`](super::App::run) serves metrics and probes.
+    pub fn operate(mut self, address: SocketAddr) -> Self {
+        self.settings.operate = address;
+        self
+    }
+
+    pub(super) fn dir(&self) -> PathBuf {
+        let default = || PathBuf::from("data").join(&self.name);
+        self.settings.data_dir.clone().unwrap_or_else(default)
+    }
+
+    pub(super) fn schema(&self) -> String {
+        let default = || self.name.replace('-', "_");
+        self.settings
+            .database_schema
+            .clone()
+            .unwrap_or_else(default)
+    }
+
+    /// Rejects settings that are empty, or that would have no effect without another one.
+    pub(super) fn check(&self) -> Result<(), AppError> {
+        check_name("app", &self.name)?;
+        let settings = &self.settings;
+        let is_empty_path = |path: &Option<PathBuf>| *path == Some(PathBuf::new());
+        let is_empty = |text: &Option<String>| text.as_ref().is_some_and(|text| text.trim() == "");
+        let empty = [
+            ("data_dir", is_empty_path(&settings.data_dir)),
+            ("node_file", is_empty_path(&settings.node_file)),
+            ("database_url", is_empty(&settings.database_url)),
+            ("database_schema", is_empty(&settings.database_schema)),
+        ];
+        if let Some((setting, _)) = empty.iter().find(|(_, is_empty)| *is_empty) {
+            return Err(AppError::Invalid(format!(
+                "the setting {setting} is empty; give it a value, or remove it"
+            )));
+        }
+        let is_cluster = self.node.is_some() || settings.node_file.is_some();
+        let has_database = settings.database_url.is_some();
+        let problem = match settings.replicas {
+            Some(_) if !is_cluster => "replicas is set, but node_file is not; a cluster needs both",
+            Some(_) if has_database => "replicas has no effect with database_url; remove one",
+            Some(0) => "replicas is 0; it must be at least 1",
+            _ if settings.database_schema.is_some() && !has_database => {
+                "database_schema is set, but database_url is not; set both, or neither"
+            }
+            _ if settings.call_timeout.is_zero() => "call_timeout is 0; it must be positive",
+            _ => return Ok(()),
+        };
+        Err(AppError::Invalid(format!("the setting {problem}")))
+    }
+}
+
+/// Checks a name that becomes part of journal names, directory names and metric labels.
+pub(super) fn check_name(what: &str, name: &str) -> Result<(), AppError> {
+    let is_allowed = |c: char| matches!(c, 'a'..='z' | '0'..='9' | '_' | '-');
+    if name.len() <= NAME_BYTES_MAX
+        && name.starts_with(|c: char| c.is_ascii_lowercase())
+        && name.chars().all(is_allowed)
+    {
+        return Ok(());
+    }
+    Err(AppError::Invalid(format!(
+        "invalid {what} name {name:?}: a name starts with a letter, and has up to \
+         {NAME_BYTES_MAX} of the characters a to z, 0 to 9, _ and -"
+    )))
+}
+
+/// Leaves out the database URL, which may contain a password.
+impl fmt::Debug for AppConfig {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("AppConfig")
+            .field("name", &self.name)
+            .field("data_dir", &self.dir())
+            .field("node_file", &self.settings.node_file)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,191 @@
+//! Records which app, node and deployment a data directory belongs to.
+//!
+//! The deployments lay out their data differently, so another one would find no entities and start
+//! empty. The record is written once the deployment has opened its data, so that a first start with
+//! wrong settings leaves nothing to clean up.
+
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+use treewarden_base::text;
+
+use super::error::AppError;
+
+const FILE: &str = "app.json";
+const FORMAT: u32 = 1;
+/// The subdirectories of the single store, of the Raft store and of the volumes.
+pub(super) const STORE: &str = "store";
+pub(super) const CONSENSUS: &str = "consensus";
+pub(super) const VOLUMES: &str = "volumes";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Mode {
+    Directory,
+    Postgres,
+    Cluster,
+    ClusterOnPostgres,
+}
+
+impl Mode {
+    pub(super) fn describe(self) -> &'static str {
+        match self {
+            Self::Directory => "one process with a directory (no database_url and no node_file)",
+            Self::Postgres => "one process on PostgreSQL (database_url and no node_file)",
+            Self::Cluster => "a cluster with volumes (node_file and no database_url)",
+            Self::ClusterOnPostgres => "a cluster on PostgreSQL (node_file and database_url)",
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Record {
+    format: u32,
+    app: String,
+    mode: Mode,
+    node: Option<String>,
+}
+
+/// A data directory that is new, or belongs to this app, node and deployment.
+#[derive(Clone, Debug)]
+pub(super) struct DataDir {
+    pub(super) path: PathBuf,
+    record: Record,
+}
+
+impl DataDir {
+    /// Checks the directory without changing it.
+    pub(super) fn check(
+        path: PathBuf,
+        app: &str,
+        mode: Mode,
+        node: Option<&str>,
+    ) -> Result<Self, AppError> {
+        let record = Record {
+            format: FORMAT,
+            app: app.to_owned(),
+            mode,
+            node: node.map(str::to_owned),
+        };
+        let dir = Self { path, record };
+        match dir.read()? {
+            Some(found) => dir.compare(&found)?,
+            None => dir.check_unrecorded()?,
+        }
+        Ok(dir)
+    }
+
+    fn read(&self) -> Result<Option<Record>, AppError> {
+        let path = self.path.join(FILE);
+        let text = match text::read(&path) {
+            Ok(text) => text,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+            Err(error) => return Err(AppError::Io { path, error }),
+        };
+        let problem = match serde_json::from_str::<Record>(&text) {
+            Ok(record) if record.format == FORMAT => return Ok(Some(record)),
+            Ok(record) => format!("has format {}; use a newer release", record.format),
+            Err(error) => format!(
+                "is damaged: {error}; if the settings are those of the last start, delete this file"
+            ),
+        };
+        Err(AppError::OtherData(format!("{} {problem}", path.display())))
+    }
+
+    fn compare(&self, found: &Record) -> Result<(), AppError> {
+        let own = &self.record;
+        if found.app != own.app {
+            return Err(self.refuse(format_args!(
+                "belongs to the app {:?}, not {:?}; set another data_dir",
+                found.app, own.app
+            )));
+        }
+        if found.mode != own.mode {
+            return Err(self.other_mode(found.mode));
+        }
+        if let (Some(found), Some(own)) = (&found.node, &own.node)
+            && found != own
+        {
+            return Err(self.refuse(format_args!(
+                "belongs to the node {found:?}, not {own:?}; each node needs its own data_dir"
+            )));
+        }
+        // A node gets lost data back from its peers, but a single process has the only copy.
+        if own.mode == Mode::Directory && !self.has_files_in(STORE) {
+            return Err(self.refuse(format_args!(
+                "has lost its store; restore {STORE}/ from a backup, or delete {FILE} to start \
+                 with no entities"
+            )));
+        }
+        Ok(())
+    }
+
+    /// Infers the deployment from the subdirectories, for a directory without a record.
+    fn check_unrecorded(&self) -> Result<(), AppError> {
+        let mode = self.record.mode;
+        let is_cluster = matches!(mode, Mode::Cluster | Mode::ClusterOnPostgres);
+        if self.has_files_in(STORE) && mode != Mode::Directory {
+            return Err(self.other_mode(Mode::Directory));
+        }
+        if self.has_files_in(VOLUMES) && mode != Mode::Cluster {
+            return Err(self.other_mode(Mode::Cluster));
+        }
+        if self.has_files_in(CONSENSUS) && !is_cluster {
+            return Err(self.other_mode(Mode::ClusterOnPostgres));
+        }
+        let mut entries = fs::read_dir(&self.path).into_iter().flatten().flatten();
+        if entries.any(|entry| entry.file_name().to_string_lossy().starts_with("log-0")) {
+            return Err(self.refuse(format_args!(
+                "is itself a store; to use it in an app, move its files to {STORE}/"
+            )));
+        }
+        Ok(())
+    }
+
+    fn has_files_in(&self, subdirectory: &str) -> bool {
+        match fs::read_dir(self.path.join(subdirectory)) {
+            Ok(mut entries) => entries.next().is_some(),
+            // Any other error is reported by the component that opens the subdirectory.
+            Err(error) => error.kind() != io::ErrorKind::NotFound,
+        }
+    }
+
+    fn other_mode(&self, found: Mode) -> AppError {
+        self.refuse(format_args!(
+            "was written by {}, but the settings select {}; correct the settings, or move the data \
+             with a backup and a restore",
+            found.describe(),
+            self.record.mode.describe()
+        ))
+    }
+
+    fn refuse(&self, problem: std::fmt::Arguments<'_>) -> AppError {
+        let path = self.path.display();
+        AppError::OtherData(format!("the data directory {path} {problem}"))
+    }
+
+    /// Writes the record durably, unless it exists.
+    pub(super) async fn record(&self) -> Result<(), AppError> {
+        let (dir, path) = (self.clone(), self.path.join(FILE));
+        if path.exists() {
+            return Ok(());
+        }
+        let written = tokio::task::spawn_blocking(move || write(&dir.path, &dir.record)).await;
+        let written = written.unwrap_or_else(|error| Err(io::Error::other(error)));
+        written.map_err(|error| AppError::Io { path, error })
+    }
+}
+
+fn write(dir: &Path, record: &Record) -> io::Result<()> {
+    fs::create_dir_all(dir)?;
+    let temporary = dir.join(format!("{FILE}.new"));
+    let mut file = File::create(&temporary)?;
+    writeln!(file, "{}", serde_json::to_string_pretty(record)?)?;
+    file.sync_all()?;
+    fs::rename(temporary, dir.join(FILE))?;
+    #[cfg(unix)]
+    File::open(dir)?.sync_all()?;
+    Ok(())
+}

@@ -1,0 +1,110 @@
+//! A node of a cluster, with one store for each range on volumes or in PostgreSQL.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use treewarden_cluster::node::ConsensusSettings;
+use treewarden_cluster::{Node, NodeConfig};
+use treewarden_consensus::{Consensus, ConsensusConfig};
+use treewarden_persistence::storage::Postgres;
+use treewarden_runtime::System;
+use treewarden_sharding::{Sharding, ShardingConfig, Stores};
+use treewarden_supervisor::Supervisor;
+use treewarden_volumes::{Volumes, VolumesConfig};
+
+use crate::app::config::AppConfig;
+use crate::app::data_dir::{self, DataDir, Mode};
+use crate::app::error::AppError;
+
+const REPLICAS: usize = 3;
+
+pub(in crate::app) struct Cluster {
+    pub(in crate::app) node: Arc<Node>,
+    pub(in crate::app) consensus: Consensus,
+    pub(in crate::app) volumes: Option<Volumes>,
+    pub(in crate::app) sharding: Sharding,
+    pub(super) stores: Stores,
+}
+
+/// Returns the node's configuration, or `None` if the app runs in one process.
+pub(super) fn node_config(config: &mut AppConfig) -> Result<Option<NodeConfig>, AppError> {
+    if let Some(node) = config.node.take() {
+        return Ok(Some(node));
+    }
+    let Some(file) = &config.settings.node_file else {
+        return Ok(None);
+    };
+    let node = NodeConfig::from_file(file)?;
+    // By default a node keeps its Raft data beside its file. An app has a directory for data.
+    let beside_file = file.with_file_name(data_dir::CONSENSUS);
+    let Some(settings) = node
+        .consensus_settings()
+        .filter(|it| it.dir() == beside_file)
+    else {
+        return Ok(Some(node));
+    };
+    let dir = config.dir().join(data_dir::CONSENSUS);
+    let settings = ConsensusSettings::new(settings.voters(), dir).map_err(AppError::invalid)?;
+    Ok(Some(node.consensus(settings)))
+}
+
+impl Cluster {
+    pub(super) async fn open(
+        system: &System,
+        config: &AppConfig,
+        node: NodeConfig,
+    ) -> Result<Self, AppError> {
+        let Some(voters) = node.consensus_settings().map(|it| it.voters().len()) else {
+            return Err(AppError::invalid(
+                "the node's configuration has no section [consensus]; add it on all nodes, with \
+                 the same voters = [\"a\", \"b\", \"c\"]",
+            ));
+        };
+        let (name, database) = (&*config.name, config.settings.database_url.clone());
+        let mode = match database {
+            Some(_) => Mode::ClusterOnPostgres,
+            None => Mode::Cluster,
+        };
+        let dir = DataDir::check(config.dir(), name, mode, Some(node.name()))?;
+        let node = Arc::new(Node::start(system, node).await?);
+        dir.record().await?;
+
+        let raft = ConsensusConfig::of(&node).map_err(AppError::invalid)?;
+        let consensus = Consensus::new(node.clone(), raft).map_err(AppError::invalid)?;
+        let (volumes, stores) = match database {
+            Some(url) => {
+                let schema = config.schema();
+                let stores = Stores::new(move |range| {
+                    Postgres::at(&*url).schema(&format!("{schema}_{range}"))
+                });
+                (None, stores)
+            }
+            None => {
+                let replicas = config.settings.replicas.unwrap_or(voters.min(REPLICAS));
+                let volumes =
+                    VolumesConfig::new(name, &consensus, dir.path.join(data_dir::VOLUMES));
+                let volumes = Volumes::new(node.clone(), volumes.replicas(replicas));
+                let folders = volumes.clone();
+                let stores = Stores::new(move |range| folders.storage(format!("ranges/{range}")));
+                (Some(volumes), stores)
+            }
+        };
+        let sharding = Sharding::new(node.clone(), ShardingConfig::new(name, &consensus));
+        Ok(Self {
+            node,
+            consensus,
+            volumes,
+            sharding: sharding.map_err(AppError::invalid)?,
+            stores,
+        })
+    }
+
+    /// The children stop in reverse, so ranges move away while the volumes still serve.
+    pub(super) fn into_supervisor(self, id: &str) -> Supervisor {
+        Supervisor::one_for_one(id)
+            .intensity(5, Duration::from_secs(30))
+            .child(self.consensus.child())
+            .children(self.volumes.as_ref().map(Volumes::child))
+            .child(self.sharding.child())
+    }
+}

@@ -1,0 +1,223 @@
+//! One process with one store for all ranges, in a directory or in PostgreSQL.
+//!
+//! A store that fails is opened again, and the process is unready in the meantime. A store that
+//! another process has taken over is not, because the two would fence each other forever.
+
+use std::panic::AssertUnwindSafe;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use tokio::sync::{Notify, watch};
+use tokio::time::{Instant, sleep, timeout};
+use treewarden_base::backoff::grown;
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::storage::{Files, Postgres};
+use treewarden_persistence::{AppendError, Store};
+use treewarden_runtime::{Failure, HealthProblem, System};
+use treewarden_supervisor::{Child, Shutdown, Supervisor, TaskContext};
+
+use super::{StoreOf, Work};
+use crate::app::config::AppConfig;
+use crate::app::data_dir::{self, DataDir, Mode};
+use crate::app::error::AppError;
+use crate::app::ranges::Ranges;
+
+/// The first and the longest pause before a store is opened again, or failed work restarts.
+const BACKOFF: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(10));
+/// How often an unused store is checked for a failure.
+const CHECK_EVERY: Duration = Duration::from_secs(1);
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(30);
+
+pub(in crate::app) struct Single {
+    store: Arc<SingleStore>,
+    pub(super) entity_types: Vec<Child>,
+    pub(super) works: Vec<(String, Work)>,
+}
+
+struct SingleStore {
+    dir: DataDir,
+    /// The URL and the schema.
+    database: Option<(String, String)>,
+    open: watch::Sender<Option<Store>>,
+    failure_seen: Notify,
+    /// Why the store cannot be written.
+    problem: Mutex<Option<String>>,
+}
+
+impl Single {
+    pub(super) fn new(system: &System, config: &AppConfig) -> Result<Self, AppError> {
+        let database = config.settings.database_url.clone();
+        let mode = match database {
+            Some(_) => Mode::Postgres,
+            None => Mode::Directory,
+        };
+        let store = Arc::new(SingleStore {
+            dir: DataDir::check(config.dir(), &config.name, mode, None)?,
+            database: database.map(|url| (url, config.schema())),
+            open: watch::Sender::default(),
+            failure_seen: Notify::new(),
+            problem: Mutex::default(),
+        });
+        let (weak, component) = (Arc::downgrade(&store), format!("app/{}", config.name));
+        system.health().add(move || {
+            let problem = weak.upgrade()?.problem.locked().clone();
+            let problem = problem.map(|problem| {
+                HealthProblem::not_ready(&*component, "the store has failed").with_detail(problem)
+            });
+            Some(problem.into_iter().collect())
+        });
+        Ok(Self {
+            store,
+            entity_types: Vec::new(),
+            works: Vec::new(),
+        })
+    }
+
+    pub(super) fn store_of(&self) -> StoreOf {
+        let store = self.store.clone();
+        Arc::new(move |_, _| {
+            let store = store.clone();
+            Box::pin(async move { Ok(store.current().await) })
+        })
+    }
+
+    pub(super) fn into_supervisor(self, id: &str) -> Supervisor {
+        let store = self.store.clone();
+        let keeper = Child::task("store", move |cx| store.clone().run(cx));
+        let works = self.works.into_iter().map(|(what, work)| {
+            let (store, work) = (self.store.clone(), Arc::new(work));
+            let id = what.replace(['/', ' '], "-");
+            Child::future(id, move || {
+                store.clone().keep_working(what.clone(), work.clone())
+            })
+        });
+        Supervisor::rest_for_one(id)
+            .intensity(5, Duration::from_secs(30))
+            .child(keeper.shutdown(Shutdown::Timeout(CLOSE_TIMEOUT)))
+            .children(self.entity_types)
+            .children(works)
+    }
+}
+
+/// Withdraws the store when its task exits or is killed.
+struct Withdraw<'a>(&'a SingleStore);
+
+impl Drop for Withdraw<'_> {
+    fn drop(&mut self) {
+        self.0.open.send_replace(None);
+    }
+}
+
+impl SingleStore {
+    /// Waits until the store is open and has not failed.
+    async fn current(&self) -> Store {
+        let mut open = self.open.subscribe();
+        loop {
+            match &*open.borrow_and_update() {
+                Some(store) if store.has_failed() => self.failure_seen.notify_one(),
+                Some(store) => return store.clone(),
+                None => {}
+            }
+            open.changed().await.expect("`self` holds the sender");
+        }
+    }
+
+    async fn open(&self) -> Result<Store, Failure> {
+        let Some((url, schema)) = &self.database else {
+            let store = Store::open(Files::at(self.dir.path.join(data_dir::STORE))).await?;
+            self.dir.record().await?;
+            return Ok(store);
+        };
+        let store = Store::open(Postgres::at(url).schema(schema)).await?;
+        // The record only guards against a later start without the URL. The file system of a
+        // process on PostgreSQL may be read-only.
+        if let Err(error) = self.dir.record().await {
+            tracing::debug!(%error, "failed to record the deployment");
+        }
+        Ok(store)
+    }
+
+    async fn run(self: Arc<Self>, cx: TaskContext) -> Result<(), Failure> {
+        let _withdraw = Withdraw(&self);
+        let mut store = self.open().await?;
+        loop {
+            store.register_metrics(cx.system(), "app");
+            *self.problem.locked() = None;
+            self.open.send_replace(Some(store.clone()));
+            cx.ready();
+            tokio::select! {
+                () = cx.cancelled() => {
+                    self.open.send_replace(None);
+                    return Ok(store.close().await?);
+                }
+                () = self.until_failed(&store) => {}
+            }
+            self.open.send_replace(None);
+            let cause = store.transaction().commit().await.err();
+            *self.problem.locked() = cause.as_ref().map(AppendError::to_string);
+            // The store has logged its failure, which is also the result of closing it.
+            drop(store.close().await);
+            if let Some(AppendError::Fenced(_)) = cause {
+                return Err(Failure::permanent(
+                    "another process has opened this app's store; run one process, or set \
+                     node_file on all of them to form a cluster",
+                ));
+            }
+            store = tokio::select! {
+                () = cx.cancelled() => return Ok(()),
+                store = self.reopen() => store,
+            };
+        }
+    }
+
+    async fn until_failed(&self, store: &Store) {
+        while !store.has_failed() {
+            let _ = timeout(CHECK_EVERY, self.failure_seen.notified()).await;
+        }
+    }
+
+    async fn reopen(&self) -> Store {
+        let mut failures = 0;
+        loop {
+            failures += 1;
+            sleep(grown(BACKOFF.0, BACKOFF.1, 2.0, failures)).await;
+            match self.open().await {
+                Ok(store) => {
+                    tracing::info!("opened the store again");
+                    return store;
+                }
+                Err(error) => {
+                    let error = format!("{error:#}");
+                    if self.problem.locked().replace(error.clone()).as_ref() != Some(&error) {
+                        tracing::error!(error, "failed to open the store again; retrying");
+                    }
+                }
+            }
+        }
+    }
+
+    async fn keep_working(self: Arc<Self>, what: String, work: Arc<Work>) {
+        let mut failures = 0;
+        loop {
+            let store = self.current().await;
+            let (begun, mut open) = (Instant::now(), self.open.subscribe());
+            let working = AssertUnwindSafe(async { work(Ranges::All, store).await });
+            let error = tokio::select! {
+                result = working.catch_unwind() => match result {
+                    // The child must not exit, because its supervisor would restart it.
+                    Ok(Ok(())) => return std::future::pending().await,
+                    Ok(Err(error)) => error,
+                    Err(_) => Failure::msg("the work panicked"),
+                },
+                _ = open.changed() => continue,
+            };
+            failures = match begun.elapsed() > BACKOFF.1 {
+                true => 1,
+                false => failures + 1,
+            };
+            tracing::warn!(what, %error, "background work has failed; restarting it");
+            sleep(grown(BACKOFF.0, BACKOFF.1, 2.0, failures)).await;
+        }
+    }
+}

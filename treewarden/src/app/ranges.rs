@@ -1,0 +1,199 @@
+//! Ranges, and calls to the owner of a range.
+//!
+//! Every deployment divides the keys into the same ranges. A cluster has a store for each range,
+//! and a single process has one store for all of them. Data of the app that is not an entity is kept
+//! in [journals of a range](Range::journal), so a backup can be restored into any deployment.
+
+#![allow(dead_code, reason = "messaging and read models are about to use this")]
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::{Arc, LazyLock};
+
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use treewarden_cluster::remote::RemoteMessage;
+use treewarden_entities::{Entities, Entity, EntityContext, Kind, SHARDS, ShardId};
+use treewarden_persistence::Store;
+use treewarden_persistence::actor::cbor;
+use treewarden_runtime::{Failure, Reply};
+
+use super::deployment::StoreOf;
+use super::shared::Shared;
+
+pub(super) const RANGES: u16 = 256;
+
+/// One of the [`RANGES`] groups of keys that are stored and moved together.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub(super) struct Range(pub(super) u16);
+
+impl Range {
+    pub(super) fn all() -> impl Iterator<Item = Self> + Clone {
+        (0..RANGES).map(Self)
+    }
+
+    /// Returns the range of the entities with this key, whatever their type.
+    #[expect(clippy::ptr_arg, reason = "`str` does not implement `Key`")]
+    pub(super) fn of(key: &String) -> Self {
+        Self(ShardId::of(key).get() / (SHARDS as u16 / RANGES))
+    }
+
+    /// Returns the name of one of this range's own journals.
+    pub(super) fn journal(self, name: &str) -> String {
+        format!("$range/{}/{name}", self.0)
+    }
+
+    /// Returns a key that belongs to this range.
+    fn key(self) -> &'static String {
+        static KEYS: LazyLock<Vec<String>> = LazyLock::new(|| {
+            let mut keys = BTreeMap::new();
+            let mut candidates = (0_u32..).map(|number| number.to_string());
+            while keys.len() < RANGES.into() {
+                let key = candidates.next().expect("the candidates do not end");
+                keys.entry(Range::of(&key)).or_insert(key);
+            }
+            keys.into_values().collect()
+        });
+        &KEYS[usize::from(self.0)]
+    }
+}
+
+impl fmt::Display for Range {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+/// The ranges that one store holds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Ranges {
+    One(Range),
+    All,
+}
+
+impl Ranges {
+    pub(super) fn iter(self) -> impl Iterator<Item = Range> + Clone {
+        match self {
+            Self::One(Range(range)) => range..range + 1,
+            Self::All => 0..RANGES,
+        }
+        .map(Range)
+    }
+}
+
+type Service =
+    Box<dyn Fn(Range, Store, Bytes) -> BoxFuture<'static, Result<Bytes, Failure>> + Send + Sync>;
+
+/// The functions that the owner of a range runs for other nodes, by name.
+#[derive(Default)]
+pub(super) struct RangeServices(BTreeMap<String, Service>);
+
+impl RangeServices {
+    /// Adds a service. Its calls run concurrently, and the store may be closed during one.
+    pub(super) fn add<Q, R, F>(
+        &mut self,
+        name: impl Into<String>,
+        serve: impl Fn(Range, Store, Q) -> F + Send + Sync + 'static,
+    ) where
+        Q: DeserializeOwned,
+        R: Serialize,
+        F: Future<Output = Result<R, Failure>> + Send + 'static,
+    {
+        let service: Service = Box::new(move |range, store, request| {
+            let serving = cbor::decode(&request).map(|request| serve(range, store, request));
+            Box::pin(async move { encode(&serving.map_err(Failure::boxed)?.await?) })
+        });
+        self.0.insert(name.into(), service);
+    }
+
+    /// Returns the entity type that receives the calls. It has one entity in each range, so calls
+    /// are routed, held during moves and checked against the owner's session like any other ask.
+    pub(super) fn into_kind(self, store_of: StoreOf) -> Kind<RangeServer> {
+        let services = Arc::new(self);
+        Kind::new("$ranges", move |_: &String| RangeServer {
+            services: services.clone(),
+            store_of: store_of.clone(),
+        })
+    }
+}
+
+fn encode(value: &impl Serialize) -> Result<Bytes, Failure> {
+    let mut bytes = Vec::new();
+    cbor::encode(value, &mut bytes).map_err(Failure::boxed)?;
+    Ok(bytes.into())
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct RangeCall {
+    service: String,
+    request: Bytes,
+    reply: Reply<Result<Bytes, String>>,
+}
+
+impl RemoteMessage for RangeCall {
+    const NAME: &'static str = "treewarden/app/range-call";
+    const VERSION: u32 = 1;
+}
+
+pub(super) type RangeCalls = Entities<String, RangeCall>;
+
+pub(super) struct RangeServer {
+    services: Arc<RangeServices>,
+    store_of: StoreOf,
+}
+
+impl Entity for RangeServer {
+    type Key = String;
+    type Msg = RangeCall;
+    type Error = Failure;
+
+    async fn handle(
+        &mut self,
+        call: RangeCall,
+        cx: &mut EntityContext<Self>,
+    ) -> Result<(), Failure> {
+        let Some(service) = self.services.0.get(&call.service) else {
+            let error = format!("the owner's version does not have {:?}", call.service);
+            call.reply.send(Err(error));
+            return Ok(());
+        };
+        // The handler waits for the store, so that none is opened after its range has left.
+        match (self.store_of)(ShardId::of(cx.key()), cx.token()).await {
+            Ok(store) => {
+                let serving = service(Range::of(cx.key()), store, call.request);
+                tokio::spawn(async move {
+                    let served = serving.await;
+                    call.reply
+                        .send(served.map_err(|error| format!("{error:#}")));
+                });
+            }
+            Err(error) => call.reply.send(Err(format!("{error:#}"))),
+        }
+        Ok(())
+    }
+}
+
+impl Shared {
+    /// Calls a service on the owner of a range, once. After an error, it may or may not have run.
+    pub(super) async fn call_range<R: DeserializeOwned>(
+        &self,
+        range: Range,
+        service: &str,
+        request: &impl Serialize,
+    ) -> Result<R, Failure> {
+        let calls = self.range_calls();
+        let calls = calls.ok_or_else(|| Failure::msg("the app has not been started"))?;
+        let (service, request) = (service.to_owned(), encode(request)?);
+        let ask = calls.ask(range.key(), |reply| RangeCall {
+            service,
+            request,
+            reply,
+        });
+        let failed = |cause: String| Failure::msg(format!("range {range}: {cause}"));
+        let reply = ask.timeout(self.call_timeout).await;
+        let reply = reply.map_err(|error| failed(error.to_string()))?;
+        cbor::decode(&reply.map_err(failed)?).map_err(|error| failed(error.to_string()))
+    }
+}

@@ -1,0 +1,97 @@
+//! [`App::run`]: a whole program around an app.
+
+use std::env;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use axum::Router;
+use treewarden_operate::logs::Logs;
+use treewarden_operate::{Listen, Operate};
+use treewarden_runtime::{Failure, System};
+use treewarden_supervisor::Supervisor;
+
+use super::builder::App;
+use super::config::{AppConfig, Settings};
+use super::error::AppError;
+
+/// How long a load balancer has to notice that the server is leaving.
+const NOTICE: Duration = Duration::from_secs(5);
+
+impl App {
+    /// Runs a service until `SIGTERM` or Ctrl-C, and returns the exit code for `main`.
+    ///
+    /// It reads the [configuration](AppConfig::from_env), installs JSON logging unless a subscriber
+    /// is already set, and opens the app. `build` adds the entity types and returns the HTTP routes.
+    /// It then serves the routes, metrics, probes and the dashboard. If `TREEWARDEN_TOKEN` is set,
+    /// the dashboard requires that token.
+    ///
+    /// The exit code is 0 after an orderly shutdown, 2 if the configuration or the data directory
+    /// is wrong, and 1 after any other failure. The cause is written to standard error.
+    pub async fn run(
+        name: &str,
+        build: impl AsyncFnOnce(&mut App) -> Result<Router, Failure>,
+    ) -> ExitCode {
+        // The log is flushed when this is dropped, after the tree has stopped.
+        let mut logs = None;
+        treewarden_supervisor::run(async {
+            let config = AppConfig::from_env(name).map_err(start_failure)?;
+            let system = System::new(name);
+            let levels = Logs::builder(name).levels(&config.settings.log);
+            logs = levels.map_err(Failure::permanent)?.install().ok();
+            if let Some(logs) = &logs {
+                logs.register(&system);
+            }
+            let mut app = App::open(&system, config).await.map_err(start_failure)?;
+            let routes = build(&mut app).await.map_err(build_failure)?;
+            let operate = Operate::attach(&system);
+            operate.notify_systemd()?;
+            Ok(app.with_servers(&operate, routes).start(&system).await?)
+        })
+        .await
+    }
+
+    /// The children stop in reverse, so the HTTP server leaves while the entities still reply.
+    fn with_servers(self, operate: &Operate, routes: Router) -> Supervisor {
+        let (settings, read) = (self.config.settings.clone(), self.config.read.clone());
+        let mut listen = Listen::from(settings.operate);
+        if let Some(token) = env::var_os("TREEWARDEN_TOKEN") {
+            listen = listen.token(token.to_string_lossy()).require_token();
+        }
+        let edge = operate.edge(&self.config.name).notice(notice(&settings));
+        let http = edge.child("http", settings.listen, move |_| {
+            std::future::ready(Ok(routes.clone()))
+        });
+        let tree = Supervisor::one_for_one("service")
+            .intensity(10, Duration::from_secs(10))
+            .child(treewarden_operate::child(listen))
+            .child(self.child())
+            .child(http);
+        match &read {
+            Some(read) => tree.configured(read),
+            None => tree,
+        }
+    }
+}
+
+fn notice(settings: &Settings) -> Duration {
+    match settings.notice {
+        Some(notice) => notice.0,
+        None if settings.listen.ip().is_loopback() => Duration::ZERO,
+        None => NOTICE,
+    }
+}
+
+/// Marks the errors that another start cannot fix.
+fn start_failure(error: AppError) -> Failure {
+    match error {
+        AppError::Node(_) | AppError::Io { .. } => error.into(),
+        _ => Failure::permanent(error),
+    }
+}
+
+fn build_failure(failure: Failure) -> Failure {
+    match failure.downcast_ref::<AppError>() {
+        Some(error) => Failure::permanent(error.to_string()),
+        None => failure,
+    }
+}

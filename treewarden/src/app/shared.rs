@@ -1,0 +1,56 @@
+//! [`Shared`]: what the handlers and the background work of an app can reach.
+
+use std::any::{Any, TypeId};
+use std::collections::BTreeMap;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use treewarden_runtime::System;
+
+use super::entity::Requests;
+use super::ranges::RangeCalls;
+
+/// It holds no node, store or child, so their closures can hold it without forming a cycle.
+pub(super) struct Shared {
+    pub(super) name: String,
+    pub(super) system: System,
+    pub(super) call_timeout: Duration,
+    registry: OnceLock<Registry>,
+}
+
+/// Everything that was added to the app.
+#[derive(Default)]
+pub(super) struct Registry {
+    pub(super) entity_types: BTreeMap<&'static str, Requests>,
+    pub(super) resources: BTreeMap<TypeId, Box<dyn Any + Send + Sync>>,
+    pub(super) range_calls: Option<RangeCalls>,
+}
+
+impl Shared {
+    pub(super) fn new(name: String, system: System, call_timeout: Duration) -> Arc<Self> {
+        Arc::new(Self {
+            name,
+            system,
+            call_timeout,
+            registry: OnceLock::new(),
+        })
+    }
+
+    /// Publishes the registry. The app does this when it becomes a child, before any handler runs.
+    pub(super) fn publish(&self, registry: Registry) {
+        self.registry.get_or_init(|| registry);
+    }
+
+    pub(super) fn entity_type(&self, name: &str) -> Option<&Requests> {
+        self.registry.get()?.entity_types.get(name)
+    }
+
+    pub(super) fn resource<T: 'static>(&self) -> Option<&T> {
+        let resources = &self.registry.get()?.resources;
+        resources.get(&TypeId::of::<T>())?.downcast_ref()
+    }
+
+    pub(super) fn range_calls(&self) -> Option<&RangeCalls> {
+        self.registry.get()?.range_calls.as_ref()
+    }
+}
