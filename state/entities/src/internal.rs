@@ -311,6 +311,12 @@ impl<K: Key, M: Send + 'static> Shards<K, M> {
         }
     }
 
+    /// Returns whether the entities are known to have journals named `KIND/KEY`.
+    #[must_use]
+    pub fn has_named_journals(&self) -> bool {
+        self.0.inner.key_max != usize::MAX
+    }
+
     /// Returns whether a shard is open in this process.
     #[must_use]
     pub fn is_open(&self, shard: ShardId) -> bool {
