@@ -66,8 +66,8 @@ impl Sharding {
         self.add(kind, None)
     }
 
-    /// Adds an entity type whose journals are in `stores`. The store of a range is closed before
-    /// the range moves.
+    /// Adds an entity type whose journals are in `stores`. Pass the same stores for all types, so
+    /// that each range has one store. It is closed before the range moves.
     ///
     /// # Errors
     ///
@@ -122,7 +122,8 @@ impl Sharding {
             return Err(NameError::taken(entities.kind().to_string()));
         }
         if let Some(stores) = stores {
-            stores.register::<E::Key>(&self.shared.catalog, entities.kind());
+            let is_named = entities.shards().has_named_journals();
+            stores.register::<E::Key>(&self.shared.catalog, entities.kind(), is_named);
         }
         self.children.locked().push(child);
         Ok(entities)
@@ -167,6 +168,10 @@ impl Sharding {
     /// empty one. **The acknowledged writes in the lost store are given up**, and that store is
     /// refused if it reappears. Call this on the node that owns the range and reports it in its
     /// health. Operators can use the action `accept-store-loss` instead.
+    ///
+    /// A store that several entity types share is given up for all of them. If the node refuses all
+    /// stores because `kind` now uses other [`Stores`] than before, this gives up the previous data
+    /// of `kind` in all ranges instead.
     ///
     /// # Errors
     ///

@@ -118,5 +118,5 @@ pub use reminders::ShardedReminders;
 #[allow(deprecated, reason = "released programs use this name")]
 pub use report::Whereabouts;
 pub use report::{EntityLocation, KindReport, NodeReport, Report};
-pub use stores::Stores;
-pub use table::Why;
+pub use stores::{Leaving, Stores};
+pub use table::{RANGES, Why, range_of, range_of_shard};

@@ -87,7 +87,7 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
             families.push(family);
         }
         for kind in shared.kinds() {
-            if let Some(health) = kind.stores().map(Stores::health) {
+            if let Some(health) = kind.reported_stores().map(Stores::health) {
                 let name = format!("{}/{}", report.name, kind.name());
                 let is_writable = health.unwritable == 0;
                 families.extend(Store::health_figures(

@@ -1,7 +1,7 @@
 //! [`ShardedReminders`]: reminders that are kept in the store of their entity's range.
 //!
-//! Each range has its own scheduler on its owner. Commands are idempotent, so they are retried
-//! while the range moves.
+//! Each range that has had a reminder has a scheduler on its owner. Commands are idempotent, so they
+//! are retried while the range moves.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -10,6 +10,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use tokio::sync::{Notify, watch};
 use tokio::time::{sleep, timeout};
 use treewarden_base::backoff::grown;
 use treewarden_base::sync::MutexExt;
@@ -42,7 +43,13 @@ struct Schedulers<K, R> {
     check: ReminderCheck,
     /// The latest scheduler of each range on this node. That of a range that has moved rejects
     /// commands.
-    here: Mutex<HashMap<Range, Reminders<K, R>>>,
+    here: Mutex<HashMap<Range, OnDemand<K, R>>>,
+}
+
+/// A scheduler that starts with its first command.
+struct OnDemand<K, R> {
+    demand: Arc<Notify>,
+    started: watch::Receiver<Option<Reminders<K, R>>>,
 }
 
 /// New variants go to the end.
@@ -91,10 +98,24 @@ impl<K: RemoteKey, R: Stored + Send + 'static> ShardedReminders<K, R> {
         });
         let (all, entities) = (schedulers.clone(), entities.clone());
         stores.for_each_range(format!("the reminders of {kind}"), move |range, store| {
-            let (scheduler, running) =
-                Reminders::spawn(entities.kind(), &store, &entities, all.state.node.system());
-            all.here.locked().insert(Range(range), scheduler);
+            let (demand, (start, started)) = (Arc::new(Notify::new()), watch::channel(None));
+            let on_demand = OnDemand {
+                demand: demand.clone(),
+                started,
+            };
+            let mut here = all.here.locked();
+            // The first scheduler registers the metrics.
+            let is_first = here.is_empty();
+            here.insert(Range(range), on_demand);
+            drop(here);
+            let (entities, state) = (entities.clone(), all.state.clone());
             async move {
+                let (kind, system) = (entities.kind(), state.node.system());
+                if !is_first && store.journal(format!("$reminders/{kind}")).last_sequence() == 0 {
+                    demand.notified().await;
+                }
+                let (scheduler, running) = Reminders::spawn(kind, &store, &entities, system);
+                start.send_replace(Some(scheduler));
                 running.await;
                 Err(Failure::msg("the scheduler has stopped"))
             }
@@ -220,13 +241,20 @@ impl<K: RemoteKey, R: Stored + Send + 'static> Schedulers<K, R> {
         }
     }
 
+    async fn scheduler(&self, range: Range) -> Option<Reminders<K, R>> {
+        let mut started = {
+            let here = self.here.locked();
+            let on_demand = here.get(&range)?;
+            on_demand.demand.notify_one();
+            on_demand.started.clone()
+        };
+        let scheduler = started.wait_for(Option::is_some).await;
+        scheduler.ok()?.clone()
+    }
+
     async fn execute(&self, key: &K, command: Command) -> Result<bool, String> {
         let expiry = self.state.expiry.locked().clone();
-        let scheduler = self
-            .here
-            .locked()
-            .get(&Range::of(ShardId::of(key)))
-            .cloned();
+        let scheduler = self.scheduler(Range::of(ShardId::of(key))).await;
         let scheduler = scheduler.ok_or("the store of the range is not open yet")?;
         let done = match command {
             Command::Set {

@@ -19,6 +19,7 @@ use treewarden_supervisor::TaskContext;
 use crate::allocator::{Availability, Member};
 use crate::control::{Control, Exposed, Server};
 use crate::shared::Shared;
+use crate::stores::Unverified;
 use crate::table::{Owner, Ownership, Table};
 use crate::{catalog, coordinator, health, peers, session};
 
@@ -30,6 +31,8 @@ const REQUEST_TIMEOUT: Duration = Duration::from_millis(300);
 const FAREWELL_MIN: Duration = Duration::from_secs(2);
 /// The time between two checks of refused stores, and of shards that need to be reopened.
 const AUDIT_INTERVAL: Duration = Duration::from_secs(1);
+/// The pause before the layout is read again from an unavailable Raft store.
+const LAYOUT_PAUSE: Duration = Duration::from_millis(50);
 /// How long the release of the session's lease may take.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -59,13 +62,17 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
     let coordinator = coordinator::run(shared.clone(), async {
         let _ = coordinator_stops.await;
     });
-    let sessions = session::keep(
-        (&state.node, &state.config.leases, &state.config.name),
-        state.config.session,
-        &state.session,
-        &state.expiry,
-        |deadline| close_all(&shared, deadline),
-    );
+    let sessions = async {
+        record_layout(&shared).await;
+        session::keep(
+            (&state.node, &state.config.leases, &state.config.name),
+            state.config.session,
+            &state.session,
+            &state.expiry,
+            |deadline| close_all(&shared, deadline),
+        )
+        .await;
+    };
     let leaving = async {
         cx.cancelled().await;
         leave(&shared, leave_max(&shared)).await;
@@ -141,10 +148,29 @@ async fn follow_session(shared: &Shared) {
     }
 }
 
+/// Waits until the Raft store has a layout, or this node refuses its stores. An assignment must not
+/// be created before that, because it would be taken for one of an earlier release.
+async fn record_layout(shared: &Shared) {
+    let config = &shared.state.config;
+    let mut logged = String::new();
+    while config.raft_key.is_some()
+        && let Err(error) = shared.catalog.verify_layout().await
+        && !matches!(error, Unverified::Refused(_))
+    {
+        if logged != error.to_string() {
+            logged = error.to_string();
+            tracing::info!(
+                sharding = config.name,
+                "this node cannot start a session yet: {error}"
+            );
+        }
+        sleep(LAYOUT_PAUSE).await;
+    }
+}
+
 /// Compares this node's storage with the catalog, so that it is not given ranges it cannot open.
 async fn audit_stores(shared: &Shared) {
-    let kinds = shared.kinds();
-    let stores: Vec<_> = kinds.iter().filter_map(|kind| kind.stores()).collect();
+    let stores = shared.catalog.registry.all();
     if stores.is_empty() {
         return std::future::pending().await;
     }

@@ -157,11 +157,8 @@ impl Shared {
             near: self.near(),
             ..Member::active(owner)
         };
-        let kinds = self.kinds();
-        let refusals = kinds
-            .iter()
-            .filter_map(|kind| kind.stores())
-            .flat_map(Stores::refusals);
+        let stores = self.catalog.registry.all();
+        let refusals = stores.iter().flat_map(Stores::refusals);
         Status {
             member: Some(member),
             version,
@@ -181,7 +178,7 @@ impl Shared {
 
     /// Returns the ranges for which at least half of the stores have their data on this node.
     fn near(&self) -> BTreeSet<Range> {
-        let of = |kind: &Arc<dyn AnyKind>| Some(kind.stores()?.near());
+        let of = |kind: &Arc<dyn AnyKind>| Some(kind.reported_stores()?.near());
         let kinds: Vec<_> = self.kinds().iter().filter_map(of).collect();
         let mut counts = [0; RANGES];
         for range in kinds.iter().flatten() {
@@ -201,13 +198,12 @@ impl Shared {
         if since.is_some_and(|since| since < RATE_OVER) {
             return rates.busy.clone();
         }
-        let mut handled: HashMap<Range, u64> = HashMap::new();
+        let mut counts = [0; RANGES];
         for (shard, count) in self.kinds().iter().flat_map(|kind| kind.loads()) {
-            let range = Range::of(shard);
-            if open.contains_key(&range) {
-                *handled.entry(range).or_default() += count;
-            }
+            counts[Range::of(shard).index()] += count;
         }
+        let handled = open.keys().map(|range| (*range, counts[range.index()]));
+        let handled: HashMap<Range, u64> = handled.collect();
         let rate = |(range, now): (&Range, &u64)| {
             let before = rates.handled.get(range)?;
             let more = now.checked_sub(*before).filter(|more| *more > 0)?;

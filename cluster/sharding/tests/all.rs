@@ -16,3 +16,4 @@ mod reminders;
 mod replicated;
 mod seen;
 mod sessions;
+mod shared_stores;

@@ -31,7 +31,7 @@ use treewarden_test_support::postgres as server;
 const KEYS: u64 = 4;
 
 /// Writes down numbers, on the node with this name.
-struct Ledger(&'static str);
+pub(crate) struct Ledger(pub(crate) &'static str);
 
 #[derive(Serialize, Deserialize)]
 pub(crate) enum LedgerMsg {
@@ -44,7 +44,7 @@ impl RemoteMessage for LedgerMsg {
     const VERSION: u32 = 1;
 }
 
-struct Written(u64);
+pub(crate) struct Written(pub(crate) u64);
 
 impl Stored for Written {
     fn format(&self) -> (&'static str, u32) {

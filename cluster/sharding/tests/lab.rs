@@ -417,6 +417,16 @@ impl Drop for Part {
     }
 }
 
+/// Starts a node on the runtime of the test.
+pub(crate) async fn start_node(name: &str, seed: Option<&Node>) -> Arc<Node> {
+    let config = NodeConfig::new("test", name)
+        .preset(Preset::Local)
+        .key(Key::from_bytes([7; 32]))
+        .plaintext_links_on_loopback()
+        .seeds(seed.map(Node::local_addr));
+    Arc::new(Node::start(&System::new(name), config).await.unwrap())
+}
+
 /// Waits for a health problem whose description contains `text`.
 #[track_caller]
 pub(crate) fn problem(node: &Node, text: &str) -> impl Future<Output = HealthProblem> {

@@ -6,12 +6,12 @@ use treewarden_base::lease::Token;
 use treewarden_cluster::node::Key;
 use treewarden_cluster::{Node, NodeConfig};
 use treewarden_consensus::{Consensus, ConsensusConfig};
-use treewarden_entities::{Entities, ShardId, accept_key_type};
+use treewarden_entities::{Entities, accept_key_type};
 use treewarden_persistence::backup::{Backup, Moment, StoreFiles};
 use treewarden_persistence::storage::SimulatedDisk;
 use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions};
 use treewarden_runtime::{ActionOrder, HealthProblem, System};
-use treewarden_sharding::{Sharding, ShardingConfig};
+use treewarden_sharding::{Sharding, ShardingConfig, range_of};
 use treewarden_supervisor::{Supervisor, Tree};
 use treewarden_test_support::{TempDir, temp_dir};
 
@@ -20,22 +20,18 @@ use crate::lab::{Lab, SAFETY_NET, soon, until};
 
 const KEY: u64 = 7;
 
-fn range_of(key: &impl treewarden_entities::Key) -> u16 {
-    ShardId::of(key).get() / 16
-}
-
 /// The storage of each range. Clones are the same.
 #[derive(Clone)]
-struct Disks(Arc<Mutex<Vec<SimulatedDisk>>>);
+pub(crate) struct Disks(Arc<Mutex<Vec<SimulatedDisk>>>);
 
 impl Disks {
-    fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self(Arc::new(Mutex::new(
             (0..256).map(SimulatedDisk::seeded).collect(),
         )))
     }
 
-    fn get(&self, range: u16) -> SimulatedDisk {
+    pub(crate) fn get(&self, range: u16) -> SimulatedDisk {
         self.0.lock().unwrap()[usize::from(range)].clone()
     }
 
@@ -45,13 +41,22 @@ impl Disks {
 
     /// Writes the number 0 for `key` as earlier releases did, without any record.
     async fn write_unrecorded(&self, key: impl treewarden_entities::Key, token: u64) -> Store {
+        self.write_unrecorded_as("ledgers", key, token).await
+    }
+
+    pub(crate) async fn write_unrecorded_as(
+        &self,
+        kind: &str,
+        key: impl treewarden_entities::Key,
+        token: u64,
+    ) -> Store {
         let options = StoreOptions::new().token(Token(token));
         let store = options
             .open(self.get(range_of(&key)).storage())
             .await
             .unwrap();
         let events = [NewEvent::new("written", 1, &[0; 8])];
-        let journal = store.journal(format!("ledgers/{}", key.text()));
+        let journal = store.journal(format!("{kind}/{}", key.text()));
         journal.append(Expected::Any, &events).await.unwrap();
         store
     }
@@ -138,14 +143,15 @@ fn by_leases() -> ShardingConfig {
 }
 
 /// A Raft store that outlives the nodes of a test.
-struct Raft {
-    config: ShardingConfig,
+pub(crate) struct Raft {
+    pub(crate) consensus: Consensus,
+    pub(crate) config: ShardingConfig,
     tree: Tree,
     _dir: TempDir,
 }
 
 impl Raft {
-    async fn start() -> Self {
+    pub(crate) async fn start() -> Self {
         let dir = temp_dir();
         let system = System::new("voter");
         let config = NodeConfig::new("raft", "voter")
@@ -159,6 +165,7 @@ impl Raft {
             config: ShardingConfig::new("test", &consensus)
                 .session(2 * SAFETY_NET)
                 .delivery_timeout(SAFETY_NET),
+            consensus,
             _dir: dir,
         }
     }
@@ -171,7 +178,7 @@ impl Raft {
         numbers
     }
 
-    async fn stop(self) {
+    pub(crate) async fn stop(self) {
         soon(self.tree.shutdown()).await;
     }
 }

@@ -20,9 +20,10 @@ use treewarden_runtime::wire::codec::take_from_bytes;
 pub(crate) use self::peers::expose;
 use crate::raft_key::{RaftKey, RaftKeyError};
 use crate::state::NodeState;
+use crate::stores::Registry;
 use crate::table::Range;
 
-/// The name of an entity type, and one of its ranges.
+/// The name of a `Stores`, which is that of its first entity type, and one of its ranges.
 pub(crate) type Slot = (String, Range);
 
 /// What is known about the store of one range. Of two entries, the greater one is the newer.
@@ -40,6 +41,7 @@ pub(crate) struct Entry {
 
 pub(crate) struct Catalog {
     pub(crate) state: Arc<NodeState>,
+    pub(crate) registry: Registry,
     /// The entries, if there is no Raft store.
     entries: Mutex<BTreeMap<Slot, Entry>>,
     /// Ranges whose first entry has come from another node since the last [`sync`](Self::sync).
@@ -52,6 +54,7 @@ impl Catalog {
     pub(crate) fn new(state: Arc<NodeState>) -> Self {
         Self {
             state,
+            registry: Registry::default(),
             entries: Mutex::default(),
             learned: Mutex::default(),
             synced: Mutex::default(),

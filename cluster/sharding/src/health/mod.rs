@@ -151,7 +151,7 @@ fn shards(kind: &dyn AnyKind, name: &str) -> Option<HealthProblem> {
 }
 
 fn stores(kind: &dyn AnyKind, name: &str) -> Option<HealthProblem> {
-    let (stores, owned) = (kind.stores()?, kind.open());
+    let (stores, owned) = (kind.reported_stores()?, kind.open());
     let (mut failing, mut working) = (Vec::new(), 0);
     for (range, _) in &owned {
         match stores.open_error(*range) {

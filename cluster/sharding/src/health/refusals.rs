@@ -7,13 +7,17 @@ use super::list;
 use crate::kind::AnyKind;
 use crate::shared::Shared;
 use crate::stores::Refusal;
-use crate::table::Range;
+use crate::table::{RANGES, Range};
 
 pub(super) fn problem(kind: &dyn AnyKind, component: &str) -> Option<HealthProblem> {
-    let refusals = kind.stores()?.refusals();
-    if let (_, Refusal::KeyType(error)) = refusals.first()? {
-        let reason = "the key type does not match the stored data";
-        return Some(HealthProblem::not_ready(component, reason).with_detail(error));
+    let refusals = kind.reported_stores()?.refusals();
+    let of_all = match &refusals.first()?.1 {
+        Refusal::KeyType(_) => Some("the key type does not match the stored data"),
+        Refusal::Layout(_) => Some("the entity types use other stores than before"),
+        _ => None,
+    };
+    if let Some(reason) = of_all {
+        return Some(HealthProblem::not_ready(component, reason).with_detail(&refusals[0].1));
     }
     let open = kind.open();
     let is_owned = |(range, _): &(Range, Refusal)| open.iter().any(|(open, _)| open == range);
@@ -54,6 +58,9 @@ pub(crate) async fn accept_store_loss(
             "there is no entity type {name:?} with stores"
         )));
     };
+    if shared.catalog.give_up_stores_of(name).await? {
+        return Ok(RANGES);
+    }
     let refusals = stores.refusals();
     let mut lost = kind.open();
     lost.retain(|(range, _)| {

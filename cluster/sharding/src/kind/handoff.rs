@@ -5,7 +5,8 @@
 //! 1. It [flushes](super::flush) the messages that it has sent for the range, unless the owner was
 //!    lost.
 //! 2. It asks each previous owner to close the range.
-//! 3. It opens the range's store, if a previous owner had it open.
+//! 3. It waits until the entity types that share its stores have come this far. It then opens the
+//!    range's store, if a previous owner had it open.
 //! 4. It waits for the messages that were queued at the previous owners.
 //! 5. It opens the shards, with those messages at the head of their queues.
 //!
@@ -78,11 +79,20 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         }
         let handoffs = self.request_handoffs(range, token, &me).await;
         let had_store = handoffs.iter().any(|(_, summary)| summary.had_store);
-        if let Some(stores) = self.stores.as_ref().filter(|_| had_store) {
-            stores.expect_store(range);
-            // As part of the move, few stores open at a time, and mostly before a caller arrives.
-            // If it takes longer, the entities wait for the store themselves.
-            let _ = timeout(WARM_TIMEOUT, stores.warm(range, Token(token))).await;
+        if let Some(stores) = &self.stores {
+            if had_store {
+                stores.expect_store(range);
+            }
+            // The other types report what holds them up.
+            self.obstacles.locked().remove(&range);
+            let kind = self.attached().0.kind();
+            stores.arrive(kind, range, Token(token)).await;
+            self.obstacles.locked().insert(range, Obstacle::Handoff);
+            if had_store {
+                // As part of the move, few stores open at a time, and mostly before a caller
+                // arrives. If it takes longer, the entities wait for the store themselves.
+                let _ = timeout(WARM_TIMEOUT, stores.warm(range, Token(token))).await;
+            }
         }
         self.await_handoff(range, token, &handoffs).await;
         self.obstacles.locked().remove(&range);
@@ -246,6 +256,9 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         self.obstacles.locked().remove(&range);
         let limit = Instant::now() + self.state.config.hand_over;
         let deadline = self.state.closes_by().map_or(limit, |by| by.min(limit));
+        if let Some(stores) = &self.stores {
+            stores.announce_leaving(range);
+        }
         let close_all = || {
             join_all(
                 range
@@ -260,7 +273,10 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         self.unpark(range);
         drop(passing);
         let had_store = match &self.stores {
-            Some(stores) => stores.close(range, self.state.config.hand_over).await,
+            Some(stores) => {
+                let limit = self.state.config.hand_over;
+                stores.leave(self.name(), range, deadline, limit).await
+            }
             None => false,
         };
         // Messages from previous owners go on to the next owner.

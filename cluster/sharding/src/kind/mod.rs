@@ -119,6 +119,11 @@ pub(crate) trait AnyKind: Send + Sync {
     /// Returns why `node` rejects the messages of this entity type, if it does.
     fn rejection<'a>(&'a self, node: &'a NodeId) -> BoxFuture<'a, Option<String>>;
     fn stores(&self) -> Option<&Stores>;
+    /// Returns its stores, unless it shares them with a type that reports their health.
+    fn reported_stores(&self) -> Option<&Stores> {
+        self.stores()
+            .filter(|stores| stores.is_reported_by(self.name()))
+    }
     /// Returns the number of messages that each open shard has received on this node.
     fn loads(&self) -> Vec<(ShardId, u64)>;
     fn counts(&self) -> &Counts;

@@ -3,11 +3,10 @@
 
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use tokio::sync::OnceCell;
-use tokio::task::spawn_blocking;
 use treewarden_base::lease::Token;
 use treewarden_base::sync::MutexExt;
 use treewarden_entities::{Key, KeyTypeError};
@@ -16,6 +15,8 @@ use treewarden_persistence::{OpenError, Store};
 
 use super::keys::KeyType;
 use super::refusal::{Found, Refusal};
+use super::registry::{Marker, Unverified};
+use super::users::Users;
 use super::{Stores, close, failed};
 use crate::catalog::{Catalog, Entry, Slot};
 use crate::table::Range;
@@ -28,14 +29,31 @@ const CREATION_TIMEOUT: Duration = Duration::from_secs(2);
 /// Connects stores with the sharding that moves them.
 pub(super) struct Guard {
     catalog: Weak<Catalog>,
-    /// The entity types in the stores. The catalog has the stores under the name of the first.
+    /// The entity types in the stores.
     pub(super) types: Vec<KeyType>,
+    /// The name of the stores in the catalog, once the layout has been verified.
+    name: OnceLock<String>,
     keys_verdict: OnceCell<Result<(), KeyTypeError>>,
 }
 
 impl Guard {
-    fn slot(&self, range: Range) -> Slot {
-        (self.types[0].kind.to_string(), range)
+    pub(super) fn name(&self) -> Option<&str> {
+        self.name.get().map(String::as_str)
+    }
+
+    /// Verifies the layout, and returns the name of the stores in the catalog.
+    async fn resolve_name(&self, catalog: &Catalog) -> Result<&String, Unverified> {
+        let (layout, first) = (catalog.layout().await?, &*self.types[0].kind);
+        let name = || layout.name_of(first).unwrap_or(first).to_owned();
+        Ok(self.name.get_or_init(name))
+    }
+
+    async fn mark(&self, catalog: &Catalog, store: &Store) {
+        if let Ok(layout) = catalog.layout().await {
+            let keys = self.types.iter().map(KeyType::marked).collect();
+            let layout = (*layout).clone();
+            Marker { keys, layout }.write(store).await;
+        }
     }
 }
 
@@ -49,18 +67,54 @@ pub(super) enum OnLoss {
 
 impl Stores {
     /// Registers an entity type with keys of type `K` that uses these stores.
-    pub(crate) fn register<K: Key>(&self, catalog: &Arc<Catalog>, kind: &Arc<str>) {
-        let (mut guard, catalog) = (self.0.guard.locked(), Arc::downgrade(catalog));
-        let same = guard
-            .as_ref()
-            .filter(|guard| guard.catalog.ptr_eq(&catalog));
+    pub(crate) fn register<K: Key>(
+        &self,
+        catalog: &Arc<Catalog>,
+        kind: &Arc<str>,
+        has_named_journals: bool,
+    ) {
+        let weak = Arc::downgrade(catalog);
+        let same = self.0.guard.locked().clone();
+        let same = same.filter(|guard| guard.catalog.ptr_eq(&weak));
+        if same.is_none() {
+            catalog.registry.add(self);
+            for local in &self.0.ranges {
+                local.users.send_replace(Users::default());
+            }
+        }
         let mut types = same.map_or_else(Vec::new, |guard| guard.types.clone());
-        types.push(KeyType::of::<K>(kind));
-        *guard = Some(Arc::new(Guard {
-            catalog,
+        types.push(KeyType::of::<K>(kind, has_named_journals));
+        *self.0.guard.locked() = Some(Arc::new(Guard {
+            catalog: weak,
             types,
+            name: OnceLock::new(),
             keys_verdict: OnceCell::new(),
         }));
+    }
+
+    /// Returns the names of the entity types that use these stores, in the order of registration.
+    pub(crate) fn kinds(&self) -> Vec<String> {
+        let guard = self.0.guard.locked().clone();
+        let types = guard.iter().flat_map(|guard| &guard.types);
+        types.map(|own| own.kind.to_string()).collect()
+    }
+
+    pub(super) fn type_count(&self) -> usize {
+        let guard = self.0.guard.locked();
+        guard.as_ref().map_or(0, |guard| guard.types.len())
+    }
+
+    /// Returns whether `kind` is the entity type under whose name these stores are reported.
+    pub(crate) fn is_reported_by(&self, kind: &str) -> bool {
+        let guard = self.0.guard.locked();
+        (guard.as_ref()).is_some_and(|guard| *guard.types[0].kind == *kind)
+    }
+
+    /// Sets or clears the refusal of all ranges.
+    pub(super) fn refuse_all(&self, refusal: Option<Refusal>) {
+        for local in &self.0.ranges {
+            local.refusal.locked().clone_from(&refusal);
+        }
     }
 
     /// Notes that the previous owner of a range had its store open. If that owner runs an earlier
@@ -85,13 +139,14 @@ impl Stores {
         let Some((guard, catalog)) = self.guard() else {
             return self.open(range, token).await;
         };
-        let slot = guard.slot(range);
+        let mut found = self.find(&catalog, range).await?;
+        let name = guard.resolve_name(&catalog).await;
+        let slot = (name.map_err(|error| failed(range, error))?.clone(), range);
         let refuse = |refusal: Refusal| {
             let error = failed(range, &refusal);
             self.set_refusal(&catalog, &slot, Some(refusal));
             error
         };
-        let mut found = self.find(range).await?;
         if let Err(error) = self.check_keys(&guard, &catalog, range).await {
             return Err(failed(range, error));
         }
@@ -121,7 +176,7 @@ impl Stores {
         let expected = entry.filter(|_| on_loss == OnLoss::Refuse);
         if Refusal::of(expected, found, None).is_some() {
             // The storage was listed before the entry was read.
-            found = self.find(range).await?;
+            found = self.find(&catalog, range).await?;
             if let Some(refusal) = Refusal::of(expected, found, None) {
                 return Err(refuse(refusal));
             }
@@ -142,6 +197,7 @@ impl Stores {
             // The other nodes must know of the store before it holds acknowledged writes.
             catalog.exchange(&slot, CREATION_TIMEOUT).await;
         }
+        guard.mark(&catalog, &store).await;
         self.set_refusal(&catalog, &slot, None);
         Ok(store)
     }
@@ -152,15 +208,20 @@ impl Stores {
         let Some((guard, catalog)) = self.guard() else {
             return;
         };
+        let Ok(name) = guard.resolve_name(&catalog).await else {
+            return;
+        };
         // The key types are checked as soon as the storage responds, before the first message.
-        let is_available = guard.keys_verdict.initialized() || self.find(Range(0)).await.is_ok();
+        let is_available =
+            guard.keys_verdict.initialized() || self.find(&catalog, Range(0)).await.is_ok();
         if is_available && self.check_keys(&guard, &catalog, Range(0)).await.is_err() {
             return;
         }
+        let mut slot = (name.clone(), Range(0));
         for range in Range::all() {
+            slot.1 = range;
             let local = self.local(range);
-            let is_audited =
-                local.is_audited.load(Ordering::Relaxed) && !learned.contains(&guard.slot(range));
+            let is_audited = local.is_audited.load(Ordering::Relaxed) && !learned.contains(&slot);
             let earlier = local.refusal.locked().clone();
             if matches!(earlier, Some(Refusal::KeyType(_))) {
                 return;
@@ -168,7 +229,7 @@ impl Stores {
             if is_audited && earlier.is_none() {
                 continue;
             }
-            let audited = self.audit_one(&catalog, &guard.slot(range), earlier).await;
+            let audited = self.audit_one(&catalog, &slot, earlier).await;
             local.is_audited.store(audited.is_some(), Ordering::Relaxed);
         }
     }
@@ -181,7 +242,7 @@ impl Stores {
         earlier: Option<Refusal>,
     ) -> Option<()> {
         let entry = catalog.read(slot).await.ok()?;
-        let found = self.find(slot.1).await.ok()?;
+        let found = self.find(catalog, slot.1).await.ok()?;
         let token = match found {
             Found::Nothing => None,
             Found::Restored => Some(0),
@@ -213,12 +274,11 @@ impl Stores {
         first: Range,
     ) -> Result<(), KeyTypeError> {
         let inspect = async || {
-            let verdict = self.inspect_keys(&guard.types, first).await;
+            let probes = &catalog.registry.probes;
+            let verdict = self.inspect_keys(probes, &guard.types, first).await;
             if let Err(error) = &verdict {
                 tracing::error!("this node refuses all stores: {error}");
-                for local in &self.0.ranges {
-                    *local.refusal.locked() = Some(Refusal::KeyType(error.clone()));
-                }
+                self.refuse_all(Some(Refusal::KeyType(error.clone())));
                 catalog.state.nudge();
             }
             verdict
@@ -226,9 +286,10 @@ impl Stores {
         guard.keys_verdict.get_or_init(inspect).await.clone()
     }
 
-    async fn find(&self, range: Range) -> Result<Found, OpenError> {
+    async fn find(&self, catalog: &Catalog, range: Range) -> Result<Found, OpenError> {
         let mut files = StoreFiles::on((self.0.probe)(range.0));
-        match spawn_blocking(move || files.last_token()).await {
+        let probes = &catalog.registry.probes;
+        match probes.run(move || files.last_token()).await {
             Ok(Ok(Some(token))) => Ok(Found::Opened(token.0)),
             Ok(Ok(None)) => Ok(Found::Restored),
             Ok(Err(BackupError::NoStore)) => Ok(Found::Nothing),

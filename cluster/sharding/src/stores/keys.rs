@@ -3,40 +3,40 @@
 use std::any::TypeId;
 use std::panic::resume_unwind;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
-use futures_util::{StreamExt, stream};
 use tokio::task::spawn_blocking;
-use tokio::time::timeout;
 use treewarden_base::sync::MutexExt;
 use treewarden_entities::internal::{KeyCheck, KeyEvidence};
 use treewarden_entities::{Key, KeyTypeError, ShardId};
-use treewarden_persistence::backup::{BackupError, StoreFiles, StoreView};
+use treewarden_persistence::backup::StoreView;
 
 use super::Stores;
+use super::probes::{Probes, Surveyed};
+use super::registry::{Marker, SAMPLES};
 use crate::table::Range;
-
-/// How many stores are inspected at a time.
-const CONCURRENCY: usize = 8;
-/// How long the inspection may delay the first store of a process.
-const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The key type of one entity type.
 #[derive(Clone)]
 pub(super) struct KeyType {
     pub(super) kind: Arc<str>,
     pub(super) id: TypeId,
-    /// For entities that get their journal from [`Stores::journal`].
+    /// See [`Key::encoding`].
+    encoding: String,
+    /// Whether it is a persistent type, which never calls [`Stores::journal`].
+    pub(super) has_named_journals: bool,
+    /// For entities that get their journal from [`Stores::journal_of`] or [`Stores::journal`].
     pub(super) check: Arc<KeyCheck>,
     add: fn(&mut KeyEvidence, &StoreView, Range),
     verdict: fn(&KeyEvidence) -> Result<(), KeyTypeError>,
 }
 
 impl KeyType {
-    pub(super) fn of<K: Key>(kind: &Arc<str>) -> Self {
+    pub(super) fn of<K: Key>(kind: &Arc<str>, has_named_journals: bool) -> Self {
         Self {
             kind: kind.clone(),
             id: TypeId::of::<K>(),
+            encoding: K::encoding().into_owned(),
+            has_named_journals,
             check: Arc::new(KeyCheck::new(kind.clone(), true)),
             add: |evidence, store, range| {
                 evidence.add::<K>(store, &|shard: ShardId| Range::of(shard) == range);
@@ -44,65 +44,50 @@ impl KeyType {
             verdict: KeyEvidence::verdict::<K>,
         }
     }
+
+    /// Returns its entry in a [`Marker`].
+    pub(super) fn marked(&self) -> (String, String) {
+        (self.kind.to_string(), self.encoding.clone())
+    }
 }
 
 impl Stores {
     /// Inspects stores, starting with that of `first`, until they confirm or refute the key types.
-    /// It reads them without opening them, so their owners are not disturbed.
+    ///
+    /// A type with little data may have a record in only a few stores. It also counts as confirmed
+    /// if [`SAMPLES`] stores were last opened by nodes that had verified the same key type.
     pub(super) async fn inspect_keys(
         &self,
+        probes: &Probes,
         types: &[KeyType],
         first: Range,
     ) -> Result<(), KeyTypeError> {
-        let new = |key: &KeyType| (key.clone(), KeyEvidence::new(key.kind.clone()));
+        let new = |key: &KeyType| (key.clone(), KeyEvidence::new(key.kind.clone()), 0);
         let evidence: Arc<Mutex<Vec<_>>> = Arc::new(Mutex::new(types.iter().map(new).collect()));
-        let inspect = |range: Range| {
-            let (mut files, evidence) = (StoreFiles::on((self.0.probe)(range.0)), evidence.clone());
-            // Every use of the storage may block, including the reads of a `StoreView`.
-            spawn_blocking(move || {
-                let store = match files.last_token().and_then(|_| files.view()) {
-                    Err(BackupError::NoStore) => return Ok(false),
-                    store => store?,
-                };
-                let mut evidence = evidence.locked();
-                for (key, evidence) in &mut *evidence {
-                    (key.add)(evidence, &store, range);
-                }
-                Ok::<_, BackupError>(
-                    evidence
-                        .iter()
-                        .all(|(_, evidence)| evidence.is_conclusive()),
-                )
-            })
-        };
-        let others = stream::iter(Range::all().filter(|range| *range != first));
-        let others = others.map(inspect).buffer_unordered(CONCURRENCY);
-        let mut inspections = stream::once(inspect(first)).chain(others).boxed();
-        let inspect_all = async {
-            let mut is_complete = true;
-            while let Some(is_conclusive) = inspections.next().await {
-                match is_conclusive {
-                    Ok(Ok(true)) => return true,
-                    Ok(Ok(false)) => {}
-                    _ => is_complete = false,
-                }
+        let gathered = evidence.clone();
+        let visit = move |store: &StoreView, range| {
+            let marked = Marker::read(store).map_or_else(Vec::new, |marker| marker.keys);
+            let mut is_conclusive = true;
+            for (key, evidence, markers) in &mut *gathered.locked() {
+                (key.add)(evidence, store, range);
+                *markers += usize::from(marked.contains(&key.marked()));
+                is_conclusive &= evidence.is_conclusive() || *markers >= SAMPLES;
             }
-            is_complete
+            is_conclusive
         };
-        if timeout(TIMEOUT, inspect_all).await != Ok(true) {
+        if self.survey(probes, first, visit).await != Surveyed::Enough {
             let kind = &*types[0].kind;
             tracing::warn!(
                 kind,
                 "failed to inspect some stores; a change of the key type may go unnoticed in ranges without data"
             );
         }
-        drop(inspections);
         // An inspection that is still running may hold the lock during a read.
         let judge = move || {
             evidence
                 .locked()
                 .iter()
-                .try_for_each(|(key, evidence)| (key.verdict)(evidence))
+                .try_for_each(|(key, evidence, _)| (key.verdict)(evidence))
         };
         spawn_blocking(judge)
             .await

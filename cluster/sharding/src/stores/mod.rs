@@ -5,32 +5,37 @@
 //! right to open the store, not its contents.
 
 mod guard;
+mod journals;
 mod keys;
+mod layout;
+mod probes;
 mod refusal;
+mod registry;
+mod users;
+mod work;
 
-use std::any::TypeId;
 use std::fmt;
-use std::panic::AssertUnwindSafe;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use futures_util::FutureExt;
-use futures_util::future::BoxFuture;
 use tokio::sync::{Mutex, OwnedMutexGuard, watch};
-use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::backoff::grown;
 use treewarden_base::lease::Token;
 use treewarden_base::sync::MutexExt;
-use treewarden_entities::{Key, ShardId};
+use treewarden_entities::ShardId;
 use treewarden_persistence::storage::{Storage, StorageError, StorageErrorKind};
-use treewarden_persistence::{Journal, OpenError, Store, StoreOptions};
+use treewarden_persistence::{OpenError, Store, StoreOptions};
 use treewarden_runtime::Failure;
 
 use self::guard::{Guard, OnLoss};
 pub(crate) use self::refusal::Refusal;
+pub(crate) use self::registry::{Registry, Unverified};
+use self::users::Users;
+pub use self::work::Leaving;
+use self::work::{Work, Working};
 use crate::table::Range;
 
 /// How long the files of an owner that has just died may still be locked.
@@ -43,19 +48,20 @@ const SEAL_AFTER: Duration = Duration::from_secs(1);
 /// The scrub rate of each store in bytes per second. All stores together read as much as one
 /// usually does.
 const SCRUB_RATE: u64 = 16 << 10;
-/// The first and the longest pause before failed work is restarted.
-const WORK_BACKOFF: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(10));
 /// The first and the longest pause before a store that failed to open is tried again.
 const REOPEN_BACKOFF: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(5));
 
-type Work = Arc<dyn Fn(u16, Store) -> BoxFuture<'static, Result<(), Failure>> + Send + Sync>;
 type Opening = Pin<Box<dyn Future<Output = Result<Store, OpenError>> + Send>>;
 
-/// The stores of an entity type, one for each of the 256 ranges. Clones share the same stores.
+/// One store for each of the 256 ranges. Clones share the same stores.
 ///
-/// A store is opened when the first entity of its range needs its journal. It is closed before the
-/// range moves, and the next owner then opens it as part of the move. A store that has failed, or
-/// has failed to open, is opened again automatically.
+/// Pass the same `Stores` to all entity types and reminders of a sharding. They then share the
+/// store of each range, so a further type adds no files, connections or commits of its own. The
+/// sharding records which types share their stores, and refuses a change that would hide data.
+///
+/// A store is opened when the first entity of its range needs its journal. It is closed when all
+/// its entity types have stopped in a range that moves, and the next owner then opens it as part of
+/// the move. A store that has failed, or has failed to open, is opened again automatically.
 ///
 /// A node refuses to open a range that has had a store if it finds no store, an outdated copy or
 /// another store. See [`Sharding::accept_store_loss`](crate::Sharding::accept_store_loss).
@@ -68,7 +74,7 @@ struct Inner {
     probes: std::sync::Mutex<Vec<Box<dyn Storage>>>,
     ranges: Vec<RangeStore>,
     guard: std::sync::Mutex<Option<Arc<Guard>>>,
-    works: std::sync::Mutex<Vec<(String, Work)>>,
+    works: std::sync::Mutex<Vec<Arc<Work>>>,
 }
 
 /// The state of one range's store on this node.
@@ -86,7 +92,8 @@ struct RangeStore {
     refusal: std::sync::Mutex<Option<Refusal>>,
     /// Signals that the store was closed in order to be reopened.
     replaced: watch::Sender<()>,
-    working: std::sync::Mutex<JoinSet<()>>,
+    working: std::sync::Mutex<Working>,
+    users: watch::Sender<Users>,
 }
 
 /// The problems of a node's stores, summed over all ranges.
@@ -110,7 +117,7 @@ impl Stores {
     /// use treewarden_persistence::storage::Files;
     /// use treewarden_sharding::Stores;
     ///
-    /// let stores = Stores::new(|range| Files::at(format!("data/accounts/{range}")).file_length(1 << 20));
+    /// let stores = Stores::new(|range| Files::at(format!("data/{range}")).file_length(1 << 20));
     /// ```
     pub fn new<S: Storage>(storage: impl Fn(u16) -> S + Send + Sync + 'static) -> Self {
         let storage = Arc::new(storage);
@@ -135,7 +142,8 @@ impl Stores {
     ///
     /// # Errors
     ///
-    /// See [`journal`](Self::journal).
+    /// Returns [`OpenError::Fenced`] if the range has a newer owner, and another [`OpenError`] if
+    /// the store cannot be opened.
     pub async fn store(&self, shard: ShardId, token: Token) -> Result<Store, OpenError> {
         self.of_range(Range::of(shard), token).await
     }
@@ -204,30 +212,52 @@ impl Stores {
         Ok(store)
     }
 
-    /// Runs `work` for each range on the node that owns it, for example to build a read model. Call
-    /// this before the sharding starts.
-    ///
-    /// `work` gets the number of the range and its store, which is opened as soon as the range is.
-    /// Its future is dropped before the range moves, and the next owner starts it again. After an
-    /// error or a panic it is restarted with backoff. `what` names it in the log.
-    pub fn for_each_range<F>(
-        &self,
-        what: impl Into<String>,
-        work: impl Fn(u16, Store) -> F + Send + Sync + 'static,
-    ) where
-        F: Future<Output = Result<(), Failure>> + Send + 'static,
-    {
-        let work: Work = Arc::new(move |range, store| Box::pin(work(range, store)));
-        self.0.works.locked().push((what.into(), work));
+    /// Records that `kind` has stopped on the previous owners of a range, and waits until all
+    /// other entity types of these stores have. Only then may the store be opened.
+    pub(crate) async fn arrive(&self, kind: &Arc<str>, range: Range, token: Token) {
+        let (users, types) = (&self.local(range).users, self.type_count());
+        users.send_modify(|users| users.arrive(kind, token.0));
+        let is_complete = |users: &Users| users.have_arrived(token.0, types);
+        // The sender outlives this call.
+        let _ = users.subscribe().wait_for(is_complete).await;
     }
 
-    /// Starts the background work of a range that has been opened on this node.
+    /// Records that an entity type has opened a range. The last one starts the background work.
     pub(crate) fn opened(&self, range: Range, token: Token) {
-        let mut working = self.0.ranges[range.index()].working.locked();
-        working.spawn(self.clone().retry_failed_opens(range, token));
-        for (what, work) in self.0.works.locked().clone() {
-            working.spawn(self.clone().keep_working(range, token, what, work));
-        }
+        let types = self.type_count();
+        self.local(range).users.send_if_modified(|users| {
+            if users.open(token.0, types) {
+                self.start_work(range, token);
+            }
+            false
+        });
+    }
+
+    /// Signals the background work of a range that its entities are about to stop.
+    pub(crate) fn announce_leaving(&self, range: Range) {
+        self.local(range).working.locked().announce_leaving();
+    }
+
+    /// Records that `kind` has stopped in a range. The last entity type stops the background work
+    /// by `deadline`, and [closes](Self::close) the store. Returns whether the store was open.
+    pub(crate) async fn leave(
+        &self,
+        kind: &str,
+        range: Range,
+        deadline: Instant,
+        limit: Duration,
+    ) -> bool {
+        let (local, mut working) = (self.local(range), None);
+        local.users.send_if_modified(|users| {
+            let is_last = users.leave(kind);
+            working = is_last.then(|| std::mem::take(&mut *local.working.locked()));
+            false
+        });
+        let Some(working) = working else {
+            return self.was_opened(range);
+        };
+        working.stop(range, deadline).await;
+        self.close(range, limit).await
     }
 
     /// Retries without waiting for a message, because an unready node may receive none.
@@ -293,33 +323,6 @@ impl Stores {
         near.collect()
     }
 
-    async fn keep_working(self, range: Range, token: Token, what: String, work: Work) {
-        let mut failures = 0;
-        loop {
-            let begun = Instant::now();
-            let attempt = async {
-                let store = self.of_range(range, token).await?;
-                let mut replaced = self.0.ranges[range.index()].replaced.subscribe();
-                tokio::select! {
-                    done = work(range.0, store) => done,
-                    _ = replaced.changed() => Err(Failure::msg("the store has failed")),
-                }
-            };
-            let error = match AssertUnwindSafe(attempt).catch_unwind().await {
-                Ok(Ok(())) => return,
-                Ok(Err(error)) => error,
-                Err(_) => Failure::msg("the work panicked"),
-            };
-            failures = if begun.elapsed() > WORK_BACKOFF.1 {
-                1
-            } else {
-                failures + 1
-            };
-            tracing::warn!(%range, what, %error, "the work of a range has failed; restarting it");
-            sleep(grown(WORK_BACKOFF.0, WORK_BACKOFF.1, 2.0, failures)).await;
-        }
-    }
-
     /// Returns [`store`](Self::store) as a function, for `Kind::persistent_in` and
     /// `Kind::state_stored_in`.
     pub fn by_shard(
@@ -333,31 +336,6 @@ impl Stores {
             let stores = stores.clone();
             Box::pin(async move { Ok(stores.store(shard, token).await?) })
         }
-    }
-
-    /// Returns the journal of an entity. Call it when the entity starts, with the entity's [fencing
-    /// token](treewarden_entities::EntityContext::token).
-    ///
-    /// # Errors
-    ///
-    /// Returns [`OpenError::Fenced`] if the range has a newer owner; this entity is then about to
-    /// be stopped. Returns another [`OpenError`] if the store cannot be opened.
-    pub async fn journal(&self, key: &impl Key, token: Token) -> Result<Journal, OpenError> {
-        let store = self.store(ShardId::of(key), token).await?;
-        self.check_key(&store, key).await?;
-        Ok(store.journal(&*key.text()))
-    }
-
-    /// Checks and records the key type, as the persistent entity types do themselves.
-    async fn check_key<K: Key>(&self, store: &Store, key: &K) -> Result<(), OpenError> {
-        let Some((guard, _)) = self.guard() else {
-            return Ok(());
-        };
-        let Some(own) = guard.types.iter().find(|own| own.id == TypeId::of::<K>()) else {
-            return Ok(());
-        };
-        let checked = own.check.run::<K, ()>(store, key).await;
-        checked.map_err(|error| failed(Range::of(ShardId::of(key)), error))
     }
 
     async fn open(&self, range: Range, token: Token) -> Result<Store, OpenError> {
@@ -386,9 +364,7 @@ impl Stores {
     /// Closes the store of a range whose entities have stopped. Returns whether it was open.
     ///
     /// It waits at most `limit` for the storage, because the next owner fences this one anyway.
-    pub(crate) async fn close(&self, range: Range, limit: Duration) -> bool {
-        let mut working = std::mem::take(&mut *self.0.ranges[range.index()].working.locked());
-        working.shutdown().await;
+    async fn close(&self, range: Range, limit: Duration) -> bool {
         let was_opened = self.local(range).was_opened.load(Ordering::Relaxed);
         let stores = self.clone();
         let mut closing = Box::pin(async move {
@@ -436,6 +412,7 @@ impl fmt::Debug for Stores {
 
 #[cfg(test)]
 mod tests {
+    use futures_util::FutureExt;
     use tokio::sync::mpsc;
     use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
     use treewarden_persistence::{Expected, NewEvent};
@@ -500,11 +477,29 @@ mod tests {
             begins.send(end).unwrap();
             async move { Ok(ended.await?) }
         });
-        stores.opened(Range(3), Token(5));
+        stores.start_work(Range(3), Token(5));
         drop(begun.recv().await);
         let second = begun.recv().await.unwrap();
         assert!(!second.is_closed());
-        stores.close(Range(3), LOCKED_MAX).await;
+        stores
+            .leave("a", Range(3), Instant::now(), LOCKED_MAX)
+            .await;
         assert!(second.is_closed());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn graceful_work_that_ignores_the_signal_is_cancelled_at_the_deadline() {
+        let stores = on(&SimulatedDisk::seeded(1));
+        let (begins, mut begun) = mpsc::unbounded_channel();
+        stores.for_each_range_gracefully("waiting", move |_, _, _| {
+            let (end, ended) = tokio::sync::oneshot::channel::<()>();
+            begins.send(end).unwrap();
+            async move { Ok(ended.await?) }
+        });
+        stores.start_work(Range(3), Token(5));
+        let running = begun.recv().await.unwrap();
+        let deadline = Instant::now() + LOCKED_MAX;
+        stores.leave("a", Range(3), deadline, LOCKED_MAX).await;
+        assert!(running.is_closed() && Instant::now() >= deadline);
     }
 }

@@ -4,6 +4,7 @@ use std::fmt;
 
 use treewarden_entities::KeyTypeError;
 
+use super::layout::LayoutError;
 use crate::catalog::Entry;
 
 /// What a node finds in the storage of a range.
@@ -31,6 +32,7 @@ pub(crate) enum Refusal {
         expected: u128,
     },
     KeyType(KeyTypeError),
+    Layout(LayoutError),
 }
 
 impl Refusal {
@@ -69,6 +71,7 @@ impl fmt::Display for Refusal {
                 f.write_str("this node finds another store than the range has had")?
             }
             Self::KeyType(error) => return error.fmt(f),
+            Self::Layout(error) => return error.fmt(f),
         }
         f.write_str(
             "; give all nodes the same storage, start the node that has the store, restore a \

@@ -16,12 +16,25 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::membership::NodeId;
-use treewarden_entities::{SHARDS, ShardId};
+use treewarden_entities::{Key, SHARDS, ShardId};
 
 /// The number of ranges. A range is a group of adjacent shards that move together.
-pub(crate) const RANGES: usize = 256;
+pub const RANGES: usize = 256;
 /// The number of shards in a range.
 pub(crate) const SHARDS_EACH: usize = SHARDS / RANGES;
+
+/// Returns the range of a key, which is below [`RANGES`]. It is the same for all entity types, and
+/// in all releases.
+#[must_use]
+pub fn range_of(key: &impl Key) -> u16 {
+    range_of_shard(ShardId::of(key))
+}
+
+/// Returns the range of a shard, which is below [`RANGES`].
+#[must_use]
+pub fn range_of_shard(shard: ShardId) -> u16 {
+    Range::of(shard).0
+}
 
 /// A range of shards, from 0 to [`RANGES`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

@@ -1,0 +1,205 @@
+//! Background work that runs on the owner of each range.
+
+use std::fmt;
+use std::panic::AssertUnwindSafe;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep, timeout_at};
+use treewarden_base::backoff::grown;
+use treewarden_base::lease::Token;
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::Store;
+use treewarden_runtime::Failure;
+
+use super::Stores;
+use crate::table::Range;
+
+/// The first and the longest pause before failed work is restarted.
+const BACKOFF: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(10));
+
+type Start = dyn Fn(u16, Store, Leaving) -> BoxFuture<'static, Result<(), Failure>> + Send + Sync;
+
+pub(super) struct Work {
+    what: String,
+    start: Box<Start>,
+    /// Whether a move waits for it to return.
+    is_graceful: bool,
+}
+
+/// The tasks of one range.
+#[derive(Default)]
+pub(super) struct Working {
+    is_leaving: watch::Sender<bool>,
+    graceful: JoinSet<()>,
+    others: JoinSet<()>,
+}
+
+impl Working {
+    pub(super) fn announce_leaving(&self) {
+        self.is_leaving.send_replace(true);
+    }
+
+    /// Waits for the graceful work until `deadline`, and then cancels all tasks.
+    pub(super) async fn stop(mut self, range: Range, deadline: Instant) {
+        self.announce_leaving();
+        let finished = async { while self.graceful.join_next().await.is_some() {} };
+        if timeout_at(deadline, finished).await.is_err() {
+            tracing::warn!(%range, "cancelled work that did not finish while its range was leaving");
+        }
+        self.graceful.shutdown().await;
+        self.others.shutdown().await;
+    }
+}
+
+/// The signal that a range is leaving this node. See [`Stores::for_each_range_gracefully`].
+#[derive(Clone)]
+pub struct Leaving(watch::Receiver<bool>);
+
+impl Leaving {
+    /// Returns whether the range has started to leave.
+    #[must_use]
+    pub fn has_started(&self) -> bool {
+        *self.0.borrow()
+    }
+
+    /// Waits until the range starts to leave.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe.
+    pub async fn started(&self) {
+        // An error means that the range has left.
+        let _ = self.0.clone().wait_for(|is_leaving| *is_leaving).await;
+    }
+}
+
+impl fmt::Debug for Leaving {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Leaving").field(&self.has_started()).finish()
+    }
+}
+
+impl Stores {
+    /// Runs `work` once for each range on the node that owns it, for example to build a read model.
+    /// Call this before the sharding starts.
+    ///
+    /// `work` gets the number of the range and its store, when all entity types of these stores
+    /// have opened the range. Its future is dropped after their entities have stopped and before
+    /// the range moves, and the next owner starts it again. If it returns `Ok`, it is finished for
+    /// this ownership. After an error or a panic it is restarted with backoff. `what` names it in
+    /// the log.
+    pub fn for_each_range<F>(
+        &self,
+        what: impl Into<String>,
+        work: impl Fn(u16, Store) -> F + Send + Sync + 'static,
+    ) where
+        F: Future<Output = Result<(), Failure>> + Send + 'static,
+    {
+        self.0.works.locked().push(Arc::new(Work {
+            what: what.into(),
+            start: Box::new(move |range, store, _| Box::pin(work(range, store))),
+            is_graceful: false,
+        }));
+    }
+
+    /// Like [`for_each_range`](Self::for_each_range), for work that finishes a step before its
+    /// range moves.
+    ///
+    /// [`Leaving`] signals when the entities of the range start to stop. The store stays open until
+    /// `work` returns, for at most [`hand_over_within`](crate::ShardingConfig::hand_over_within)
+    /// from then, or until the session of this node ends. Callers of the range wait in the
+    /// meantime. The work gets no signal if the process is killed, and it is dropped and restarted
+    /// if its store fails.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use std::time::Duration;
+    /// use treewarden_persistence::storage::Files;
+    /// use treewarden_sharding::Stores;
+    ///
+    /// let stores = Stores::new(|range| Files::at(format!("data/{range}")));
+    /// stores.for_each_range_gracefully("reporting", |range, store, leaving| async move {
+    ///     while !leaving.has_started() {
+    ///         println!("range {range} is at position {}", store.position());
+    ///         let _ = tokio::time::timeout(Duration::from_secs(60), leaving.started()).await;
+    ///     }
+    ///     Ok(())
+    /// });
+    /// ```
+    pub fn for_each_range_gracefully<F>(
+        &self,
+        what: impl Into<String>,
+        work: impl Fn(u16, Store, Leaving) -> F + Send + Sync + 'static,
+    ) where
+        F: Future<Output = Result<(), Failure>> + Send + 'static,
+    {
+        self.0.works.locked().push(Arc::new(Work {
+            what: what.into(),
+            start: Box::new(move |range, store, leaving| Box::pin(work(range, store, leaving))),
+            is_graceful: true,
+        }));
+    }
+
+    /// Starts the background work of a range that all entity types have opened.
+    pub(super) fn start_work(&self, range: Range, token: Token) {
+        let mut working = self.local(range).working.locked();
+        // A type may have abandoned an earlier ownership since the last work was stopped.
+        working.is_leaving.send_replace(false);
+        let retrying = self.clone().retry_failed_opens(range, token);
+        working.others.spawn(retrying);
+        for work in self.0.works.locked().clone() {
+            let leaving = Leaving(working.is_leaving.subscribe());
+            let tasks = match work.is_graceful {
+                true => &mut working.graceful,
+                false => &mut working.others,
+            };
+            tasks.spawn(self.clone().keep_working(range, token, work, leaving));
+        }
+    }
+
+    async fn keep_working(self, range: Range, token: Token, work: Arc<Work>, leaving: Leaving) {
+        let mut failures = 0;
+        loop {
+            let begun = Instant::now();
+            let attempt = async {
+                // Boxed, because the task keeps the size of its largest state while it runs.
+                let opening = Box::pin(async {
+                    tokio::select! {
+                        store = self.of_range(range, token) => Some(store),
+                        () = leaving.started(), if work.is_graceful => None,
+                    }
+                });
+                let Some(store) = opening.await.transpose()? else {
+                    return Ok(());
+                };
+                let mut replaced = self.local(range).replaced.subscribe();
+                tokio::select! {
+                    done = (work.start)(range.0, store, leaving.clone()) => done,
+                    _ = replaced.changed() => Err(Failure::msg("the store has failed")),
+                }
+            };
+            let error = match AssertUnwindSafe(attempt).catch_unwind().await {
+                Ok(Ok(())) => return,
+                Ok(Err(error)) => error,
+                Err(_) => Failure::msg("the work panicked"),
+            };
+            failures = if begun.elapsed() > BACKOFF.1 {
+                1
+            } else {
+                failures + 1
+            };
+            tracing::warn!(%range, what = work.what, %error, "the work of a range has failed; restarting it");
+            tokio::select! {
+                biased;
+                () = leaving.started(), if work.is_graceful => return,
+                () = sleep(grown(BACKOFF.0, BACKOFF.1, 2.0, failures)) => {}
+            }
+        }
+    }
+}
