@@ -108,6 +108,10 @@ impl<S: Storage> Storage for FaultyStorage<S> {
         self.inner.is_replicated()
     }
 
+    fn release_idle(&mut self, file: &FileName, length: u64) -> Result<(), StorageError> {
+        self.inner.release_idle(file, length)
+    }
+
     fn reader(&self) -> Arc<dyn Reader> {
         self.inner.reader()
     }

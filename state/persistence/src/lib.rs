@@ -58,6 +58,7 @@ mod group;
 mod log;
 #[cfg(feature = "actors")]
 pub mod outbox;
+mod pool;
 pub mod standby;
 pub mod storage;
 mod store;

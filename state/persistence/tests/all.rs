@@ -27,6 +27,7 @@ mod outbox;
 mod postgres;
 mod releasing;
 mod second_process;
+mod shared_pool;
 mod standby;
 mod timers;
 mod tokens;

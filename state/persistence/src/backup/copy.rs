@@ -16,6 +16,7 @@ use crate::log::scan::{self, Expected, ScanError, scan};
 use crate::log::source::Buffered;
 use crate::log::survey::{OnDamage, PIECE, Survey};
 use crate::log::{Damage, OpenError, file_of, now_ms};
+use crate::pool::block_on;
 use crate::storage::closing::claim;
 use crate::storage::{Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind};
 
@@ -120,7 +121,7 @@ fn look(source: &mut Source<'_>) -> Result<Vec<Header>, BackupError> {
         let files = (source.list)().map_err(BackupError::Store)?;
         let mut survey = Survey::new(source.reader.clone(), OnDamage::Refuse);
         survey.is_replicated = source.is_replicated;
-        let error = match survey.members(&files) {
+        let error = match block_on(survey.members(&files)) {
             Ok(members) => return Ok(members.headers),
             Err(error) => error,
         };
@@ -246,7 +247,7 @@ impl Copying<'_, '_> {
             out.put(found.offset, &found.bytes);
         };
         let mut reading = Buffered::new(self.source.reader.clone(), file.clone(), PIECE);
-        let scanned = scan(header.place(), &mut reading, from, bound, &mut take);
+        let scanned = block_on(scan(header.place(), &mut reading, from, bound, &mut take));
         if let Ok(end) = &scanned
             && let Some(last) = &end.unproven
         {

@@ -17,6 +17,7 @@ use crate::log::view::View;
 use crate::log::{
     Damage, DamageKind, History, OpenError, RESTORING, ReadError, Shared, StoreId, file_of,
 };
+use crate::pool::block_on;
 use crate::storage::{FileName, Files, Storage, StorageErrorKind};
 use crate::{Event, Snapshot};
 
@@ -152,7 +153,7 @@ impl StoreFiles {
         let reader = self.storage.reader();
         for (at, header) in look.view.headers.iter().enumerate() {
             let file = file_of(header.segment);
-            let read = || verify(&reader, header, look.view.bound(at), &mut |_| {});
+            let read = || block_on(verify(&reader, header, look.view.bound(at), None));
             // What is written at this moment can look damaged; nothing is so twice.
             let verified = read().or_else(|_| read());
             match verified {
@@ -340,7 +341,7 @@ pub(super) fn read(
     let mut batch = Batch::default();
     loop {
         batch.clear();
-        let read = cursor.read(shared, &mut batch, BATCH_BYTES, BATCH_EVENTS);
+        let read = block_on(cursor.read(shared, &mut batch, BATCH_BYTES, BATCH_EVENTS));
         let types = shared.types();
         for (sequence, record) in batch.events() {
             let name = types.name(record.kind).map_or("", |name| name);
@@ -373,7 +374,7 @@ pub(super) fn newest_snapshot(
     let Some(located) = located else {
         return Ok(None);
     };
-    let (kind, version, payload) = read_snapshot(shared, located)?;
+    let (kind, version, payload) = block_on(read_snapshot(shared, located))?;
     Ok(Some(Snapshot {
         sequence: located.sequence,
         name: shared.types().name(kind).cloned().unwrap_or_default(),

@@ -301,7 +301,7 @@ impl Store {
     pub async fn backup(&self, to: impl Into<Backup>) -> Result<BackupReport, BackupError> {
         let (store, mut backup) = (self.clone(), to.into());
         let run = move || store.back_up(&mut backup);
-        crate::store::blocking(self, run).await
+        crate::store::blocking_long(self, run).await
     }
 
     /// Makes a backup like [`backup`](Self::backup), blocking the current thread.

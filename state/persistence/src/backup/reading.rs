@@ -11,6 +11,7 @@ use crate::log::scan::{Expected, Found, ScanError, frame_at, scan};
 use crate::log::source::{Buffered, Source as _};
 use crate::log::survey::{PIECE, start_of};
 use crate::log::{Damage, DamageKind, file_of};
+use crate::pool::block_on;
 use crate::storage::{Reader, StorageError, StorageErrorKind};
 
 /// Where the restored log ends.
@@ -152,7 +153,7 @@ impl Reading<'_> {
     pub(super) fn header(&self, segment: u64) -> Result<Header, BackupError> {
         let file = file_of(segment);
         let mut source = Buffered::new(self.reader.clone(), file.clone(), header::LENGTH as usize);
-        let bytes = source.at(0, header::LENGTH as usize);
+        let bytes = block_on(source.at(0, header::LENGTH as usize));
         let header = Header::decode(bytes.map_err(|error| missing(segment, error))?);
         let wrong = |what: &str| BackupError::Damaged(Damage::new(segment, 0, what));
         match header {
@@ -179,7 +180,7 @@ impl Reading<'_> {
         let mut source = Buffered::new(self.reader.clone(), file_of(kept.segment), PIECE);
         let mut nonsense = None;
         let bound = Some(self.end_of(kept));
-        let scanned = scan(
+        let scanned = block_on(scan(
             header.place(),
             &mut source,
             start_of(header),
@@ -189,7 +190,7 @@ impl Reading<'_> {
                     nonsense.get_or_insert(found.offset);
                 }
             },
-        );
+        ));
         let wrong = |offset, what| BackupError::Damaged(Damage::new(kept.segment, offset, what));
         match (scanned, nonsense) {
             (Ok(end), None) if bound == Some(kept.end.position) => {
@@ -218,7 +219,7 @@ fn seals(
     to: Expected,
 ) -> Result<Expected, StorageError> {
     while at.offset < to.offset {
-        let found = frame_at(place, source, at.offset)?;
+        let found = block_on(frame_at(place, source, at.offset))?;
         let Some(found) = found.filter(|found| found.head.previous == at.previous) else {
             break;
         };

@@ -18,6 +18,7 @@ use crate::log::scan::Expected;
 use crate::log::segment::{Finished, use_table, write_table};
 use crate::log::survey::{OnDamage, start_of, take_over};
 use crate::log::{Log, Opening, RESTORING, Shared, StoreId, file_of, is_own, new_store_id};
+use crate::pool::block_on;
 use crate::storage::closing::claim;
 use crate::storage::{Epoch, FileName, Storage, StorageError};
 
@@ -114,7 +115,7 @@ fn finish(storage: Box<dyn Storage>) -> Result<(), BackupError> {
         token: None,
     };
     let (mut log, _) = Log::open(storage, opening)?;
-    let closed = log.close().and_then(|()| log.remove_file(&marker()));
+    let closed = block_on(log.close()).and_then(|()| block_on(log.remove_file(&marker())));
     closed.map_err(BackupError::Store)
 }
 
@@ -191,7 +192,7 @@ impl Writing<'_> {
             end: expected,
             touched: &touched,
         };
-        let written = write_table(self.storage, shared, &finished, header.epoch);
+        let written = block_on(write_table(self.storage, shared, &finished, header.epoch));
         use_table(shared, written.map_err(BackupError::Store)?);
         Ok(())
     }

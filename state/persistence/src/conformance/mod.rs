@@ -11,12 +11,15 @@
 //! ```
 //!
 //! The suite covers the storage operations, journals (order, ranges, group commit, deletion and
-//! sizes), snapshots and states.
+//! sizes), snapshots and states. The storage operations are tested through the blocking methods and
+//! through the [asynchronous](crate::storage::AsyncStorage) ones, outside a tokio runtime.
 
+mod asynchronous;
 mod journals;
 mod snapshots;
 mod verbs;
 
+use self::asynchronous::ThroughAsync;
 use crate::storage::Storage;
 use crate::{Event, Journal, NewEvent, Store, StoreOptions};
 
@@ -49,6 +52,11 @@ where
     }
     for (name, test) in journals::CASES.iter().chain(snapshots::CASES) {
         case(name, &|open| test(&mut Reopened { open, store: None }));
+    }
+    for (name, test) in verbs::CASES {
+        case(&format!("{name}, asynchronously"), &|open| {
+            test(&mut || Box::new(ThroughAsync(open())));
+        });
     }
 }
 

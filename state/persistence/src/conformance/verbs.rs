@@ -13,6 +13,7 @@ pub(super) const CASES: &[Case] = &[
     ("a file is cut, written on, and removed", cut),
     ("a file is created once", created_once),
     ("a high-water mark is one that was recorded", marked),
+    ("an idle writer keeps its claim and its bytes", idle),
 ];
 
 fn name(name: &str) -> FileName {
@@ -134,4 +135,19 @@ fn marked(open: Open<'_>) {
     // A storage may keep no marks, and a mark may lag.
     let found = open().recorded_end().expect("it reads");
     assert!(found.is_none_or(|found| marks.contains(&found)));
+}
+
+fn idle(open: Open<'_>) {
+    let file = name("a");
+    let mut storage = open();
+    storage.claim(Epoch(0)).expect("a claim");
+    storage.create(&file).expect("a new file");
+    for (offset, bytes) in [(0, b"one"), (3, b"two")] {
+        storage.append(&file, offset, bytes).expect("an append");
+        storage.sync().expect("a sync");
+        storage.release_idle(&file, offset + 3).expect("a release");
+    }
+    assert_eq!(read(&*storage, &file, 0, 6), b"onetwo");
+    drop(storage);
+    assert_eq!(read(&*open(), &file, 0, 6), b"onetwo");
 }

@@ -39,7 +39,7 @@ struct Rest {
 
 impl Existing {
     /// What was there at the position `begun`, from the event `sequence` of `journal` on.
-    pub(super) fn find(
+    pub(super) async fn find(
         shared: &Shared,
         filter: &mut Filter,
         begun: u64,
@@ -50,7 +50,7 @@ impl Existing {
             first.next = sequence.max(1);
         }
         // What was appended since then comes later, from the log.
-        let appended = first_appended(shared, begun)?;
+        let appended = first_appended(shared, begun).await?;
         for journal in &mut rest {
             if let Some(&first) = appended.get(&journal.journal) {
                 journal.end = journal.end.min(first);
@@ -72,7 +72,7 @@ impl Existing {
     }
 
     /// Fills a batch.
-    pub(super) fn read(
+    pub(super) async fn read(
         &mut self,
         shared: &Shared,
         filter: &mut Filter,
@@ -89,7 +89,10 @@ impl Existing {
             self.memory.clear();
             let left = usize::try_from(rest.end - rest.next).unwrap_or(usize::MAX);
             let events_max = left.min(BATCH_EVENTS - seen);
-            let next = match cursor.read(shared, &mut self.memory, BATCH_BYTES, events_max) {
+            let next = match cursor
+                .read(shared, &mut self.memory, BATCH_BYTES, events_max)
+                .await
+            {
                 Ok(()) => cursor.next(),
                 Err(ReadError::Gone { first }) if filter.follow.without_deleted => {
                     self.cursor = None;
@@ -171,7 +174,7 @@ pub(super) fn find_deleted(shared: &Shared, follow: &Follow) -> Option<FollowErr
 }
 
 /// The first event of each journal that was appended from a position on.
-fn first_appended(shared: &Shared, begun: u64) -> Result<HashMap<u32, u64>, FollowError> {
+async fn first_appended(shared: &Shared, begun: u64) -> Result<HashMap<u32, u64>, FollowError> {
     let mut appended = HashMap::new();
     // Read after the journals, so that nothing is missing here that they have.
     let end = shared.index().position;
@@ -183,6 +186,7 @@ fn first_appended(shared: &Shared, begun: u64) -> Result<HashMap<u32, u64>, Foll
             }
         }
         true
-    })?;
+    })
+    .await?;
     Ok(appended)
 }

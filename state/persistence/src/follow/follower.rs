@@ -13,7 +13,6 @@ use super::reading::Reading;
 use super::selection::Follow;
 use super::{FollowError, tail};
 use crate::storage::{StorageError, StorageErrorKind};
-use crate::store::blocking;
 use crate::store::bookmarks::Bookmark;
 use crate::{AppendError, ReadError, Store};
 
@@ -166,16 +165,16 @@ impl Follower {
     async fn read(&mut self) -> Result<Batch, FollowError> {
         let (reading, store) = (self.reading.take(), self.store.clone());
         let (follow, cursor) = (self.follow.clone(), self.cursor.clone());
-        let read = move || {
+        let read = async move {
             let shared = &store.inner.shared;
             let mut reading = match reading {
                 Some(reading) => reading,
-                None => Reading::new(shared, follow, &cursor)?,
+                None => Reading::new(shared, follow, &cursor).await?,
             };
-            let batch = reading.read(shared)?;
+            let batch = reading.read(shared).await?;
             Ok::<_, FollowError>((reading, batch))
         };
-        let (reading, batch) = blocking(&self.store, read).await?;
+        let (reading, batch) = self.store.run_read(read).await?;
         if let Some(copying) = self.store.copying() {
             copying.await.map_err(not_copied)?;
         }

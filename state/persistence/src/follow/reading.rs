@@ -25,7 +25,7 @@ pub(super) struct Reading {
 
 impl Reading {
     /// Finds the place of a cursor, which is of this store.
-    pub(super) fn new(
+    pub(super) async fn new(
         shared: &Shared,
         follow: Follow,
         cursor: &Cursor,
@@ -41,12 +41,15 @@ impl Reading {
             } => (begun, Some((journal, sequence))),
             Stage::Log { position, .. } => (position, None),
         };
-        let existing = existing.map(|next| Existing::find(shared, &mut filter, position, next));
+        let existing = match existing {
+            Some(next) => Some(Existing::find(shared, &mut filter, position, next).await?),
+            None => None,
+        };
         Ok(Self {
             filter,
             history: shared.histories.last().map_or(0, |last| last.id),
             position,
-            existing: existing.transpose()?,
+            existing,
             tail: Tail::before(shared, position)?,
         })
     }
@@ -62,26 +65,26 @@ impl Reading {
     }
 
     /// The next events. There may be none that are followed, and only the cursor has moved.
-    pub(super) fn read(&mut self, shared: &Shared) -> Result<Batch, FollowError> {
+    pub(super) async fn read(&mut self, shared: &Shared) -> Result<Batch, FollowError> {
         let mut batch = Batch::default();
         #[cfg(feature = "actors")]
         {
             batch.origin = self.cursor().stage;
         }
         if let Some(existing) = &mut self.existing {
-            existing.read(shared, &mut self.filter, &mut batch)?;
+            existing.read(shared, &mut self.filter, &mut batch).await?;
             if existing.next().is_none() {
                 self.existing = None;
             }
         } else {
-            self.read_log(shared, &mut batch)?;
+            self.read_log(shared, &mut batch).await?;
         }
         batch.cursor = self.cursor();
         batch.is_last = self.existing.is_none() && self.position >= shared.index().position;
         Ok(batch)
     }
 
-    fn read_log(&mut self, shared: &Shared, batch: &mut Batch) -> Result<(), FollowError> {
+    async fn read_log(&mut self, shared: &Shared, batch: &mut Batch) -> Result<(), FollowError> {
         let end = shared.index().position;
         let mut read = 0;
         let Self {
@@ -119,7 +122,8 @@ impl Reading {
             read += frame.head.length;
             // Always whole frames: a transaction is in one of them.
             batch.size() < BATCH_BYTES && batch.len() < BATCH_EVENTS && read < READ_MAX
-        })?;
+        })
+        .await?;
         match nonsense {
             None => Ok(()),
             Some(position) => Err(tail.damaged(position, "an event is malformed").into()),

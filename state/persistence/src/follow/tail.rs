@@ -61,11 +61,11 @@ impl Tail {
     }
 
     /// Hands the frames before `end` to `visit`, until it returns `false`. `end` is the position behind a durable frame.
-    pub(super) fn read(
+    pub(super) async fn read(
         &mut self,
         shared: &Shared,
         end: u64,
-        visit: &mut dyn FnMut(&Frame<'_>) -> bool,
+        visit: &mut (dyn FnMut(&Frame<'_>) -> bool + Send),
     ) -> Result<(), FollowError> {
         let mut piece = Vec::new();
         let mut wanted = PIECE_MIN;
@@ -76,7 +76,7 @@ impl Tail {
             }
             piece.resize(wanted, 0);
             let file = file_of(self.segment.into());
-            let read = match shared.reader.read(&file, self.offset, &mut piece) {
+            let read = match shared.reader.read_at(&file, self.offset, &mut piece).await {
                 Err(error) if error.kind == StorageErrorKind::NotFound => {
                     return Err(gone(shared, self.position));
                 }

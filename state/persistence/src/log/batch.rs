@@ -37,31 +37,31 @@ pub(crate) fn write(
 }
 
 /// Cuts off what is left of a batch that was not finished, if there is one.
-pub(crate) fn settle(storage: &mut dyn Storage) -> Result<(), StorageError> {
-    let files = storage.list()?;
+pub(crate) async fn settle(storage: &mut dyn Storage) -> Result<(), StorageError> {
+    let files = storage.io().list().await?;
     let length = |name: &FileName| Some(files.iter().find(|file| file.name == *name)?.length);
     if length(&file()).unwrap_or_default() == 0 {
         return Ok(());
     }
     let mut note = [0; NOTE];
-    storage.reader().read(&file(), 0, &mut note)?;
+    storage.reader().read_at(&file(), 0, &mut note).await?;
     let (segment, mut offset) = (file_of(u64_at(&note, 0)), u64_at(&note, 8));
     // Behind a note that is torn nothing was written.
     if crc32c::crc32c(&note[..16]) == u32_at(&note, 16) && length(&segment).is_some() {
         let mut source = Buffered::new(storage.reader(), segment.clone(), PIECE);
-        if let Ok(header) = Header::decode(source.at(0, header::LENGTH as usize)?) {
+        if let Ok(header) = Header::decode(source.at(0, header::LENGTH as usize).await?) {
             loop {
-                match frame_at(header.place(), &mut source, offset)? {
+                match frame_at(header.place(), &mut source, offset).await? {
                     Some(found) if found.head.holds == Holds::Table => break,
                     Some(found) => offset = found.head.end(offset),
                     None if length(&segment) > Some(offset) => {
-                        break storage.truncate(&segment, offset)?;
+                        break storage.io().truncate(&segment, offset).await?;
                     }
                     None => break,
                 }
             }
         }
     }
-    storage.sync()?;
-    storage.truncate(&file(), 0)
+    storage.io().sync().await?;
+    storage.io().truncate(&file(), 0).await
 }

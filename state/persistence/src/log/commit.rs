@@ -1,5 +1,6 @@
 //! Group commit: many transactions, one frame, one sync.
 
+use std::borrow::Borrow;
 use std::sync::{Arc, OnceLock};
 
 use super::format::entry::{Entry, HEAD_MAX, Kind};
@@ -136,38 +137,44 @@ impl Transaction {
 
 impl Log {
     /// Writes these transactions as one frame, and returns when it is durable, with one outcome for each.
-    pub(crate) fn commit(&mut self, transactions: &[&Transaction]) -> Vec<Outcome> {
+    pub(crate) async fn commit<T: Borrow<Transaction>>(
+        &mut self,
+        transactions: &[T],
+    ) -> Vec<Outcome> {
         let refuse_all = |error: AppendError| -> Vec<Outcome> {
-            transactions.iter().map(|one| one.refuse(&error)).collect()
+            transactions
+                .iter()
+                .map(|one| one.borrow().refuse(&error))
+                .collect()
         };
         if let Some(ended) = &self.ended {
             return refuse_all(ended.refusal());
         }
-        let size: usize = transactions.iter().map(|t| t.size()).sum();
+        let size: usize = transactions.iter().map(|one| one.borrow().size()).sum();
         if size == 0 {
             // They only wait for those before them, and need no room.
             return vec![Ok(Committed::NOTHING); transactions.len()];
         }
         if !self.segment.has_room((size + HEADER) as u64)
-            && let Err(error) = self.roll()
+            && let Err(error) = self.roll().await
         {
             if error.kind == StorageErrorKind::Full {
                 let error = AppendError::Full(error);
-                let outcome = |one: &&Transaction| match one.writes() {
+                let outcome = |one: &T| match one.borrow().writes() {
                     [] => Ok(Committed::NOTHING),
-                    _ => one.refuse(&error),
+                    _ => one.borrow().refuse(&error),
                 };
                 return transactions.iter().map(outcome).collect();
             }
-            return refuse_all(self.end(error).refusal());
+            return refuse_all(self.end(error).await.refusal());
         }
-        let mut marks = Vec::with_capacity(transactions.len());
+        let mut marks = std::mem::take(&mut self.marks);
         let mut outcomes = self.compose(transactions, &mut marks);
         if marks.is_empty() {
             return outcomes;
         }
-        match self.write_frame((self.now_ms)()) {
-            Ok(()) => self.publish(&marks),
+        match self.write_frame((self.now_ms)()).await {
+            Ok(()) => self.publish(&marks).await,
             Err(error) => {
                 self.forget(&marks);
                 let error = match &self.ended {
@@ -177,20 +184,23 @@ impl Log {
                 };
                 let is_lost = |one: &Transaction| self.ended.is_some() || !one.writes().is_empty();
                 for (outcome, transaction) in outcomes.iter_mut().zip(transactions) {
+                    let transaction = transaction.borrow();
                     if outcome.is_ok() && is_lost(transaction) {
                         *outcome = transaction.refuse(&error);
                     }
                 }
             }
         }
+        marks.clear();
+        self.marks = marks;
         outcomes
     }
 
     /// Proves the last events, if nothing else has done so: writes an empty frame.
-    pub(crate) fn seal(&mut self) {
+    pub(crate) async fn seal(&mut self) {
         if self.is_unproven() {
             self.frame.begin(self.segment.place, self.segment.end);
-            if let Err(error) = self.write_frame((self.now_ms)()) {
+            if let Err(error) = self.write_frame((self.now_ms)()).await {
                 tracing::warn!(%error, "failed to seal the last events of the log");
                 // Not again and again: the next events will do.
                 self.is_unproven = false;
@@ -204,19 +214,23 @@ impl Log {
     }
 
     /// Writes the table of the segment, so that nothing is scanned when the store is opened again. No more is written afterwards.
-    pub(crate) fn close(&mut self) -> Result<(), StorageError> {
+    pub(crate) async fn close(&mut self) -> Result<(), StorageError> {
         match &self.ended {
             Some(Ended::Closed) => return Ok(()),
             Some(Ended::Failed(error) | Ended::Fenced(error)) => return Err(error.clone()),
             None => self.ended = Some(Ended::Closed),
         }
-        self.finish_segment()?;
-        self.storage.sync()
+        self.finish_segment().await?;
+        self.storage.io().sync().await
     }
 
     /// Puts the transactions that can be written into the frame. The outcomes of the others are final.
-    fn compose(&mut self, transactions: &[&Transaction], marks: &mut Vec<Mark>) -> Vec<Outcome> {
-        let shared = self.shared.clone();
+    fn compose<T: Borrow<Transaction>>(
+        &mut self,
+        transactions: &[T],
+        marks: &mut Vec<Mark>,
+    ) -> Vec<Outcome> {
+        let shared = &self.shared;
         let mut index = shared.index();
         let mut composer = Composer {
             segment: self.segment.number as u32,
@@ -240,6 +254,7 @@ impl Log {
         }
         let mut outcomes = Vec::with_capacity(transactions.len());
         for transaction in transactions {
+            let transaction = transaction.borrow();
             let added = composer.add(&mut index, transaction);
             outcomes.push(added.or_else(|error| transaction.refuse(&error)));
         }
@@ -251,7 +266,7 @@ impl Log {
     /// # Errors
     ///
     /// The log has ended, unless the error says that the disk is full.
-    pub(super) fn write_frame(&mut self, time_ms: u64) -> Result<(), StorageError> {
+    pub(super) async fn write_frame(&mut self, time_ms: u64) -> Result<(), StorageError> {
         let count = self.frame.count();
         let head = FrameHead {
             checksum: 0,
@@ -265,16 +280,16 @@ impl Log {
         };
         let (bytes, checksum) = self.frame.finish(head);
         let (file, end) = (&self.segment.file, self.segment.end);
-        if let Err(error) = self.storage.append(file, end, bytes) {
+        if let Err(error) = self.storage.io().append(file, end, bytes).await {
             // What was written of it must not stay in front of the next frame.
-            let is_cut =
-                error.kind == StorageErrorKind::Full && self.storage.truncate(file, end).is_ok();
+            let is_cut = error.kind == StorageErrorKind::Full
+                && self.storage.io().truncate(file, end).await.is_ok();
             if !is_cut {
-                self.end(error.clone());
+                self.end(error.clone()).await;
             }
             return Err(error);
         }
-        if let Err(error) = self.storage.sync() {
+        if let Err(error) = self.storage.io().sync().await {
             // Never again: it might succeed without having written anything.
             self.ended = Some(Ended::new(error.clone()));
             return Err(error);
@@ -282,7 +297,8 @@ impl Log {
         self.segment.end = end + bytes.len() as u64;
         let (writer, segment) = ((self.shared.store, self.epoch), &self.segment);
         self.recorder
-            .record(&mut *self.storage, writer, &segment.file, segment.end);
+            .record(&mut *self.storage, writer, &segment.file, segment.end)
+            .await;
         self.segment.previous = checksum;
         self.segment.has_entries |= count > 0;
         self.position += u64::from(count);
@@ -291,15 +307,16 @@ impl Log {
     }
 
     /// The entries of the last frame are durable: readers may have them.
-    fn publish(&mut self, marks: &[Mark]) {
-        let mut index = self.shared.index();
-        for mark in marks {
-            index.apply(*mark);
-        }
-        index.position = self.position;
-        let retired = index.take_retired();
-        drop(index);
-        if let Err(error) = self.remove(retired) {
+    async fn publish(&mut self, marks: &[Mark]) {
+        let retired = {
+            let mut index = self.shared.index();
+            for mark in marks {
+                index.apply(*mark);
+            }
+            index.position = self.position;
+            index.take_retired()
+        };
+        if let Err(error) = self.remove(retired).await {
             tracing::warn!(%error, "failed to delete an obsolete log file; the next open deletes it");
         }
         // They come before all others.
@@ -321,9 +338,9 @@ impl Log {
     }
 
     /// Nothing is written any more, because something else than a sync has failed.
-    fn end(&mut self, error: StorageError) -> &Ended {
+    async fn end(&mut self, error: StorageError) -> &Ended {
         // Whoever has fenced us may have created or removed the file. A sync tells, and nothing is made of its success.
-        let fenced = self.storage.sync().err();
+        let fenced = self.storage.io().sync().await.err();
         let fenced = fenced.filter(|other| other.kind == StorageErrorKind::Fenced);
         self.ended.insert(Ended::new(fenced.unwrap_or(error)))
     }

@@ -17,7 +17,7 @@ pub(crate) struct Recorder {
 
 impl Recorder {
     /// Records that the first `length` bytes of a segment, created in `epoch`, were synced.
-    pub(crate) fn record(
+    pub(crate) async fn record(
         &mut self,
         storage: &mut dyn Storage,
         (store, epoch): (StoreId, Epoch),
@@ -25,7 +25,7 @@ impl Recorder {
         length: u64,
     ) {
         let end = DurableEnd::new(file.clone(), length).written_by(store.0, epoch);
-        match storage.record_end(&end) {
+        match storage.io().record_end(&end).await {
             Ok(()) => self.has_warned = false,
             Err(_) if self.has_warned => {}
             Err(error) => {

@@ -30,17 +30,17 @@ pub(crate) fn mark(storage: &mut dyn Storage, behind: u64) -> Result<(), Storage
 }
 
 /// Removes the segments of one side, and then the marker.
-pub(crate) fn close(
+pub(crate) async fn close(
     storage: &mut dyn Storage,
     behind: u64,
     segments: impl IntoIterator<Item = u64>,
 ) -> Result<(), StorageError> {
     for segment in segments {
-        storage.remove(&file_of(segment))?;
+        storage.io().remove(&file_of(segment)).await?;
     }
-    storage.sync()?;
-    storage.remove(&marker(behind))?;
-    storage.sync()
+    storage.io().sync().await?;
+    storage.io().remove(&marker(behind)).await?;
+    storage.io().sync().await
 }
 
 /// Leaves one log, if there is a gap: the one behind it if that is whole, else the one before it. Returns the files that are left.
@@ -48,8 +48,8 @@ pub(crate) fn close(
 /// # Errors
 ///
 /// [`OpenError::Incomplete`]: there is neither. Nothing was changed.
-pub(crate) fn settle(storage: &mut dyn Storage) -> Result<Vec<FileInfo>, OpenError> {
-    let files = storage.list()?;
+pub(crate) async fn settle(storage: &mut dyn Storage) -> Result<Vec<FileInfo>, OpenError> {
+    let files = storage.io().list().await?;
     let Some(behind) = files.iter().find_map(|file| of_marker(&file.name)) else {
         return Ok(files);
     };
@@ -58,8 +58,11 @@ pub(crate) fn settle(storage: &mut dyn Storage) -> Result<Vec<FileInfo>, OpenErr
         .filter(|file| segment_of(&file.name).is_some())
         .partition(|file| segment_of(&file.name) < Some(behind));
     // It may be in the cache alone.
-    storage.sync()?;
-    let needless = match Survey::new(storage.reader(), OnDamage::Refuse).run(&later) {
+    storage.io().sync().await?;
+    let needless = match Survey::new(storage.reader(), OnDamage::Refuse)
+        .run(&later)
+        .await
+    {
         Ok(segments) if !segments.headers.is_empty() => before,
         // Nobody was told that the copy has any of it.
         Ok(_) | Err(OpenError::Damaged(_)) if !before.is_empty() => later,
@@ -69,7 +72,7 @@ pub(crate) fn settle(storage: &mut dyn Storage) -> Result<Vec<FileInfo>, OpenErr
         }
         Err(error) => return Err(error),
     };
-    let needless = needless.iter().filter_map(|file| segment_of(&file.name));
-    close(storage, behind, needless)?;
-    Ok(storage.list()?)
+    let needless = Vec::from_iter(needless.iter().filter_map(|file| segment_of(&file.name)));
+    close(storage, behind, needless).await?;
+    Ok(storage.io().list().await?)
 }

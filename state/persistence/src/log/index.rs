@@ -340,7 +340,8 @@ impl Journal {
     pub(crate) fn delete(&mut self, up_to: u64) {
         self.deleted = self.deleted.max(up_to);
         let deleted = self.deleted;
-        self.runs.retain(|run| run.end > deleted + 1);
+        let gone = self.runs.partition_point(|run| run.end <= deleted + 1);
+        self.runs.drain(..gone);
     }
 }
 

@@ -25,7 +25,7 @@
 //!
 //! Rules:
 //!
-//! - One thread writes. The next frame is written after the sync of the one before, so a frame proves all before it.
+//! - One task writes. The next frame is written after the sync of the one before, so a frame proves all before it.
 //! - Nothing is in the index before it is durable, so nobody reads what a power cut could take back.
 //! - Opening never changes an old segment before the new one, which says where the old one ends, is durable.
 
@@ -146,6 +146,8 @@ pub(crate) struct Log {
     /// Of the next entry.
     position: u64,
     frame: FrameBuilder,
+    /// What the entries of the frame do to the index. Kept to reuse its memory.
+    marks: Vec<index::Mark>,
     /// Whether the last frame has entries that no other frame proves.
     is_unproven: bool,
     /// Whether a segment was finished of late.
@@ -172,6 +174,19 @@ impl Log {
 
     pub(crate) fn has_failed(&self) -> bool {
         matches!(self.ended, Some(Ended::Failed(_) | Ended::Fenced(_)))
+    }
+
+    /// Frees the buffers, and lets the storage release what an idle log does not need.
+    pub(crate) fn release_idle(&mut self) {
+        self.frame = FrameBuilder::new(self.segment.place);
+        self.marks = Vec::new();
+        if self.ended.is_none()
+            && let Err(error) = self
+                .storage
+                .release_idle(&self.segment.file, self.segment.end)
+        {
+            tracing::warn!(%error, "failed to release the files of an idle store");
+        }
     }
 
     /// Somebody else writes it now, on another machine.

@@ -22,6 +22,7 @@ use super::scan::Found;
 use super::segment::Finished;
 use super::survey::{OnDamage, Opened, Survey, Untabled, take_over};
 use super::{Log, OpenError, Shared, batch, gap, now_ms, segment, segment_of, token};
+use crate::pool::block_on;
 use crate::storage::closing::{Cancellation, claim_unless};
 use crate::storage::{Epoch, FileInfo, FileName, Storage, StorageError, StorageErrorKind};
 
@@ -91,23 +92,27 @@ pub(crate) fn new_store_id() -> Result<StoreId, OpenError> {
 }
 
 impl Log {
-    /// Opens the log in `storage`, or begins one if there is none.
+    /// Opens the log in `storage`, or begins one if there is none. Blocks the current thread.
     pub(crate) fn open(
         storage: Box<dyn Storage>,
         opening: Opening,
     ) -> Result<(Self, Opened), OpenError> {
-        Self::open_unless(&Cancellation::default(), storage, opening)
+        block_on(Self::open_unless(
+            &Cancellation::default(),
+            storage,
+            opening,
+        ))
     }
 
     /// Like [`open`](Self::open), but stops reading soon after a cancellation.
-    pub(crate) fn open_unless(
+    pub(crate) async fn open_unless(
         cancellation: &Cancellation,
         mut storage: Box<dyn Storage>,
         opening: Opening,
     ) -> Result<(Self, Opened), OpenError> {
         // Before anything is changed.
         if !opening.is_restoring {
-            match storage.list() {
+            match storage.io().list().await {
                 // It is made now.
                 Err(error) if error.kind == StorageErrorKind::NotFound => {}
                 files => {
@@ -122,26 +127,29 @@ impl Log {
         // With a token, the epoch is at least its number.
         let floor = opening.token.map_or(0, |token| token.0.saturating_sub(1));
         let floor = floor.min(EPOCH_FLOOR_MAX);
-        let mut epoch = claim_unless(cancellation, &mut *storage, Epoch(floor))?;
-        batch::settle(&mut *storage)?;
-        let files = gap::settle(&mut *storage)?;
+        let mut epoch = claim_unless(cancellation, &mut *storage, Epoch(floor)).await?;
+        batch::settle(&mut *storage).await?;
+        let files = gap::settle(&mut *storage).await?;
         if let Some(token) = opening.token {
             token::check(&files, token)?;
-            token::leave(&mut *storage, &files, token)?;
+            token::leave(&mut *storage, &files, token).await?;
         }
-        let mut survey = Survey::of(&mut *storage, opening.on_damage)?;
+        let mut survey = Survey::of(&mut *storage, opening.on_damage).await?;
         survey.expects_log = storage.was_settled();
         survey.reads_all = opening.reads_all;
         survey.cancellation = cancellation.clone();
-        let segments = survey.run(&files)?;
+        let segments = survey.run(&files).await?;
         let (headers, end) = (&segments.headers, &segments.end);
         let unproven = end.as_ref().and_then(|end| end.unproven.as_ref());
 
         let newest = headers.iter().map(|header| header.epoch).max();
         if newest.is_some_and(|newest| newest >= epoch.0) {
             // Somebody removed the record of epochs. A claim may forget what is not durable, such as the token.
-            storage.sync()?;
-            epoch = storage.claim(Epoch(newest.unwrap_or_default()))?;
+            storage.io().sync().await?;
+            epoch = storage
+                .io()
+                .claim(Epoch(newest.unwrap_or_default()))
+                .await?;
         }
         let position = match (unproven, end) {
             (Some(unproven), _) => unproven.head.position,
@@ -170,8 +178,7 @@ impl Log {
         if is_copy {
             tracing::warn!(store = %header.store, "this store was moved or copied, so it starts a new history");
         }
-        let mut names = files.iter().map(|file| &file.name);
-        let standby = names.find(|name| name.as_str() == STANDBY);
+        let standby = files.iter().find(|file| file.name.as_str() == STANDBY);
         let begins_history = opening.begins_history || is_copy || standby.is_some();
         if header.histories.is_empty() || survey.has_given_up || begins_history {
             // Positions are used again for other events; those that are written again keep theirs.
@@ -184,11 +191,11 @@ impl Log {
         let is_labeled = files.iter().any(|file| file.name.as_str() == INTERNAL);
         if opening.is_internal && !is_labeled {
             let label = FileName::new(INTERNAL).expect("a valid name");
-            storage.create(&label)?;
-            storage.truncate(&label, 0)?;
+            storage.io().create(&label).await?;
+            storage.io().truncate(&label, 0).await?;
         }
-        let segment = segment::begin(&mut *storage, &header)?;
-        storage.barrier()?;
+        let segment = segment::begin(&mut *storage, &header).await?;
+        storage.io().barrier().await?;
         let Survey {
             reader,
             index,
@@ -213,6 +220,7 @@ impl Log {
             }),
             epoch,
             frame: FrameBuilder::new(segment.place),
+            marks: Vec::new(),
             segment,
             position,
             is_unproven: false,
@@ -221,7 +229,7 @@ impl Log {
             recorder: Recorder::default(),
             now_ms,
         };
-        log.write_first_frame(unproven)?;
+        log.write_first_frame(unproven).await?;
         let mut remove = segments.strays;
         remove.extend(segments.given_up);
         remove.extend(log.shared.index().take_retired());
@@ -229,18 +237,18 @@ impl Log {
             log.shared.index().drop_finished(replaced.segment as u32);
             remove.push(replaced.segment);
         }
-        log.tidy_up(untabled, remove)?;
+        log.tidy_up(untabled, remove).await?;
         if let Some(marker) = standby {
-            log.remove_file(marker)?;
+            log.remove_file(&marker.name).await?;
         }
-        if let Err(error) = log.storage.settle() {
+        if let Err(error) = log.storage.io().settle().await {
             tracing::warn!(%error, "failed to record the location of the store; a copy of it may not be recognized");
         }
         Ok((log, opened))
     }
 
     /// Writes the entries that nothing proves again, or an empty frame: from now on the segment counts.
-    fn write_first_frame(&mut self, unproven: Option<&Found>) -> Result<(), StorageError> {
+    async fn write_first_frame(&mut self, unproven: Option<&Found>) -> Result<(), StorageError> {
         self.frame.begin(self.segment.place, self.segment.end);
         let mut entries = Vec::new();
         let mut body = unproven.map(Found::body).unwrap_or_default();
@@ -253,7 +261,7 @@ impl Log {
             None => (self.now_ms)(),
         };
         let first = self.position;
-        self.write_frame(time_ms)?;
+        self.write_frame(time_ms).await?;
         let (mut index, mut types) = (self.shared.index(), self.shared.types_mut());
         index.begin(self.segment.number as u32, first);
         index.position = self.position;
@@ -265,7 +273,11 @@ impl Log {
     }
 
     /// Everything here is a help for the next time, or for the free space.
-    fn tidy_up(&mut self, untabled: Vec<Untabled>, remove: Vec<u64>) -> Result<(), StorageError> {
+    async fn tidy_up(
+        &mut self,
+        untabled: Vec<Untabled>,
+        remove: Vec<u64>,
+    ) -> Result<(), StorageError> {
         for segment in untabled {
             if remove.contains(&segment.number) {
                 continue;
@@ -279,9 +291,9 @@ impl Log {
                 touched: &segment.touched,
             };
             let epoch = self.epoch.0;
-            segment::write_table(&mut *self.storage, &self.shared, &finished, epoch)?;
+            segment::write_table(&mut *self.storage, &self.shared, &finished, epoch).await?;
         }
-        self.remove(remove)
+        self.remove(remove).await
     }
 }
 

@@ -36,6 +36,17 @@ struct OpenRun {
     at: usize,
 }
 
+/// What the index says about a run.
+struct FoundRun {
+    first: u64,
+    segment: u32,
+    is_cut: bool,
+    /// How many of its entries were read before.
+    passed: usize,
+    /// Offsets that are in memory omit those entries.
+    entries: Entries,
+}
+
 /// Some events, one after the other.
 #[derive(Debug, Default)]
 pub(crate) struct Batch {
@@ -116,7 +127,7 @@ impl Cursor {
     }
 
     /// Adds events to `batch` until it has `bytes_max` bytes of payload or `events_max` events, or the journal ends.
-    pub(crate) fn read(
+    pub(crate) async fn read(
         &mut self,
         shared: &Shared,
         batch: &mut Batch,
@@ -125,7 +136,7 @@ impl Cursor {
     ) -> Result<(), ReadError> {
         let mut missing = None;
         while batch.size() < bytes_max && batch.len() < events_max {
-            match self.step(shared, batch, bytes_max, events_max) {
+            match self.step(shared, batch, bytes_max, events_max).await {
                 Ok(true) => {}
                 Ok(false) => break,
                 Err(error) if may_have_moved(&error, self.segment, &mut missing) => self.run = None,
@@ -139,17 +150,18 @@ impl Cursor {
     }
 
     /// Reads a piece. `false`: there is none yet.
-    fn step(
+    async fn step(
         &mut self,
         shared: &Shared,
         batch: &mut Batch,
         bytes_max: usize,
         events_max: usize,
     ) -> Result<bool, ReadError> {
-        if !self.has_entries() && !self.find_run(shared)? {
+        if !self.has_entries() && !self.find_run(shared).await? {
             return Ok(false);
         }
-        self.read_piece(shared, batch, bytes_max, events_max)?;
+        self.read_piece(shared, batch, bytes_max, events_max)
+            .await?;
         Ok(true)
     }
 
@@ -159,11 +171,11 @@ impl Cursor {
             .is_some_and(|run| run.at < run.offsets.len())
     }
 
-    /// Finds the run with the next event. `false`: there is none yet.
-    fn find_run(&mut self, shared: &Shared) -> Result<bool, ReadError> {
+    /// Looks up the run with the next event in the index. `None`: there is none yet.
+    fn look_up(&self, shared: &Shared) -> Result<Option<FoundRun>, ReadError> {
         let index = shared.index();
         let Some(journal) = index.journal(self.journal) else {
-            return Ok(false);
+            return Ok(None);
         };
         if self.next <= journal.deleted {
             return Err(ReadError::Gone {
@@ -175,15 +187,14 @@ impl Cursor {
             let is_end =
                 self.next > journal.last || journal.snapshots[0].is_some_and(|s| s.is_state);
             return match is_end {
-                true => Ok(false),
+                true => Ok(None),
                 false => Err(ReadError::Missing {
                     journal: journal.name.clone(),
                     sequence: self.next,
                 }),
             };
         };
-        let (first, segment, is_cut) = (run.first, run.segment, run.is_cut);
-        self.segment = segment;
+        let (first, segment) = (run.first, run.segment);
         // Of a run that grows, only the new part is copied.
         let passed = match &self.run {
             Some(old) if old.first == first && old.segment == segment => {
@@ -191,13 +202,39 @@ impl Cursor {
             }
             _ => 0,
         };
+        let entries = match &run.entries {
+            Entries::Here(offsets) => {
+                Entries::Here(offsets.get(passed..).unwrap_or_default().to_vec())
+            }
+            Entries::InTable(at) => Entries::InTable(*at),
+        };
+        Ok(Some(FoundRun {
+            first,
+            segment,
+            is_cut: run.is_cut,
+            passed,
+            entries,
+        }))
+    }
+
+    /// Finds the run with the next event. `false`: there is none yet.
+    async fn find_run(&mut self, shared: &Shared) -> Result<bool, ReadError> {
+        let Some(FoundRun {
+            first,
+            segment,
+            is_cut,
+            passed,
+            entries,
+        }) = self.look_up(shared)?
+        else {
+            return Ok(false);
+        };
+        self.segment = segment;
         let is_new = passed == 0;
-        let offsets = match &run.entries {
-            Entries::Here(offsets) => offsets.get(passed..).unwrap_or_default().to_vec(),
+        let offsets = match entries {
+            Entries::Here(offsets) => offsets,
             Entries::InTable(at) => {
-                let at = *at;
-                drop(index);
-                let mut offsets = read_offsets(shared, segment, at)?;
+                let mut offsets = read_offsets(shared, segment, at).await?;
                 offsets.drain(..passed.min(offsets.len()));
                 offsets
             }
@@ -213,19 +250,19 @@ impl Cursor {
             at: 0,
         };
         if is_new && (self.next > first || is_cut) {
-            run.at = self.search(shared, &run)?;
+            run.at = self.search(shared, &run).await?;
         }
         self.run = Some(run);
         Ok(true)
     }
 
     /// Finds the entry with the next event, by halves.
-    fn search(&mut self, shared: &Shared, run: &OpenRun) -> Result<usize, ReadError> {
+    async fn search(&mut self, shared: &Shared, run: &OpenRun) -> Result<usize, ReadError> {
         let (mut low, mut high) = (0, run.offsets.len());
         while high - low > 1 {
             let middle = low + (high - low) / 2;
             let offset = run.offsets[middle];
-            let (entry, _) = read_entry(shared, run.segment, offset, &mut self.buffer)?;
+            let (entry, _) = read_entry(shared, run.segment, offset, &mut self.buffer).await?;
             match entry.sequence <= self.next {
                 true => low = middle,
                 false => high = middle,
@@ -235,7 +272,7 @@ impl Cursor {
     }
 
     /// Reads as many entries as lie close together.
-    fn read_piece(
+    async fn read_piece(
         &mut self,
         shared: &Shared,
         batch: &mut Batch,
@@ -260,7 +297,7 @@ impl Cursor {
             self.buffer = vec![0; wanted];
         }
         let into = &mut self.buffer[..wanted];
-        let read = shared.reader.read(&file, start.into(), into)?;
+        let read = shared.reader.read_at(&file, start.into(), into).await?;
         while let Some(&offset) = run.offsets.get(run.at) {
             if offset > end || batch.size() >= bytes_max || batch.len() >= events_max {
                 return Ok(());
@@ -276,7 +313,7 @@ impl Cursor {
                 Some(bytes) => bytes,
                 None if offset > start => return Ok(()), // begins the next piece
                 None => {
-                    long = read_long(shared, segment, offset)?;
+                    long = read_long(shared, segment, offset).await?;
                     &long[..]
                 }
             };
@@ -310,16 +347,18 @@ pub(crate) fn may_have_moved(error: &ReadError, segment: u32, missing: &mut Opti
 }
 
 /// A snapshot or state, and what it is.
-pub(crate) fn read_snapshot(
+pub(crate) async fn read_snapshot(
     shared: &Shared,
     located: Located,
 ) -> Result<(u32, u32, Vec<u8>), ReadError> {
-    read_whole(shared, located).inspect_err(|error| shared.failed_to_read(error))
+    read_whole(shared, located)
+        .await
+        .inspect_err(|error| shared.failed_to_read(error))
 }
 
-fn read_whole(shared: &Shared, located: Located) -> Result<(u32, u32, Vec<u8>), ReadError> {
+async fn read_whole(shared: &Shared, located: Located) -> Result<(u32, u32, Vec<u8>), ReadError> {
     let mut buffer = Vec::new();
-    let (entry, _) = read_entry(shared, located.segment, located.offset, &mut buffer)?;
+    let (entry, _) = read_entry(shared, located.segment, located.offset, &mut buffer).await?;
     let mut records = entry.records;
     let record = Record::take(&mut records).filter(|_| entry.sequence == located.sequence);
     let record = record
@@ -328,14 +367,14 @@ fn read_whole(shared: &Shared, located: Located) -> Result<(u32, u32, Vec<u8>), 
 }
 
 /// Reads one entry, and checks it.
-fn read_entry<'b>(
+async fn read_entry<'b>(
     shared: &Shared,
     segment: u32,
     offset: u32,
     buffer: &'b mut Vec<u8>,
 ) -> Result<(Entry<'b>, usize), ReadError> {
     let place = ChecksumSeed::new(shared.store, segment.into());
-    *buffer = read_long(shared, segment, offset)?;
+    *buffer = read_long(shared, segment, offset).await?;
     let length = buffer.len();
     let entry = Entry::check(place, offset.into(), buffer);
     let what = "an entry is corrupt";
@@ -345,10 +384,13 @@ fn read_entry<'b>(
 }
 
 /// The bytes of one entry, however long it is.
-fn read_long(shared: &Shared, segment: u32, offset: u32) -> Result<Vec<u8>, ReadError> {
+async fn read_long(shared: &Shared, segment: u32, offset: u32) -> Result<Vec<u8>, ReadError> {
     let file = file_of(segment.into());
     let mut bytes = vec![0; 512];
-    let read = shared.reader.read(&file, offset.into(), &mut bytes)?;
+    let read = shared
+        .reader
+        .read_at(&file, offset.into(), &mut bytes)
+        .await?;
     bytes.truncate(read);
     let too_long = super::TRANSACTION_MAX + HEAD_MAX;
     let length = match bytes.len() >= PREFIX {
@@ -367,19 +409,20 @@ fn read_long(shared: &Shared, segment: u32, offset: u32) -> Result<Vec<u8>, Read
         let rest = &mut bytes[read..];
         let more = shared
             .reader
-            .read(&file, u64::from(offset) + read as u64, rest)?;
+            .read_at(&file, u64::from(offset) + read as u64, rest)
+            .await?;
         bytes.truncate(read + more);
     }
     bytes.truncate(length);
     Ok(bytes)
 }
 
-fn read_offsets(shared: &Shared, segment: u32, at: u32) -> Result<Vec<u32>, ReadError> {
+async fn read_offsets(shared: &Shared, segment: u32, at: u32) -> Result<Vec<u32>, ReadError> {
     let file = file_of(segment.into());
     let mut bytes = vec![0; 64];
     loop {
         let wanted = bytes.len();
-        let read = shared.reader.read(&file, at.into(), &mut bytes)?;
+        let read = shared.reader.read_at(&file, at.into(), &mut bytes).await?;
         bytes.truncate(read);
         match table::take_offsets(&bytes) {
             Some(Ok(offsets)) => return Ok(offsets),

@@ -100,7 +100,7 @@ impl From<StorageError> for ScanError {
 /// Goes through the frames of a segment, and hands each proven one to `visit`, seals included.
 ///
 /// `bound` is the first position of the next segment, if there is one. It proves all frames before it, and what follows is void.
-pub(crate) fn scan(
+pub(crate) async fn scan(
     place: ChecksumSeed,
     source: &mut impl Source,
     start: Expected,
@@ -114,9 +114,9 @@ pub(crate) fn scan(
         if bound == Some(expected.position) {
             break 0;
         }
-        let found = frame_at(place, source, expected.offset)?;
+        let found = frame_at(place, source, expected.offset).await?;
         let Some(found) = found.filter(|found| expected.is_before(&found.head)) else {
-            let behind = next_frame(place, source, expected.offset)?;
+            let behind = next_frame(place, source, expected.offset).await?;
             if bound.is_some() || behind.frame.is_some() {
                 // What follows, or the next segment, proves the frame before.
                 last.iter().for_each(&mut visit);
@@ -156,15 +156,15 @@ pub(crate) fn scan(
 }
 
 /// The valid frame that begins at `offset`, if one does.
-pub(crate) fn frame_at(
+pub(crate) async fn frame_at(
     place: ChecksumSeed,
     source: &mut impl Source,
     offset: u64,
 ) -> Result<Option<Found>, StorageError> {
-    let Some(length) = FrameHead::length_claimed(source.at(offset, HEADER)?) else {
+    let Some(length) = FrameHead::length_claimed(source.at(offset, HEADER).await?) else {
         return Ok(None);
     };
-    let bytes = source.at(offset, length)?;
+    let bytes = source.at(offset, length).await?;
     Ok(FrameHead::check(place, offset, bytes).map(|head| Found {
         head,
         offset,
@@ -174,7 +174,7 @@ pub(crate) fn frame_at(
 
 /// Like [`scan`], for a file to which an interrupted append adds only a prefix of its bytes, and
 /// which is known to have at least `length` bytes. Any other invalid tail is damage.
-pub(crate) fn scan_untorn(
+pub(crate) async fn scan_untorn(
     place: ChecksumSeed,
     source: &mut impl Source,
     start: Expected,
@@ -182,9 +182,9 @@ pub(crate) fn scan_untorn(
     length: u64,
     mut visit: impl FnMut(&Found),
 ) -> Result<End, ScanError> {
-    let end = scan(place, source, start, bound, &mut visit)?;
+    let end = scan(place, source, start, bound, &mut visit).await?;
     let expected = end.expected;
-    if bound.is_some() || ends_in_a_prefix(place, source, expected, length)? {
+    if bound.is_some() || ends_in_a_prefix(place, source, expected, length).await? {
         return Ok(end);
     }
     end.unproven.iter().for_each(visit);
@@ -195,22 +195,22 @@ pub(crate) fn scan_untorn(
 }
 
 /// Returns whether the bytes at `expected` are absent, a table, or the beginning of the next frame.
-fn ends_in_a_prefix(
+async fn ends_in_a_prefix(
     place: ChecksumSeed,
     source: &mut impl Source,
     expected: Expected,
     length: u64,
 ) -> Result<bool, StorageError> {
     let offset = expected.offset;
-    if length > offset && source.at(length - 1, 1)?.is_empty() {
+    if length > offset && source.at(length - 1, 1).await?.is_empty() {
         // The reader has fewer bytes than the file.
         return Ok(false);
     }
-    if let Some(found) = frame_at(place, source, offset)? {
+    if let Some(found) = frame_at(place, source, offset).await? {
         return Ok(expected.is_before(&found.head));
     }
-    let claimed = FrameHead::length_claimed(source.at(offset, HEADER)?);
-    let bytes = source.at(offset, claimed.unwrap_or(HEADER))?;
+    let claimed = FrameHead::length_claimed(source.at(offset, HEADER).await?);
+    let bytes = source.at(offset, claimed.unwrap_or(HEADER)).await?;
     let (position, previous) = (expected.position, expected.previous);
     Ok(FrameHead::is_cut_short(
         place, offset, bytes, position, previous,
@@ -223,7 +223,7 @@ struct Behind {
 }
 
 /// Looks for a valid frame at `offset` or behind it.
-fn next_frame(
+async fn next_frame(
     place: ChecksumSeed,
     source: &mut impl Source,
     mut offset: u64,
@@ -233,7 +233,7 @@ fn next_frame(
     const ZEROS: [u8; 512] = [0; 512];
     let mut last_byte = None;
     loop {
-        let piece = source.at(offset, PIECE)?;
+        let piece = source.at(offset, PIECE).await?;
         let length = piece.len();
         let mut starts = Vec::new();
         let blocks = piece.chunks(ZEROS.len()).enumerate();
@@ -246,7 +246,7 @@ fn next_frame(
             last_byte = last.map(|at| begin + at as u64);
         }
         for start in starts {
-            if frame_at(place, source, start)?.is_some() {
+            if frame_at(place, source, start).await?.is_some() {
                 let frame = Some(start);
                 return Ok(Behind { frame, last_byte });
             }
@@ -321,9 +321,9 @@ mod tests {
 
     fn check(bytes: &[u8], bound: Option<u64>) -> (Result<End, ScanError>, Vec<u32>) {
         let mut visited = Vec::new();
-        let end = scan(place(), &mut &*bytes, START, bound, |found| {
+        let end = crate::pool::block_on(scan(place(), &mut &*bytes, START, bound, |found| {
             visited.extend((found.head.count > 0).then_some(found.head.count));
-        });
+        }));
         (end, visited)
     }
 

@@ -1,22 +1,29 @@
 //! Reads finished segments slowly, again and again. Nobody else reads them before a replay needs them, and then it is late to learn that a disk has lost
 //! something.
 
-use std::io;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
-use std::thread;
-use std::time::Duration;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use treewarden_base::sync::MutexExt;
 
 use super::survey::{OnDamage, Survey};
 use super::verify::{VerifyError, verify};
 use super::{Damage, Shared};
+use crate::pool::{self, AbortOnDrop, Lane, Task};
 use crate::storage::StorageErrorKind;
 
 /// A pass begins at most so often.
 const EVERY: Duration = Duration::from_hours(24);
 /// The first one waits for the time of so many bytes: a store that was just opened has recoveries to serve.
-const HEAD_START: usize = 1 << 20;
+const HEAD_START: u64 = 1 << 20;
+/// The bytes per second that all stores of the process share, unless a store has a higher rate.
+const SHARED_RATE: u64 = 16 << 20;
+/// What the start of a pass counts as. It spreads the passes of stores that were opened together.
+const START_COST: u64 = 128 << 10;
+
+/// When the bytes that all stores have scrubbed so far are paid for at the shared rate.
+static SHARED_UNTIL: Mutex<Option<Instant>> = Mutex::new(None);
 
 /// What was found so far.
 #[derive(Debug, Default)]
@@ -25,36 +32,64 @@ pub(crate) struct Scrubbed {
     pub(crate) bytes: AtomicU64,
 }
 
-/// Starts a thread that reads so many bytes in a second. It ends with the sender.
+/// Limits the rate at which a store is scrubbed.
+pub(crate) struct Pacer {
+    bytes_per_second: u64,
+    scrubbed: Arc<Scrubbed>,
+    /// The bytes that were read since the last pause.
+    owed: u64,
+}
+
+impl Pacer {
+    pub(super) fn count(&mut self, bytes: u64) {
+        self.owed += bytes;
+        self.scrubbed.bytes.fetch_add(bytes, Ordering::Relaxed);
+    }
+
+    /// Waits until both the store's rate and the shared rate allow another read.
+    pub(super) async fn pause(&mut self) {
+        let bytes = std::mem::take(&mut self.owed);
+        let own = time_for(bytes, self.bytes_per_second);
+        pool::sleep(own.max(self.reserve_shared(bytes))).await;
+    }
+
+    /// Returns how long `bytes` must wait for their share of the shared rate.
+    fn reserve_shared(&self, bytes: u64) -> Duration {
+        let (now, mut until) = (Instant::now(), SHARED_UNTIL.locked());
+        let start = until.map_or(now, |until| until.max(now));
+        *until = Some(start + time_for(bytes, self.bytes_per_second.max(SHARED_RATE)));
+        start - now
+    }
+}
+
+fn time_for(bytes: u64, bytes_per_second: u64) -> Duration {
+    Duration::from_nanos(bytes.saturating_mul(1_000_000_000) / bytes_per_second)
+}
+
+/// Scrubs a log in the background until the result is dropped.
 pub(crate) fn start(
     shared: Arc<Shared>,
     scrubbed: Arc<Scrubbed>,
     bytes_per_second: u64,
-) -> io::Result<SyncSender<()>> {
-    let (end, ended) = sync_channel(0);
-    let thread = thread::Builder::new().name("store-scrubber".into());
-    thread.spawn(move || {
-        let mut pace = |bytes: usize| {
-            let nanos = (bytes as u64).saturating_mul(1_000_000_000) / bytes_per_second;
-            // After the end the rest of a file is read without a rest.
-            let _ = is_over(&ended, Duration::from_nanos(nanos));
-        };
-        pace(HEAD_START);
-        let mut pause = Duration::ZERO;
-        while !is_over(&ended, pause) {
-            pass(&shared, &scrubbed, &mut pace, &ended);
-            pause = EVERY;
+) -> AbortOnDrop {
+    let mut pacer = Pacer {
+        bytes_per_second,
+        scrubbed,
+        owed: 0,
+    };
+    AbortOnDrop(Task::spawn(Lane::Background, async move {
+        pool::sleep(time_for(HEAD_START, bytes_per_second)).await;
+        loop {
+            pool::sleep(pacer.reserve_shared(START_COST)).await;
+            // Boxed, so that the task is small between passes.
+            Box::pin(pass(&shared, &mut pacer)).await;
+            pool::sleep(EVERY).await;
         }
-    })?;
-    Ok(end)
-}
-
-fn is_over(ended: &Receiver<()>, wait: Duration) -> bool {
-    !matches!(ended.recv_timeout(wait), Err(RecvTimeoutError::Timeout))
+    }))
 }
 
 /// Reads all finished segments once.
-fn pass(shared: &Shared, scrubbed: &Scrubbed, pace: &mut dyn FnMut(usize), ended: &Receiver<()>) {
+async fn pass(shared: &Shared, pacer: &mut Pacer) {
     // In each pass again, as long as nobody mends it.
     let report = |damage: &Damage| {
         shared.report(damage);
@@ -63,7 +98,7 @@ fn pass(shared: &Shared, scrubbed: &Scrubbed, pace: &mut dyn FnMut(usize), ended
     let (survey, members) = loop {
         let files = shared.files();
         let mut survey = Survey::new(shared.reader.clone(), OnDamage::EndThere);
-        match survey.members(&files) {
+        match survey.members(&files).await {
             Ok(members) => break (survey, members),
             // A file went while it was looked at.
             Err(_)
@@ -78,20 +113,13 @@ fn pass(shared: &Shared, scrubbed: &Scrubbed, pace: &mut dyn FnMut(usize), ended
     survey.damages.iter().for_each(report);
     // The last one is being written, and proven by what is written next.
     for pair in members.headers.windows(2) {
-        if is_over(ended, Duration::ZERO) {
-            return;
-        }
-        let mut read = 0;
         let verified = verify(
             &shared.reader,
             &pair[0],
             Some(pair[1].position),
-            &mut |bytes| {
-                read += bytes as u64;
-                pace(bytes);
-            },
-        );
-        scrubbed.bytes.fetch_add(read, Ordering::Relaxed);
+            Some(pacer),
+        )
+        .await;
         match verified {
             Ok(_) => shared.found_whole(pair[0].segment),
             Err(VerifyError::Storage(error)) if error.kind == StorageErrorKind::NotFound => {}

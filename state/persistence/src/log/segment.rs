@@ -39,13 +39,16 @@ impl Segment {
 /// Creates a segment with its header. That has to be durable before anything that is written to it.
 ///
 /// After an error the file may exist with a part of its header: as if it did not.
-pub(super) fn begin(storage: &mut dyn Storage, header: &Header) -> Result<Segment, StorageError> {
+pub(super) async fn begin(
+    storage: &mut dyn Storage,
+    header: &Header,
+) -> Result<Segment, StorageError> {
     let file = file_of(header.segment);
-    let length = storage.create(&file)?;
-    let written = storage.append(&file, 0, &header.encode());
+    let length = storage.io().create(&file).await?;
+    let written = storage.io().append(&file, 0, &header.encode()).await;
     if let Err(error) = written {
         // Otherwise it would stand in the way of the next attempt.
-        storage.remove(&file)?;
+        storage.io().remove(&file).await?;
         return Err(error);
     }
     Ok(Segment {
@@ -71,7 +74,7 @@ pub(crate) struct Finished<'s> {
 /// Writes the table of a segment behind its last frame, and cuts what was reserved. Returns where the runs of the segment are in it.
 ///
 /// Without a table the segment is scanned when the store is opened, so a full disk is no error here.
-pub(crate) fn write_table(
+pub(crate) async fn write_table(
     storage: &mut dyn Storage,
     shared: &Shared,
     finished: &Finished<'_>,
@@ -103,8 +106,10 @@ pub(crate) fn write_table(
     bytes.extend_from_slice(&table::trailer(place, end.offset, at));
     let file = file_of(finished.number);
     // Nobody must find the old bytes of a torn tail behind the table.
-    let cut = storage.truncate(&file, end.offset);
-    let written = cut.and_then(|()| storage.append(&file, end.offset, &bytes));
+    let written = match storage.io().truncate(&file, end.offset).await {
+        Ok(()) => storage.io().append(&file, end.offset, &bytes).await,
+        failed => failed,
+    };
     match written {
         Ok(()) => Ok(runs),
         Err(error) if error.kind == StorageErrorKind::Full => {
@@ -131,7 +136,7 @@ impl Log {
     /// # Errors
     ///
     /// [`Full`](crate::storage::StorageErrorKind::Full): the log goes on in this one when there is room.
-    pub(super) fn roll(&mut self) -> Result<(), StorageError> {
+    pub(super) async fn roll(&mut self) -> Result<(), StorageError> {
         let header = Header {
             store: self.shared.store,
             segment: self.segment.number + 1,
@@ -141,10 +146,10 @@ impl Log {
             oldest: self.shared.index().oldest,
             histories: self.shared.histories.clone(),
         };
-        let next = begin(&mut *self.storage, &header)?;
+        let next = begin(&mut *self.storage, &header).await?;
         // No mere barrier: copies and backups see it from here on, and no later owner may use its number again.
-        self.storage.sync()?;
-        self.finish_segment()?;
+        self.storage.io().sync().await?;
+        self.finish_segment().await?;
         let finished = std::mem::replace(&mut self.segment, next);
         let mut index = self.shared.index();
         index.finish(finished.number as u32, finished.end - header::LENGTH);
@@ -154,17 +159,17 @@ impl Log {
     }
 
     /// Removes segments that nobody needs.
-    pub(super) fn remove(&mut self, segments: Vec<u64>) -> Result<(), StorageError> {
+    pub(super) async fn remove(&mut self, segments: Vec<u64>) -> Result<(), StorageError> {
         for segment in segments {
-            self.storage.remove(&file_of(segment))?;
+            self.storage.io().remove(&file_of(segment)).await?;
         }
         Ok(())
     }
 
     /// Removes a file that is no segment.
-    pub(crate) fn remove_file(&mut self, file: &FileName) -> Result<(), StorageError> {
-        self.storage.remove(file)?;
-        self.storage.sync()
+    pub(crate) async fn remove_file(&mut self, file: &FileName) -> Result<(), StorageError> {
+        self.storage.io().remove(file).await?;
+        self.storage.io().sync().await
     }
 
     /// Whether a segment was finished since the last call, so that there may be something to tidy up.
@@ -173,7 +178,7 @@ impl Log {
     }
 
     /// Writes the table of the current segment.
-    pub(super) fn finish_segment(&mut self) -> Result<(), StorageError> {
+    pub(super) async fn finish_segment(&mut self) -> Result<(), StorageError> {
         let touched = self.shared.index().take_touched();
         let finished = Finished {
             number: self.segment.number,
@@ -186,7 +191,7 @@ impl Log {
             touched: &touched,
         };
         let storage = &mut *self.storage;
-        let runs = write_table(storage, &self.shared, &finished, self.epoch.0)?;
+        let runs = write_table(storage, &self.shared, &finished, self.epoch.0).await?;
         use_table(&self.shared, runs);
         Ok(())
     }

@@ -5,13 +5,17 @@ use std::sync::Arc;
 use crate::storage::{FileName, Reader, StorageError};
 
 /// Where a scan gets its bytes from.
-pub(crate) trait Source {
+pub(crate) trait Source: Send {
     /// The bytes from `offset` on: `length` of them, or fewer if the file ends before.
-    fn at(&mut self, offset: u64, length: usize) -> Result<&[u8], StorageError>;
+    fn at(
+        &mut self,
+        offset: u64,
+        length: usize,
+    ) -> impl Future<Output = Result<&[u8], StorageError>> + Send;
 }
 
 impl Source for &[u8] {
-    fn at(&mut self, offset: u64, length: usize) -> Result<&[u8], StorageError> {
+    async fn at(&mut self, offset: u64, length: usize) -> Result<&[u8], StorageError> {
         let rest = self.get(offset as usize..).unwrap_or_default();
         Ok(&rest[..length.min(rest.len())])
     }
@@ -45,7 +49,13 @@ impl Buffered {
         }
     }
 
-    fn has(&self, offset: u64, length: usize) -> bool {
+    /// Frees the buffer.
+    pub(super) fn release(&mut self) {
+        (self.memory, self.filled, self.is_end) = (Vec::new(), 0, false);
+    }
+
+    /// Returns whether these bytes are in the buffer.
+    pub(super) fn has(&self, offset: u64, length: usize) -> bool {
         let end = self.start + self.filled as u64;
         let is_whole = offset + length as u64 <= end || self.is_end && offset <= end;
         offset >= self.start && is_whole
@@ -53,14 +63,17 @@ impl Buffered {
 }
 
 impl Source for Buffered {
-    fn at(&mut self, offset: u64, length: usize) -> Result<&[u8], StorageError> {
+    async fn at(&mut self, offset: u64, length: usize) -> Result<&[u8], StorageError> {
         if !self.has(offset, length) {
             let wanted = length.max(self.piece);
             if self.memory.len() < wanted {
                 self.memory = vec![0; wanted];
             }
             self.filled = 0;
-            self.filled = self.reader.read(&self.file, offset, &mut self.memory)?;
+            self.filled = self
+                .reader
+                .read_at(&self.file, offset, &mut self.memory)
+                .await?;
             self.start = offset;
             self.is_end = self.filled < self.memory.len();
         }

@@ -22,6 +22,8 @@ use crate::storage::{DurableEnd, FileInfo, Reader, Storage, StorageError};
 pub(crate) const PIECE: usize = 256 << 10;
 /// Bytes that are read for a header and the head of the first frame.
 const FRONT: usize = 8 << 10;
+/// Bytes that are read from the end of a segment to find its table.
+const BACK: usize = 32 << 10;
 
 /// What happened when a log was opened.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -121,23 +123,26 @@ impl Survey {
     }
 
     /// Creates a survey that also uses what the storage knows about its files.
-    pub(crate) fn of(storage: &mut dyn Storage, on_damage: OnDamage) -> Result<Self, StorageError> {
+    pub(crate) async fn of(
+        storage: &mut dyn Storage,
+        on_damage: OnDamage,
+    ) -> Result<Self, StorageError> {
         Ok(Self {
             is_replicated: storage.is_replicated(),
-            mark: storage.recorded_end()?,
+            mark: storage.io().recorded_end().await?,
             ..Self::new(storage.reader(), on_damage)
         })
     }
 
     /// Finds the segments, and fills the index.
-    pub(crate) fn run(&mut self, files: &[FileInfo]) -> Result<Segments, OpenError> {
+    pub(crate) async fn run(&mut self, files: &[FileInfo]) -> Result<Segments, OpenError> {
         let Members {
             mut headers,
             strays,
             missing,
             highest,
-        } = self.members(files)?;
-        let (end, used) = self.take_over(&headers)?;
+        } = self.members(files).await?;
+        let (end, used) = self.take_over(&headers).await?;
         let given_up = headers.split_off(used);
         self.take_over_retired(end.as_ref().and_then(|end| end.unproven.as_ref()));
         let missing = missing.filter(|missing| *missing >= self.index.oldest);
@@ -191,8 +196,8 @@ impl Survey {
     }
 
     /// The segments that belong to the log, without a look at their entries.
-    pub(crate) fn members(&mut self, files: &[FileInfo]) -> Result<Members, OpenError> {
-        let mut found = self.find(files)?;
+    pub(crate) async fn members(&mut self, files: &[FileInfo]) -> Result<Members, OpenError> {
+        let mut found = self.find(files).await?;
         let highest = found.keys().next_back().copied().unwrap_or_default();
         let chain = loop {
             match chain::follow(&found) {
@@ -228,7 +233,7 @@ impl Survey {
     }
 
     /// Scans a segment from `start` on, with the rules for torn writes that fit the storage.
-    pub(crate) fn scan(
+    pub(crate) async fn scan(
         &self,
         header: &Header,
         start: Expected,
@@ -239,9 +244,9 @@ impl Survey {
         match self.is_replicated {
             true => {
                 let length = self.length(header.segment);
-                scan_untorn(place, &mut source, start, bound, length, visit)
+                scan_untorn(place, &mut source, start, bound, length, visit).await
             }
-            false => scan(place, &mut source, start, bound, visit),
+            false => scan(place, &mut source, start, bound, visit).await,
         }
     }
 
@@ -250,7 +255,7 @@ impl Survey {
     }
 
     /// Reads the header of each segment.
-    fn find(&mut self, files: &[FileInfo]) -> Result<BTreeMap<u64, Candidate>, OpenError> {
+    async fn find(&mut self, files: &[FileInfo]) -> Result<BTreeMap<u64, Candidate>, OpenError> {
         let mut found = BTreeMap::new();
         let mut store = None;
         for file in files {
@@ -259,11 +264,11 @@ impl Survey {
             };
             self.lengths.insert(number, file.length);
             let mut source = Buffered::new(self.reader.clone(), file_of(number), FRONT);
-            let header = Header::decode(source.at(0, header::LENGTH as usize)?);
+            let header = Header::decode(source.at(0, header::LENGTH as usize).await?);
             let is_used = match &header {
                 Ok(header) => {
-                    let first = frame_at(header.place(), &mut source, header::LENGTH)?;
-                    let is_used = first.is_some() || self.is_damaged_at_the_front(header)?;
+                    let first = frame_at(header.place(), &mut source, header::LENGTH).await?;
+                    let is_used = first.is_some() || self.is_damaged_at_the_front(header).await?;
                     let store = match is_used {
                         true => *store.get_or_insert(header.store),
                         false => header.store,
@@ -287,7 +292,7 @@ impl Survey {
             let is_blank = match self.is_replicated {
                 // Nothing is preallocated, and a header of full length was not torn.
                 true => file.length < header::LENGTH,
-                false => !is_used && is_blank(&mut source)?,
+                false => !is_used && is_blank(&mut source).await?,
             };
             let candidate = Candidate {
                 header,
@@ -300,8 +305,8 @@ impl Survey {
     }
 
     /// Whether there are valid frames behind a first one that is not.
-    fn is_damaged_at_the_front(&self, header: &Header) -> Result<bool, OpenError> {
-        match self.scan(header, start_of(header), None, |_| {}) {
+    async fn is_damaged_at_the_front(&self, header: &Header) -> Result<bool, OpenError> {
+        match self.scan(header, start_of(header), None, |_| {}).await {
             Ok(end) => Ok(end.has_frames),
             Err(ScanError::Damaged { .. }) => Ok(true),
             Err(ScanError::Storage(error)) => Err(error.into()),
@@ -309,7 +314,7 @@ impl Survey {
     }
 
     /// Fills the index from all segments. Returns how the last one ends, and how many there are before the log was given up.
-    fn take_over(&mut self, headers: &[Header]) -> Result<(Option<End>, usize), OpenError> {
+    async fn take_over(&mut self, headers: &[Header]) -> Result<(Option<End>, usize), OpenError> {
         let mut end = None;
         for (at, header) in headers.iter().enumerate() {
             self.cancellation.check()?;
@@ -317,13 +322,13 @@ impl Survey {
             self.index.begin(header.segment as u32, header.position);
             let bound = headers.get(at + 1).map(|next| next.position);
             let length = self.length(header.segment);
-            let table = match self.is_found_damaged(header, bound)? {
+            let table = match self.is_found_damaged(header, bound).await? {
                 true => None,
-                false => self.read_table(header, length, bound)?,
+                false => self.read_table(header, length, bound).await?,
             };
             let here = match table {
                 Some(end) => end,
-                None => self.read_entries(header, bound)?,
+                None => self.read_entries(header, bound).await?,
             };
             self.index
                 .finish(header.segment as u32, here.expected.offset - header::LENGTH);
@@ -336,14 +341,18 @@ impl Survey {
     }
 
     /// Reads the entries of a segment, if all are to be read or the log is to be given up there. A table would hide their damage.
-    fn is_found_damaged(&self, header: &Header, bound: Option<u64>) -> Result<bool, OpenError> {
+    async fn is_found_damaged(
+        &self,
+        header: &Header,
+        bound: Option<u64>,
+    ) -> Result<bool, OpenError> {
         let positions = header.position..=bound.unwrap_or(u64::MAX);
         let is_named =
             matches!(self.on_damage, OnDamage::GiveUpFrom(from) if positions.contains(&from));
         if !self.reads_all && !is_named {
             return Ok(false);
         }
-        match self.scan(header, start_of(header), bound, |_| {}) {
+        match self.scan(header, start_of(header), bound, |_| {}).await {
             Ok(_) => Ok(false),
             Err(ScanError::Damaged { .. }) => Ok(true),
             Err(ScanError::Storage(error)) => Err(error.into()),
@@ -360,25 +369,27 @@ impl Survey {
         }
     }
 
-    fn read_table(
+    async fn read_table(
         &mut self,
         header: &Header,
         length: u64,
         bound: Option<u64>,
     ) -> Result<Option<End>, OpenError> {
         let place = header.place();
-        let mut source = self.source(header.segment);
         let Some(at) = length.checked_sub(table::TRAILER as u64) else {
             return Ok(None);
         };
-        let Some(offset) = table::find(place, source.at(at, table::TRAILER)?, at) else {
+        // One read fetches the trailer together with a small table.
+        let mut source = Buffered::new(self.reader.clone(), file_of(header.segment), BACK);
+        source.at(length.saturating_sub(BACK as u64), BACK).await?;
+        let Some(offset) = table::find(place, source.at(at, table::TRAILER).await?, at) else {
             return Ok(None);
         };
         let is_good = |found: &Found| {
             found.head.holds == Holds::Table
                 && bound.is_none_or(|bound| bound == found.head.position)
         };
-        let Some(found) = frame_at(place, &mut source, offset)?.filter(is_good) else {
+        let Some(found) = frame_at(place, &mut source, offset).await?.filter(is_good) else {
             return Ok(None);
         };
         let start = offset + HEADER as u64;
@@ -400,25 +411,31 @@ impl Survey {
         }))
     }
 
-    fn read_entries(&mut self, header: &Header, bound: Option<u64>) -> Result<End, OpenError> {
+    async fn read_entries(
+        &mut self,
+        header: &Header,
+        bound: Option<u64>,
+    ) -> Result<End, OpenError> {
         let number = header.segment;
         let (mut index, mut types) = (take(&mut self.index), take(&mut self.types));
         let mut nonsense = None;
-        let scanned = self.scan(header, start_of(header), bound, |found| {
-            let mut offset = found.offset + HEADER as u64;
-            let mut body = found.body();
-            for _ in 0..found.head.count {
-                let taken = Entry::take(&mut body).and_then(|(entry, length)| {
-                    take_over(&mut index, &mut types, &entry, number as u32, offset)?;
-                    offset += length as u64;
-                    Some(())
-                });
-                if taken.is_none() {
-                    nonsense.get_or_insert((offset, found.head.position));
-                    return;
+        let scanned = self
+            .scan(header, start_of(header), bound, |found| {
+                let mut offset = found.offset + HEADER as u64;
+                let mut body = found.body();
+                for _ in 0..found.head.count {
+                    let taken = Entry::take(&mut body).and_then(|(entry, length)| {
+                        take_over(&mut index, &mut types, &entry, number as u32, offset)?;
+                        offset += length as u64;
+                        Some(())
+                    });
+                    if taken.is_none() {
+                        nonsense.get_or_insert((offset, found.head.position));
+                        return;
+                    }
                 }
-            }
-        });
+            })
+            .await;
         (self.index, self.types) = (index, types);
         let end = match scanned {
             Ok(end) => end,
@@ -491,10 +508,10 @@ pub(crate) fn start_of(header: &Header) -> Expected {
 }
 
 /// Whether nothing but zeros follows the header.
-fn is_blank(source: &mut impl Source) -> Result<bool, StorageError> {
+async fn is_blank(source: &mut impl Source) -> Result<bool, StorageError> {
     let mut offset = header::LENGTH;
     loop {
-        let piece = source.at(offset, PIECE)?;
+        let piece = source.at(offset, PIECE).await?;
         if piece.is_empty() {
             return Ok(true);
         }

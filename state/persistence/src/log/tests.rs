@@ -7,6 +7,7 @@ use super::format::entry::{Kind, Record};
 use super::read::{Batch, Cursor, read_snapshot};
 use super::tidy::tidy_in_pieces;
 use super::{AppendError, Log, OnDamage, Opening, Outcome, Series, Transaction, Write};
+use crate::pool::block_on;
 use crate::storage::SimulatedDisk;
 
 /// A log, and what its journals should have.
@@ -87,7 +88,7 @@ impl Written {
     }
 
     fn commit(&mut self, transaction: &Transaction) -> Outcome {
-        self.log.commit(&[transaction]).remove(0)
+        block_on(self.log.commit(&[transaction])).remove(0)
     }
 
     fn append(&mut self, journal: u32, events: u64, bytes: usize) {
@@ -105,16 +106,20 @@ impl Written {
     }
 
     /// Tidies up. What `others` returns is written before each transaction of the tidier, in the same frame.
-    fn tidy(&mut self, mut others: impl FnMut(&mut Self) -> Vec<Transaction>) {
+    fn tidy(&mut self, mut others: impl FnMut(&mut Self) -> Vec<Transaction> + Send) {
         let shared = self.log.shared.clone();
-        let tidied = tidy_in_pieces(&shared, 500, &mut |transaction| {
-            let others = others(self);
-            let all: Vec<_> = others.iter().chain([&transaction]).collect();
-            let mut outcomes = self.log.commit(&all);
-            let outcome = outcomes.pop().unwrap();
-            assert!(outcomes.iter().all(Result::is_ok), "{outcomes:?}");
-            outcome
-        });
+        let tidied = block_on(tidy_in_pieces(
+            &shared,
+            500,
+            &mut |transaction: Transaction| {
+                let others = others(self);
+                let all: Vec<_> = others.iter().chain([&transaction]).collect();
+                let mut outcomes = block_on(self.log.commit(&all));
+                let outcome = outcomes.pop().unwrap();
+                assert!(outcomes.iter().all(Result::is_ok), "{outcomes:?}");
+                outcome
+            },
+        ));
         tidied.unwrap();
     }
 
@@ -125,14 +130,18 @@ impl Written {
             for (known, journal) in self.journals.iter().zip(0..) {
                 let mut batch = Batch::default();
                 let mut cursor = Cursor::new(journal, known.deleted + 1);
-                let read = cursor.read(shared, &mut batch, usize::MAX, usize::MAX);
+                let read = block_on(cursor.read(shared, &mut batch, usize::MAX, usize::MAX));
                 read.unwrap();
                 let found = batch.events().map(|(at, event)| (at, event.payload[0]));
                 let expected = (known.deleted + 1..=known.last).map(|at| (at, at as u8));
                 assert!(found.eq(expected), "journal {journal}");
                 let newest = shared.index().journal(journal).and_then(|j| j.snapshots[0]);
-                let newest =
-                    newest.map(|at| (at.sequence, read_snapshot(shared, at).unwrap().2[0]));
+                let newest = newest.map(|at| {
+                    (
+                        at.sequence,
+                        block_on(read_snapshot(shared, at)).unwrap().2[0],
+                    )
+                });
                 assert_eq!(newest, known.snapshot, "journal {journal}");
             }
             self.disk.cut_power();
@@ -217,13 +226,13 @@ fn a_refusal_ends_its_series_within_the_frame_and_no_other() {
         };
         Transaction::InSeries(vec![write], series.clone())
     };
-    let outcomes = written.log.commit(&[
+    let outcomes = block_on(written.log.commit(&[
         &event(&one, Some(0)),
         &event(&other, Some(0)),
         &event(&other, Some(1)),
         &event(&other, None),
         &event(&one, Some(1)),
-    ]);
+    ]));
     let are_written = outcomes.iter().map(Result::is_ok);
     assert!(
         are_written.eq([true, false, false, false, true]),

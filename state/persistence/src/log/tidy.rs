@@ -37,6 +37,17 @@ impl From<ReadError> for Stopped {
     }
 }
 
+/// Writes a transaction and waits for its outcome.
+pub(crate) trait Submit: Send {
+    fn submit(&mut self, transaction: Transaction) -> impl Future<Output = Outcome> + Send;
+}
+
+impl<F: FnMut(Transaction) -> Outcome + Send> Submit for F {
+    async fn submit(&mut self, transaction: Transaction) -> Outcome {
+        self(transaction)
+    }
+}
+
 /// What a journal needs of a segment.
 #[derive(Debug)]
 enum Need {
@@ -46,19 +57,16 @@ enum Need {
     Name(u32),
 }
 
-/// Retires segments as long as that is worth it. `submit` writes a transaction and waits for it.
-pub(crate) fn tidy(
-    shared: &Shared,
-    submit: &mut dyn FnMut(Transaction) -> Outcome,
-) -> Result<(), Stopped> {
-    tidy_in_pieces(shared, PIECE, submit)
+/// Retires segments as long as that is worth it.
+pub(crate) async fn tidy(shared: &Shared, submit: &mut impl Submit) -> Result<(), Stopped> {
+    tidy_in_pieces(shared, PIECE, submit).await
 }
 
 /// The same, with so many bytes in a transaction.
-pub(super) fn tidy_in_pieces(
+pub(super) async fn tidy_in_pieces(
     shared: &Shared,
     piece: usize,
-    submit: &mut dyn FnMut(Transaction) -> Outcome,
+    submit: &mut impl Submit,
 ) -> Result<(), Stopped> {
     // What is written again may fill segments in turn; those are for the next time.
     let finished = shared.index().finished().count();
@@ -69,9 +77,9 @@ pub(super) fn tidy_in_pieces(
             break;
         };
         tracing::debug!(segment, "retiring a segment");
-        write_again(shared, segment, piece, submit)?;
+        write_again(shared, segment, piece, submit).await?;
         let retire = Write::of_log(Kind::Retired, u64::from(segment) + 1);
-        match submit(Transaction::One(retire)) {
+        match submit.submit(Transaction::One(retire)).await {
             Err(AppendError::Conflict { journal, .. }) => return Err(Stopped::Needed(journal)),
             retired => retired?,
         };
@@ -120,11 +128,11 @@ fn for_each_journal(shared: &Shared, mut visit: impl FnMut(u32, &Journal)) {
     }
 }
 
-fn write_again(
+async fn write_again(
     shared: &Shared,
     segment: u32,
     piece: usize,
-    submit: &mut dyn FnMut(Transaction) -> Outcome,
+    submit: &mut impl Submit,
 ) -> Result<(), Stopped> {
     let mut needs = Vec::new();
     for_each_journal(shared, |number, journal| {
@@ -152,9 +160,9 @@ fn write_again(
     };
     for need in needs {
         match need {
-            Need::Events(journal, first, end) => copies.events(shared, journal, first, end)?,
+            Need::Events(journal, first, end) => copies.events(shared, journal, first, end).await?,
             Need::Snapshot(journal, located) => {
-                let (kind, version, payload) = read_snapshot(shared, located)?;
+                let (kind, version, payload) = read_snapshot(shared, located).await?;
                 let mut records = Vec::with_capacity(payload.len() + 16);
                 let record = Record {
                     kind,
@@ -166,25 +174,27 @@ fn write_again(
                     true => Kind::State,
                     false => Kind::Snapshot,
                 };
-                copies.add(journal, kind, located.sequence, 1, records)?;
+                copies
+                    .add(journal, kind, located.sequence, 1, records)
+                    .await?;
             }
-            Need::Name(journal) => copies.add(journal, Kind::Journal, 0, 0, Vec::new())?,
+            Need::Name(journal) => copies.add(journal, Kind::Journal, 0, 0, Vec::new()).await?,
         }
     }
-    copies.flush()
+    copies.flush().await
 }
 
 /// Writes that are handed over together.
-struct Copies<'s> {
+struct Copies<'s, S> {
     segment: u32,
     piece: usize,
     writes: Vec<Write>,
     size: usize,
-    submit: &'s mut dyn FnMut(Transaction) -> Outcome,
+    submit: &'s mut S,
 }
 
-impl Copies<'_> {
-    fn events(
+impl<S: Submit> Copies<'_, S> {
+    async fn events(
         &mut self,
         shared: &Shared,
         journal: u32,
@@ -196,7 +206,7 @@ impl Copies<'_> {
         while cursor.next() < end {
             batch.clear();
             let left = usize::try_from(end - cursor.next()).unwrap_or(usize::MAX);
-            match cursor.read(shared, &mut batch, self.piece, left) {
+            match cursor.read(shared, &mut batch, self.piece, left).await {
                 // The first ones were deleted in the meantime. The rest is needed all the same.
                 Err(ReadError::Gone { first }) => {
                     cursor = Cursor::new(journal, first);
@@ -213,12 +223,13 @@ impl Copies<'_> {
                 .events()
                 .for_each(|(_, record)| record.put(&mut records));
             let count = batch.len() as u32;
-            self.add(journal, Kind::Events, first, count, records)?;
+            self.add(journal, Kind::Events, first, count, records)
+                .await?;
         }
         Ok(())
     }
 
-    fn add(
+    async fn add(
         &mut self,
         journal: u32,
         kind: Kind,
@@ -237,16 +248,16 @@ impl Copies<'_> {
             records,
         });
         match self.size >= self.piece {
-            true => self.flush(),
+            true => self.flush().await,
             false => Ok(()),
         }
     }
 
-    fn flush(&mut self) -> Result<(), Stopped> {
+    async fn flush(&mut self) -> Result<(), Stopped> {
         self.size = 0;
         if !self.writes.is_empty() {
             let writes = std::mem::take(&mut self.writes);
-            (self.submit)(Transaction::Several(writes))?;
+            self.submit.submit(Transaction::Several(writes)).await?;
         }
         Ok(())
     }

@@ -20,7 +20,7 @@ pub(super) fn check(files: &[FileInfo], token: Token) -> Result<(), OpenError> {
 }
 
 /// Leaves a token for whoever comes next. It is durable before anything that is written after it.
-pub(super) fn leave(
+pub(super) async fn leave(
     storage: &mut dyn Storage,
     files: &[FileInfo],
     token: Token,
@@ -29,13 +29,14 @@ pub(super) fn leave(
         return Ok(());
     }
     if !seen(files).any(|seen| seen == token) {
-        storage.create(&file_of(token))?;
-        storage.truncate(&file_of(token), 0)?;
+        storage.io().create(&file_of(token)).await?;
+        storage.io().truncate(&file_of(token), 0).await?;
         // Before the others go: there is always one.
-        storage.barrier()?;
+        storage.io().barrier().await?;
     }
-    for lower in seen(files).filter(|seen| *seen < token) {
-        storage.remove(&file_of(lower))?;
+    let lower: Vec<Token> = seen(files).filter(|seen| *seen < token).collect();
+    for lower in lower {
+        storage.io().remove(&file_of(lower)).await?;
     }
     Ok(())
 }

@@ -6,6 +6,7 @@ use super::format::frame::Holds;
 use super::format::header::{self, Header};
 use super::format::table;
 use super::scan::{Found, ScanError, frame_at, scan};
+use super::scrub::Pacer;
 use super::source::{Buffered, Source};
 use super::survey::start_of;
 use super::{Damage, file_of};
@@ -28,18 +29,18 @@ pub(crate) enum VerifyError {
     Damaged(Damage),
 }
 
-/// Reads a segment up to `bound`, the first position of the next one. `pace` is told how many bytes were read.
-pub(crate) fn verify(
+/// Reads a segment up to `bound`, the first position of the next one. A `pacer` counts the bytes and limits the rate.
+pub(crate) async fn verify(
     reader: &Arc<dyn Reader>,
     header: &Header,
     bound: Option<u64>,
-    pace: &mut dyn FnMut(usize),
+    pacer: Option<&mut Pacer>,
 ) -> Result<Verified, VerifyError> {
     let file = file_of(header.segment);
     let mut source = Paced {
         source: Buffered::new(reader.clone(), file.clone(), PIECE),
         end: 0,
-        pace,
+        pacer,
     };
     let mut written_ms = 0;
     let mut note = |count: u32, time_ms: u64| {
@@ -53,7 +54,8 @@ pub(crate) fn verify(
         start_of(header),
         bound,
         |found| note(found.head.count, found.head.time_ms),
-    );
+    )
+    .await;
     let end = match scanned {
         Ok(end) => end,
         Err(ScanError::Storage(error)) => return Err(VerifyError::Storage(error)),
@@ -66,9 +68,13 @@ pub(crate) fn verify(
     if let Some(last) = &end.unproven {
         note(last.head.count, last.head.time_ms);
     }
-    let behind = behind_seals(header, &mut source, end.expected.offset);
+    let behind = behind_seals(header, &mut source, end.expected.offset).await;
     let is_whole = behind.map_err(VerifyError::Storage)?.is_some();
-    if !is_whole && has_trailer(&mut source, header).map_err(VerifyError::Storage)? {
+    if !is_whole
+        && has_trailer(&mut source, header)
+            .await
+            .map_err(VerifyError::Storage)?
+    {
         let what = "its events are intact, but its index table is not; open the store again to rewrite the table";
         return Err(damage(&file, end.expected.offset, None, what));
     }
@@ -79,13 +85,13 @@ pub(crate) fn verify(
 }
 
 /// The first frame from `offset` on that is no seal: the table, or what the next segment has as well.
-fn behind_seals(
+async fn behind_seals(
     header: &Header,
     source: &mut impl Source,
     mut offset: u64,
 ) -> Result<Option<Found>, StorageError> {
     loop {
-        let found = frame_at(header.place(), source, offset)?;
+        let found = frame_at(header.place(), source, offset).await?;
         match &found {
             Some(seal) if seal.head.holds == Holds::Entries && seal.head.count == 0 => {
                 offset = seal.head.end(offset);
@@ -96,10 +102,10 @@ fn behind_seals(
 }
 
 /// Whether the file ends as one with a table does.
-fn has_trailer(source: &mut impl Source, header: &Header) -> Result<bool, StorageError> {
+async fn has_trailer(source: &mut impl Source, header: &Header) -> Result<bool, StorageError> {
     let mut end = header::LENGTH;
     loop {
-        let piece = source.at(end, PIECE)?;
+        let piece = source.at(end, PIECE).await?;
         end += piece.len() as u64;
         if piece.len() < PIECE {
             break;
@@ -108,7 +114,7 @@ fn has_trailer(source: &mut impl Source, header: &Header) -> Result<bool, Storag
     let Some(at) = end.checked_sub(table::TRAILER as u64) else {
         return Ok(false);
     };
-    let trailer = source.at(at, table::TRAILER)?;
+    let trailer = source.at(at, table::TRAILER).await?;
     Ok(table::find(header.place(), trailer, at).is_some())
 }
 
@@ -121,16 +127,21 @@ struct Paced<'p> {
     source: Buffered,
     /// Behind the last byte that was asked for.
     end: u64,
-    pace: &'p mut dyn FnMut(usize),
+    pacer: Option<&'p mut Pacer>,
 }
 
 impl Source for Paced<'_> {
-    fn at(&mut self, offset: u64, length: usize) -> Result<&[u8], StorageError> {
+    async fn at(&mut self, offset: u64, length: usize) -> Result<&[u8], StorageError> {
         let end = offset + length as u64;
-        if end > self.end {
-            (self.pace)((end - self.end.max(offset)) as usize);
-            self.end = end;
+        if let Some(pacer) = &mut self.pacer {
+            if !self.source.has(offset, length) {
+                // Hundreds of stores may be pausing at once.
+                self.source.release();
+                pacer.pause().await;
+            }
+            pacer.count(end.saturating_sub(self.end.max(offset)));
         }
-        self.source.at(offset, length)
+        self.end = self.end.max(end);
+        self.source.at(offset, length).await
     }
 }

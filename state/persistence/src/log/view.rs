@@ -10,6 +10,7 @@ use super::verify::verify;
 use super::{Damage, INTERNAL, OpenError, Shared};
 use crate::log::format::entry::Entry;
 use crate::log::format::frame::HEADER;
+use crate::pool::block_on;
 use crate::storage::{Storage, StorageErrorKind};
 
 /// How often a log is looked at that changes all the time.
@@ -36,12 +37,12 @@ impl View {
         loop {
             looks += 1;
             // The mark is read first, so that a running writer cannot move it past the files.
-            let mut survey = Survey::of(storage, OnDamage::EndThere)?;
+            let mut survey = block_on(Survey::of(storage, OnDamage::EndThere))?;
             let files = match storage.list() {
                 Err(error) if error.kind == StorageErrorKind::NotFound => return Ok(None),
                 files => files?,
             };
-            let segments = match survey.run(&files) {
+            let segments = match block_on(survey.run(&files)) {
                 // It was removed while we looked.
                 Err(OpenError::Storage(error))
                     if error.kind == StorageErrorKind::NotFound && looks < LOOKS_MAX =>
@@ -116,7 +117,7 @@ impl View {
     /// When the last entry was written, in milliseconds since 1970, if there is one.
     pub(crate) fn written_ms(&self) -> Option<u64> {
         for (at, header) in self.headers.iter().enumerate().rev() {
-            let read = verify(&self.shared.reader, header, self.bound(at), &mut |_| {});
+            let read = block_on(verify(&self.shared.reader, header, self.bound(at), None));
             match read {
                 Ok(read) if read.written_ms == 0 => {}
                 Ok(read) => return Some(read.written_ms),

@@ -20,6 +20,7 @@ use crate::log::scan::{Expected, frame_at, scan};
 use crate::log::source::Buffered;
 use crate::log::survey::{PIECE, Survey, start_of};
 use crate::log::{self, OnDamage, OpenError, STANDBY, batch, file_of, gap, segment_of};
+use crate::pool::block_on;
 use crate::storage::closing::claim;
 use crate::storage::{DurableEnd, Epoch, FileName, Storage};
 
@@ -101,8 +102,8 @@ impl StoreReplica {
             log::check(&files)?;
         }
         claim(&mut *storage, Epoch(0))?;
-        batch::settle(&mut *storage)?;
-        let (files, is_incomplete) = match gap::settle(&mut *storage) {
+        block_on(batch::settle(&mut *storage))?;
+        let (files, is_incomplete) = match block_on(gap::settle(&mut *storage)) {
             Err(OpenError::Incomplete { .. }) => (storage.list()?, true),
             files => (files?, false),
         };
@@ -112,8 +113,8 @@ impl StoreReplica {
             storage.truncate(&marker, 0)?;
         }
         let whole = if is_incomplete { &[] } else { &files[..] };
-        let mut survey = Survey::of(&mut *storage, OnDamage::Refuse)?;
-        let members = survey.members(whole)?;
+        let mut survey = block_on(Survey::of(&mut *storage, OnDamage::Refuse))?;
+        let members = block_on(survey.members(whole))?;
         let segments = files.iter().filter_map(|file| segment_of(&file.name));
         let mut copy = Self {
             id: log::random()?,
@@ -145,10 +146,10 @@ impl StoreReplica {
     fn go_on(&mut self, survey: &Survey, header: Header) -> Result<Current, StandbyError> {
         let (place, file) = (header.place(), file_of(header.segment));
         let mut source = Buffered::new(self.storage.reader(), file.clone(), PIECE);
-        let end = survey.scan(&header, start_of(&header), None, |_| {});
+        let end = block_on(survey.scan(&header, start_of(&header), None, |_| {}));
         let end = end.map_err(|_| damaged(header.segment, 0))?;
         let expected = end.expected;
-        let behind = frame_at(place, &mut source, expected.offset)?;
+        let behind = block_on(frame_at(place, &mut source, expected.offset))?;
         let is_finished = behind.is_some_and(|frame| frame.head.holds == Holds::Table);
         if !is_finished {
             // A frame that the mark covers is durable, and a crash while rewriting it would lose it.
@@ -253,7 +254,7 @@ impl StoreReplica {
         if let Some(gap) = self.gap {
             files.retain(|file| segment_of(&file.name) < Some(gap.behind));
         }
-        let members = Survey::new(reader.clone(), OnDamage::Refuse).members(&files)?;
+        let members = block_on(Survey::new(reader.clone(), OnDamage::Refuse).members(&files))?;
         super::source::answer(&reader, &members.headers, self.position(), ask)
     }
 
@@ -300,8 +301,10 @@ impl StoreReplica {
         let is_reached = |mark: &DurableEnd| end::reaches(mark, header, length);
         if self.mark.as_ref().is_none_or(is_reached) {
             let writer = (header.store, Epoch(header.epoch));
-            self.recorder
-                .record(&mut *self.storage, writer, &at.file, length);
+            block_on(
+                self.recorder
+                    .record(&mut *self.storage, writer, &at.file, length),
+            );
         }
     }
 
@@ -312,7 +315,7 @@ impl StoreReplica {
                 return Ok(());
             }
             let before = self.segments.extract_if(.., |segment| *segment < behind);
-            gap::close(&mut *self.storage, behind, before)?;
+            block_on(gap::close(&mut *self.storage, behind, before))?;
             self.gap = None;
         }
         self.had = None;
@@ -440,7 +443,7 @@ impl StoreReplica {
         };
         let mut source = Buffered::new(reader, at.file.clone(), PIECE);
         let (place, start) = (at.header.place(), start_of(&at.header));
-        let end = scan(place, &mut source, start, Some(position), |_| {});
+        let end = block_on(scan(place, &mut source, start, Some(position), |_| {}));
         let end = end.map_err(|_| StandbyError::Diverged { position })?;
         at.expected = end.expected;
         at.is_finished = true;

@@ -15,6 +15,7 @@ use crate::log::format::{VERSION, table};
 use crate::log::scan::{Expected, frame_at};
 use crate::log::source::{Buffered, Source as _};
 use crate::log::{History, OpenError, Shared, StoreId, file_of};
+use crate::pool::block_on;
 use crate::storage::{Epoch, Reader, StorageError, StorageErrorKind};
 use crate::store::{Inner, Store};
 
@@ -272,7 +273,7 @@ impl Log<'_> {
         let mut source = Buffered::new(self.reader.clone(), file, PIECE);
         let (mut bytes, mut expected) = (Vec::new(), from);
         while bytes.len() < BYTES {
-            let found = frame_at(place, &mut source, expected.offset)?;
+            let found = block_on(frame_at(place, &mut source, expected.offset))?;
             let Some(found) = found.filter(|found| expected.is_before(&found.head)) else {
                 break;
             };
@@ -284,7 +285,7 @@ impl Log<'_> {
             expected = expected.behind(&found.head);
             bytes.resize((expected.offset - from.offset) as usize, 0);
             if found.head.holds == Holds::Table {
-                bytes.extend_from_slice(source.at(expected.offset, table::TRAILER)?);
+                bytes.extend_from_slice(block_on(source.at(expected.offset, table::TRAILER))?);
                 return Ok((bytes, true));
             }
         }

@@ -6,16 +6,16 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
-use std::thread;
 use std::time::{Duration, Instant};
 
-use tokio::sync::watch;
+use tokio::sync::{oneshot, watch};
 use tokio::task::{JoinError, JoinHandle};
 use treewarden_base::sync::MutexExt;
 
 use super::{Epoch, Storage, StorageError, StorageErrorKind};
+use crate::pool::{self, Lane, Task};
 
-/// The result of a store's writer thread, once the thread has exited.
+/// The result of a store's writer, once it has released its storage.
 pub(crate) type Ended = watch::Receiver<Option<Result<(), StorageError>>>;
 
 type IsRunning = Box<dyn Fn() -> bool + Send>;
@@ -35,11 +35,38 @@ pub(crate) fn wait_for(is_running: impl Fn() -> bool + Send + 'static) {
 
 /// Makes claims wait for the writer of a store that has no handles left.
 pub(crate) fn add(store: Ended) {
-    // A thread that panicked has exited too, without a result.
+    // A writer that panicked has stopped too, without a result.
     wait_for(move || store.has_changed().is_ok() && store.borrow().is_none());
 }
 
-/// Runs `work` on a blocking thread. If the future is dropped, claims wait until `work` returns.
+/// Runs `work` on the shared pool. Returns `None` if it panics. If the future is dropped, `work`
+/// continues, and claims wait until it has finished and its result has been dropped.
+pub(crate) async fn spawn<T: Send + 'static>(
+    lane: Lane,
+    work: impl Future<Output = T> + Send + 'static,
+) -> Option<T> {
+    struct Running(Option<Arc<Task>>);
+
+    impl Drop for Running {
+        fn drop(&mut self) {
+            if let Some(task) = self.0.take() {
+                wait_for(move || !task.is_finished());
+            }
+        }
+    }
+
+    let (sender, result) = oneshot::channel();
+    let mut running = Running(Some(Task::spawn(lane, async move {
+        let output = work.await;
+        drop(sender.send(output));
+    })));
+    let output = result.await.ok();
+    running.0 = None;
+    output
+}
+
+/// Runs long `work` on a blocking thread of tokio. If the future is dropped, claims wait until
+/// `work` returns.
 pub(crate) async fn spawn_blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, JoinError> {
@@ -58,7 +85,7 @@ pub(crate) async fn spawn_blocking<T: Send + 'static>(
     (&mut task.0).await
 }
 
-/// Tells the thread that opens a store that its caller is gone.
+/// Tells the task that opens a store that its caller is gone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cancellation(Arc<AtomicBool>);
 
@@ -89,11 +116,11 @@ impl Cancellation {
 ///
 /// As [`Storage::claim`].
 pub(crate) fn claim(storage: &mut dyn Storage, floor: Epoch) -> Result<Epoch, StorageError> {
-    claim_unless(&Cancellation::default(), storage, floor)
+    pool::block_on(claim_unless(&Cancellation::default(), storage, floor))
 }
 
 /// Like [`claim`], but makes no attempt after a cancellation, which could fence a later owner.
-pub(crate) fn claim_unless(
+pub(crate) async fn claim_unless(
     cancellation: &Cancellation,
     storage: &mut dyn Storage,
     floor: Epoch,
@@ -103,13 +130,13 @@ pub(crate) fn claim_unless(
         cancellation.check()?;
         // Checked first: work that ends in between has released its storage before the attempt.
         let may_be_ours = !running().is_empty();
-        match storage.claim(floor) {
+        match storage.io().claim(floor).await {
             Err(error)
                 if error.kind == StorageErrorKind::InUse
                     && may_be_ours
                     && begun.elapsed() < TIMEOUT =>
             {
-                thread::sleep(PAUSE);
+                pool::sleep(PAUSE).await;
             }
             claimed => return claimed,
         }

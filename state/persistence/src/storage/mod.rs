@@ -12,10 +12,12 @@
 //! (feature `conformance`).
 
 mod asynchronous;
+mod blocking_only;
 pub(crate) mod closing;
 mod end;
 mod error;
 mod files;
+mod io;
 mod name;
 #[cfg(feature = "postgres")]
 mod postgres;
@@ -25,6 +27,7 @@ use std::fmt;
 use std::sync::Arc;
 
 pub use self::asynchronous::{AsyncReader, AsyncStorage, StorageFuture};
+pub(crate) use self::blocking_only::BlockingOnly;
 pub use self::end::DurableEnd;
 pub use self::error::{StorageError, StorageErrorKind};
 pub use self::files::Files;
@@ -56,7 +59,8 @@ pub struct FileInfo {
 
 /// A set of named, append-only files with a single writer.
 ///
-/// One thread calls these methods in sequence, and they may block. The log relies on these rules:
+/// A store calls these methods in sequence, though not always from the same thread, and they may
+/// block. The log relies on these rules:
 ///
 /// - Creations, appends, truncations and removals are durable once [`sync`](Self::sync) has
 ///   returned `Ok`. A crash before that may keep any subset of them, but does not affect data that
@@ -204,6 +208,21 @@ pub trait Storage: Send + 'static {
         false
     }
 
+    /// Releases the resources that an idle writer does not need, such as open files and the
+    /// preallocated space after the first `length` bytes of `file`. The default does nothing.
+    ///
+    /// A store calls this once it has had no writes for two seconds. Its next append goes to `file`
+    /// at `length`. The claim must stay valid, and all other methods must keep working.
+    ///
+    /// # Errors
+    ///
+    /// The store only logs the error. If changes may have been lost, the next
+    /// [`sync`](Self::sync) must fail.
+    fn release_idle(&mut self, file: &FileName, length: u64) -> Result<(), StorageError> {
+        let _ = (file, length);
+        Ok(())
+    }
+
     /// Returns a reader of the same files, which any thread can use concurrently with the writer.
     fn reader(&self) -> Arc<dyn Reader>;
 
@@ -290,6 +309,10 @@ impl Storage for Box<dyn Storage> {
 
     fn is_replicated(&self) -> bool {
         (**self).is_replicated()
+    }
+
+    fn release_idle(&mut self, file: &FileName, length: u64) -> Result<(), StorageError> {
+        (**self).release_idle(file, length)
     }
 
     fn reader(&self) -> Arc<dyn Reader> {

@@ -2,16 +2,16 @@
 
 use std::fmt;
 use std::future::Future;
-use std::pin::{Pin, pin};
+use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll, Wake, ready};
-use std::thread::{self, Thread};
+use std::task::{Context, Poll, ready};
 
 use tokio::sync::oneshot;
 
 use super::Store;
 use super::queue::Request;
 use crate::log::{AppendError, Outcome, Transaction};
+use crate::pool::{Task, block_on};
 
 /// The result of a successful append, which is durable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,6 +34,8 @@ pub struct Appended {
 #[must_use = "whether an append is durable is known only when it has been awaited"]
 pub struct Appending {
     stage: Stage,
+    /// The writer, if it may be running on a tokio runtime.
+    writer: Option<Arc<Task>>,
 }
 
 enum Stage {
@@ -51,6 +53,7 @@ struct Waiting {
 impl Appending {
     pub(super) fn new(store: &Store, transaction: Transaction) -> Self {
         let queue = &store.inner.queue;
+        let writer = store.writer_on_runtime();
         let weight = queue.weight(&transaction);
         let (answer, outcome) = oneshot::channel();
         let request = Request {
@@ -62,6 +65,7 @@ impl Appending {
             store.push(request);
             return Self {
                 stage: Stage::Queued(outcome),
+                writer,
             };
         }
         let store = store.clone();
@@ -77,12 +81,14 @@ impl Appending {
                 queueing: Box::pin(queueing),
                 outcome: Some(outcome),
             }),
+            writer,
         }
     }
 
     pub(super) fn refused(error: AppendError) -> Self {
         Self {
             stage: Stage::Refused(Some(error)),
+            writer: None,
         }
     }
 
@@ -108,27 +114,8 @@ impl Appending {
     ///
     /// See [`AppendError`].
     pub fn wait(self) -> Result<Appended, AppendError> {
+        self.writer.iter().for_each(Task::leave_runtime);
         block_on(self)
-    }
-}
-
-/// Waits for a future that needs no runtime.
-pub(super) fn block_on<F: Future>(future: F) -> F::Output {
-    struct Unpark(Thread);
-    impl Wake for Unpark {
-        fn wake(self: Arc<Self>) {
-            self.0.unpark();
-        }
-    }
-    let waker = Arc::new(Unpark(thread::current())).into();
-    let mut cx = Context::from_waker(&waker);
-    // A task of tokio that has used up its turn would be told to wait until the next one, which does not come as long as it blocks.
-    let mut future = pin!(tokio::task::coop::unconstrained(future));
-    loop {
-        match future.as_mut().poll(&mut cx) {
-            Poll::Ready(output) => return output,
-            Poll::Pending => thread::park(),
-        }
     }
 }
 
@@ -140,7 +127,7 @@ impl Future for Appending {
         let outcome = match &mut self.stage {
             Stage::Queued(outcome) => match ready!(Pin::new(outcome).poll(cx)) {
                 Ok(outcome) => outcome,
-                Err(_) => Err(AppendError::Unknown(super::thread_panicked())),
+                Err(_) => Err(AppendError::Unknown(super::writer_panicked())),
             },
             Stage::Refused(error) => Err(error.take().unwrap_or(AppendError::Closed)),
             Stage::Waiting(_) => unreachable!("it is queued"),

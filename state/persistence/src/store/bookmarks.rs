@@ -125,7 +125,7 @@ impl Store {
     }
 
     /// Takes over the bookmarks of a store that was just opened, before any file can go.
-    pub(super) fn load_bookmarks(&self) {
+    pub(super) async fn load_bookmarks(&self) {
         let names: Vec<Arc<str>> = {
             let index = self.inner.shared.index();
             let names = index.journals().iter().map(|journal| &journal.name);
@@ -135,7 +135,7 @@ impl Store {
                 .collect()
         };
         for name in names {
-            let found = match self.journal(name.clone()).snapshot_blocking(u64::MAX) {
+            let found = match self.journal(name.clone()).load_snapshot(u64::MAX).await {
                 Ok(found) => found,
                 Err(error) => {
                     tracing::warn!(journal = %name, %error, "failed to read a follower's position; no log is retained for it until it reads again");

@@ -1,14 +1,18 @@
 //! Answers that wait until a copy has what they are about, so that nothing which was answered is lost with this machine.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Condvar, Mutex, PoisonError};
+use std::future::poll_fn;
+use std::pin::pin;
+use std::sync::{Arc, Mutex};
+use std::task::Poll;
 use std::time::{Duration, Instant};
 
-use tokio::sync::{oneshot, watch};
+use tokio::sync::{Notify, oneshot, watch};
 use treewarden_base::sync::MutexExt;
 
 use super::queue::Queue;
 use crate::log::{AppendError, Outcome};
+use crate::pool::Alarm;
 use crate::storage::{StorageError, StorageErrorKind};
 
 /// Whom to tell what.
@@ -31,8 +35,8 @@ pub(crate) struct Copies {
     /// of it.
     durable: Mutex<Option<watch::Sender<u64>>>,
     state: Mutex<State>,
-    /// Told when nothing waits any more.
-    is_empty: Condvar,
+    /// Notified when held answers were sent.
+    answered: Notify,
 }
 
 /// How long a store that is closed waits for a copy, if it has no limit of its own.
@@ -64,7 +68,7 @@ impl Copies {
             queue,
             durable: Mutex::new(Some(durable).filter(|_| waiting != Waiting::No)),
             state: Mutex::default(),
-            is_empty: Condvar::new(),
+            answered: Notify::new(),
         }
     }
 
@@ -135,15 +139,22 @@ impl Copies {
     }
 
     /// The store is closed: waits for the answers that are left.
-    pub(super) fn settle(&self) {
+    pub(super) async fn settle(&self) {
         let limit = match self.waiting {
             Waiting::Yes(limit) => limit.unwrap_or(CLOSING_MAX),
             Waiting::No => return,
         };
-        let waits = |state: &mut State| !state.held.is_empty();
-        let state = self.state.locked();
-        let settled = self.is_empty.wait_timeout_while(state, limit, waits);
-        drop(settled.unwrap_or_else(PoisonError::into_inner));
+        let (mut alarm, deadline) = (Alarm::default(), Instant::now().checked_add(limit));
+        let mut all_answered = pin!(async {
+            while !self.state.locked().held.is_empty() {
+                self.answered.notified().await;
+            }
+        });
+        poll_fn(|cx| match all_answered.as_mut().poll(cx).is_ready() {
+            true => Poll::Ready(()),
+            false => alarm.poll(cx, deadline),
+        })
+        .await;
         let attempt = "have an append on another machine before the store was closed";
         let error = StorageError::new(StorageErrorKind::Failed, attempt);
         self.end(&AppendError::Unknown(error));
@@ -157,7 +168,7 @@ impl Copies {
 
     fn end(&self, error: &AppendError) {
         let held = std::mem::take(&mut self.state.locked().held);
-        self.is_empty.notify_all();
+        self.answered.notify_one();
         for Held {
             weight, answers, ..
         } in held
@@ -177,7 +188,7 @@ impl Copies {
 
     fn answer(&self, released: Vec<Held>) {
         let Some(last) = released.last() else { return };
-        self.is_empty.notify_all();
+        self.answered.notify_one();
         let position = last.position;
         if let Some(durable) = &*self.durable.locked() {
             durable.send_if_modified(|durable| {

@@ -5,7 +5,7 @@ use std::ops::{Bound, RangeBounds};
 use std::sync::{Arc, OnceLock};
 
 use super::appending::Appending;
-use super::replay::{Replay, blocking};
+use super::replay::Replay;
 use super::transaction::{self, Expected, NewEvent};
 use super::{NAME_MAX, Store};
 use crate::abbreviated::Abbreviated;
@@ -13,6 +13,7 @@ use crate::log::format::entry::Kind;
 use crate::log::index::Located;
 use crate::log::read::{may_have_moved, read_snapshot};
 use crate::log::{self, AppendError, ReadError, Write};
+use crate::pool::block_on;
 
 /// The events and snapshots, or the state, that are stored under one name. Clones refer to the same
 /// journal.
@@ -132,8 +133,12 @@ impl Journal {
     /// Fails if the snapshot cannot be read. An older one may be intact: call this again with the
     /// error's `sequence` minus one.
     pub async fn snapshot(&self, sequence: u64) -> Result<Option<Snapshot>, SnapshotError> {
+        if self.locate_snapshot(sequence).is_none() {
+            return Ok(None);
+        }
         let journal = self.clone();
-        blocking(&self.store, move || journal.snapshot_blocking(sequence)).await
+        let read = async move { journal.load_snapshot(sequence).await };
+        self.store.run_read(read).await
     }
 
     /// Returns the sequence number of the older snapshot, if the journal has two.
@@ -150,11 +155,19 @@ impl Journal {
     ///
     /// See [`snapshot`](Self::snapshot).
     pub fn snapshot_blocking(&self, sequence: u64) -> Result<Option<Snapshot>, SnapshotError> {
+        block_on(self.load_snapshot(sequence))
+    }
+
+    /// Reads a snapshot on the thread that polls the future, which a blocking storage blocks.
+    pub(super) async fn load_snapshot(
+        &self,
+        sequence: u64,
+    ) -> Result<Option<Snapshot>, SnapshotError> {
         let shared = &self.store.inner.shared;
         let mut missing = None;
         while let Some(located) = self.locate_snapshot(sequence) {
             let sequence = located.sequence;
-            match read_snapshot(shared, located) {
+            match read_snapshot(shared, located).await {
                 Ok((kind, version, payload)) => {
                     return Ok(Some(Snapshot {
                         sequence,

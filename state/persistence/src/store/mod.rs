@@ -1,4 +1,4 @@
-//! [`Store`]: journals in one log, with one writer thread.
+//! [`Store`]: journals in one log, with one writer.
 //!
 //! | file | subject |
 //! |---|---|
@@ -7,13 +7,14 @@
 //! | `transaction` | writes to several journals that become durable together |
 //! | `appending` | an append on its way |
 //! | `replay` | reading events |
+//! | `reads` | where reads run |
 //! | `bookmarks` | what is kept for those who follow the log |
 //! | `copies` | answers that wait for a copy on another machine |
 //! | `figures` | its metrics |
 //! | `queue` | what waits to be written |
 //! | `gathering` | whether a group waits a moment for more (pure) |
-//! | `writer` | the thread that writes |
-//! | `tidier` | the thread that frees the space of old segments |
+//! | `writer` | the task that writes |
+//! | `tidier` | the task that frees the space of old segments |
 
 mod appending;
 pub(crate) mod bookmarks;
@@ -24,6 +25,7 @@ pub(crate) mod gathering;
 mod journal;
 mod options;
 mod queue;
+mod reads;
 mod replay;
 mod tidier;
 mod transaction;
@@ -31,7 +33,6 @@ mod writer;
 
 use std::fmt;
 use std::sync::atomic::Ordering;
-use std::sync::mpsc::SyncSender;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
@@ -44,18 +45,24 @@ use self::copies::Copies;
 pub use self::journal::{Journal, Snapshot, SnapshotError};
 pub use self::options::StoreOptions;
 use self::queue::{Queue, Request};
-pub(crate) use self::replay::blocking;
+use self::reads::Reads;
+pub(crate) use self::reads::{blocking, blocking_long};
 pub use self::replay::{Event, Events, Replay};
 pub(crate) use self::transaction::NAME_MAX;
 pub use self::transaction::{Expected, NewEvent, Transaction};
 use self::writer::{Counters, Writer};
 use crate::log::scrub::Scrubbed;
 use crate::log::{AppendError, Damage, Hold, OpenError, Shared, StoreId};
+use crate::pool::{AbortOnDrop, Task, block_on};
 use crate::storage::closing::{self, Ended};
 use crate::storage::{Epoch, Storage, StorageError, StorageErrorKind};
 use treewarden_base::sync::MutexExt;
 
 /// A set of journals in one storage, written by one process. Clones refer to the same store.
+///
+/// A store owns no thread. All stores of a process share a small pool of threads, which start on
+/// demand. A store on an [asynchronous storage](crate::storage::AsyncStorage) uses no thread while
+/// it waits.
 ///
 /// ```
 /// use treewarden_persistence::{Expected, NewEvent, Store, storage::SimulatedDisk};
@@ -96,8 +103,8 @@ pub(crate) struct Inner {
     fence: Arc<OnceLock<StorageError>>,
     counters: Arc<Counters>,
     scrubbed: Arc<Scrubbed>,
-    /// The thread that reads old files ends with it.
-    _scrubber: Option<SyncSender<()>>,
+    _scrubber: Option<AbortOnDrop>,
+    reads: Reads,
     /// Who may recover from this store now.
     #[cfg_attr(
         not(feature = "actors"),
@@ -112,8 +119,12 @@ pub(crate) struct Inner {
 
 /// Who writes.
 enum Mode {
-    /// A thread, and what it returned.
-    Thread(Ended),
+    /// A task on the shared pool or on a tokio runtime.
+    Task {
+        writer: Arc<Task>,
+        began_on_runtime: bool,
+        ended: Ended,
+    },
     /// Whoever appends, at once. For simulations.
     Inline(Box<Mutex<Writer>>),
 }
@@ -339,15 +350,15 @@ impl Store {
     ///
     /// Fails if the storage fails, or has failed before. Acknowledged appends are safe.
     pub async fn close(&self) -> Result<(), StorageError> {
-        self.inner.queue.close();
+        self.inner.begin_close();
         match &self.inner.mode {
-            Mode::Inline(writer) => lock(writer).log.close(),
-            Mode::Thread(result) => {
-                let mut result = result.clone();
+            Mode::Inline(writer) => block_on(lock(writer).log.close()),
+            Mode::Task { ended, .. } => {
+                let mut result = ended.clone();
                 let ended = result.wait_for(Option::is_some).await;
                 match ended.as_deref() {
                     Ok(Some(result)) => result.clone(),
-                    _ => Err(thread_panicked()),
+                    _ => Err(writer_panicked()),
                 }
             }
         }
@@ -359,15 +370,27 @@ impl Store {
     ///
     /// See [`close`](Self::close).
     pub fn close_blocking(&self) -> Result<(), StorageError> {
-        appending::block_on(self.close())
+        block_on(self.close())
     }
 
     pub(crate) fn push(&self, request: Request) {
         match &self.inner.mode {
-            Mode::Thread(_) => self.inner.queue.push(request),
+            Mode::Task { .. } => self.inner.queue.push(request),
             Mode::Inline(writer) => {
-                lock(writer).write(vec![request], &self.inner.queue);
+                block_on(lock(writer).write(&mut vec![request], &self.inner.queue));
             }
+        }
+    }
+
+    /// Returns the writer if a caller must take it off its runtime before it blocks on it.
+    fn writer_on_runtime(&self) -> Option<Arc<Task>> {
+        match &self.inner.mode {
+            Mode::Task {
+                writer,
+                began_on_runtime: true,
+                ..
+            } => Some(writer.clone()),
+            _ => None,
         }
     }
 
@@ -377,13 +400,23 @@ impl Store {
     }
 }
 
+impl Inner {
+    fn begin_close(&self) {
+        // The caller may block on the close, or on an open that waits for it.
+        if let Mode::Task { writer, .. } = &self.mode {
+            writer.leave_runtime();
+        }
+        self.queue.close();
+    }
+}
+
 impl Drop for Inner {
     fn drop(&mut self) {
-        self.queue.close();
+        self.begin_close();
         match &self.mode {
-            Mode::Thread(ended) => closing::add(ended.clone()),
+            Mode::Task { ended, .. } => closing::add(ended.clone()),
             Mode::Inline(writer) => {
-                if let Err(error) = lock(writer).log.close() {
+                if let Err(error) = block_on(lock(writer).log.close()) {
                     tracing::warn!(%error, "failed to close a store cleanly");
                 }
             }
@@ -395,12 +428,9 @@ fn lock(writer: &Mutex<Writer>) -> std::sync::MutexGuard<'_, Writer> {
     writer.locked()
 }
 
-fn thread_panicked() -> StorageError {
+fn writer_panicked() -> StorageError {
     let kind = crate::storage::StorageErrorKind::Failed;
-    StorageError::new(
-        kind,
-        "write, because the writer thread of the store has panicked",
-    )
+    StorageError::new(kind, "write, because the writer of the store has panicked")
 }
 
 impl fmt::Debug for Store {

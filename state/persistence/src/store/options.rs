@@ -1,29 +1,35 @@
 //! How a store is opened.
 
+use std::pin::Pin;
 use std::sync::{Arc, Mutex, OnceLock};
-use std::thread;
 use std::time::Duration;
 
-use tokio::sync::{Semaphore, oneshot, watch};
+use tokio::runtime::{Handle, RuntimeFlavor};
+use tokio::sync::{Semaphore, watch};
 use treewarden_base::lease::Token;
 
 use super::bookmarks::Bookmarks;
 use super::copies::{Copies, Waiting};
 use super::queue::Queue;
-use super::tidier;
-use super::writer::{Counters, Writer};
+use super::reads::Reads;
+use super::writer::{Counters, Tidier, Writer};
 use super::{Inner, Mode, Store};
 use crate::log::scrub::{self, Scrubbed};
 use crate::log::{Log, OnDamage, OpenError, Opening};
+use crate::pool::{Lane, Task, block_on};
 use crate::storage::closing::{self, CancelOnDrop, Cancellation};
-use crate::storage::{Storage, StorageError, StorageErrorKind};
+use crate::storage::{BlockingOnly, Storage, StorageError, StorageErrorKind};
+
+const SEAL_AFTER: Duration = Duration::from_millis(10);
+/// On a network, an early seal would nearly double the round trips of a lightly loaded store.
+const SEAL_REMOTE_AFTER: Duration = Duration::from_secs(1);
 
 /// The configuration of a [`Store`].
 #[derive(Clone, Debug)]
 #[must_use = "options do nothing until a store is opened with them"]
 pub struct StoreOptions {
     queue_bytes: u32,
-    seal_after: Duration,
+    seal_after: Option<Duration>,
     recoveries: usize,
     give_up_from: Option<u64>,
     checks_all: bool,
@@ -38,7 +44,7 @@ impl Default for StoreOptions {
     fn default() -> Self {
         Self {
             queue_bytes: 32 << 20,
-            seal_after: Duration::from_millis(10),
+            seal_after: None,
             recoveries: 32,
             give_up_from: None,
             checks_all: false,
@@ -64,12 +70,12 @@ impl StoreOptions {
     }
 
     /// Sets how long the store is idle before it seals the log with an empty frame. The default is
-    /// 10 ms.
+    /// 10 ms, or 1 second on an [asynchronous storage](crate::storage::AsyncStorage).
     ///
     /// The seal proves that the last events were complete. If their bytes are corrupted later, the
     /// store reports damage instead of discarding them as an unfinished append.
     pub fn seal_after(mut self, idle: Duration) -> Self {
-        self.seal_after = idle;
+        self.seal_after = Some(idle);
         self
     }
 
@@ -109,6 +115,8 @@ impl StoreOptions {
     ///
     /// The scrubber reads all files once a day, or continuously if one pass takes longer. Damage is
     /// logged as an error, and counted in [`Stats::damaged_files`](crate::Stats::damaged_files).
+    /// All stores of a process together read at most 16 MiB per second, unless a store has a higher
+    /// rate.
     pub fn scrub_rate(mut self, bytes_per_second: u64) -> Self {
         self.scrub_rate = bytes_per_second;
         self
@@ -144,14 +152,18 @@ impl StoreOptions {
     /// Labels the store permanently as an internal part of one cluster node, such as the Raft log
     /// of its volumes. Such a store cannot restore the data of the cluster, so backups and checks
     /// of it are refused.
+    ///
+    /// Stores that are opened with this option share separate threads, so they never wait for a
+    /// store that depends on them.
     pub fn internal(mut self) -> Self {
         self.is_internal = true;
         self
     }
 
-    /// Performs all reads and writes on the caller's thread instead of on dedicated threads.
+    /// Performs all reads and writes on the caller's thread instead of on the shared pool.
     ///
-    /// This blocks the caller. It is meant for simulations and for tests with a paused clock.
+    /// This blocks the caller. It is meant for simulations and for tests with a paused clock. The
+    /// store uses only the blocking methods of its storage.
     pub fn inline(mut self) -> Self {
         self.is_inline = true;
         self
@@ -173,16 +185,17 @@ impl StoreOptions {
         }
         let cancellation = Cancellation::default();
         let _cancel = CancelOnDrop(cancellation.clone());
+        // Only a multi-thread runtime polls its tasks whatever the caller's thread does.
+        let is_independent =
+            |runtime: &Handle| runtime.runtime_flavor() == RuntimeFlavor::MultiThread;
+        let runtime = Handle::try_current().ok().filter(is_independent);
+        let lane = self.lane(Lane::Open);
+        let open = self.open_unless(cancellation, Box::new(storage), runtime);
         // A store that is not received is dropped before the task ends, so the next open waits.
-        let (sender, opened) = oneshot::channel();
-        let open = move || drop(sender.send(self.open_unless(&cancellation, storage)));
-        let failed = |error: &dyn std::error::Error| {
-            let attempt = format!("open the store: {error}");
-            StorageError::new(StorageErrorKind::Failed, attempt)
-        };
-        let ended = closing::spawn_blocking(open).await;
-        ended.map_err(|error| failed(&error))?;
-        opened.await.map_err(|error| failed(&error))?
+        closing::spawn(lane, open).await.unwrap_or_else(|| {
+            let attempt = "open the store, because the task that opened it has panicked";
+            Err(StorageError::new(StorageErrorKind::Failed, attempt).into())
+        })
     }
 
     /// Opens a store like [`open`](Self::open), blocking the current thread.
@@ -191,14 +204,38 @@ impl StoreOptions {
     ///
     /// See [`OpenError`].
     pub fn open_blocking(self, storage: impl Storage) -> Result<Store, OpenError> {
-        self.open_unless(&Cancellation::default(), storage)
+        block_on(self.open_unless(Cancellation::default(), Box::new(storage), None))
     }
 
+    fn lane(&self, usual: Lane) -> Lane {
+        match self.is_internal {
+            true => Lane::Internal,
+            false => usual,
+        }
+    }
+
+    /// Opens the store. If its storage is asynchronous, its writer runs on `runtime`.
+    ///
+    /// The future is boxed, because it is large and would otherwise be part of the caller's.
     fn open_unless(
         self,
+        cancellation: Cancellation,
+        storage: Box<dyn Storage>,
+        runtime: Option<Handle>,
+    ) -> Pin<Box<dyn Future<Output = Result<Store, OpenError>> + Send>> {
+        Box::pin(async move { self.start(&cancellation, storage, runtime).await })
+    }
+
+    async fn start(
+        self,
         cancellation: &Cancellation,
-        storage: impl Storage,
+        mut storage: Box<dyn Storage>,
+        runtime: Option<Handle>,
     ) -> Result<Store, OpenError> {
+        if self.is_inline {
+            storage = Box::new(BlockingOnly(storage));
+        }
+        let is_async = storage.as_async().is_some();
         let opening = Opening {
             on_damage: match self.give_up_from {
                 Some(position) => OnDamage::GiveUpFrom(position),
@@ -210,7 +247,7 @@ impl StoreOptions {
             is_internal: self.is_internal,
             token: self.token,
         };
-        let (log, opened) = Log::open_unless(cancellation, Box::new(storage), opening)?;
+        let (log, opened) = Log::open_unless(cancellation, storage, opening).await?;
         let (shared, epoch) = (log.shared().clone(), log.epoch());
         tracing::info!(store = %shared.store, position = log.position(), scanned = opened.scanned, "opened a store");
         let queue = Arc::new(Queue::new(self.queue_bytes));
@@ -220,20 +257,12 @@ impl StoreOptions {
         let copies = Arc::new(Copies::new(self.copies, queue.clone(), durable.clone()));
         let fence = Arc::new(OnceLock::new());
         let tidier = match self.is_inline {
-            true => None,
-            false => {
-                let started = tidier::start(shared.clone(), queue.clone());
-                Some(started.map_err(|error| StorageError::io("start a thread", error))?)
-            }
+            true => Tidier::Inline,
+            false => Tidier::Background(None),
         };
         let scrubbed = Arc::new(Scrubbed::default());
-        let scrubber = match self.is_inline || self.scrub_rate == 0 {
-            true => None,
-            false => {
-                let started = scrub::start(shared.clone(), scrubbed.clone(), self.scrub_rate);
-                Some(started.map_err(|error| StorageError::io("start a thread", error))?)
-            }
-        };
+        let scrubber = (!self.is_inline && self.scrub_rate > 0)
+            .then(|| scrub::start(shared.clone(), scrubbed.clone(), self.scrub_rate));
         let writer = Writer {
             log,
             tidier,
@@ -245,21 +274,7 @@ impl StoreOptions {
         };
         let mode = match self.is_inline {
             true => Mode::Inline(Box::new(Mutex::new(writer))),
-            false => {
-                let (end, ended) = watch::channel(None);
-                let (waiting, seal_after) = (queue.clone(), self.seal_after);
-                let thread = thread::Builder::new().name("store".into());
-                thread
-                    .spawn(move || {
-                        let result = writer.run(&waiting, seal_after);
-                        if let Err(error) = &result {
-                            tracing::error!(%error, "failed to close a store cleanly");
-                        }
-                        end.send_replace(Some(result));
-                    })
-                    .map_err(|error| StorageError::io("start the thread of the store", error))?;
-                Mode::Thread(ended)
-            }
+            false => self.spawn_writer(writer, queue.clone(), is_async, runtime),
         };
         let inner = Inner {
             shared,
@@ -272,6 +287,7 @@ impl StoreOptions {
             counters,
             scrubbed,
             _scrubber: scrubber,
+            reads: Reads::on(self.lane(Lane::Read)),
             recoveries: Semaphore::new(self.recoveries),
             bookmarks: Bookmarks::default(),
             #[cfg(feature = "actors")]
@@ -281,7 +297,50 @@ impl StoreOptions {
         let store = Store {
             inner: Arc::new(inner),
         };
-        store.load_bookmarks();
+        store.load_bookmarks().await;
         Ok(store)
+    }
+
+    fn spawn_writer(
+        &self,
+        writer: Writer,
+        queue: Arc<Queue>,
+        is_async: bool,
+        runtime: Option<Handle>,
+    ) -> Mode {
+        /// Fails the pending and later appends if the writer panics.
+        struct Served(Arc<Queue>);
+
+        impl Drop for Served {
+            fn drop(&mut self) {
+                self.0.abandon();
+            }
+        }
+
+        let lane = self.lane(Lane::Commit);
+        let seal_after = self.seal_after.unwrap_or(match is_async {
+            true => SEAL_REMOTE_AFTER,
+            false => SEAL_AFTER,
+        });
+        // Spinning pays only for callers that wait for a local sync and append again at once.
+        let gathers_on = (!is_async && !self.is_internal).then_some(lane);
+        let (end, ended) = watch::channel(None);
+        let write = async move {
+            let queue = Served(queue);
+            let result = writer.run(&queue.0, seal_after, gathers_on).await;
+            if let Err(error) = &result {
+                tracing::error!(%error, "failed to close a store cleanly");
+            }
+            end.send_replace(Some(result));
+        };
+        let runtime = runtime.filter(|_| is_async);
+        Mode::Task {
+            began_on_runtime: runtime.is_some(),
+            writer: match runtime {
+                Some(runtime) => Task::spawn_on(&runtime, lane, write),
+                None => Task::spawn(lane, write),
+            },
+            ended,
+        }
     }
 }

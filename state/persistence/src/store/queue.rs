@@ -1,8 +1,9 @@
 //! What waits to be written: bounded in bytes, and taken as a whole by the writer.
 
+use std::borrow::Borrow;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::sync::{Mutex, MutexGuard};
+use std::task::{Context, Poll, Waker};
 
 use tokio::sync::{Semaphore, oneshot};
 
@@ -18,12 +19,17 @@ pub(crate) struct Request {
     pub(crate) answer: oneshot::Sender<Outcome>,
 }
 
+impl Borrow<Transaction> for Request {
+    fn borrow(&self) -> &Transaction {
+        &self.transaction
+    }
+}
+
 #[derive(Debug)]
 pub(crate) struct Queue {
     waiting: Mutex<Waiting>,
     /// How many wait, for a writer that looks again and again.
     length: AtomicUsize,
-    wake: Condvar,
     /// Free bytes. Whoever finds none waits here, in order.
     room: Semaphore,
     bytes_max: u32,
@@ -33,13 +39,14 @@ pub(crate) struct Queue {
 struct Waiting {
     requests: Vec<Request>,
     is_closed: bool,
-    is_writer_asleep: bool,
+    /// Set while the writer waits for requests.
+    writer: Option<Waker>,
 }
 
 /// What the writer finds.
 pub(crate) enum Taken {
-    Requests(Vec<Request>),
-    /// Nothing came for so long.
+    Requests,
+    /// Nothing came before a deadline.
     Nothing,
     /// Nothing will come any more.
     Closed,
@@ -50,7 +57,6 @@ impl Queue {
         Self {
             waiting: Mutex::default(),
             length: AtomicUsize::new(0),
-            wake: Condvar::new(),
             room: Semaphore::new(bytes_max as usize),
             bytes_max,
         }
@@ -98,48 +104,49 @@ impl Queue {
         }
         waiting.requests.push(request);
         self.length.store(waiting.requests.len(), Ordering::Relaxed);
-        if waiting.is_writer_asleep {
-            waiting.is_writer_asleep = false;
-            drop(waiting);
-            self.wake.notify_one();
-        }
+        Self::wake_writer(waiting);
     }
 
-    /// All that waits. If that is nothing: waits for it, at most for `patience`.
-    pub(crate) fn take(&self, patience: Option<Duration>) -> Taken {
+    fn wake_writer(mut waiting: MutexGuard<'_, Waiting>) {
+        let writer = waiting.writer.take();
+        drop(waiting);
+        writer.into_iter().for_each(Waker::wake);
+    }
+
+    /// Swaps all pending requests with `into`, which must be empty. The two buffers take turns, so
+    /// a commit allocates neither.
+    pub(crate) fn poll_take(&self, cx: &Context<'_>, into: &mut Vec<Request>) -> Poll<Taken> {
         let mut waiting = self.waiting();
-        if waiting.requests.is_empty() && !waiting.is_closed {
-            waiting.is_writer_asleep = true;
-            let is_idle = |waiting: &mut Waiting| waiting.requests.is_empty() && !waiting.is_closed;
-            waiting = match patience {
-                Some(patience) => {
-                    let woken = self.wake.wait_timeout_while(waiting, patience, is_idle);
-                    woken.unwrap_or_else(PoisonError::into_inner).0
-                }
-                None => {
-                    let woken = self.wake.wait_while(waiting, is_idle);
-                    woken.unwrap_or_else(PoisonError::into_inner)
-                }
-            };
-            waiting.is_writer_asleep = false;
+        if !waiting.requests.is_empty() {
+            self.length.store(0, Ordering::Relaxed);
+            std::mem::swap(&mut waiting.requests, into);
+            return Poll::Ready(Taken::Requests);
         }
-        match (waiting.requests.is_empty(), waiting.is_closed) {
-            (false, _) => {
-                self.length.store(0, Ordering::Relaxed);
-                // So that it need not grow under the lock.
-                let next = Vec::with_capacity(waiting.requests.len().min(1024));
-                Taken::Requests(std::mem::replace(&mut waiting.requests, next))
-            }
-            (true, true) => Taken::Closed,
-            (true, false) => Taken::Nothing,
+        if waiting.is_closed {
+            return Poll::Ready(Taken::Closed);
         }
+        waiting.writer = Some(cx.waker().clone());
+        Poll::Pending
+    }
+
+    /// Frees the unused part of the buffer.
+    pub(crate) fn shrink(&self) {
+        self.waiting().requests.shrink_to_fit();
     }
 
     /// Refuses new requests. What waits is still written.
     pub(crate) fn close(&self) {
-        self.waiting().is_closed = true;
         self.room.close();
-        self.wake.notify_one();
+        let mut waiting = self.waiting();
+        waiting.is_closed = true;
+        Self::wake_writer(waiting);
+    }
+
+    /// Closes the queue and drops its requests, because the writer has stopped.
+    pub(crate) fn abandon(&self) {
+        self.close();
+        let requests = std::mem::take(&mut self.waiting().requests);
+        drop(requests);
     }
 
     pub(crate) fn is_closed(&self) -> bool {

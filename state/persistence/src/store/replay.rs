@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::{Journal, Store};
 use crate::log::ReadError;
 use crate::log::read::{Batch, Cursor};
-use crate::storage::closing;
+use crate::pool::block_on;
 
 /// How much is read at a time.
 const BATCH_BYTES: usize = 512 << 10;
@@ -129,11 +129,11 @@ impl Replay {
         };
         let (mut memory, end) = (std::mem::take(&mut self.memory), self.end);
         let store = self.journal.store().clone();
-        let read = move || {
-            let outcome = read(&store, &mut cursor, end, &mut memory);
+        let read = async move {
+            let outcome = read(&store, &mut cursor, end, &mut memory).await;
             (outcome, cursor, memory)
         };
-        let (outcome, cursor, memory) = blocking(self.journal.store(), read).await;
+        let (outcome, cursor, memory) = self.journal.store().run_read(read).await;
         self.memory = memory;
         self.end_read(outcome, cursor)
     }
@@ -147,12 +147,12 @@ impl Replay {
         let Some(mut cursor) = self.take_cursor() else {
             return Ok(None);
         };
-        let outcome = read(
+        let outcome = block_on(read(
             self.journal.store(),
             &mut cursor,
             self.end,
             &mut self.memory,
-        );
+        ));
         self.end_read(outcome, cursor)
     }
 
@@ -178,7 +178,7 @@ impl Replay {
     }
 }
 
-fn read(
+async fn read(
     store: &Store,
     cursor: &mut Cursor,
     end: u64,
@@ -188,29 +188,13 @@ fn read(
     memory.batch.clear();
     let left = usize::try_from(end.saturating_sub(cursor.next())).unwrap_or(usize::MAX);
     let events_max = left.min(BATCH_EVENTS);
-    cursor.read(shared, &mut memory.batch, BATCH_BYTES, events_max)?;
+    cursor
+        .read(shared, &mut memory.batch, BATCH_BYTES, events_max)
+        .await?;
     memory.batch.truncate_at(end);
     // Types are defined before their events are durable.
     memory.names = shared.types().names();
     Ok(memory.batch.len() > 0)
-}
-
-/// Runs what reads files where it may block.
-pub(crate) async fn blocking<T: Send + 'static>(
-    store: &Store,
-    read: impl FnOnce() -> T + Send + 'static,
-) -> T {
-    if store.is_inline() {
-        return read();
-    }
-    match closing::spawn_blocking(read).await {
-        Ok(read) => read,
-        Err(error) => match error.try_into_panic() {
-            Ok(panic) => std::panic::resume_unwind(panic),
-            // The runtime is shutting down, and drops this task as well.
-            Err(_) => std::future::pending().await,
-        },
-    }
 }
 
 impl fmt::Debug for Replay {

@@ -1,32 +1,31 @@
-//! The thread that frees the space of old segments, beside the writer.
+//! Compaction of a store, as a background task beside its writer.
 
-use std::io;
 use std::sync::Arc;
-use std::sync::mpsc::{SyncSender, sync_channel};
-use std::thread;
 
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 
-use super::appending::block_on;
 use super::queue::{Queue, Request};
-use crate::log::tidy::{Stopped, tidy};
+use crate::log::tidy::{Stopped, Submit, tidy};
 use crate::log::{AppendError, Outcome, Shared, Transaction};
+use crate::pool::{Lane, Task};
 
-/// Starts the thread. It looks for something to do whenever it is told, and ends with its sender.
-pub(super) fn start(shared: Arc<Shared>, queue: Arc<Queue>) -> io::Result<SyncSender<()>> {
-    let (tell, told) = sync_channel(1);
-    let thread = thread::Builder::new().name("store-tidier".into());
-    thread.spawn(move || {
-        while told.recv().is_ok() {
-            tidy_up(&shared, &mut |transaction| submit(&queue, transaction));
+/// Starts the task. It compacts now and after each notification, and stops with the sender.
+pub(super) fn start(shared: Arc<Shared>, queue: Arc<Queue>) -> watch::Sender<()> {
+    let (notify, mut notified) = watch::channel(());
+    notified.mark_changed();
+    Task::spawn(Lane::Background, async move {
+        let mut queue = Queued(queue);
+        while notified.changed().await.is_ok() {
+            // Boxed, so that the task is small while it waits.
+            Box::pin(tidy_up(&shared, &mut queue)).await;
         }
-    })?;
-    Ok(tell)
+    });
+    notify
 }
 
 /// Frees what can be freed. What stops it is no reason to stop anything else.
-pub(super) fn tidy_up(shared: &Shared, submit: &mut dyn FnMut(Transaction) -> Outcome) {
-    match tidy(shared, submit) {
+pub(super) async fn tidy_up(shared: &Shared, submit: &mut impl Submit) {
+    match tidy(shared, submit).await {
         // A disk that is full may be full of old segments, but freeing them needs some room as well.
         Ok(()) | Err(Stopped::Append(AppendError::Closed)) => {}
         Err(Stopped::Append(error)) => {
@@ -41,16 +40,21 @@ pub(super) fn tidy_up(shared: &Shared, submit: &mut dyn FnMut(Transaction) -> Ou
     }
 }
 
-fn submit(queue: &Queue, transaction: Transaction) -> Outcome {
-    let weight = queue.weight(&transaction);
-    if !block_on(queue.reserve(weight)) {
-        return Err(AppendError::Closed);
+/// Submits through the queue, like any other append.
+struct Queued(Arc<Queue>);
+
+impl Submit for Queued {
+    async fn submit(&mut self, transaction: Transaction) -> Outcome {
+        let weight = self.0.weight(&transaction);
+        if !self.0.reserve(weight).await {
+            return Err(AppendError::Closed);
+        }
+        let (answer, outcome) = oneshot::channel();
+        self.0.push(Request {
+            transaction,
+            weight,
+            answer,
+        });
+        outcome.await.unwrap_or(Err(AppendError::Closed))
     }
-    let (answer, outcome) = oneshot::channel();
-    queue.push(Request {
-        transaction,
-        weight,
-        answer,
-    });
-    block_on(outcome).unwrap_or(Err(AppendError::Closed))
 }

@@ -1,10 +1,11 @@
-//! The thread that writes: takes all that waits, one write, one sync, answers, again.
+//! The task that writes: takes all that waits, one write, one sync, answers, again.
 //!
 //! While one sync runs, the next group gathers by itself. Those who were just answered may [join it](super::gathering).
 
+use std::future::poll_fn;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::mpsc::SyncSender;
 use std::sync::{Arc, OnceLock};
+use std::task::Poll;
 use std::time::{Duration, Instant};
 
 use tokio::sync::watch;
@@ -14,10 +15,13 @@ use super::gathering::Gathering;
 use super::queue::{Queue, Request, Taken};
 use super::tidier;
 use crate::log::{AppendError, Log, Outcome, Transaction};
+use crate::pool::{self, Alarm, Lane, block_on};
 use crate::storage::StorageError;
 
 /// A frame takes requests until it has this many bytes.
 const FRAME_TARGET: usize = 1 << 20;
+/// A store without writes for this long releases its buffers, files and preallocated space.
+const IDLE_AFTER: Duration = Duration::from_secs(2);
 
 /// What the writer counts, for [`Store::stats`](super::Store::stats).
 #[derive(Debug, Default)]
@@ -44,102 +48,154 @@ pub(crate) struct Writer {
     pub(crate) copies: Arc<Copies>,
     /// Somebody else writes the store now.
     pub(crate) fence: Arc<OnceLock<StorageError>>,
-    /// Told when there may be segments to retire. `None`: the writer does that itself.
-    pub(crate) tidier: Option<SyncSender<()>>,
+    pub(crate) tidier: Tidier,
+}
+
+/// Where compaction runs.
+pub(crate) enum Tidier {
+    /// In the writer, after a commit.
+    Inline,
+    /// In a task that starts when it is first needed.
+    Background(Option<watch::Sender<()>>),
 }
 
 impl Writer {
     /// Serves the queue until it is closed.
-    pub(crate) fn run(mut self, queue: &Queue, seal_after: Duration) -> Result<(), StorageError> {
-        let mut gathering = Gathering::default();
+    ///
+    /// With `gathers_on`, the writer may spin briefly for more appends, unless other tasks are
+    /// waiting for a thread of that lane.
+    pub(crate) async fn run(
+        mut self,
+        queue: &Arc<Queue>,
+        seal_after: Duration,
+        gathers_on: Option<Lane>,
+    ) -> Result<(), StorageError> {
+        let (mut gathering, mut alarm) = (Gathering::default(), Alarm::default());
+        let mut requests = Vec::new();
+        let (mut wrote_at, mut is_released) = (Instant::now(), false);
         loop {
-            let seal_after = self.log.is_unproven().then_some(seal_after);
-            let patience = seal_after.into_iter().chain(self.copies.patience()).min();
-            match queue.take(patience) {
-                Taken::Requests(requests) => {
+            let seal_at = wrote_at.checked_add(seal_after);
+            let seal_at = seal_at.filter(|_| self.log.is_unproven());
+            let release_at = (!is_released).then_some(wrote_at + IDLE_AFTER);
+            let patience = self.copies.patience();
+            let expire_at = patience.and_then(|left| Instant::now().checked_add(left));
+            let deadline = [seal_at, release_at, expire_at].into_iter().flatten().min();
+            let taken = poll_fn(|cx| match queue.poll_take(cx, &mut requests) {
+                Poll::Pending => alarm.poll(cx, deadline).map(|()| Taken::Nothing),
+                taken => taken,
+            });
+            match taken.await {
+                Taken::Requests => {
                     let begun = Instant::now();
-                    let expected = self.write(requests, queue);
-                    if let Some(limit) = gathering.wait_limit(begun.elapsed()) {
-                        let until = Instant::now() + limit;
+                    let expected = self.write(&mut requests, queue).await;
+                    (wrote_at, is_released) = (Instant::now(), false);
+                    if let Some(lane) = gathers_on
+                        && let Some(limit) = gathering.wait_limit(wrote_at - begun)
+                        && !lane.has_backlog()
+                    {
+                        let until = wrote_at + limit;
                         while queue.len() < expected && Instant::now() < until {
                             std::thread::yield_now();
                         }
                         gathering.waited(Instant::now() < until);
                     }
+                    if queue.len() > 0 {
+                        pool::yield_now().await;
+                    }
                 }
-                Taken::Nothing => self.log.seal(),
-                Taken::Closed => {
-                    let closed = self.log.close();
-                    self.copies.settle();
-                    return closed;
+                Taken::Nothing if deadline == seal_at => {
+                    self.log.seal().await;
+                    (wrote_at, is_released) = (Instant::now(), false);
                 }
+                Taken::Nothing if deadline == release_at => {
+                    requests = Vec::new();
+                    queue.shrink();
+                    self.log.release_idle();
+                    is_released = true;
+                }
+                Taken::Nothing => {}
+                Taken::Closed => break,
             }
             self.copies.expire();
         }
+        // A closed store leaves its runtime. The yield moves the drop of the storage, which may
+        // block, to the pool.
+        pool::yield_now().await;
+        let closed = self.log.close().await;
+        self.copies.settle().await;
+        closed
     }
 
-    /// Writes these requests, in one frame if they are not too many, and answers them. Returns how many will wait if all those of the last frame come back.
-    pub(crate) fn write(&mut self, requests: Vec<Request>, queue: &Queue) -> usize {
+    /// Writes and answers all `requests`, in one frame if they are not too many. Returns how many
+    /// requests will be pending if the callers of the last frame all append again.
+    pub(crate) async fn write(&mut self, requests: &mut Vec<Request>, queue: &Arc<Queue>) -> usize {
         let mut expected = 0;
-        let mut requests = requests.into_iter().peekable();
-        while requests.peek().is_some() {
-            let mut size = 0;
-            let mut group = Vec::with_capacity(requests.len());
-            while let Some(request) =
-                requests.next_if(|next| size == 0 || size + next.weight as usize <= FRAME_TARGET)
+        while !requests.is_empty() {
+            let (mut count, mut size) = (0, 0);
+            while let Some(next) = requests.get(count)
+                && (size == 0 || size + next.weight as usize <= FRAME_TARGET)
             {
-                size += request.weight as usize;
-                group.push(request);
+                size += next.weight as usize;
+                count += 1;
             }
-            let transactions: Vec<&Transaction> =
-                group.iter().map(|request| &request.transaction).collect();
             if let Some(error) = self.fence.get() {
                 self.log.fence(error);
             }
             let begun = Instant::now();
-            let outcomes = self.log.commit(&transactions);
+            let outcomes = self.log.commit(&requests[..count]).await;
             self.count(&outcomes, size, begun.elapsed());
             expected = queue.len() + outcomes.len();
-            let position = self.log.position();
-            let is_news = |known: &mut u64| std::mem::replace(known, position) != position;
-            self.written.send_if_modified(is_news);
-            let answers = group.into_iter().map(|request| request.answer);
-            if self.copies.are_awaited() && outcomes.iter().any(Result::is_ok) {
-                let answers = answers.zip(outcomes).collect();
-                self.copies.hold(position, size, answers);
-                // Whoever fenced the store during the commit did not find these.
-                if let Some(error) = self.fence.get() {
-                    self.copies.refuse(error);
-                }
-            } else {
-                // Otherwise all were refused, and what was written before may still wait for a copy.
-                if !self.copies.are_awaited() {
-                    self.durable.send_if_modified(is_news);
-                }
-                queue.release(size);
-                for (answer, outcome) in answers.zip(outcomes) {
-                    // Whoever has gone away has no use for the answer.
-                    let _ = answer.send(outcome);
-                }
-            }
-            self.tidy_up_if_due();
+            self.answer(requests.drain(..count), outcomes, size, queue);
+            self.tidy_up_if_due(queue);
         }
         expected
     }
 
-    fn tidy_up_if_due(&mut self) {
+    fn answer(
+        &self,
+        group: impl Iterator<Item = Request>,
+        outcomes: Vec<Outcome>,
+        size: usize,
+        queue: &Queue,
+    ) {
+        let position = self.log.position();
+        let is_news = |known: &mut u64| std::mem::replace(known, position) != position;
+        self.written.send_if_modified(is_news);
+        let answers = group.map(|request| request.answer);
+        if self.copies.are_awaited() && outcomes.iter().any(Result::is_ok) {
+            let answers = answers.zip(outcomes).collect();
+            self.copies.hold(position, size, answers);
+            // Whoever fenced the store during the commit did not find these.
+            if let Some(error) = self.fence.get() {
+                self.copies.refuse(error);
+            }
+        } else {
+            // Otherwise all were refused, and what was written before may still wait for a copy.
+            if !self.copies.are_awaited() {
+                self.durable.send_if_modified(is_news);
+            }
+            queue.release(size);
+            for (answer, outcome) in answers.zip(outcomes) {
+                // Whoever has gone away has no use for the answer.
+                let _ = answer.send(outcome);
+            }
+        }
+    }
+
+    fn tidy_up_if_due(&mut self, queue: &Arc<Queue>) {
         if !self.log.take_finished() {
             return;
         }
-        match &self.tidier {
+        let shared = self.log.shared().clone();
+        match &mut self.tidier {
             // If it is at work, it looks again when it is done.
-            Some(tidier) => drop(tidier.try_send(())),
-            None => {
-                let shared = self.log.shared().clone();
-                tidier::tidy_up(&shared, &mut |transaction| {
-                    let mut outcomes = self.log.commit(&[&transaction]);
+            Tidier::Background(Some(tidier)) => tidier.send_replace(()),
+            Tidier::Background(tidier) => *tidier = Some(tidier::start(shared, queue.clone())),
+            Tidier::Inline => {
+                block_on(tidier::tidy_up(&shared, &mut |transaction: Transaction| {
+                    let mut outcomes = block_on(self.log.commit(&[transaction]));
                     outcomes.pop().expect("one outcome for one transaction")
-                });
+                }))
             }
         }
     }

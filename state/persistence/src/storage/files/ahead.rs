@@ -1,7 +1,7 @@
 //! Files made ahead of need.
 //!
 //! Appending to a file that has its final length, and has been written once, is the fastest way to make bytes durable: the file system has nothing to record
-//! but the bytes. So a thread writes zeros into the next file while the one before is in use: piece by piece, and no faster than that one fills, because each
+//! but the bytes. So a background task writes zeros into the next file while the one before is in use: piece by piece, and no faster than that one fills, because each
 //! sync waits for what else is on its way to the disk.
 //!
 //! Whoever writes as much as the disk can take has no use for that: each byte would be written twice. His next file gets its length, and no zeros.
@@ -11,13 +11,13 @@
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Condvar, Mutex, PoisonError};
-use std::thread::{self, JoinHandle};
+use std::sync::{Arc, Mutex};
 
 use treewarden_base::sync::MutexExt;
 
 use super::Mode;
 use super::reading::write_all_at;
+use crate::pool::{self, Lane, Task};
 use crate::storage::{Epoch, StorageError};
 
 /// No caller can choose a name that begins so.
@@ -64,24 +64,27 @@ impl Filled {
     }
 }
 
-/// The thread. It ends when this is dropped, and its file is removed.
+/// Makes the next file. That file is removed when this is dropped.
 #[derive(Debug)]
 pub(super) struct Ahead {
     directory: PathBuf,
     owner: Epoch,
     mode: Mode,
     work: Arc<Work>,
-    thread: Option<JoinHandle<()>>,
     /// The length of the file that was ordered.
     ordered: u64,
     allowed: u64,
     is_in_bulk: bool,
 }
 
-#[derive(Debug, Default)]
+/// Lock order: `begun`, then `order`.
+#[derive(Debug)]
 struct Work {
+    path: PathBuf,
+    mode: Mode,
+    /// The unfinished file and its length. It is locked while a piece is written.
+    begun: Mutex<Option<(File, u64)>>,
     order: Mutex<Order>,
-    changed: Condvar,
 }
 
 #[derive(Debug, Default)]
@@ -90,28 +93,24 @@ struct Order {
     length: u64,
     allowed: u64,
     made: Option<Result<Made, StorageError>>,
-    is_over: bool,
+    has_task: bool,
 }
 
 impl Ahead {
-    /// Starts the thread, and removes what earlier owners have left.
+    /// Removes what earlier owners have left.
     pub(super) fn start(directory: &Path, owner: Epoch, mode: Mode) -> Result<Self, StorageError> {
         remove_others(directory)?;
-        let work = Arc::new(Work::default());
-        let (working, path) = (work.clone(), name(directory, owner, "next"));
-        let thread = thread::Builder::new().name("store-files".into());
-        let thread = thread
-            .spawn(move || working.run(&path, mode))
-            .map_err(|error| {
-                let attempt = format!("start a thread for {}", directory.display());
-                StorageError::io(attempt, error)
-            })?;
+        let work = Arc::new(Work {
+            path: name(directory, owner, "next"),
+            mode,
+            begun: Mutex::default(),
+            order: Mutex::default(),
+        });
         Ok(Self {
             directory: directory.to_owned(),
             owner,
             mode,
             work,
-            thread: Some(thread),
             ordered: 0,
             allowed: 0,
             is_in_bulk: false,
@@ -133,9 +132,31 @@ impl Ahead {
         let allowed = filled.allows(self.ordered);
         if allowed > self.allowed {
             self.allowed = allowed;
-            self.work.order.locked().allowed = allowed;
-            self.work.changed.notify_one();
+            let mut order = self.work.order.locked();
+            order.allowed = allowed;
+            if !std::mem::replace(&mut order.has_task, true) {
+                let work = self.work.clone();
+                Task::spawn(Lane::Background, async move {
+                    while work.write_piece() {
+                        pool::yield_now().await;
+                    }
+                });
+            }
         }
+    }
+
+    /// Removes what there is of the next file. It is made again when the file in use grows.
+    pub(super) fn release(&mut self) {
+        self.allowed = 0;
+        self.work.order.locked().allowed = 0;
+        // At most one piece is under way.
+        let mut begun = self.work.begun.locked();
+        *begun = None;
+        let mut order = self.work.order.locked();
+        (order.length, order.made) = (self.ordered, None);
+        drop(order);
+        // The next owner removes a file that is left.
+        let _ = fs::remove_file(&self.work.path);
     }
 
     /// The file that was ordered, if it is ready.
@@ -172,65 +193,48 @@ impl Ahead {
 
 impl Drop for Ahead {
     fn drop(&mut self) {
-        self.work.order.locked().is_over = true;
-        self.work.changed.notify_one();
-        // At most one piece is under way.
-        if self
-            .thread
-            .take()
-            .is_some_and(|thread| thread.join().is_ok())
-        {
-            let _ = fs::remove_file(name(&self.directory, self.owner, "next"));
-        }
+        self.release();
     }
 }
 
 impl Work {
-    fn run(&self, path: &Path, mode: Mode) {
-        let mut begun: Option<(File, u64)> = None;
-        loop {
-            let written = begun.as_ref().map_or(0, |(_, written)| *written);
-            let Some((length, allowed)) = self.wait(written) else {
-                return;
-            };
-            let piece = allowed.min(written + PIECE);
-            let grown = begun
-                .take()
-                .map_or_else(|| create(path, mode), |(file, _)| Ok(file));
-            let grown = grown.and_then(|file| {
-                write_zeros(&file, written, piece)?;
-                match piece == length {
-                    true => file.sync_all()?,
-                    false => file.sync_data()?,
-                }
-                Ok(file)
-            });
-            let made = match grown {
-                Ok(file) if piece < length => {
-                    begun = Some((file, piece));
-                    continue;
-                }
-                Ok(file) => Ok(Made {
-                    path: path.to_owned(),
-                    file,
-                    length,
-                }),
-                Err(error) => Err(not_made(path, length, error)),
-            };
-            let mut order = self.order.locked();
-            (order.length, order.made) = (0, Some(made));
+    /// Writes the next piece. Returns `false` if none is allowed now; the task must stop then.
+    fn write_piece(&self) -> bool {
+        let mut begun = self.begun.locked();
+        let written = begun.as_ref().map_or(0, |(_, written)| *written);
+        let mut order = self.order.locked();
+        let (length, piece) = (order.length, order.allowed.min(written + PIECE));
+        if length == 0 || piece <= written {
+            order.has_task = false;
+            return false;
         }
-    }
-
-    /// The length of the file, and how much of it may be written, once that is more than there is. `None`: it is not needed any more.
-    fn wait(&self, written: u64) -> Option<(u64, u64)> {
-        let is_idle = |order: &mut Order| {
-            let has_work = order.length > 0 && order.allowed > written;
-            !order.is_over && !has_work
+        drop(order);
+        let grown = begun
+            .take()
+            .map_or_else(|| create(&self.path, self.mode), |(file, _)| Ok(file));
+        let grown = grown.and_then(|file| {
+            write_zeros(&file, written, piece)?;
+            match piece == length {
+                true => file.sync_all()?,
+                false => file.sync_data()?,
+            }
+            Ok(file)
+        });
+        let made = match grown {
+            Ok(file) if piece < length => {
+                *begun = Some((file, piece));
+                return true;
+            }
+            Ok(file) => Ok(Made {
+                path: self.path.clone(),
+                file,
+                length,
+            }),
+            Err(error) => Err(not_made(&self.path, length, error)),
         };
-        let order = self.changed.wait_while(self.order.locked(), is_idle);
-        let order = order.unwrap_or_else(PoisonError::into_inner);
-        (!order.is_over).then_some((order.length, order.allowed))
+        let mut order = self.order.locked();
+        (order.length, order.made) = (0, Some(made));
+        true
     }
 }
 
@@ -295,7 +299,7 @@ fn not_made(path: &Path, length: u64, error: io::Error) -> StorageError {
     StorageError::io(attempt, error)
 }
 
-fn write_zeros(file: &File, from: u64, to: u64) -> io::Result<()> {
+pub(super) fn write_zeros(file: &File, from: u64, to: u64) -> io::Result<()> {
     // Linux caches a file in units as large as the write that made them, and each later append and sync goes through all blocks of its unit.
     const UNIT: u64 = 32 << 10;
     static ZEROS: [u8; UNIT as usize] = [0; UNIT as usize];

@@ -18,7 +18,8 @@ const END: &str = "END";
 /// The open file. It is synced when it is dropped.
 #[derive(Debug)]
 pub(super) struct EndFile {
-    file: File,
+    /// `None` while the store is idle.
+    file: Option<File>,
     /// The log file that the last synced mark names.
     synced: Option<FileName>,
     is_dirty: bool,
@@ -26,39 +27,58 @@ pub(super) struct EndFile {
 
 impl EndFile {
     pub(super) fn open(directory: &Path, mode: Mode) -> Result<Self, StorageError> {
-        let mut options = mode.writing();
-        options.create(true).truncate(false);
-        let file = options.open(directory.join(END));
-        let file = file.map_err(|error| failed("open", directory, error))?;
+        let file = open(directory, mode)?;
         sync_directory(directory)?;
         Ok(Self {
-            file,
+            file: Some(file),
             synced: None,
             is_dirty: false,
         })
     }
 
-    pub(super) fn write(&mut self, directory: &Path, end: &DurableEnd) -> Result<(), StorageError> {
-        let written = write_all_at(&self.file, &end.encode(), 0);
+    pub(super) fn write(
+        &mut self,
+        directory: &Path,
+        mode: Mode,
+        end: &DurableEnd,
+    ) -> Result<(), StorageError> {
+        let file = match &mut self.file {
+            Some(file) => file,
+            closed => closed.insert(open(directory, mode)?),
+        };
+        let written = write_all_at(file, &end.encode(), 0);
         written.map_err(|error| failed("write", directory, error))?;
         self.is_dirty = true;
         if self.synced.as_ref() != Some(&end.file) {
-            let synced = self.file.sync_data();
+            let synced = file.sync_data();
             synced.map_err(|error| failed("fdatasync of", directory, error))?;
             (self.synced, self.is_dirty) = (Some(end.file.clone()), false);
         }
         Ok(())
     }
-}
 
-impl Drop for EndFile {
-    fn drop(&mut self) {
-        if self.is_dirty
-            && let Err(error) = self.file.sync_data()
+    /// Syncs and closes the file. The next write opens it again.
+    pub(super) fn close(&mut self) {
+        if let Some(file) = self.file.take()
+            && std::mem::take(&mut self.is_dirty)
+            && let Err(error) = file.sync_data()
         {
             tracing::warn!(%error, "failed to sync the end mark of a log");
         }
     }
+}
+
+impl Drop for EndFile {
+    fn drop(&mut self) {
+        self.close();
+    }
+}
+
+fn open(directory: &Path, mode: Mode) -> Result<File, StorageError> {
+    let mut options = mode.writing();
+    options.create(true).truncate(false);
+    let file = options.open(directory.join(END));
+    file.map_err(|error| failed("open", directory, error))
 }
 
 pub(super) fn read(directory: &Path) -> Result<Option<DurableEnd>, StorageError> {

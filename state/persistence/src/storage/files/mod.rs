@@ -7,7 +7,8 @@
 //! | `home` | whether the directory is a copy of another one |
 //! | `end` | the high-water mark of the log |
 //! | `mode` | the permissions of new files |
-//! | `ahead` | files that are made ahead of need, by a thread of their own |
+//! | `ahead` | files that are made ahead of need, in the background |
+//! | `resumed` | preallocation after an idle period |
 //! | `writing` | the few files that are open |
 //! | `reading` | the same files for readers |
 //!
@@ -20,6 +21,7 @@ mod end;
 mod home;
 mod mode;
 mod reading;
+mod resumed;
 mod writing;
 
 use std::fs::{self, File};
@@ -33,6 +35,7 @@ use self::end::EndFile;
 use self::home::Home;
 pub(crate) use self::mode::Mode;
 use self::reading::FileReader;
+use self::resumed::Resumed;
 use self::writing::{OpenFile, OpenFiles};
 use super::{
     DurableEnd, Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind,
@@ -49,6 +52,9 @@ const FIRST_LENGTH: u64 = 4 << 20;
 /// unless they have exactly the name of a store's file. New files are accessible to their owner
 /// only; see [`mode`](Self::mode).
 ///
+/// A store that has been idle for two seconds gives back its preallocated space and closes its
+/// files. Only the file `LOCK` stays open, because its lock refuses a second writer.
+///
 /// Use a local file system. On a network file system, locks may not work. A second writer is then
 /// not refused, but fences the first. The first writer notices that before it acknowledges another
 /// write, provided that the file system shows it the change.
@@ -63,6 +69,7 @@ pub struct Files {
     claim: Option<Claim>,
     home: Option<Home>,
     open: OpenFiles,
+    resumed: Option<Resumed>,
     reserves: bool,
     is_directory_dirty: bool,
     has_failed: bool,
@@ -83,6 +90,7 @@ impl Files {
             claim: None,
             home: None,
             open: OpenFiles::default(),
+            resumed: None,
             reserves: true,
             is_directory_dirty: false,
             has_failed: false,
@@ -139,6 +147,26 @@ impl Files {
         };
         let attempt = format!("change {}", self.path(name).display());
         Err(StorageError::new(kind, attempt))
+    }
+
+    fn cut_reserved(&mut self, file: &FileName, length: u64) -> Result<(), StorageError> {
+        if !self.reserves {
+            return Ok(());
+        }
+        let path = self.path(file);
+        let failed = |error| {
+            let attempt = format!("release the preallocated space of {}", path.display());
+            StorageError::io(attempt, error)
+        };
+        let opened = &self.opened(file)?.file;
+        let reserved = opened.metadata().map_err(failed)?.len();
+        if reserved > length {
+            opened.set_len(length).map_err(failed)?;
+        }
+        let earlier = self.resumed.take().filter(|earlier| earlier.file == *file);
+        let limit = earlier.map_or(reserved, |earlier| earlier.limit);
+        self.resumed = Some(Resumed::new(file.clone(), length, limit));
+        Ok(())
     }
 
     fn sync_all(&mut self) -> Result<(), StorageError> {
@@ -246,12 +274,19 @@ impl Storage for Files {
     }
 
     fn append(&mut self, file: &FileName, offset: u64, bytes: &[u8]) -> Result<(), StorageError> {
-        let opened = self.opened(file)?;
+        self.check_right(file)?;
+        let opened = self.open.change(&self.directory, file)?;
         let written = reading::write_all_at(&opened.file, bytes, offset);
         let filled = &mut opened.filled;
         filled.bytes = offset + bytes.len() as u64;
         filled.appends += 1;
-        let filled = *filled;
+        let mut filled = *filled;
+        if let Some(resumed) = &mut self.resumed
+            && resumed.file == *file
+            && written.is_ok()
+        {
+            filled = resumed.appended(&opened.file, filled.bytes, bytes.len() as u64);
+        }
         written.map_err(|error| {
             let path = self.path(file);
             let attempt = format!(
@@ -294,6 +329,8 @@ impl Storage for Files {
     }
 
     fn truncate(&mut self, file: &FileName, length: u64) -> Result<(), StorageError> {
+        // No zeros may follow what is appended now: it may be the table, which ends the file.
+        self.resumed.take_if(|resumed| resumed.file == *file);
         let opened = self.opened(file)?;
         opened.file.set_len(length).map_err(|error| {
             let path = self.path(file);
@@ -304,6 +341,7 @@ impl Storage for Files {
     fn remove(&mut self, file: &FileName) -> Result<(), StorageError> {
         self.check_right(file)?;
         let path = self.path(file);
+        self.resumed.take_if(|resumed| resumed.file == *file);
         self.open.forget(file);
         self.reader.forget(file);
         fs::remove_file(&path)
@@ -331,11 +369,26 @@ impl Storage for Files {
             Some(file) => file,
             None => self.end.insert(EndFile::open(&self.directory, self.mode)?),
         };
-        file.write(&self.directory, end)
+        file.write(&self.directory, self.mode, end)
     }
 
     fn recorded_end(&mut self) -> Result<Option<DurableEnd>, StorageError> {
         end::read(&self.directory)
+    }
+
+    fn release_idle(&mut self, file: &FileName, length: u64) -> Result<(), StorageError> {
+        if let Some(ahead) = &mut self.ahead {
+            ahead.release();
+        }
+        if let Some(end) = &mut self.end {
+            end.close();
+        }
+        // No file is closed with unsynced changes, and a fenced writer cuts nothing.
+        self.sync()?;
+        let cut = self.cut_reserved(file, length);
+        // A crash may undo the cut, which only brings back zeros.
+        self.open = OpenFiles::default();
+        cut
     }
 
     fn reader(&self) -> Arc<dyn Reader> {

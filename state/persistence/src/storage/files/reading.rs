@@ -5,35 +5,62 @@ use std::fs::File;
 use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
+use crate::pool::{self, Lane, Task};
 use crate::storage::{FileName, Reader, StorageError};
 use treewarden_base::sync::MutexExt;
 
 /// How many files are kept open for readers.
 const OPEN_MAX: usize = 16;
+/// They are closed after this time, because an idle store must not keep them.
+const CLOSE_AFTER: Duration = Duration::from_secs(2);
+
+type OpenFiles = HashMap<FileName, Arc<File>>;
 
 #[derive(Debug)]
 pub(super) struct FileReader {
     directory: PathBuf,
-    open: Mutex<HashMap<FileName, Arc<File>>>,
+    /// `Some` while a task waits to close the files.
+    open: Arc<Mutex<Option<OpenFiles>>>,
 }
 
 impl FileReader {
     pub(super) fn new(directory: PathBuf) -> Self {
         Self {
             directory,
-            open: Mutex::default(),
+            open: Arc::default(),
         }
     }
 
     /// The file will be removed.
     pub(super) fn forget(&self, name: &FileName) {
-        let mut open = self.open.locked();
-        open.remove(name);
+        if let Some(open) = &mut *self.open.locked() {
+            open.remove(name);
+        }
+    }
+
+    fn close_later(&self) {
+        let open = Arc::downgrade(&self.open);
+        Task::spawn(Lane::Background, async move {
+            pool::sleep(CLOSE_AFTER).await;
+            // A reader that hangs in `open` holds the lock, and must not block this thread.
+            while let Some(open) = open.upgrade() {
+                if let Some(files) = open.try_locked().map(|mut files| files.take()) {
+                    return drop(files);
+                }
+                drop(open);
+                pool::sleep(CLOSE_AFTER).await;
+            }
+        });
     }
 
     fn opened(&self, name: &FileName) -> io::Result<Arc<File>> {
         let mut open = self.open.locked();
+        let open = open.get_or_insert_with(|| {
+            self.close_later();
+            HashMap::new()
+        });
         if let Some(file) = open.get(name) {
             return Ok(file.clone());
         }

@@ -1,0 +1,63 @@
+//! The threads that all stores of a process share.
+//!
+//! The I/O of a store is asynchronous code. On a blocking storage its futures block when they are
+//! polled, so they run on a thread of a [`Lane`]. On an asynchronous storage they hold no thread
+//! while they wait. Nothing here needs a tokio runtime.
+//!
+//! | file | subject |
+//! |---|---|
+//! | `lane` | bounded groups of threads that start on demand |
+//! | `task` | a future that runs on a lane or on a tokio runtime |
+//! | `timer` | one thread for all deadlines |
+
+mod lane;
+mod task;
+mod timer;
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, Wake, Waker};
+use std::thread::{self, Thread};
+
+pub(crate) use self::lane::{Lane, reads_per_store};
+pub(crate) use self::task::{AbortOnDrop, Task};
+pub(crate) use self::timer::{Alarm, sleep};
+
+/// Blocks the current thread on a future that needs no runtime.
+pub(crate) fn block_on<F: Future>(future: F) -> F::Output {
+    struct Unpark(Thread);
+    impl Wake for Unpark {
+        fn wake(self: Arc<Self>) {
+            self.0.unpark();
+        }
+    }
+    // A tokio task that has used up its budget would wait for its next turn, which does not come
+    // while it blocks.
+    let mut future = pin!(tokio::task::coop::unconstrained(future));
+    // The futures of a blocking storage are ready at once.
+    let mut cx = Context::from_waker(Waker::noop());
+    if let Poll::Ready(output) = future.as_mut().poll(&mut cx) {
+        return output;
+    }
+    let waker = Arc::new(Unpark(thread::current())).into();
+    let mut cx = Context::from_waker(&waker);
+    loop {
+        match future.as_mut().poll(&mut cx) {
+            Poll::Ready(output) => return output,
+            Poll::Pending => thread::park(),
+        }
+    }
+}
+
+/// Lets the tasks that are waiting for this thread run first.
+pub(crate) async fn yield_now() {
+    let mut has_yielded = false;
+    std::future::poll_fn(|cx| {
+        if std::mem::replace(&mut has_yielded, true) {
+            return Poll::Ready(());
+        }
+        cx.waker().wake_by_ref();
+        Poll::Pending
+    })
+    .await;
+}
