@@ -292,9 +292,6 @@ pub use treewarden_supervisor as supervisor;
 #[cfg(feature = "config")]
 #[doc(inline)]
 pub use treewarden_supervisor::config;
-#[cfg(feature = "testkit")]
-#[doc(inline)]
-pub use treewarden_testkit as testkit;
 #[cfg(feature = "volumes")]
 #[doc(inline)]
 pub use treewarden_volumes as volumes;
@@ -303,6 +300,8 @@ pub use treewarden_volumes as volumes;
 pub mod app;
 pub mod protection;
 pub mod steps;
+#[cfg(feature = "testkit")]
+pub mod testkit;
 
 /// The types that most programs need.
 pub mod prelude {

@@ -1,6 +1,8 @@
 //! The integration tests. They share one binary, because each binary takes seconds to link.
 #![allow(missing_docs)]
 
+#[cfg(all(feature = "app", feature = "testkit"))]
+mod app;
 #[cfg(all(feature = "axum", feature = "tonic"))]
 mod http;
 #[cfg(feature = "cluster")]

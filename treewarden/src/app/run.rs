@@ -16,6 +16,8 @@ use super::error::AppError;
 
 /// How long a load balancer has to notice that the server is leaving.
 const NOTICE: Duration = Duration::from_secs(5);
+/// How long a leaving node waits for its last replies to other nodes.
+const LEAVE_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl App {
     /// Runs a service until `SIGTERM` or Ctrl-C, and returns the exit code for `main`.
@@ -32,8 +34,8 @@ impl App {
         build: impl AsyncFnOnce(&mut App) -> Result<Router, Failure>,
     ) -> ExitCode {
         // The log is flushed when this is dropped, after the tree has stopped.
-        let mut logs = None;
-        treewarden_supervisor::run(async {
+        let (mut logs, mut node) = (None, None);
+        let code = treewarden_supervisor::run(async {
             let config = AppConfig::from_env(name).map_err(start_failure)?;
             let system = System::new(name);
             let levels = Logs::builder(name).levels(&config.settings.log);
@@ -42,12 +44,17 @@ impl App {
                 logs.register(&system);
             }
             let mut app = App::open(&system, config).await.map_err(start_failure)?;
+            node = app.node().cloned();
             let routes = build(&mut app).await.map_err(build_failure)?;
             let operate = Operate::attach(&system);
             operate.notify_systemd()?;
             Ok(app.with_servers(&operate, routes).start(&system).await?)
         })
-        .await
+        .await;
+        if let Some(node) = node {
+            node.retire(LEAVE_TIMEOUT).await;
+        }
+        code
     }
 
     /// The children stop in reverse, so the HTTP server leaves while the entities still reply.

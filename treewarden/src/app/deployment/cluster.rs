@@ -51,7 +51,7 @@ pub(super) fn node_config(config: &mut AppConfig) -> Result<Option<NodeConfig>, 
 impl Cluster {
     pub(super) async fn open(
         system: &System,
-        config: &AppConfig,
+        config: &mut AppConfig,
         node: NodeConfig,
     ) -> Result<Self, AppError> {
         let Some(voters) = node.consensus_settings().map(|it| it.voters().len()) else {

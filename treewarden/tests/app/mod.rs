@@ -1,0 +1,5 @@
+//! `App`, in a single process and in clusters.
+
+mod by_hand;
+mod configuration;
+mod deployments;
