@@ -5,9 +5,10 @@
 //! for that moment instead of being refused.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex, MutexGuard, mpsc};
 use std::time::{Duration, Instant};
 
+use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::sync::{oneshot, watch};
 use tokio::task::{JoinError, JoinHandle};
 use treewarden_base::sync::MutexExt;
@@ -56,13 +57,29 @@ pub(crate) async fn spawn<T: Send + 'static>(
     }
 
     let (sender, result) = oneshot::channel();
+    let clock = hold_paused_clock();
     let mut running = Running(Some(Task::spawn(lane, async move {
         let output = work.await;
         drop(sender.send(output));
+        drop(clock);
     })));
     let output = result.await.ok();
     running.0 = None;
     output
+}
+
+/// Keeps a paused tokio clock from jumping ahead until the result is dropped. Otherwise a timeout
+/// around an open or a read would expire at once in a test. Only a blocking task of tokio does that.
+fn hold_paused_clock() -> Option<mpsc::Sender<()>> {
+    let runtime = Handle::try_current().ok()?;
+    let (before, tokio_now) = (Instant::now(), tokio::time::Instant::now().into_std());
+    let is_real_time = (before..=Instant::now()).contains(&tokio_now);
+    if is_real_time || runtime.runtime_flavor() != RuntimeFlavor::CurrentThread {
+        return None;
+    }
+    let (hold, released) = mpsc::channel();
+    runtime.spawn_blocking(move || released.recv());
+    Some(hold)
 }
 
 /// Runs long `work` on a blocking thread of tokio. If the future is dropped, claims wait until

@@ -29,9 +29,10 @@ impl Reads {
 
     /// Runs `work` on the pool, and passes a panic on to the caller.
     async fn run<T: Send + 'static>(&self, work: impl Future<Output = T> + Send + 'static) -> T {
-        let permit = self.permits.clone().acquire_owned().await;
+        let permits = self.permits.clone();
         let caught = async move {
-            let _permit = permit;
+            // Acquired on the pool, so that one read follows another without a visit to the caller.
+            let _permit = permits.acquire().await;
             let mut work = pin!(work);
             std::future::poll_fn(|cx| {
                 match catch_unwind(AssertUnwindSafe(|| work.as_mut().poll(cx))) {

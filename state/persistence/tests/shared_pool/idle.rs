@@ -5,7 +5,7 @@ use std::path::Path;
 
 use tokio::task::JoinSet;
 use treewarden_persistence::storage::{Files, StorageErrorKind};
-use treewarden_persistence::{OpenError, Store};
+use treewarden_persistence::{OpenError, Store, StoreOptions};
 use treewarden_test_support::{in_own_process, soon, temp_dir, until};
 
 use super::{append, count, disk};
@@ -80,6 +80,6 @@ async fn an_idle_directory_keeps_only_its_lock_and_its_data() {
         append(&store, 10_000).await.unwrap();
     }
     store.close().await.unwrap();
-    let options = treewarden_persistence::StoreOptions::new().check_all();
+    let options = StoreOptions::new().check_all();
     assert_eq!(count(options.open(files()).await.unwrap()).await, 160);
 }

@@ -117,6 +117,24 @@ async fn a_panicking_storage_fails_its_own_store_only() {
     use_a_store(StoreOptions::new()).await;
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_paused_clock_does_not_jump_ahead_during_an_open_or_a_read() {
+    let (gate, disk) = (Gate::default(), disk(1));
+    let open_later = || {
+        gate.shut();
+        let gate = gate.clone();
+        std::thread::spawn(move || {
+            std::thread::sleep(Duration::from_millis(50));
+            gate.open();
+        });
+    };
+    open_later();
+    let store = open_quiet(gate.blocking(&disk)).await;
+    append(&store, 10).await.unwrap();
+    open_later();
+    assert_eq!(soon(count(store)).await, 1);
+}
+
 /// Returns the storage calls of an open and of an append, after `events` were written to a log, and
 /// the number of files that the log had.
 async fn costs(events: usize, file_length: u64) -> (usize, usize, usize) {
