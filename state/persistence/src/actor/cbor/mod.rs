@@ -1,0 +1,165 @@
+//! Encodes serde types as CBOR (RFC 8949), a self-describing binary format.
+//!
+//! Fields and variants are stored by name, so their order in the source can change.
+//! `#[derive(Stored)]` and the commands and replies of durable entities use this module.
+//!
+//! # What round-trips
+//!
+//! All integers including `u128` and `i128`, floats including NaN and the infinities, and maps with
+//! keys of any type decode as they were encoded. So do types with serde's `default`, `flatten`,
+//! `untagged`, `tag` and `alias` attributes. These are the exceptions:
+//!
+//! | Value | Result | Remedy |
+//! |---|---|---|
+//! | `Some(None)`, `Some(())` | Decodes as `None` | Use an enum |
+//! | An `untagged` variant that an earlier variant also matches | Decodes as the earlier variant | Use a tagged enum |
+//! | `u128` or `i128` inside `flatten`, `untagged` or `tag` | Does not decode | Move the field, or use a string |
+//! | `IpAddr` or another type with a compact form, inside `flatten`, `untagged` or `tag` | Does not decode | Move the field, or use a string |
+//! | A field omitted by `skip_serializing_if`, without `default` | Does not decode | Add `default` |
+//! | More than [`DEPTH_MAX`] levels of nesting | Does not encode | Use a `Vec` |
+//!
+//! [`encode_checked`] rejects the values that do not decode.
+//!
+//! A `Vec<u8>` is an array of numbers, which takes up to two bytes for each byte. Use
+//! `bytes::Bytes` or `serde_bytes` for binary data.
+
+mod nesting;
+
+use std::marker::PhantomData;
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Deserializer, Serialize};
+
+use self::nesting::LimitedWriter;
+use super::CodecError;
+
+/// The deepest nesting that [`encode`] accepts. Each struct, collection and enum variant with data
+/// is a level, and a variant with several fields or with named fields is two.
+pub const DEPTH_MAX: usize = 128;
+
+/// The size up to which a value is decoded without allocating a buffer.
+const SMALL: usize = 128;
+
+/// Appends the encoding of `value` to `into`.
+///
+/// # Errors
+///
+/// Fails if the value's `Serialize` implementation fails, or if the value is nested deeper than
+/// [`DEPTH_MAX`]. `into` is then unchanged.
+pub fn encode<T: Serialize + ?Sized>(value: &T, into: &mut Vec<u8>) -> Result<(), CodecError> {
+    let start = into.len();
+    let mut writer = LimitedWriter::new(into);
+    let result = match ciborium::into_writer(value, &mut writer) {
+        Ok(()) => writer.finish().map_err(Into::into),
+        Err(ciborium::ser::Error::Io(error)) => Err(error.into()),
+        Err(ciborium::ser::Error::Value(cause)) => Err(cause.into()),
+    };
+    result.inspect_err(|_| into.truncate(start))
+}
+
+/// Like [`encode`], and also decodes the result. Use it for stored values: an event that cannot be
+/// decoded would keep its entity from recovering.
+///
+/// # Errors
+///
+/// Fails if [`encode`] fails, or if its output is not a valid `T`. `into` is then unchanged.
+pub fn encode_checked<T: Serialize + DeserializeOwned>(
+    value: &T,
+    into: &mut Vec<u8>,
+) -> Result<(), CodecError> {
+    let start = into.len();
+    encode(value, into)?;
+    if let Err(cause) = decode::<T>(&into[start..]) {
+        into.truncate(start);
+        return Err(format!("the encoded value could not be decoded again: {cause}").into());
+    }
+    Ok(())
+}
+
+/// Decodes a value.
+///
+/// # Errors
+///
+/// Fails if the bytes are not exactly one encoded `T`. The error names the field or variant.
+pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
+    let mut rest = bytes;
+    match read(&mut rest) {
+        Ok(value) if rest.is_empty() => Ok(value),
+        Ok(_) => {
+            let (end, length) = (bytes.len() - rest.len(), bytes.len());
+            Err(format!("the value ends after {end} of {length} bytes").into())
+        }
+        // Tracking the path is slow, so only a second attempt does it.
+        Err(error) => match read::<FailedAt<T>>(&mut &*bytes) {
+            Ok(FailedAt(Some(path), _)) => Err(format!("at `{path}`: {}", describe(error)).into()),
+            _ => Err(describe(error).into()),
+        },
+    }
+}
+
+/// Checks the name and version of a stored value against those that a type can decode.
+///
+/// The stored name must be `name`, or `name::Variant` for a variant of an enum.
+///
+/// # Errors
+///
+/// Fails if the value has another name, or a version that is not in `versions`.
+pub fn check_format(stored: (&str, u32), name: &str, versions: &[u32]) -> Result<(), CodecError> {
+    let (stored_name, version) = stored;
+    let variant = stored_name.strip_prefix(name);
+    if !variant.is_some_and(|variant| variant.is_empty() || variant.starts_with("::")) {
+        return Err(format!("expected a stored {name:?}, but found {stored_name:?}").into());
+    }
+    if versions.contains(&version) {
+        return Ok(());
+    }
+    Err(match versions.iter().max() {
+        Some(newest) if version > *newest => format!(
+            "version {version} of {name:?} was written by a newer release, and this one reads up \
+             to version {newest}; deploy a release that reads version {version}"
+        ),
+        _ => format!(
+            "this release has no conversion from version {version} of {name:?}; add \
+             `from({version} = Type)` to its `stored` attribute"
+        ),
+    }
+    .into())
+}
+
+type ReadError = ciborium::de::Error<std::io::Error>;
+
+/// Ciborium rejects a borrowed string that exceeds its buffer, so the buffer fits the whole input.
+fn read<T: DeserializeOwned>(rest: &mut &[u8]) -> Result<T, ReadError> {
+    let (mut small, mut large);
+    let buffer: &mut [u8] = if rest.len() <= SMALL {
+        small = [0; SMALL];
+        &mut small
+    } else {
+        large = vec![0; rest.len()];
+        &mut large
+    };
+    ciborium::de::from_reader_with_buffer(rest, buffer)
+}
+
+fn describe(error: ReadError) -> String {
+    match error {
+        ReadError::Io(_) => "the bytes end in the middle of a value".to_owned(),
+        ReadError::Syntax(offset) => format!("invalid CBOR at byte {offset}"),
+        ReadError::Semantic(_, cause) => cause,
+        ReadError::RecursionLimitExceeded => "the value is nested too deeply".to_owned(),
+    }
+}
+
+/// The path of the field or variant at which decoding a `T` fails, unless it is the value itself.
+struct FailedAt<T>(Option<String>, PhantomData<T>);
+
+impl<'de, T: Deserialize<'de>> Deserialize<'de> for FailedAt<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let error = serde_path_to_error::deserialize::<_, T>(deserializer).err();
+        let error = error.filter(|error| error.path().iter().next().is_some());
+        Ok(Self(
+            error.map(|error| error.path().to_string()),
+            PhantomData,
+        ))
+    }
+}
