@@ -259,14 +259,21 @@ pub use treewarden_entities as entities;
 #[cfg(feature = "leases")]
 #[doc(inline)]
 pub use treewarden_leases as leases;
+#[cfg(all(feature = "macros", feature = "serde"))]
+pub use treewarden_macros::Stored;
 #[cfg(feature = "macros")]
 pub use treewarden_macros::actor;
+#[cfg(feature = "app")]
+pub use treewarden_macros::entity;
 #[cfg(feature = "operate")]
 #[doc(inline)]
 pub use treewarden_operate as operate;
 #[cfg(feature = "persistence")]
 #[doc(inline)]
 pub use treewarden_persistence as persistence;
+#[cfg(feature = "serde")]
+#[doc(no_inline)]
+pub use treewarden_persistence::actor::Stored;
 #[cfg(feature = "cluster")]
 #[doc(inline)]
 pub use treewarden_placement::{self as placement, singleton};
@@ -302,6 +309,13 @@ pub mod protection;
 pub mod steps;
 #[cfg(feature = "testkit")]
 pub mod testkit;
+
+/// The crates that generated code uses. This module is not part of the public API.
+#[cfg(feature = "serde")]
+#[doc(hidden)]
+pub mod __private {
+    pub use serde;
+}
 
 /// The types that most programs need.
 pub mod prelude {

@@ -1,8 +1,11 @@
-//! What stands in the parentheses of `#[actor(..)]`.
+//! The arguments of `#[actor(..)]`, and the parsers that the other macros share with it.
 
 use proc_macro2::{Span, TokenStream, TokenTree};
+use quote::{ToTokens, quote};
 use syn::{
-    Error, Ident, Path, Result, Token, Type, Visibility, parenthesized,
+    Error, Ident, LitStr, Path, Result, Token, Type, Visibility,
+    ext::IdentExt,
+    parenthesized,
     parse::{Parse, ParseStream, Parser},
     punctuated::Punctuated,
     token::Paren,
@@ -28,30 +31,14 @@ impl Arguments {
     /// Those that are good, and what is wrong with the others.
     pub(crate) fn read(tokens: TokenStream) -> (Self, Errors) {
         let (mut arguments, mut errors) = (Self::default(), Errors::default());
-        let read = |input: ParseStream<'_>| {
-            while !input.is_empty() {
-                let one = arguments.parse_one(input);
-                if errors.keep(one).is_none() {
-                    skip_to_comma(input)?;
-                }
-                if !input.is_empty() && input.parse::<Token![,]>().is_err() {
-                    errors.add(input.error("a comma is missing before this"));
-                    if !input.peek(Ident) {
-                        skip_to_comma(input)?;
-                    }
-                }
-            }
-            Ok(())
-        };
-        let read = read.parse2(tokens);
-        errors.keep(read);
+        read_list(tokens, &mut errors, |input| arguments.parse_one(input));
         (arguments, errors)
     }
 
     fn parse_one(&mut self, input: ParseStream<'_>) -> Result<()> {
         if input.peek(Token![crate]) {
             let span = input.parse::<Token![crate]>()?.span;
-            let path = value(span, input, "a path", Path::parse_mod_style)?;
+            let path = value(KNOWN, span, input, "a path", Path::parse_mod_style)?;
             return set(&mut self.krate, span, path);
         }
         let name: Ident = input
@@ -61,19 +48,19 @@ impl Arguments {
         let a_name = "a name, without quotes and not reserved";
         match name.to_string().as_str() {
             "message" => {
-                let message = value(span, input, a_name, Ident::parse)?;
+                let message = value(KNOWN, span, input, a_name, Ident::parse)?;
                 set(&mut self.message, span, message)
             }
             "client" => {
-                let client = value(span, input, a_name, Ident::parse)?;
+                let client = value(KNOWN, span, input, a_name, Ident::parse)?;
                 set(&mut self.client, span, client)
             }
             "error" => {
-                let error = value(span, input, "a type", Type::parse)?;
+                let error = value(KNOWN, span, input, "a type", Type::parse)?;
                 set(&mut self.error, span, error)
             }
             "vis" => {
-                let vis = value(span, input, "`pub`, or `pub(crate)`", visibility)?;
+                let vis = value(KNOWN, span, input, "`pub`, or `pub(crate)`", visibility)?;
                 set(&mut self.vis, span, vis)
             }
             "derive" if input.peek(Paren) => {
@@ -86,16 +73,67 @@ impl Arguments {
                 span,
                 "the traits stand in parentheses: `derive(Clone, Debug)`",
             )),
-            other => Err(Error::new(
-                span,
-                format!("unknown argument `{other}`: {KNOWN}"),
-            )),
+            _ => Err(unknown(KNOWN, &name)),
         }
     }
 }
 
-/// What comes behind `=`. `what` says what that has to be.
-fn value<T>(
+/// Calls `parse_one` for each element of a comma-separated list, and continues after an error.
+pub(crate) fn read_list(
+    tokens: TokenStream,
+    errors: &mut Errors,
+    mut parse_one: impl FnMut(ParseStream<'_>) -> Result<()>,
+) {
+    let read = |input: ParseStream<'_>| {
+        while !input.is_empty() {
+            if errors.keep(parse_one(input)).is_none() {
+                skip_to_comma(input)?;
+            }
+            if !input.is_empty() && input.parse::<Token![,]>().is_err() {
+                errors.add(input.error("a comma is missing before this"));
+                if !input.peek(Ident) {
+                    skip_to_comma(input)?;
+                }
+            }
+        }
+        Ok(())
+    };
+    let read = read.parse2(tokens);
+    errors.keep(read);
+}
+
+/// Parses the name of an argument, which can be a keyword. `known` lists the valid arguments.
+pub(crate) fn key(known: &str, input: ParseStream<'_>) -> Result<Ident> {
+    Ident::parse_any(input).map_err(|error| Error::new(error.span(), known))
+}
+
+pub(crate) fn unknown(known: &str, key: &Ident) -> Error {
+    Error::new(key.span(), format!("unknown argument `{key}`: {known}"))
+}
+
+/// Parses `= "text"`, where the text is not empty.
+pub(crate) fn text(known: &str, span: Span, input: ParseStream<'_>) -> Result<LitStr> {
+    let text = value(
+        known,
+        span,
+        input,
+        "a string in quotes",
+        <LitStr as Parse>::parse,
+    )?;
+    match text.value().is_empty() {
+        true => Err(Error::new(text.span(), "a name cannot be empty")),
+        false => Ok(text),
+    }
+}
+
+/// Returns the path of the facade.
+pub(crate) fn facade(krate: Option<&Path>) -> TokenStream {
+    krate.map_or_else(|| quote!(::treewarden), ToTokens::to_token_stream)
+}
+
+/// Parses `= value`. `what` describes a valid value, and `known` lists the valid arguments.
+pub(crate) fn value<T>(
+    known: &str,
     span: Span,
     input: ParseStream<'_>,
     what: &str,
@@ -104,7 +142,7 @@ fn value<T>(
     if input.parse::<Token![=]>().is_err() || input.is_empty() {
         return Err(Error::new(
             span,
-            format!("this argument needs a value: {KNOWN}"),
+            format!("this argument needs a value: {known}"),
         ));
     }
     parse(input).map_err(|error| Error::new(error.span(), format!("this has to be {what}")))
@@ -117,7 +155,7 @@ fn visibility(input: ParseStream<'_>) -> Result<Visibility> {
     }
 }
 
-fn set<T>(slot: &mut Option<T>, span: Span, value: T) -> Result<()> {
+pub(crate) fn set<T>(slot: &mut Option<T>, span: Span, value: T) -> Result<()> {
     match slot.replace(value) {
         None => Ok(()),
         Some(_) => Err(Error::new(

@@ -10,7 +10,7 @@ use syn::{
 };
 
 use crate::{
-    arguments::Arguments,
+    arguments::{Arguments, facade},
     errors::Errors,
     method::{self, Mark, Method},
     types::{bare, generics_of, last_segment},
@@ -271,10 +271,7 @@ fn names(
     let types = methods
         .iter()
         .flat_map(|method| method.fields().map(|(_, ty)| ty).chain(method.answer()));
-    let krate = match &arguments.krate {
-        Some(path) => path.to_token_stream(),
-        None => quote!(::treewarden),
-    };
+    let krate = facade(arguments.krate.as_ref());
     Names {
         generics: generics_of(&block.generics, types),
         actor,

@@ -53,10 +53,12 @@
 #![forbid(unsafe_code)]
 
 mod arguments;
+mod entity;
 mod errors;
 mod expand;
 mod input;
 mod method;
+mod stored;
 mod types;
 
 use proc_macro::TokenStream;
@@ -166,4 +168,17 @@ use proc_macro::TokenStream;
 #[proc_macro_attribute]
 pub fn actor(arguments: TokenStream, item: TokenStream) -> TokenStream {
     expand::actor(arguments.into(), item.into()).into()
+}
+
+/// Turns an `impl` block into a durable entity: generates the command enum, `impl DurableEntity`,
+/// and a typed client.
+#[proc_macro_attribute]
+pub fn entity(arguments: TokenStream, item: TokenStream) -> TokenStream {
+    entity::expand(arguments.into(), item.into()).into()
+}
+
+/// Implements the trait `Stored` for a serde type, with CBOR as its format.
+#[proc_macro_derive(Stored, attributes(stored))]
+pub fn stored(item: TokenStream) -> TokenStream {
+    stored::expand(item.into()).into()
 }

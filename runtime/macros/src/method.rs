@@ -290,7 +290,7 @@ fn check_signature(method: &ImplItemFn, errors: &mut Errors) {
     }
 }
 
-fn typed(argument: &FnArg) -> Option<&PatType> {
+pub(crate) fn typed(argument: &FnArg) -> Option<&PatType> {
     match argument {
         FnArg::Typed(argument) => Some(argument),
         FnArg::Receiver(_) => None,
@@ -306,19 +306,19 @@ pub(crate) fn takes_context(method: &ImplItemFn) -> bool {
         .any(|argument| behind_reference(&argument.ty).is_some_and(|ty| names_last(ty, "Context")))
 }
 
-fn behind_reference(ty: &Type) -> Option<&Type> {
+pub(crate) fn behind_reference(ty: &Type) -> Option<&Type> {
     match bare(ty) {
         Type::Reference(reference) => Some(&reference.elem),
         _ => None,
     }
 }
 
-fn names_last(ty: &Type, name: &str) -> bool {
+pub(crate) fn names_last(ty: &Type, name: &str) -> bool {
     last_segment(ty).is_some_and(|(last, _)| last == name)
 }
 
 /// Whether `ty` is `Context<..>`. Other things are called `Context` as well.
-fn is_context(ty: &Type) -> bool {
+pub(crate) fn is_context(ty: &Type) -> bool {
     last_segment(ty).is_some_and(|(last, arguments)| last == "Context" && !arguments.is_empty())
 }
 
@@ -389,7 +389,7 @@ fn only_fails(output: &ReturnType, replies: bool, errors: &mut Errors) -> Option
 }
 
 /// `add_all` becomes `AddAll`.
-fn variant(method: &Ident) -> Ident {
+pub(crate) fn variant(method: &Ident) -> Ident {
     let name = method.to_string();
     let name: String = name
         .trim_start_matches("r#")

@@ -24,6 +24,7 @@ mod ranges;
 mod run;
 mod shared;
 
+pub use treewarden_macros::Stored;
 pub use treewarden_persistence::actor::{Model, Snapshots, Stored};
 
 pub use self::builder::App;

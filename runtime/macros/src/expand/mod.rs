@@ -34,7 +34,7 @@ pub(crate) fn actor(arguments: TokenStream, item: TokenStream) -> TokenStream {
 }
 
 /// The `self` of generated methods, wherever it is shown. The user's names may come from another macro, which has a `self` of its own.
-fn this(shown_at: Span) -> Ident {
+pub(crate) fn this(shown_at: Span) -> Ident {
     Ident::new("self", Span::call_site().located_at(shown_at))
 }
 
@@ -49,33 +49,42 @@ impl Names {
 
 impl Method {
     fn attributes(&self, names: &[&str]) -> TokenStream {
-        self.attributes
-            .iter()
-            .filter(|attribute| is_one_of(attribute, names))
-            .map(ToTokens::to_token_stream)
-            .collect()
+        selected(&self.attributes, names)
     }
 
-    /// Its documentation, with links from `Self` that lead to the actor, or a line that says where it would be.
     fn doc(&self, actor: &Ident) -> TokenStream {
-        let mut docs = self
-            .attributes
-            .iter()
-            .filter(|attribute| is_one_of(attribute, &["doc"]))
-            .peekable();
-        if docs.peek().is_none() {
-            let line = format!(" See `{actor}::{}`.", self.name);
-            return quote!(#[doc = #line]);
-        }
-        docs.map(|doc| match text(doc) {
-            Some(line) if line.value().contains("Self::") => {
-                let line = line.value().replace("Self::", &format!("{actor}::"));
-                quote!(#[doc = #line])
-            }
-            _ => quote!(#doc),
-        })
-        .collect()
+        copied_doc(&self.attributes, actor, &self.name)
     }
+}
+
+/// Returns a method's documentation, with links from `Self` redirected to `owner`. An undocumented
+/// method gets a line that refers to it.
+pub(crate) fn copied_doc(attributes: &[Attribute], owner: &Ident, method: &Ident) -> TokenStream {
+    let mut docs = attributes
+        .iter()
+        .filter(|attribute| is_one_of(attribute, &["doc"]))
+        .peekable();
+    if docs.peek().is_none() {
+        let line = format!(" See `{owner}::{method}`.");
+        return quote!(#[doc = #line]);
+    }
+    docs.map(|doc| match text(doc) {
+        Some(line) if line.value().contains("Self::") => {
+            let line = line.value().replace("Self::", &format!("{owner}::"));
+            quote!(#[doc = #line])
+        }
+        _ => quote!(#doc),
+    })
+    .collect()
+}
+
+/// Returns the attributes that have one of these names.
+pub(crate) fn selected(attributes: &[Attribute], names: &[&str]) -> TokenStream {
+    attributes
+        .iter()
+        .filter(|attribute| is_one_of(attribute, names))
+        .map(ToTokens::to_token_stream)
+        .collect()
 }
 
 /// The line of a `doc` attribute.

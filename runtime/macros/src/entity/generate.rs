@@ -1,0 +1,335 @@
+//! Generates the command enum, the trait implementation and the client of an entity.
+//!
+//! The macro cannot see the visibility of the entity's type. The enum and the client are associated
+//! types of a public trait, so they are always `pub`, with the lints for private types allowed.
+
+use proc_macro2::{Span, TokenStream};
+use quote::{format_ident, quote, quote_spanned};
+use syn::{Ident, ext::IdentExt, spanned::Spanned};
+
+use super::{
+    Entity,
+    arguments::Snapshots,
+    command::{Command, Field, Names},
+};
+use crate::{
+    arguments::facade,
+    expand::{copied_doc, selected, this},
+    method::names_last,
+};
+
+/// Returns a local variable that cannot collide with a parameter of the user's.
+fn local(name: &str, shown_at: Span) -> Ident {
+    Ident::new(name, Span::mixed_site().located_at(shown_at))
+}
+
+impl Entity {
+    pub(super) fn generate(&self) -> TokenStream {
+        let block = &self.block;
+        let cfgs = selected(&block.attrs, &["cfg"]);
+        let mut items = vec![self.command_enum()];
+        items.extend(self.defaults());
+        items.push(self.implementation());
+        items.extend(self.client());
+        quote!(#block #(#cfgs #items)*)
+    }
+
+    fn facade(&self) -> TokenStream {
+        facade(self.arguments.krate.as_ref())
+    }
+
+    fn command_name(&self) -> Ident {
+        let name = self.arguments.command.clone();
+        name.unwrap_or_else(|| format_ident!("{}Command", self.ident))
+    }
+
+    fn client_name(&self) -> Ident {
+        let name = self.arguments.client.clone();
+        name.unwrap_or_else(|| format_ident!("{}Client", self.ident))
+    }
+
+    /// A command without arguments is a struct variant too, so that it can gain one.
+    fn command_enum(&self) -> TokenStream {
+        let krate = self.facade();
+        let serde = quote!(#krate::__private::serde);
+        let serde_path = serde.to_string().replace(' ', "");
+        let doc = format!(" The commands of `{}`.", self.ident);
+        let name = self.command_name();
+        let variants = self.commands.iter().map(|command| {
+            let cfgs = selected(&command.attributes, &["cfg"]);
+            let doc = format!(" Calls `{}::{}`.", self.ident, command.method);
+            let names = serde_names(&command.names);
+            let variant = &command.variant;
+            let fields = command.fields().map(|(attributes, field)| {
+                let cfgs = selected(attributes, &["cfg"]);
+                let doc = format!(" The argument `{}`.", field.names.written);
+                let names = serde_names(&field.names);
+                let default = self.serde_default(command, field);
+                let Field { ident, owned, .. } = field;
+                quote!(#cfgs #[doc = #doc] #[serde(#names #default)] #ident: #owned,)
+            });
+            quote!(#cfgs #[doc = #doc] #[serde(#names)] #variant { #(#fields)* },)
+        });
+        quote! {
+            #[doc = #doc]
+            #[derive(#serde::Serialize, #serde::Deserialize)]
+            #[serde(crate = #serde_path, deny_unknown_fields)]
+            #[allow(unreachable_pub, private_interfaces, clippy::all)]
+            pub enum #name {
+                #(#variants)*
+            }
+        }
+    }
+
+    /// An argument that has its default value is not written, so that older code accepts it.
+    fn serde_default(&self, command: &Command, field: &Field) -> Option<TokenStream> {
+        if let Some((get, is)) = default_functions(command, field) {
+            let entity = &self.block.self_ty;
+            let [get, is] = [get, is].map(|function| quote!(<#entity>::#function).to_string());
+            return Some(quote!(, default = #get, skip_serializing_if = #is));
+        }
+        names_last(&field.owned, "Option")
+            .then(|| quote!(, skip_serializing_if = "::core::option::Option::is_none"))
+    }
+
+    /// The functions belong to the entity, so that a default can name `Self`.
+    fn defaults(&self) -> Vec<TokenStream> {
+        let entity = &self.block.self_ty;
+        let of_command = |command: &Command| -> Vec<_> {
+            let of_method = selected(&command.attributes, &["cfg"]);
+            let fields = command.fields().filter_map(|(attributes, field)| {
+                let (get, is) = default_functions(command, field)?;
+                let default = field.default.as_ref()?;
+                let cfgs = selected(attributes, &["cfg"]);
+                let (ty, expression) = (&field.owned, &default.expression);
+                let expression = match default.is_explicit && field.borrowed.is_some() {
+                    true => quote!(::core::convert::From::from(#expression)),
+                    false => quote!(#expression),
+                };
+                let value = local("value", ty.span());
+                let compare = quote_spanned!(ty.span()=> *#value == <#entity>::#get());
+                Some(quote! {
+                    #of_method
+                    #cfgs
+                    #[allow(non_snake_case, clippy::all)]
+                    impl #entity {
+                        fn #get() -> #ty {
+                            #expression
+                        }
+
+                        fn #is(#value: &#ty) -> bool {
+                            #compare
+                        }
+                    }
+                })
+            });
+            fields.collect()
+        };
+        self.commands.iter().flat_map(of_command).collect()
+    }
+
+    fn implementation(&self) -> TokenStream {
+        let krate = self.facade();
+        let app = quote!(#krate::app);
+        let entity = &self.block.self_ty;
+        let (name, key) = (&self.arguments.name, &self.arguments.key);
+        let (command_name, client_name) = (self.command_name(), self.client_name());
+        let at = entity.span();
+        let (this, event) = (this(at), local("event", at));
+        let (model, event_type, apply) = match &self.arguments.event {
+            Some(ty) => {
+                let apply = quote_spanned!(ty.span()=> <#entity>::apply(#this, #event));
+                (quote!(EventSourced), quote!(#ty), apply)
+            }
+            None => {
+                let apply = quote_spanned!(at=> ::core::clone::Clone::clone_from(#this, #event));
+                (quote!(StateStored), quote!(#entity), apply)
+            }
+        };
+        let snapshots = self
+            .arguments
+            .snapshots
+            .iter()
+            .map(|(span, snapshots)| match snapshots {
+                Snapshots::Every(events) => quote_spanned!(*span=> #app::Snapshots::every(#events)),
+                Snapshots::Policy(policy) => quote!(#policy),
+            });
+        let (command, cx) = (local("command", at), local("cx", at));
+        let arms = self.commands.iter().map(|command| self.arm(command));
+        quote! {
+            #[allow(deprecated, unreachable_code, unused_variables, clippy::all)]
+            impl #app::DurableEntity for #entity {
+                const NAME: &'static str = #name;
+                const MODEL: #app::Model = #app::Model::#model;
+                type Key = #key;
+                type Command = #command_name;
+                type Event = #event_type;
+                type Client = #client_name;
+
+                fn apply(&mut #this, #event: &Self::Event) {
+                    #apply
+                }
+
+                async fn handle(
+                    &#this,
+                    #command: #command_name,
+                    #cx: &mut #app::Context<Self>,
+                ) -> ::core::result::Result<(), #krate::runtime::Failure> {
+                    match #command {
+                        #(#arms)*
+                    }
+                    ::core::result::Result::Ok(())
+                }
+
+                #(fn snapshots() -> #app::Snapshots<Self> {
+                    #snapshots
+                })*
+            }
+        }
+    }
+
+    fn arm(&self, command: &Command) -> TokenStream {
+        let Command {
+            method, variant, ..
+        } = command;
+        let at = method.span();
+        let (this, cx, next) = (this(at), local("cx", at), local("next", at));
+        let arguments = command.parameters.iter().map(|parameter| {
+            let cfgs = selected(&parameter.attributes, &["cfg"]);
+            match &parameter.field {
+                None => quote!(#cfgs #cx),
+                Some(Field {
+                    ident,
+                    borrowed: Some(_),
+                    ..
+                }) => quote!(#cfgs &#ident),
+                Some(Field { ident, .. }) => quote!(#cfgs #ident),
+            }
+        });
+        let receiver = match command.is_mutating {
+            true => quote!(&mut #next),
+            false => quote!(#this),
+        };
+        let wait = command.is_async.then(|| quote_spanned!(at=> .await));
+        let entity = &self.block.self_ty;
+        let call = quote_spanned!(at=> <#entity>::#method(#receiver #(, #arguments)*) #wait);
+        let mut body = match &command.reply {
+            None => quote!(#call;),
+            Some(ty) => {
+                let reply = local("reply", ty.span());
+                quote_spanned!(ty.span()=> let #reply = #call; #cx.reply(&#reply);)
+            }
+        };
+        if command.is_mutating {
+            body = quote_spanned! {at=>
+                let mut #next = <#entity as ::core::clone::Clone>::clone(#this);
+                #body
+                #cx.persist(#next);
+            };
+        }
+        let cfgs = selected(&command.attributes, &["cfg"]);
+        let fields = command.fields().map(|(attributes, Field { ident, .. })| {
+            let cfgs = selected(attributes, &["cfg"]);
+            quote!(#cfgs #ident)
+        });
+        let name = self.command_name();
+        quote!(#cfgs #name::#variant { #(#fields),* } => { #body })
+    }
+
+    /// The client has no inherent methods but the commands, so that every name is available.
+    fn client(&self) -> [TokenStream; 4] {
+        let krate = self.facade();
+        let entity = &self.block.self_ty;
+        let reference = quote!(#krate::app::EntityRef<#entity>);
+        let client = self.client_name();
+        let doc = format!(
+            " A reference to one `{}`, with a method for each command.",
+            self.ident
+        );
+        let methods = self
+            .commands
+            .iter()
+            .map(|command| self.client_method(command));
+        [
+            quote! {
+                #[doc = #doc]
+                #[derive(::core::clone::Clone, ::core::fmt::Debug)]
+                #[allow(dead_code, unreachable_pub)]
+                pub struct #client(#reference);
+            },
+            quote! {
+                #[allow(dead_code, unreachable_pub, private_interfaces, private_bounds, clippy::all)]
+                impl #client {
+                    #(#methods)*
+                }
+            },
+            quote! {
+                impl ::core::convert::From<#reference> for #client {
+                    fn from(entity: #reference) -> Self {
+                        Self(entity)
+                    }
+                }
+            },
+            quote! {
+                impl ::core::convert::AsRef<#reference> for #client {
+                    fn as_ref(&self) -> &#reference {
+                        &self.0
+                    }
+                }
+            },
+        ]
+    }
+
+    fn client_method(&self, command: &Command) -> TokenStream {
+        let krate = self.facade();
+        let Command {
+            method,
+            variant,
+            vis,
+            ..
+        } = command;
+        let attributes = selected(&command.attributes, &["cfg", "deprecated"]);
+        let doc = copied_doc(&command.attributes, &self.ident, method);
+        let (parameters, fields): (Vec<_>, Vec<_>) = command
+            .fields()
+            .map(|(attributes, field)| {
+                let cfgs = selected(attributes, &["cfg"]);
+                let ident = &field.ident;
+                let ty = field.borrowed.as_ref().unwrap_or(&field.owned);
+                let to_owned = field.borrowed.iter();
+                let value = to_owned.map(|_| quote!(: ::std::borrow::ToOwned::to_owned(#ident)));
+                (quote!(#cfgs #ident: #ty), quote!(#cfgs #ident #(#value)*))
+            })
+            .unzip();
+        let reply = command.reply.as_ref().map_or(quote!(()), |ty| quote!(#ty));
+        // Without this bound, a reply that cannot be decoded would be reported at each `.await`.
+        let bound = command.reply.as_ref().map(|ty| {
+            quote_spanned!(ty.span()=> where #ty: #krate::__private::serde::de::DeserializeOwned)
+        });
+        let (entity, name) = (&self.block.self_ty, self.command_name());
+        quote! {
+            #attributes
+            #doc
+            #vis fn #method(&self #(, #parameters)*) -> #krate::app::Call<#entity, #reply> #bound {
+                self.0.call(#name::#variant { #(#fields),* })
+            }
+        }
+    }
+}
+
+fn serde_names(Names { written, aliases }: &Names) -> TokenStream {
+    quote!(rename = #written #(, alias = #aliases)*)
+}
+
+/// Returns the names of the functions that create and recognize the default of an argument. An
+/// `Option` that defaults to `None` needs neither.
+fn default_functions(command: &Command, field: &Field) -> Option<(Ident, Ident)> {
+    let default = field.default.as_ref()?;
+    let name = format!("{}__{}", command.method.unraw(), field.ident.unraw());
+    (default.is_explicit || !names_last(&field.owned, "Option")).then(|| {
+        (
+            format_ident!("__default_{name}"),
+            format_ident!("__is_default_{name}"),
+        )
+    })
+}
