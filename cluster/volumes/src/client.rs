@@ -3,11 +3,13 @@
 
 use std::time::Duration;
 
+use futures_util::future::try_join_all;
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::sync::MutexExt;
-use treewarden_persistence::storage::{StorageError, StorageErrorKind};
+use treewarden_cluster::remote::RemoteRef;
 
-use crate::message::{Call, Message, NotServed, Served};
+use crate::files::state::Command;
+use crate::message::{Call, Message, NotServed, Served, SharedCommand};
 use crate::shared::Shared;
 
 /// The timeout of one attempt. Retries are safe, because a repeated write is applied only once.
@@ -15,22 +17,35 @@ const ATTEMPT_MAX: Duration = Duration::from_secs(3);
 /// The timeout of the probe that precedes a call to a node whose last call got no response.
 const GREET_MAX: Duration = Duration::from_millis(200);
 /// How long a call waits for a majority. After a failure, the writer must reopen its store.
-const CALL_TIMEOUT: Duration = Duration::from_secs(60);
+pub(crate) const CALL_TIMEOUT: Duration = Duration::from_secs(60);
 /// The shortest and the longest pause between two rounds.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(100));
 
+/// Why a call has failed for its store.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum CallError {
+    /// There is no such file.
+    NotFound,
+    /// The call may have taken effect. The text describes the cause.
+    Failed(String),
+}
+
+impl CallError {
+    pub(crate) fn shut_down() -> Self {
+        Self::Failed("the tokio runtime has shut down".into())
+    }
+}
+
 impl Shared {
-    /// Sends a call to the replicas of a volume until one serves it. `attempt` describes the
-    /// operation in errors.
+    /// Sends a call to the replicas of a volume until one serves it, or until the time `until`.
     pub(crate) async fn call(
         &self,
         volume: u16,
         call: Call,
-        attempt: &str,
-    ) -> Result<Served, StorageError> {
-        let until = Instant::now() + CALL_TIMEOUT;
+        until: Instant,
+    ) -> Result<Served, CallError> {
         let mut pause = PAUSE.0;
-        let mut last = String::from("the volume has no replicas yet");
+        let mut last = None;
         loop {
             let mut next = self.first(volume, &call);
             let mut untried = self.nodes(volume);
@@ -43,19 +58,17 @@ impl Shared {
                         }
                         return Ok(served);
                     }
-                    Err(NotServed::NotFound) => {
-                        return Err(StorageError::new(StorageErrorKind::NotFound, attempt));
-                    }
+                    Err(NotServed::NotFound) => return Err(CallError::NotFound),
                     Err(NotServed::Elsewhere { leader }) => {
                         self.set_leader(volume, None);
                         // Followers keep naming a dead leader for a while, so it is asked only once
                         // per round.
                         next = leader.filter(|leader| untried.contains(leader));
-                        last = format!("{node} is not the leader");
+                        last = Some(format!("{node} is not the leader"));
                     }
                     Err(NotServed::Unknown { why }) => {
                         self.set_leader(volume, None);
-                        last = format!("{node}: {why}");
+                        last = Some(format!("{node}: {why}"));
                     }
                 }
             }
@@ -64,8 +77,8 @@ impl Shared {
                     Call::Read { .. } => "no reachable replica has the data intact",
                     _ => "no majority of the replicas responds",
                 };
-                let attempt = format!("{attempt} (volume {volume}): {cause}; {last}");
-                return Err(StorageError::new(StorageErrorKind::Failed, attempt));
+                let last = last.as_deref().unwrap_or("the volume has no replicas yet");
+                return Err(CallError::Failed(format!("{cause}; {last}")));
             }
             sleep(pause).await;
             pause = (2 * pause).min(PAUSE.1);
@@ -89,11 +102,10 @@ impl Shared {
     /// Leaving replicas are asked last: they are often dead, but one may still lead.
     fn nodes(&self, volume: u16) -> Vec<String> {
         let me = self.node.id().name;
-        let known = self.assignment(volume);
-        let mut nodes: Vec<String> = known
-            .into_iter()
-            .flat_map(|one| one.leaving.into_values().chain(one.replicas.into_values()))
-            .collect();
+        let table = self.table.borrow();
+        let known = table.get(&volume).into_iter();
+        let nodes = known.flat_map(|(one, _)| one.leaving.values().chain(one.replicas.values()));
+        let mut nodes: Vec<String> = nodes.cloned().collect();
         nodes.sort_by_key(|node| *node == *me.as_str());
         nodes
     }
@@ -113,15 +125,107 @@ impl Shared {
             greeted.map_err(|error| unknown(error.to_string()))?;
             self.suspects.locked().remove(node);
         }
-        let call = call.clone();
-        let ask = remote.ask(|reply| Message::Call {
-            volume,
-            call,
-            reply,
-        });
-        ask.timeout(ATTEMPT_MAX).await.unwrap_or_else(|error| {
-            self.suspects.locked().insert(node.to_owned());
-            Err(unknown(error.to_string()))
+        let served = match call {
+            Call::Writes(commands) if !self.accepts_batches(node, &remote).await => {
+                write_each(commands, |call| send(&remote, volume, call)).await
+            }
+            _ => send(&remote, volume, call.clone()).await,
+        };
+        served.map_err(|error| match error {
+            SendError::Refused(refusal) => refusal,
+            SendError::Silent(why) => {
+                self.suspects.locked().insert(node.to_owned());
+                unknown(why)
+            }
         })
+    }
+
+    /// Returns whether a node is known to accept [`Call::Writes`]. Each boot of a node is asked
+    /// once, because the next boot may run an earlier release.
+    async fn accepts_batches(&self, node: &str, remote: &RemoteRef<Message>) -> bool {
+        if let Some((boot, accepts)) = self.accepts_batches.locked().get(node)
+            && boot == remote.node()
+        {
+            return *accepts;
+        }
+        let greeted = remote.ask(|reply| Message::Greet { reply });
+        let Ok(greeting) = greeted.timeout(GREET_MAX).await else {
+            return false;
+        };
+        let known = (remote.node().clone(), greeting.accepts_batches);
+        self.accepts_batches.locked().insert(node.to_owned(), known);
+        greeting.accepts_batches
+    }
+}
+
+#[derive(Debug, PartialEq, Eq)]
+enum SendError {
+    Refused(NotServed),
+    /// The node did not respond.
+    Silent(String),
+}
+
+async fn send(remote: &RemoteRef<Message>, volume: u16, call: Call) -> Result<Served, SendError> {
+    let ask = remote.ask(|reply| Message::Call {
+        volume,
+        call,
+        reply,
+    });
+    match ask.timeout(ATTEMPT_MAX).await {
+        Ok(served) => served.map_err(SendError::Refused),
+        Err(error) => Err(SendError::Silent(error.to_string())),
+    }
+}
+
+/// Sends a batch as concurrent single writes, which every release accepts.
+async fn write_each<F: Future<Output = Result<Served, SendError>>>(
+    commands: &[SharedCommand],
+    send: impl Fn(Call) -> F,
+) -> Result<Served, SendError> {
+    let mut writes = Vec::new();
+    for command in commands {
+        writes.push(send(Call::Write(Command::clone(&command.0))));
+    }
+    let written = try_join_all(writes).await?.into_iter();
+    let written = written.map(|served| match served {
+        Served::Written { outcome, seen } => Ok((outcome, seen)),
+        other => Err(SendError::Refused(NotServed::Unknown {
+            why: format!("unexpected response: {other:?}"),
+        })),
+    });
+    written.collect::<Result<_, _>>().map(Served::AllWritten)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::files::state::Outcome;
+
+    #[tokio::test]
+    async fn an_earlier_release_gets_a_batch_as_single_writes() {
+        let write = |epoch| {
+            let command = Command::Write {
+                folder: format!("orders/{epoch}"),
+                epoch,
+                number: 1,
+                changes: Vec::new(),
+            };
+            SharedCommand(command.into())
+        };
+        let elsewhere = || SendError::Refused(NotServed::Elsewhere { leader: None });
+        let released = |call| async move {
+            let (outcome, seen) = match call {
+                Call::Write(Command::Write { epoch: 1, .. }) => (Outcome::Fenced { epoch: 2 }, 5),
+                Call::Write(Command::Write { epoch: 2, .. }) => (Outcome::Written, 6),
+                Call::Write(_) => return Err(elsewhere()),
+                other => panic!("an earlier release cannot decode {other:?}"),
+            };
+            Ok(Served::Written { outcome, seen })
+        };
+        let expected = vec![(Outcome::Fenced { epoch: 2 }, 5), (Outcome::Written, 6)];
+        let served = write_each(&[1, 2].map(write), released).await;
+        assert_eq!(served, Ok(Served::AllWritten(expected)));
+        let served = write_each(&[2, 3].map(write), released).await;
+        assert_eq!(served, Err(elsewhere()));
     }
 }

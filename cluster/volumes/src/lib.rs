@@ -41,6 +41,7 @@
 #![forbid(unsafe_code)]
 
 mod client;
+mod commit;
 mod config;
 mod files;
 mod group;

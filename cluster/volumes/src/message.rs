@@ -1,10 +1,11 @@
 //! The messages between nodes. New variants go at the end.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use treewarden_cluster::remote::{RemoteMessage, SharedBytes};
-use treewarden_consensus::raft::Command as _;
+use treewarden_consensus::raft::{Command as _, shared};
 use treewarden_runtime::Reply;
 
 use crate::files::state::{Command, Outcome};
@@ -46,6 +47,14 @@ pub(crate) struct Greeting {
     pub(crate) standing: Standing,
     /// The volumes that this node leads with a responding majority.
     pub(crate) leads: BTreeSet<u16>,
+    /// Whether this node decodes [`Call::Writes`]. Earlier releases neither send nor read this field.
+    #[serde(deserialize_with = "false_if_absent")]
+    pub(crate) accepts_batches: bool,
+}
+
+/// Reads a trailing field. The encoding has no field tags, so its absence is an early end.
+fn false_if_absent<'de, D: Deserializer<'de>>(bytes: D) -> Result<bool, D::Error> {
+    Ok(bool::deserialize(bytes).unwrap_or(false))
 }
 
 /// A client's request. Any replica that is recent enough serves a read. All other calls need the
@@ -70,7 +79,14 @@ pub(crate) enum Call {
         folder: String,
         floor: u64,
     },
+    /// Commits the writes of several folders together. Each has its own log entry and outcome. It
+    /// is sent only to a node that [accepts it](Greeting::accepts_batches).
+    Writes(Vec<SharedCommand>),
 }
+
+/// A command that retries and the leader's log can hold without copying it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct SharedCommand(#[serde(with = "shared")] pub(crate) Arc<Command>);
 
 /// The longest name of a folder, in bytes.
 const FOLDER_BYTES_MAX: usize = 64 << 10;
@@ -96,23 +112,32 @@ impl Call {
     /// The client checks this to fail fast. The replica checks it too, because an entry that cannot
     /// be written or applied would stop every replica of the volume.
     pub(crate) fn check(&self) -> Result<(), LimitError> {
-        let (folder, bytes, floor) = match self {
-            Self::Claim { folder, floor } | Self::Write(Command::Claim { folder, floor }) => {
-                (folder, 0, *floor)
-            }
-            Self::Write(write @ Command::Write { folder, .. }) => (folder, write.size(), 0),
-            Self::List { folder } => (folder, 0, 0),
-            Self::Read { folder, length, .. } => (folder, *length as usize, 0),
-        };
-        if folder.len() > FOLDER_BYTES_MAX {
-            Err(LimitError::Folder(folder.len()))
-        } else if bytes > CALL_BYTES_MAX {
-            Err(LimitError::Bytes(bytes))
-        } else if floor > EPOCH_FLOOR_MAX {
-            Err(LimitError::Epoch(floor))
-        } else {
-            Ok(())
+        match self {
+            Self::Write(command) => check_command(command),
+            Self::List { folder } => check(folder, 0, 0),
+            Self::Read { folder, length, .. } => check(folder, *length as usize, 0),
+            Self::Claim { folder, floor } => check(folder, 0, *floor),
+            Self::Writes(all) => all.iter().try_for_each(|one| check_command(&one.0)),
         }
+    }
+}
+
+fn check_command(command: &Command) -> Result<(), LimitError> {
+    match command {
+        Command::Claim { folder, floor } => check(folder, 0, *floor),
+        Command::Write { folder, .. } => check(folder, command.size(), 0),
+    }
+}
+
+fn check(folder: &str, bytes: usize, floor: u64) -> Result<(), LimitError> {
+    if folder.len() > FOLDER_BYTES_MAX {
+        Err(LimitError::Folder(folder.len()))
+    } else if bytes > CALL_BYTES_MAX {
+        Err(LimitError::Bytes(bytes))
+    } else if floor > EPOCH_FLOOR_MAX {
+        Err(LimitError::Epoch(floor))
+    } else {
+        Ok(())
     }
 }
 
@@ -130,6 +155,8 @@ pub(crate) enum Served {
     },
     Bytes(SharedBytes),
     Claimed(Claimed),
+    /// The `outcome` and `seen` of each write in a [`Call::Writes`], in order.
+    AllWritten(Vec<(Outcome, u64)>),
 }
 
 /// The state of a folder when it was claimed.
@@ -152,4 +179,25 @@ pub(crate) enum NotServed {
     Unknown { why: String },
     /// There is no such file.
     NotFound,
+}
+
+#[cfg(test)]
+mod tests {
+    use treewarden_runtime::wire::codec::take_from_bytes;
+
+    use super::*;
+
+    #[test]
+    fn a_greeting_is_compatible_with_earlier_releases() {
+        type Released = (u64, String, Standing, BTreeSet<u16>);
+        let released: Released = (7, "x".into(), Standing::Active, [3].into());
+        let bytes = postcard::to_allocvec(&released).unwrap();
+        let (mut greeting, _) = take_from_bytes::<Greeting>(&bytes).unwrap();
+        assert!(!greeting.accepts_batches);
+
+        greeting.accepts_batches = true;
+        let bytes = postcard::to_allocvec(&greeting).unwrap();
+        assert_eq!(take_from_bytes::<Released>(&bytes).unwrap().0, released);
+        assert_eq!(take_from_bytes::<Greeting>(&bytes).unwrap().0, greeting);
+    }
 }

@@ -36,15 +36,14 @@ impl Peers for NodePeers {
             let unreachable = |why: &str| PeerError::Unreachable(why.to_owned());
             let shared = self.shared.upgrade();
             let shared = shared.ok_or_else(|| unreachable("this node has stopped"))?;
-            let known = shared.assignment(self.volume);
-            let node = known.as_ref().and_then(|known| known.node(to.0));
+            let node = shared.node_of(self.volume, to.0);
             let node = node
                 .ok_or_else(|| unreachable("the assignment table no longer lists the replica"))?;
             let lane = match request.len() > SMALL_BYTES {
                 true => Lane::Bulk,
                 false => Lane::Control,
             };
-            let remote = shared.remote(node).map_err(unreachable)?.on(lane);
+            let remote = shared.remote(&node).map_err(unreachable)?.on(lane);
             let question = |reply| Message::Peer {
                 volume: self.volume,
                 from: self.me,

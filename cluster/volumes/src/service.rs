@@ -138,7 +138,7 @@ async fn run_replicas(stop: &Stop, shared: &Arc<Shared>) -> Result<(), Stopped> 
         is_current: Default::default(),
     });
     let ingress = stop.cx.system().spawn(Ingress(shared.clone()));
-    if let Err(error) = shared.node.expose(&shared.target(), &ingress) {
+    if let Err(error) = shared.node.expose(&shared.target, &ingress) {
         ingress.stop();
         store.close().await.map_err(Stopped::failed)?;
         return Err(Stopped::failed(error));
@@ -177,7 +177,7 @@ struct Registration(Arc<Shared>, ActorRef<Message>);
 
 impl Drop for Registration {
     fn drop(&mut self) {
-        self.0.node.withdraw(&self.0.target());
+        self.0.node.withdraw(&self.0.target);
         self.0.set_local(None);
         self.1.stop();
     }

@@ -13,6 +13,7 @@ use treewarden_cluster::membership::{NodeId, State};
 use treewarden_cluster::remote::RemoteRef;
 use treewarden_persistence::Store;
 
+use crate::commit::Committer;
 use crate::config::VolumesConfig;
 use crate::group::{Replica, ReplicaError, Status};
 use crate::maintenance::Totals;
@@ -23,8 +24,11 @@ use crate::table::{Assignment, Stage};
 pub(crate) struct Shared {
     pub(crate) node: Arc<Node>,
     pub(crate) config: VolumesConfig,
-    /// The runtime that executes the calls of blocking threads.
+    /// The runtime that executes the calls of stores.
     pub(crate) handle: Handle,
+    pub(crate) committer: Committer,
+    /// The name under which the nodes expose their replicas.
+    pub(crate) target: String,
     /// The assignments from the Raft store, with their revisions.
     pub(crate) table: watch::Sender<BTreeMap<u16, (Assignment, u64)>>,
     /// Set while the child runs.
@@ -33,6 +37,8 @@ pub(crate) struct Shared {
     leaders: Mutex<HashMap<u16, String>>,
     /// The nodes whose last call got no response.
     pub(crate) suspects: Mutex<HashSet<String>>,
+    /// Whether each node accepts batches of writes, with the boot that has said so.
+    pub(crate) accepts_batches: Mutex<HashMap<String, (NodeId, bool)>>,
     /// The error with which the child last ended, until it runs again.
     pub(crate) failure: Mutex<Option<String>>,
     pub(crate) totals: Totals,
@@ -59,7 +65,10 @@ impl Shared {
     pub(crate) fn new(node: Arc<Node>, config: VolumesConfig) -> Self {
         Self {
             node,
+            target: format!("treewarden/volumes/{}", config.name),
             config,
+            committer: Committer::default(),
+            accepts_batches: Mutex::default(),
             handle: Handle::current(),
             table: watch::Sender::default(),
             local: Mutex::default(),
@@ -75,10 +84,6 @@ impl Shared {
         format!("volumes/{}", self.config.name)
     }
 
-    pub(crate) fn target(&self) -> String {
-        format!("treewarden/volumes/{}", self.config.name)
-    }
-
     pub(crate) fn local(&self) -> Option<Arc<LocalReplicas>> {
         self.local.locked().clone()
     }
@@ -90,6 +95,12 @@ impl Shared {
     pub(crate) fn assignment(&self, volume: u16) -> Option<Assignment> {
         let table = self.table.borrow();
         table.get(&volume).map(|(assignment, _)| assignment.clone())
+    }
+
+    /// Returns the node that has the replica `id` of a volume.
+    pub(crate) fn node_of(&self, volume: u16, id: u64) -> Option<String> {
+        let table = self.table.borrow();
+        table.get(&volume)?.0.node(id).map(str::to_owned)
     }
 
     pub(crate) fn hosted(&self, volume: u16) -> Option<HostedReplica> {
@@ -122,7 +133,7 @@ impl Shared {
     }
 
     pub(crate) fn remote_to(&self, node: &NodeId) -> RemoteRef<Message> {
-        self.node.remote(node, &self.target())
+        self.node.remote(node, &self.target)
     }
 
     /// Returns this node's greeting, or `None` if it cannot take replicas yet.
@@ -149,6 +160,7 @@ impl Shared {
             id: local.id,
             zone: metadata.zone,
             standing,
+            accepts_batches: true,
         })
     }
 
@@ -167,17 +179,15 @@ impl Shared {
 
     /// Serves a call with the replica on this node.
     pub(crate) async fn serve(&self, volume: u16, call: Call) -> Result<Served, NotServed> {
-        let elsewhere = NotServed::Elsewhere { leader: None };
-        let (hosted, known) = (self.hosted(volume), self.assignment(volume));
-        let (Some(HostedReplica { replica, .. }), Some(known)) = (hosted, known) else {
-            return Err(elsewhere);
+        let stage = self.table.borrow().get(&volume).map(|known| known.0.stage);
+        let has_started = stage.is_some_and(|stage| stage != Stage::New);
+        let Some(HostedReplica { replica, .. }) = self.hosted(volume).filter(|_| has_started)
+        else {
+            return Err(NotServed::Elsewhere { leader: None });
         };
-        if known.stage == Stage::New {
-            return Err(elsewhere);
-        }
         replica.serve(call).await.map_err(|error| match error {
             ReplicaError::Follows { leader } => NotServed::Elsewhere {
-                leader: leader.and_then(|id| known.node(id).map(str::to_owned)),
+                leader: leader.and_then(|id| self.node_of(volume, id)),
             },
             ReplicaError::Unknown { why } => NotServed::Unknown { why },
             ReplicaError::NotFound => NotServed::NotFound,

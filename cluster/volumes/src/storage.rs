@@ -4,17 +4,23 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::future::ready;
+use std::pin::pin;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::mpsc::sync_channel;
 use std::sync::{Arc, Mutex};
+use std::task::{Context, Poll, Wake};
+use std::thread::{self, Thread};
 use std::time::Duration;
 
+use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_persistence::storage::{
-    Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind,
+    AsyncReader, AsyncStorage, Epoch, FileInfo, FileName, Reader, Storage, StorageError,
+    StorageErrorKind, StorageFuture,
 };
 
+use crate::client::{CALL_TIMEOUT, CallError};
 use crate::files::state::{Change, Command, Outcome};
 use crate::message::{Call, Served};
 use crate::shared::Shared;
@@ -30,28 +36,36 @@ const PREFETCH_KEPT: Duration = Duration::from_secs(10);
 
 /// A replicated folder with one writer, created by [`Volumes::storage`](crate::Volumes::storage).
 ///
-/// Its methods block the calling thread, so do not open a [`Store`](treewarden_persistence::Store)
-/// on it with [`inline`](treewarden_persistence::StoreOptions::inline).
+/// A [`Store`](treewarden_persistence::Store) uses its [asynchronous methods](Storage::as_async),
+/// and needs no thread while it waits. The methods of [`Storage`] block the calling thread, so do
+/// not open a store on it with [`inline`](treewarden_persistence::StoreOptions::inline).
 pub struct VolumeStorage {
     shared: Arc<Folder>,
-    /// `None` in simulations.
-    node: Option<Arc<Shared>>,
     epoch: Option<u64>,
     /// The number of the last write in this epoch.
     number: u64,
     /// The changes that have not been sent to the replicas yet.
     unsynced: Vec<Change>,
+    /// The files to which those changes append.
+    appended: Vec<FileName>,
     /// The error that has stopped this writer.
     ended: Option<StorageError>,
 }
 
-/// Sends a call to the replicas and blocks until it is served. The string describes the operation
-/// in errors.
-pub(crate) type Caller = Box<dyn Fn(Call, &str) -> Result<Served, StorageError> + Send + Sync>;
+/// How calls reach the replicas.
+enum Route {
+    Node(Arc<Shared>),
+    #[cfg(test)]
+    Simulated(Caller),
+}
+
+/// Serves a call in a simulation, and blocks until then.
+#[cfg(test)]
+pub(crate) type Caller = Box<dyn Fn(Call) -> Result<Served, StorageError> + Send + Sync>;
 
 /// The state that the writer of a folder and its readers share.
 struct Folder {
-    caller: Caller,
+    route: Route,
     /// The name of the set of volumes.
     name: String,
     volume: u16,
@@ -83,35 +97,31 @@ impl View {
 impl VolumeStorage {
     pub(crate) fn new(shared: Arc<Shared>, volume: u16, folder: String) -> Self {
         let name = shared.config.name.clone();
-        let node = Some(shared.clone());
-        let caller = move |what, attempt: &str| call(&shared, volume, what, attempt);
-        Self {
-            node,
-            ..Self::through(Box::new(caller), name, volume, folder)
-        }
+        Self::on(Route::Node(shared), name, volume, folder)
     }
 
-    /// Creates a storage that sends its calls through `caller`, which may be a simulation.
-    pub(crate) fn through(caller: Caller, name: String, volume: u16, folder: String) -> Self {
+    /// Creates a storage that sends its calls to a simulation.
+    #[cfg(test)]
+    pub(crate) fn simulated(caller: Caller, folder: String) -> Self {
+        Self::on(Route::Simulated(caller), "test".into(), 0, folder)
+    }
+
+    fn on(route: Route, name: String, volume: u16, folder: String) -> Self {
         Self {
             shared: Arc::new(Folder {
-                caller,
+                route,
                 name,
                 volume,
                 folder,
                 seen: AtomicU64::new(0),
                 files: Mutex::default(),
             }),
-            node: None,
             epoch: None,
             number: 0,
             unsynced: Vec::new(),
+            appended: Vec::new(),
             ended: None,
         }
-    }
-
-    fn attempt(&self, what: &dyn fmt::Display) -> String {
-        format!("{what} in {} of {}", self.shared.folder, self.shared.name)
     }
 
     /// Changes a file locally. The next sync sends the change to the replicas.
@@ -133,20 +143,15 @@ impl VolumeStorage {
                 self.unsynced.push(change);
                 Ok(())
             }
-            Err(kind) => {
-                let attempt = self.attempt(&format_args!("{what} {file}"));
-                Err(StorageError::new(kind, attempt))
-            }
+            Err(kind) => Err(self.shared.error(kind, &format_args!("{what} {file}"))),
         }
     }
 
     /// Commits changes, and returns the index before which a replica must have applied all entries
     /// to see them.
-    fn write(&mut self, changes: Vec<Change>) -> Result<u64, StorageError> {
-        let attempt = self.attempt(&"write");
-        let epoch = self
-            .epoch
-            .ok_or_else(|| StorageError::new(StorageErrorKind::Fenced, &*attempt))?;
+    async fn write(&mut self, changes: Vec<Change>) -> Result<u64, StorageError> {
+        let fenced = || self.shared.error(StorageErrorKind::Fenced, &"write");
+        let epoch = self.epoch.ok_or_else(fenced)?;
         self.number += 1;
         let command = Command::Write {
             folder: self.shared.folder.clone(),
@@ -154,7 +159,7 @@ impl VolumeStorage {
             number: self.number,
             changes,
         };
-        match self.shared.call(Call::Write(command), &attempt)? {
+        match self.shared.call(Call::Write(command), &"write").await? {
             Served::Written {
                 outcome: Outcome::Written,
                 seen,
@@ -162,63 +167,153 @@ impl VolumeStorage {
             Served::Written {
                 outcome: Outcome::Fenced { .. },
                 ..
-            } => Err(StorageError::new(StorageErrorKind::Fenced, attempt)),
-            other => {
-                let attempt = format!("{attempt}: {other:?}");
-                Err(StorageError::new(StorageErrorKind::Failed, attempt))
+            } => Err(fenced()),
+            other => Err(self.shared.unexpected(&"write", &other)),
+        }
+    }
+
+    async fn claim_folder(&mut self, floor: Epoch) -> Result<Epoch, StorageError> {
+        let what = &"claim the files";
+        let claim = Call::Claim {
+            folder: self.shared.folder.clone(),
+            floor: floor.0,
+        };
+        let claimed = match self.shared.call(claim, what).await? {
+            Served::Claimed(claimed) => claimed,
+            other => return Err(self.shared.unexpected(what, &other)),
+        };
+        let (epoch, mut files) = (claimed.epoch, views(claimed.files, claimed.seen));
+        for (name, bytes) in claimed.small {
+            if let Some(view) = FileName::new(&name).and_then(|name| files.get_mut(&name)) {
+                view.prefetched = Some(bytes);
             }
         }
+        *self.shared.files.locked() = Some(files);
+        (self.epoch, self.number, self.ended) = (Some(epoch), 0, None);
+        self.unsynced.clear();
+        self.appended.clear();
+        Ok(Epoch(epoch))
+    }
+
+    async fn list_files(&mut self) -> Result<Vec<FileInfo>, StorageError> {
+        let claimed = self.shared.files.locked().clone();
+        let files = match claimed {
+            Some(files) => files,
+            None => self.shared.list().await?,
+        };
+        let files = files.into_iter().map(|(name, view)| FileInfo {
+            name,
+            length: view.length(),
+        });
+        Ok(files.collect())
+    }
+
+    /// Sends the unsynced changes, in as few writes as their size allows.
+    async fn commit(&mut self) -> Result<(), StorageError> {
+        if let Some(ended) = &self.ended {
+            return Err(ended.clone());
+        }
+        let mut changes = std::mem::take(&mut self.unsynced).into_iter().peekable();
+        let mut seen = 0;
+        while changes.peek().is_some() {
+            // The replicas keep this vector in memory with their log, so it has no spare capacity.
+            let (mut group, mut bytes) = (Vec::with_capacity(1), 0);
+            while let Some(change) = changes.next_if(|change| {
+                bytes += change.size();
+                group.is_empty() || bytes <= WRITE_BYTES
+            }) {
+                group.push(change);
+            }
+            // After an error, some of the changes may still be committed.
+            let written = self.write(group).await;
+            seen = written.inspect_err(|error| self.ended = Some(error.clone()))?;
+        }
+        if let Some(files) = &mut *self.shared.files.locked() {
+            for file in self.appended.drain(..) {
+                if let Some(view) = files.get_mut(&file).filter(|view| !view.tail.is_empty()) {
+                    (view.synced, view.seen) = (view.length(), seen);
+                    view.tail = Vec::new();
+                }
+            }
+        }
+        Ok(())
     }
 }
 
-/// Makes a call from a thread that may block.
-fn call(
-    shared: &Arc<Shared>,
-    volume: u16,
-    call: Call,
-    attempt: &str,
-) -> Result<Served, StorageError> {
-    let (send, answer) = sync_channel(1);
-    let (caller, what) = (shared.clone(), attempt.to_owned());
-    shared.handle.spawn(async move {
-        // The calling thread is blocked on the receiver.
-        let _ = send.send(caller.call(volume, call, &what).await);
-    });
-    answer.recv().unwrap_or_else(|_| {
-        let attempt = format!("{attempt}: the tokio runtime has shut down");
-        Err(StorageError::new(StorageErrorKind::Failed, attempt))
-    })
-}
+/// Describes an operation in errors. It is formatted only if the operation fails.
+type What<'w> = &'w (dyn fmt::Display + Sync);
 
 impl Folder {
-    fn call(&self, call: Call, attempt: &str) -> Result<Served, StorageError> {
+    fn node(&self) -> Option<&Arc<Shared>> {
+        match &self.route {
+            Route::Node(node) => Some(node),
+            #[cfg(test)]
+            Route::Simulated(_) => None,
+        }
+    }
+
+    fn error(&self, kind: StorageErrorKind, what: &dyn fmt::Display) -> StorageError {
+        StorageError::new(kind, format!("{what} in {} of {}", self.folder, self.name))
+    }
+
+    fn failed(&self, what: What<'_>, cause: &dyn fmt::Display) -> StorageError {
+        let (folder, name, volume) = (&self.folder, &self.name, self.volume);
+        let attempt = format!("{what} in {folder} of {name} (volume {volume}): {cause}");
+        StorageError::new(StorageErrorKind::Failed, attempt)
+    }
+
+    fn unexpected(&self, what: What<'_>, served: &Served) -> StorageError {
+        self.failed(what, &format_args!("unexpected response: {served:?}"))
+    }
+
+    /// Makes a call. It runs on the node's runtime, so this future can be polled on any thread.
+    async fn call(&self, call: Call, what: What<'_>) -> Result<Served, StorageError> {
         if let Err(limit) = call.check() {
-            // `attempt` is left out, because it quotes the folder name, which may be huge.
+            // The folder name is left out, because it may be huge.
             let attempt = format!("use a folder of the volumes {}: {limit}", self.name);
             return Err(StorageError::new(StorageErrorKind::Failed, attempt));
         }
-        (self.caller)(call, attempt)
+        let volume = self.volume;
+        let served = match (&self.route, call) {
+            (Route::Node(node), Call::Write(command)) => {
+                let written = node.commit(volume, command).await;
+                written.map(|(outcome, seen)| Served::Written { outcome, seen })
+            }
+            (Route::Node(node), call) => {
+                let caller = node.clone();
+                let served = node.handle.spawn(async move {
+                    let until = Instant::now() + CALL_TIMEOUT;
+                    caller.call(volume, call, until).await
+                });
+                served.await.unwrap_or_else(|_| Err(CallError::shut_down()))
+            }
+            #[cfg(test)]
+            (Route::Simulated(caller), call) => return caller(call),
+        };
+        served.map_err(|error| match error {
+            CallError::NotFound => self.error(StorageErrorKind::NotFound, what),
+            CallError::Failed(cause) => self.failed(what, &cause),
+        })
     }
 
     /// Lists the files linearizably. Later reads see at least this state, so a lagging or empty
     /// replica cannot serve them.
-    fn list(&self) -> Result<BTreeMap<FileName, View>, StorageError> {
-        let attempt = format!("list {}", self.folder);
-        let folder = self.folder.clone();
-        match self.call(Call::List { folder }, &attempt)? {
+    async fn list(&self) -> Result<BTreeMap<FileName, View>, StorageError> {
+        let (folder, what) = (self.folder.clone(), &"list the files");
+        match self.call(Call::List { folder }, what).await? {
             Served::Files { files, seen } => {
                 self.seen.fetch_max(seen, Ordering::AcqRel);
                 Ok(views(files, seen))
             }
-            other => Err(unexpected(&attempt, &other)),
+            other => Err(self.unexpected(what, &other)),
         }
     }
 
     /// Returns the view for a reader without a claim. The replica that serves the read determines
     /// the length.
-    fn unclaimed(&self) -> Result<View, StorageError> {
+    async fn unclaimed(&self) -> Result<View, StorageError> {
         if self.seen.load(Ordering::Acquire) == 0 {
-            self.list()?;
+            self.list().await?;
         }
         Ok(View {
             synced: u64::MAX,
@@ -246,42 +341,76 @@ fn views(files: Vec<(String, u64)>, seen: u64) -> BTreeMap<FileName, View> {
     files.collect()
 }
 
-fn unexpected(attempt: &str, answer: &Served) -> StorageError {
-    let attempt = format!("{attempt}: unexpected response: {answer:?}");
-    StorageError::new(StorageErrorKind::Failed, attempt)
+/// Waits for a future on the calling thread.
+fn block_on<F: Future>(future: F) -> F::Output {
+    struct Unpark(Thread);
+    impl Wake for Unpark {
+        fn wake(self: Arc<Self>) {
+            self.0.unpark();
+        }
+    }
+    let waker = Arc::new(Unpark(thread::current())).into();
+    // A blocked task never gets a new budget from tokio.
+    let mut future = pin!(tokio::task::coop::unconstrained(future));
+    loop {
+        match future.as_mut().poll(&mut Context::from_waker(&waker)) {
+            Poll::Ready(output) => return output,
+            Poll::Pending => thread::park(),
+        }
+    }
+}
+
+/// Only `claim`, `list` and `sync` wait. The other methods change the local view.
+impl AsyncStorage for VolumeStorage {
+    fn claim(&mut self, floor: Epoch) -> StorageFuture<'_, Epoch> {
+        Box::pin(self.claim_folder(floor))
+    }
+
+    fn list(&mut self) -> StorageFuture<'_, Vec<FileInfo>> {
+        Box::pin(self.list_files())
+    }
+
+    fn create<'a>(&'a mut self, file: &'a FileName) -> StorageFuture<'a, u64> {
+        Box::pin(ready(Storage::create(self, file)))
+    }
+
+    fn append<'a>(
+        &'a mut self,
+        file: &'a FileName,
+        offset: u64,
+        bytes: &'a [u8],
+    ) -> StorageFuture<'a, ()> {
+        Box::pin(ready(Storage::append(self, file, offset, bytes)))
+    }
+
+    fn sync(&mut self) -> StorageFuture<'_, ()> {
+        Box::pin(self.commit())
+    }
+
+    fn barrier(&mut self) -> StorageFuture<'_, ()> {
+        Box::pin(ready(Storage::barrier(self)))
+    }
+
+    fn truncate<'a>(&'a mut self, file: &'a FileName, length: u64) -> StorageFuture<'a, ()> {
+        Box::pin(ready(Storage::truncate(self, file, length)))
+    }
+
+    fn remove<'a>(&'a mut self, file: &'a FileName) -> StorageFuture<'a, ()> {
+        Box::pin(ready(Storage::remove(self, file)))
+    }
+
+    fn settle(&mut self) -> StorageFuture<'_, ()> {
+        Box::pin(ready(Storage::settle(self)))
+    }
 }
 
 impl Storage for VolumeStorage {
     fn claim(&mut self, floor: Epoch) -> Result<Epoch, StorageError> {
-        let attempt = self.attempt(&"claim the files");
-        let claim = Call::Claim {
-            folder: self.shared.folder.clone(),
-            floor: floor.0,
-        };
-        let claimed = match self.shared.call(claim, &attempt)? {
-            Served::Claimed(claimed) => claimed,
-            other => return Err(unexpected(&attempt, &other)),
-        };
-        let (epoch, mut files) = (claimed.epoch, views(claimed.files, claimed.seen));
-        for (name, bytes) in claimed.small {
-            if let Some(view) = FileName::new(&name).and_then(|name| files.get_mut(&name)) {
-                view.prefetched = Some(bytes);
-            }
-        }
-        *self.shared.files.locked() = Some(files);
-        (self.epoch, self.number, self.ended) = (Some(epoch), 0, None);
-        self.unsynced.clear();
-        Ok(Epoch(epoch))
+        block_on(self.claim_folder(floor))
     }
 
     fn list(&mut self) -> Result<Vec<FileInfo>, StorageError> {
-        let claimed = self.shared.files.locked().clone();
-        let files = claimed.map_or_else(|| self.shared.list(), Ok)?;
-        let files = files.into_iter().map(|(name, view)| FileInfo {
-            name,
-            length: view.length(),
-        });
-        Ok(files.collect())
+        block_on(self.list_files())
     }
 
     fn create(&mut self, file: &FileName) -> Result<u64, StorageError> {
@@ -313,35 +442,15 @@ impl Storage for VolumeStorage {
                     bytes: bytes.to_vec().into(),
                 })
             })?;
+            if self.appended.last() != Some(file) {
+                self.appended.push(file.clone());
+            }
         }
         Ok(())
     }
 
     fn sync(&mut self) -> Result<(), StorageError> {
-        if let Some(ended) = &self.ended {
-            return Err(ended.clone());
-        }
-        let mut changes = std::mem::take(&mut self.unsynced).into_iter().peekable();
-        let mut seen = 0;
-        while changes.peek().is_some() {
-            let (mut group, mut bytes) = (Vec::new(), 0);
-            while let Some(change) = changes.next_if(|change| {
-                bytes += change.size();
-                group.is_empty() || bytes <= WRITE_BYTES
-            }) {
-                group.push(change);
-            }
-            // After an error, some of the changes may still be committed.
-            let written = self.write(group);
-            seen = written.inspect_err(|error| self.ended = Some(error.clone()))?;
-        }
-        if let Some(files) = &mut *self.shared.files.locked() {
-            for view in files.values_mut().filter(|view| !view.tail.is_empty()) {
-                (view.synced, view.seen) = (view.length(), seen);
-                view.tail = Vec::new();
-            }
-        }
-        Ok(())
+        block_on(self.commit())
     }
 
     /// The replicas apply changes in order, so no sync is needed.
@@ -375,12 +484,12 @@ impl Storage for VolumeStorage {
     }
 
     fn is_near(&self) -> bool {
-        let node = self.node.as_ref();
+        let node = self.shared.node();
         node.is_some_and(|node| node.hosted(self.shared.volume).is_some())
     }
 
     fn settle(&mut self) -> Result<(), StorageError> {
-        if let Some(node) = &self.node {
+        if let Some(node) = self.shared.node() {
             let shared = Arc::downgrade(&self.shared);
             node.handle.spawn(async move {
                 tokio::time::sleep(PREFETCH_KEPT).await;
@@ -395,16 +504,46 @@ impl Storage for VolumeStorage {
     fn reader(&self) -> Arc<dyn Reader> {
         self.shared.clone()
     }
+
+    fn as_async(&mut self) -> Option<&mut dyn AsyncStorage> {
+        Some(self)
+    }
 }
 
 impl Reader for Folder {
     fn read(&self, file: &FileName, offset: u64, into: &mut [u8]) -> Result<usize, StorageError> {
-        let attempt = || format!("read {file} in {}", self.folder);
+        block_on(self.read_file(file, offset, into))
+    }
+
+    fn as_async(&self) -> Option<&dyn AsyncReader> {
+        Some(self)
+    }
+}
+
+impl AsyncReader for Folder {
+    fn read<'a>(
+        &'a self,
+        file: &'a FileName,
+        offset: u64,
+        into: &'a mut [u8],
+    ) -> StorageFuture<'a, usize> {
+        Box::pin(self.read_file(file, offset, into))
+    }
+}
+
+impl Folder {
+    async fn read_file(
+        &self,
+        file: &FileName,
+        offset: u64,
+        into: &mut [u8],
+    ) -> Result<usize, StorageError> {
+        let what = &format!("read {file}");
         let view = match &*self.files.locked() {
             None => None,
             Some(files) => match files.get(file) {
                 Some(view) => Some(view.clone()),
-                None => return Err(StorageError::new(StorageErrorKind::NotFound, attempt())),
+                None => return Err(self.error(StorageErrorKind::NotFound, what)),
             },
         };
         let View {
@@ -412,7 +551,10 @@ impl Reader for Folder {
             seen,
             tail,
             prefetched,
-        } = view.map_or_else(|| self.unclaimed(), Ok)?;
+        } = match view {
+            Some(view) => view,
+            None => self.unclaimed().await?,
+        };
         let prefetched = prefetched
             .as_ref()
             .and_then(|prefetched| prefetched.get(offset as usize..))
@@ -430,9 +572,9 @@ impl Reader for Folder {
                 length,
                 seen,
             };
-            let bytes = match self.call(call, &attempt())? {
-                Served::Bytes(bytes) => bytes,
-                other => return Err(unexpected(&attempt(), &other)),
+            let bytes = match self.call(call, what).await? {
+                Served::Bytes(bytes) if bytes.len() <= length as usize => bytes,
+                other => return Err(self.unexpected(what, &other)),
             };
             into[filled..filled + bytes.len()].copy_from_slice(&bytes);
             filled += bytes.len();
@@ -460,14 +602,19 @@ impl fmt::Debug for VolumeStorage {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use crate::files::state::State;
-    use crate::message::Claimed;
+    use std::sync::{Arc, Mutex};
+
+    use treewarden_base::sync::MutexExt;
+    use treewarden_persistence::storage::{Epoch, FileName, Storage};
+
+    use super::VolumeStorage;
+    use crate::files::state::{Change, Command, Outcome, State};
+    use crate::message::{Call, Claimed, Served};
 
     /// Returns a storage whose leader has these commands in its log.
     fn storage(steps: &Arc<Mutex<Vec<Command>>>) -> VolumeStorage {
         let steps = steps.clone();
-        let caller = move |call, _: &str| {
+        let caller = move |call| {
             let mut steps = steps.locked();
             let after = |steps: &[Command]| {
                 let mut state = State::default();
@@ -497,20 +644,21 @@ mod tests {
                     files: after(&steps).0.list(&folder),
                     seen: steps.len() as u64,
                 },
+                Call::Writes(_) => unreachable!("a storage sends single writes"),
                 // Each byte is the index that the replica had to reach.
                 Call::Read { length, seen, .. } => {
                     Served::Bytes(vec![seen as u8; length as usize].into())
                 }
             })
         };
-        VolumeStorage::through(Box::new(caller), "test".into(), 0, "orders".into())
+        VolumeStorage::simulated(Box::new(caller), "orders".into())
     }
 
     #[test]
     fn input_beyond_a_limit_is_an_error_that_names_the_limit() {
-        let unreachable = |_, _: &str| unreachable!("the call was sent");
+        let unreachable = |_| unreachable!("the call was sent");
         let folder = "f".repeat(20 << 20);
-        let mut long = VolumeStorage::through(Box::new(unreachable), "test".into(), 0, folder);
+        let mut long = VolumeStorage::simulated(Box::new(unreachable), folder);
         for error in [long.claim(Epoch(0)).unwrap_err(), long.list().unwrap_err()] {
             let error = error.to_string();
             assert!(error.len() < 200 && error.contains("the limit is 65536"));

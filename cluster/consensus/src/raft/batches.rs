@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures_util::StreamExt;
-use openraft::errors::{ClientWriteError, Fatal, RaftError};
+use openraft::errors::{ClientWriteError, RaftError};
 use openraft::raft::WriteResponse;
 use openraft::{AsyncRuntime, Raft};
 use tokio::sync::oneshot;
@@ -32,23 +32,27 @@ impl<R: AsyncRuntime> Default for Batches<R> {
 }
 
 impl<R: AsyncRuntime> Batches<R> {
-    /// Works like [`Raft::client_write`].
-    pub(super) async fn write(
+    /// Adds commands to the next batch, and returns the receivers of their results. A receiver is
+    /// closed if openraft has stopped.
+    pub(super) fn submit(
         &self,
         raft: &Raft<Types<R>, MachineAdapter>,
-        data: Proposal,
-    ) -> Written<R> {
-        let (done, written) = oneshot::channel();
-        let is_first = {
-            let mut waiting = self.0.locked();
-            let is_first = waiting.is_none();
-            waiting.get_or_insert_default().push((data, done));
-            is_first
+        commands: impl Iterator<Item = Proposal>,
+    ) -> Vec<oneshot::Receiver<Written<R>>> {
+        let mut waiting = self.0.locked();
+        let is_first = waiting.is_none();
+        let batch = waiting.get_or_insert_default();
+        let add = |command| {
+            let (done, written) = oneshot::channel();
+            batch.push((command, done));
+            written
         };
+        let results = commands.map(add).collect();
+        drop(waiting);
         if is_first {
             drop(R::spawn(Self(self.0.clone()).write_all(raft.clone())));
         }
-        written.await.unwrap_or(Err(Fatal::Stopped.into()))
+        results
     }
 
     fn next(&self) -> Option<Batch<R>> {

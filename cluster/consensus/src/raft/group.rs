@@ -98,14 +98,31 @@ impl<R: AsyncRuntime> Group<R> {
 
     /// Commits and applies a command. Returns its outcome and its position in the log.
     pub async fn write<O: Any>(&self, command: impl Command) -> Result<(O, Position), GroupError> {
-        let proposal = Proposal(Arc::new(command));
-        match self.batches.write(&self.raft, proposal).await {
-            Ok(written) => Ok((written.response.downcast(), written.log_id.into())),
-            Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward))) => {
-                Err(self.not_leader(forward.leader_id))
+        let mut written = self.write_all(vec![Arc::new(command)]).await?;
+        Ok(written.remove(0))
+    }
+
+    /// Commits and applies commands in one batch, and returns their outcomes and positions in
+    /// order. After any error, some of the commands may have taken effect.
+    pub async fn write_all<O: Any, C: Command>(
+        &self,
+        commands: Vec<Arc<C>>,
+    ) -> Result<Vec<(O, Position)>, GroupError> {
+        let proposals = commands.into_iter().map(|command| Proposal(command));
+        let results = self.batches.submit(&self.raft, proposals);
+        let mut written = Vec::with_capacity(results.len());
+        for result in results {
+            match result.await.unwrap_or(Err(Fatal::Stopped.into())) {
+                Ok(one) => written.push(one),
+                Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward))) => {
+                    return Err(self.not_leader(forward.leader_id));
+                }
+                Err(error) => return Err(GroupError::Failed(error.to_string())),
             }
-            Err(error) => Err(GroupError::Failed(error.to_string())),
         }
+        let written = written.into_iter();
+        let written = written.map(|one| (one.response.downcast(), one.log_id.into()));
+        Ok(written.collect())
     }
 
     /// Confirms with a majority that this member is the leader, without a log entry.

@@ -26,6 +26,12 @@ impl<R: AsyncRuntime> Replica<R> {
                 let (outcome, seen) = self.write(command).await?;
                 Ok(Served::Written { outcome, seen })
             }
+            Call::Writes(commands) => {
+                let commands = commands.into_iter().map(|command| command.0).collect();
+                let written = self.0.group.write_all(commands).await?.into_iter();
+                let written = written.map(|(outcome, at)| (outcome, at.index + 1));
+                Ok(Served::AllWritten(written.collect()))
+            }
             Call::Claim { folder, floor } => self.claim(folder, floor).await.map(Served::Claimed),
             Call::List { folder } => {
                 self.0.machine.reached(self.confirm().await?).await;

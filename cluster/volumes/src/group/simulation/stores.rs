@@ -25,14 +25,14 @@ pub(super) fn storage(
     is_alive: Arc<AtomicBool>,
 ) -> VolumeStorage {
     let questions = questions.clone();
-    let caller = move |call, attempt: &str| {
+    let caller = move |call| {
         let (send, answer) = channel();
         let question = Some((call, send)).filter(|_| is_alive.load(Ordering::Relaxed));
         let _ = question.map(|question| questions.send(question));
-        let ended = || StorageError::new(StorageErrorKind::Failed, attempt);
+        let ended = || StorageError::new(StorageErrorKind::Failed, "call");
         answer.recv().unwrap_or_else(|_| Err(ended()))
     };
-    VolumeStorage::through(Box::new(caller), "test".into(), 0, folder.into())
+    VolumeStorage::simulated(Box::new(caller), folder.into())
 }
 
 fn open(questions: &Sender<Question>, token: u64) -> Store {
