@@ -10,6 +10,8 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use openraft::Instant as _;
+use openraft_rt_tokio::TokioInstant;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use treewarden_base::random::fresh_seed;
@@ -23,6 +25,7 @@ use treewarden_persistence::storage::Files;
 use treewarden_persistence::{OpenError, Store, StoreOptions};
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, Severity, SystemEvent};
 
+use crate::group::pool::Pool;
 use crate::group::{Environment, LOG_BOUNDS, OpenFailure, Replica};
 use crate::message::{Greeting, Message};
 use crate::peers::NodePeers;
@@ -136,6 +139,8 @@ async fn run_replicas(stop: &Stop, shared: &Arc<Shared>) -> Result<(), Stopped> 
         replicas: Default::default(),
         unopened: Default::default(),
         is_current: Default::default(),
+        pool: Pool::bounded(),
+        origin: TokioInstant::now(),
     });
     let ingress = stop.cx.system().spawn(Ingress(shared.clone()));
     if let Err(error) = shared.node.expose(&shared.target, &ingress) {
@@ -307,7 +312,8 @@ async fn adjust(shared: &Arc<Shared>, local: &LocalReplicas) -> Result<(), Stopp
             rate: shared.config.rate,
             bounds: LOG_BOUNDS,
             build: raft::build_on_tokio,
-            is_inline: false,
+            pool: local.pool.clone(),
+            origin: local.origin,
         };
         let files = Files::at(folder(&shared.config.dir, volume, group)).unreserved();
         let log = local.store.journal(journal(volume, group));

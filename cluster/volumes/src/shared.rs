@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
-use openraft_rt_tokio::TokioRuntime;
+use openraft_rt_tokio::{TokioInstant, TokioRuntime};
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 use treewarden_base::sync::MutexExt;
@@ -15,6 +15,7 @@ use treewarden_persistence::Store;
 
 use crate::commit::Committer;
 use crate::config::VolumesConfig;
+use crate::group::pool::Pool;
 use crate::group::{Replica, ReplicaError, Status};
 use crate::maintenance::Totals;
 use crate::message::{Call, Greeting, Message, NotServed, Served};
@@ -53,6 +54,9 @@ pub(crate) struct LocalReplicas {
     pub(crate) unopened: Mutex<BTreeMap<u16, String>>,
     /// Whether the node has read the assignment table. Until then, it is no candidate for replicas.
     pub(crate) is_current: AtomicBool,
+    pub(crate) pool: Pool,
+    /// The origin of the replicas' periodic work.
+    pub(crate) origin: TokioInstant,
 }
 
 #[derive(Clone)]

@@ -3,6 +3,7 @@
 use std::any::Any;
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
@@ -71,6 +72,10 @@ pub struct Group<R: AsyncRuntime> {
     timing: Timing,
     bounds: LogBounds,
     batches: Batches<R>,
+    /// Whether a leader's request was accepted since the last [beat](Self::beat).
+    has_heard_leader: AtomicBool,
+    /// Whether openraft's own timer runs.
+    is_ticking: AtomicBool,
 }
 
 impl<R: AsyncRuntime> Group<R> {
@@ -92,6 +97,8 @@ impl<R: AsyncRuntime> Group<R> {
                 timing: setup.timing,
                 bounds: setup.bounds,
                 batches: Batches::default(),
+                has_heard_leader: AtomicBool::new(false),
+                is_ticking: AtomicBool::new(true),
             })
         })
     }
@@ -162,7 +169,11 @@ impl<R: AsyncRuntime> Group<R> {
                     leader_commit: append.committed.map(Into::into),
                 };
                 let response = self.raft.append_entries(request).await;
-                match response.map_err(|error| error.to_string())? {
+                let response = response.map_err(|error| error.to_string())?;
+                if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
+                    self.has_heard_leader.store(true, Ordering::Relaxed);
+                }
+                match response {
                     AppendEntriesResponse::Success => Response::Appended,
                     AppendEntriesResponse::PartialSuccess(last) => {
                         Response::AppendedUpTo(last.map(Into::into))
@@ -206,6 +217,29 @@ impl<R: AsyncRuntime> Group<R> {
         let snapshot = snapshot.into_raft();
         let installed = self.raft.install_full_snapshot(vote.into(), snapshot).await;
         Ok(installed.map_err(|error| error.to_string())?.vote.into())
+    }
+
+    /// Sends the heartbeats of a leader, and runs openraft's timer only while an election may be
+    /// needed. An owner that calls this must call it once in every heartbeat interval.
+    ///
+    /// That timer wakes each member five times per interval. It is started at most two intervals
+    /// after the leader's last request, which is before the shortest election timeout ends.
+    pub async fn beat(&self) {
+        let leads = self
+            .raft
+            .server_metrics()
+            .borrow_watched()
+            .state
+            .is_leader();
+        let follows = self.has_heard_leader.swap(false, Ordering::Relaxed);
+        let ticks = !leads && !follows;
+        if self.is_ticking.swap(ticks, Ordering::Relaxed) != ticks {
+            self.raft.runtime_config().tick(ticks);
+        }
+        if leads {
+            // An error means that the member has stopped, which `failure` reports.
+            let _ = self.raft.trigger().heartbeat().await;
+        }
     }
 
     /// Requests a snapshot or a purge if the log has outgrown its bounds. Call it periodically.

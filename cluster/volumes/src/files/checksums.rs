@@ -50,6 +50,21 @@ impl Block {
     }
 }
 
+/// A truncation that a replica has applied. Stored on disk.
+///
+/// The checksum in the last checkpoint covers bytes that the truncation drops, so it cannot verify
+/// the kept part of its block. This note can, and it is durable before the file is changed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct CutNote {
+    /// The index of the log entry, which is committed.
+    pub(crate) index: u64,
+    pub(crate) id: u64,
+    pub(crate) edition: u64,
+    pub(crate) length: u64,
+    /// The start and the check of the block that ends at `length`, unless the file is empty.
+    pub(crate) last: Option<(u64, Check)>,
+}
+
 /// The blocks of a file in order, each as its end offset and its check.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Checksums(Vec<(u64, Check)>);
@@ -73,13 +88,22 @@ impl Checksums {
     /// Covers bytes that were appended to the file.
     ///
     /// A block without a checksum never grows, so replicas can compare it while the file does.
-    pub(crate) fn append(&mut self, mut bytes: &[u8]) {
+    pub(crate) fn append(&mut self, bytes: &[u8]) {
+        self.extend(bytes, true);
+    }
+
+    /// Like [`append`](Self::append), but leaves the last block as it is.
+    pub(crate) fn append_apart(&mut self, bytes: &[u8]) {
+        self.extend(bytes, false);
+    }
+
+    fn extend(&mut self, mut bytes: &[u8], may_join: bool) {
         while !bytes.is_empty() {
             let used = self.length() % BLOCK;
             let (part, rest) = bytes.split_at(bytes.len().min((BLOCK - used) as usize));
             let new_end = self.length() + part.len() as u64;
             match self.0.last_mut() {
-                Some((end, Check::Crc(crc))) if used > 0 => {
+                Some((end, Check::Crc(crc))) if used > 0 && may_join => {
                     (*end, *crc) = (new_end, crc32c::crc32c_append(*crc, part));
                 }
                 _ => self.0.push((new_end, Check::of(part))),

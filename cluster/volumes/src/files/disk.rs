@@ -1,18 +1,19 @@
 //! The files of one replica, in a [`Storage`] that belongs to this replica alone.
 //!
-//! Writes are not synced one by one, because the Raft log has them. A [`sync`](Disk::sync) precedes
-//! each checkpoint. After a crash, the files may contain any part of what was written since the
-//! checkpoint, and the replica replays the log:
+//! Appends are buffered in memory and are not synced one by one, because the Raft log has them. A
+//! [`flush`](Disk::flush) and a [`sync`](Disk::sync) precede each checkpoint. After a crash, the files
+//! may contain any part of what was written since the checkpoint, and the replica replays the log:
 //!
 //! - Bytes have a fixed position, so writing them again changes nothing.
 //! - Bytes beyond the length in the [state](super::state) are never read.
 //! - A file may be shorter than at the last sync, but only through a truncation that is in the log.
+//!   A [`CutNote`] in the log verifies the part that the truncation has kept.
 //! - A removed file stays on disk until the removal can no longer be replayed.
 //!
 //! All reads are verified against [checksums](super::checksums). A block that fails is recorded as
 //! a suspect until [`restore`](Disk::restore) receives its right bytes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -20,13 +21,25 @@ use treewarden_persistence::storage::{
     Epoch, FileName, Reader, Storage, StorageError, StorageErrorKind,
 };
 
-use super::checksums::{Block, Check, Checksums, FileChecksums};
+use super::checksums::{Block, Check, Checksums, CutNote, FileChecksums};
 use super::local::{Content, FileRange, LocalFile, read_block};
 use super::state::{Effect, FileState, State};
 use super::suspects::{BlockCounters, BlockId, Suspects};
 
 /// Which edition of a file holds its bytes, for files that came in a snapshot.
 pub(crate) type Editions = BTreeMap<u64, u64>;
+
+/// The size of all buffers above which they must be flushed.
+const BUFFERED_MAX: usize = 256 << 10;
+
+/// The truncations in the log after a checkpoint.
+#[derive(Default)]
+pub(crate) struct Cuts {
+    /// The shortest length to which the entries truncate each file, committed or not.
+    pub(crate) shortest: BTreeMap<u64, u64>,
+    /// The truncations that the replica has applied.
+    pub(crate) notes: Vec<CutNote>,
+}
 
 pub(crate) struct Disk {
     storage: Writer,
@@ -38,6 +51,13 @@ pub(crate) struct Disk {
     edition: u64,
     removed: Vec<FileName>,
     suspects: Suspects,
+    /// The files that may have buffered bytes, and an upper bound of those bytes.
+    unflushed: BTreeSet<u64>,
+    buffered: usize,
+    /// Whether the last flush has failed.
+    is_stuck: bool,
+    /// The files match the state only after the entries before this index have been replayed.
+    whole_from: u64,
 }
 
 /// The right to change the files, until the replica is closed.
@@ -64,15 +84,14 @@ pub(crate) struct Suspect {
 impl Disk {
     /// Opens the files of a checkpoint. Other data files were written after it, and are removed.
     ///
-    /// `shortest` is how far the log after the checkpoint truncates each file. A file that is
-    /// missing or shorter than that is damaged, and its missing blocks become suspects. So do all
-    /// blocks of a file that has no entry in `checksums`.
+    /// A file that is missing, or shorter than `cuts` can have made it, is damaged, and its missing
+    /// blocks become suspects. So do all blocks of a file that has no entry in `checksums`.
     pub(crate) fn open(
         mut storage: Box<dyn Storage>,
         state: &State,
         editions: &Editions,
         mut checksums: FileChecksums,
-        shortest: &BTreeMap<u64, u64>,
+        cuts: &Cuts,
     ) -> Result<Self, StorageError> {
         storage.claim(Epoch(0))?;
         let found = storage.list()?.into_iter();
@@ -85,6 +104,10 @@ impl Disk {
             edition: editions.values().copied().max().unwrap_or_default(),
             removed: Vec::new(),
             suspects: Suspects::default(),
+            unflushed: BTreeSet::new(),
+            buffered: 0,
+            is_stuck: false,
+            whole_from: 0,
         };
         for expected in state.files() {
             let edition = editions.get(&expected.id).copied().unwrap_or_default();
@@ -97,12 +120,27 @@ impl Disk {
                 Some(length) => file.end = Some(length),
                 None => drop(disk.storage.get()?.create(&file.name)?),
             }
-            disk.adopt(expected, file, shortest.get(&expected.id).copied());
+            let notes = cuts.notes.iter();
+            let notes = notes.filter(|note| (note.id, note.edition) == (expected.id, edition));
+            if let Some(note) = notes.min_by_key(|note| (note.length, note.index))
+                && note.length < expected.length
+            {
+                file.blank(note);
+                disk.unflushed.insert(expected.id);
+                disk.buffered += file.buffered();
+                disk.whole_from = disk.whole_from.max(note.index + 1);
+            }
+            disk.adopt(expected, file, cuts.shortest.get(&expected.id).copied());
         }
         for stray in found.keys().filter(|name| LocalFile::is_name(name)) {
             disk.storage.get()?.remove(stray)?;
         }
         Ok(disk)
+    }
+
+    /// Returns the index before which all entries must be replayed before the files are served.
+    pub(crate) fn whole_from(&self) -> u64 {
+        self.whole_from
     }
 
     /// Adds a file of the checkpoint, and records the blocks that cannot be verified.
@@ -111,9 +149,16 @@ impl Disk {
         let intact = cut.map_or(expected.length, |cut| cut.min(expected.length));
         file.pending_cut = cut;
         let blocks: Vec<Block> = file.checksums.covering(0..expected.length).collect();
+        let reader = file.reader(&self.reader);
+        let is_verified = |block| {
+            matches!(
+                read_block(&*reader, &file.name, block),
+                Content::Verified(_)
+            )
+        };
         for mut block in blocks {
-            if block.end > intact && block.check.is_crc() {
-                // The truncation and later appends may have reached the disk before the crash.
+            if block.end > intact && block.check.is_crc() && !is_verified(block) {
+                // An earlier release may have truncated the file without a note.
                 block.check = Check::Unconfirmed;
                 file.checksums.set(block.start, block.check);
             }
@@ -148,7 +193,7 @@ impl Disk {
     /// Replaces a file that has disappeared from the disk with an empty one.
     fn recreate(&mut self, id: u64) -> Result<(), StorageError> {
         let file = self.files.get_mut(&id).ok_or_else(|| unknown(id))?;
-        let (name, expected) = (file.name.as_str(), file.checksums.length());
+        let (name, expected) = (file.name.as_str(), file.flushed());
         tracing::warn!(file = name, length = 0, expected, "{FILE_IS_SHORT}");
         // This closes handles that still refer to the deleted file.
         remove(self.storage.get()?, &file.name)?;
@@ -178,6 +223,9 @@ impl Disk {
     }
 
     /// Applies an effect to the files. After an error it can be repeated.
+    ///
+    /// After a truncation, the caller must make its [note](Self::cut_note) durable before the next
+    /// flush.
     pub(crate) fn perform(&mut self, effect: &Effect) -> Result<(), StorageError> {
         match *effect {
             Effect::Create(id) => {
@@ -193,7 +241,13 @@ impl Disk {
                 id,
                 offset,
                 ref bytes,
-            } => self.change(id, |file, storage| file.append(storage, offset, bytes)),
+            } => {
+                let file = self.files.get_mut(&id).ok_or_else(|| unknown(id))?;
+                file.append(offset, bytes)?;
+                self.unflushed.insert(id);
+                self.buffered += bytes.len();
+                Ok(())
+            }
             Effect::Cut { id, length } => self.cut(id, length),
             Effect::Remove(id) => {
                 let file = self.files.remove(&id);
@@ -204,23 +258,24 @@ impl Disk {
         }
     }
 
-    /// Shortens the checksums of a file. The bytes on disk are dropped by the next append.
+    /// Shortens the checksums of a file. The bytes on disk are dropped by the next flush.
     fn cut(&mut self, id: u64, length: u64) -> Result<(), StorageError> {
         let file = self.files.get_mut(&id).ok_or_else(|| unknown(id))?;
-        let (reader, suspects) = (&*self.reader, &mut self.suspects);
-        file.checksums.truncate(length, |block| {
+        let (reader, name) = (file.reader(&self.reader), file.name.clone());
+        let suspects = &mut self.suspects;
+        file.truncate(length, |block| {
             if !block.check.is_crc() {
                 return block.check;
             }
             // The new checksum may only be computed from bytes that match the old one.
-            match read_block(reader, &file.name, block) {
+            match read_block(&*reader, &name, block) {
                 Content::Verified(bytes) => Check::of(&bytes[..(length - block.start) as usize]),
                 Content::Unreadable(_) | Content::Unconfirmed(_) => {
                     suspects.add_unconfirmed((id, block.start));
                     Check::Unconfirmed
                 }
                 Content::Wrong => {
-                    report(suspects, id, &file.name, block, &MISMATCH);
+                    report(suspects, id, &name, block, &MISMATCH);
                     Check::Lost
                 }
             }
@@ -231,7 +286,45 @@ impl Disk {
         Ok(())
     }
 
-    /// Makes all changes so far durable.
+    /// Describes a file that the entry at `index` has just truncated.
+    pub(crate) fn cut_note(&self, index: u64, id: u64) -> Option<CutNote> {
+        let file = self.files.get(&id)?;
+        let length = file.checksums.length();
+        let last = length
+            .checked_sub(1)
+            .and_then(|last| file.checksums.at(last));
+        Some(CutNote {
+            index,
+            id,
+            edition: file.edition,
+            length,
+            last: last.map(|block| (block.start, block.check)),
+        })
+    }
+
+    pub(crate) fn has_buffers(&self) -> bool {
+        !self.unflushed.is_empty()
+    }
+
+    /// Returns whether the buffers must be flushed before they take more bytes.
+    pub(crate) fn needs_flush(&self) -> bool {
+        self.buffered > BUFFERED_MAX || self.is_stuck
+    }
+
+    /// Writes the buffers of all files to the page cache. After an error it can be repeated.
+    pub(crate) fn flush(&mut self) -> Result<(), StorageError> {
+        self.is_stuck = true;
+        while let Some(&id) = self.unflushed.first() {
+            if self.files.contains_key(&id) {
+                self.change(id, LocalFile::flush)?;
+            }
+            self.unflushed.remove(&id);
+        }
+        (self.buffered, self.is_stuck) = (0, false);
+        Ok(())
+    }
+
+    /// Makes all changes up to the last flush durable.
     pub(crate) fn sync(&mut self) -> Result<(), StorageError> {
         self.storage.get()?.sync()
     }
@@ -307,7 +400,7 @@ impl Disk {
             edition: file.edition,
         };
         let suspects = &mut self.suspects;
-        match read_block(&*self.reader, &file.name, block) {
+        match read_block(&*file.reader(&self.reader), &file.name, block) {
             Content::Verified(_) => {
                 suspects.resolve((id, block.start));
                 return None;
@@ -376,13 +469,15 @@ impl Disk {
             self.storage.get()?.create(&coming.name)?;
             let coming = self.incoming.entry(file.id).or_insert(coming);
             if let Some(own) = self.files.get(&file.id).filter(|own| own.cuts == file.cuts) {
+                let reader = own.reader(&self.reader);
                 for block in own.checksums.covering(0..file.length) {
-                    let Content::Verified(mut bytes) = read_block(&*self.reader, &own.name, block)
+                    let Content::Verified(mut bytes) = read_block(&*reader, &own.name, block)
                     else {
                         break;
                     };
                     bytes.truncate((file.length - block.start) as usize);
-                    coming.append(self.storage.get()?, block.start, &bytes)?;
+                    coming.append(block.start, &bytes)?;
+                    coming.flush(self.storage.get()?)?;
                 }
             }
             let offset = coming.checksums.length();
@@ -400,7 +495,8 @@ impl Disk {
         bytes: &[u8],
     ) -> Result<(), StorageError> {
         let file = self.incoming.get_mut(&id).ok_or_else(|| unknown(id))?;
-        file.append(self.storage.get()?, offset, bytes)
+        file.append(offset, bytes)?;
+        file.flush(self.storage.get()?)
     }
 
     /// Switches to the received files. The old ones stay until they are [swept](Self::sweep).

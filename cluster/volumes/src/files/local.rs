@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use treewarden_persistence::storage::{FileName, Reader, Storage, StorageError, StorageErrorKind};
 
-use super::checksums::{BLOCK, Block, Check, Checksums};
+use super::checksums::{BLOCK, Block, Check, Checksums, CutNote};
 use super::state::FileState;
 
 pub(super) struct LocalFile {
@@ -16,6 +16,8 @@ pub(super) struct LocalFile {
     /// How often the file was truncated, as in [`FileState::cuts`].
     pub(super) cuts: u64,
     pub(super) checksums: Checksums,
+    /// The last bytes of the file, until they are [flushed](Self::flush).
+    buffer: Vec<u8>,
     /// The length of a truncation that the disk may already reflect, until it has been replayed.
     pub(super) pending_cut: Option<u64>,
 }
@@ -30,6 +32,7 @@ impl LocalFile {
             end: Some(0),
             cuts: file.cuts,
             checksums: Checksums::default(),
+            buffer: Vec::new(),
             pending_cut: None,
         }
     }
@@ -51,13 +54,8 @@ impl LocalFile {
         !block.check.is_crc() && self.pending_cut.is_some_and(|cut| block.end > cut)
     }
 
-    /// Appends at `offset`, the end of the file's checksums. After an error it can be repeated.
-    pub(super) fn append(
-        &mut self,
-        storage: &mut dyn Storage,
-        offset: u64,
-        bytes: &[u8],
-    ) -> Result<(), StorageError> {
+    /// Appends to the buffer at `offset`, the end of the file.
+    pub(super) fn append(&mut self, offset: u64, bytes: &[u8]) -> Result<(), StorageError> {
         let length = self.checksums.length();
         if offset != length {
             let attempt = format!(
@@ -66,6 +64,28 @@ impl LocalFile {
             );
             return Err(StorageError::new(StorageErrorKind::Failed, attempt));
         }
+        self.checksums.append(bytes);
+        self.buffer.extend_from_slice(bytes);
+        Ok(())
+    }
+
+    /// Returns the number of bytes that have not been flushed.
+    pub(super) fn buffered(&self) -> usize {
+        self.buffer.len()
+    }
+
+    /// Returns the offset of the first buffered byte.
+    pub(super) fn flushed(&self) -> u64 {
+        self.checksums.length() - self.buffer.len() as u64
+    }
+
+    /// Writes the buffer, and drops bytes that the disk has beyond it. After an error it can be
+    /// repeated.
+    pub(super) fn flush(&mut self, storage: &mut dyn Storage) -> Result<(), StorageError> {
+        if self.buffer.is_empty() {
+            return Ok(());
+        }
+        let offset = self.flushed();
         let end = self.end.take();
         if end.is_none_or(|end| end > offset) {
             storage.truncate(&self.name, offset)?;
@@ -77,10 +97,30 @@ impl LocalFile {
             storage.append(&self.name, end, &zeros)?;
             end += zeros.len() as u64;
         }
-        storage.append(&self.name, offset, bytes)?;
-        self.end = Some(offset + bytes.len() as u64);
-        self.checksums.append(bytes);
+        storage.append(&self.name, offset, &self.buffer)?;
+        self.end = Some(self.checksums.length());
+        self.buffer = Vec::new();
         Ok(())
+    }
+
+    /// Shortens the file in memory. If `length` splits a block, `split` returns the check of the
+    /// kept part.
+    pub(super) fn truncate(&mut self, length: u64, split: impl FnOnce(Block) -> Check) {
+        let kept = length.saturating_sub(self.flushed());
+        self.checksums.truncate(length, split);
+        self.buffer.truncate(kept as usize);
+    }
+
+    /// Replaces the bytes that a truncation has dropped with zeros, because the disk may no longer
+    /// have them. The file must not be served until that truncation has been replayed.
+    pub(super) fn blank(&mut self, cut: &CutNote) {
+        let zeros = vec![0; (self.checksums.length() - cut.length) as usize];
+        self.truncate(cut.length, |block| match cut.last {
+            Some((start, check)) if start == block.start => check,
+            _ => Check::Unconfirmed,
+        });
+        self.checksums.append_apart(&zeros);
+        self.buffer = zeros;
     }
 
     /// Overwrites a block in place with its right bytes.
@@ -93,6 +133,7 @@ impl LocalFile {
         block: Block,
         bytes: &[u8],
     ) -> Result<(), StorageError> {
+        self.flush(storage)?;
         // First, because a failed write may extend the file too.
         let end = self.end.take();
         storage.append(&self.name, block.start, bytes)?;
@@ -100,14 +141,51 @@ impl LocalFile {
         Ok(())
     }
 
+    /// Returns a reader of this file as it is now, including its buffer.
+    pub(super) fn reader(&self, disk: &Arc<dyn Reader>) -> Arc<dyn Reader> {
+        match self.buffer.is_empty() {
+            true => disk.clone(),
+            false => Arc::new(BufferedReader {
+                disk: disk.clone(),
+                flushed: self.flushed(),
+                buffer: self.buffer.clone(),
+            }),
+        }
+    }
+
     /// Returns a handle for the part of `range` that the file has.
-    pub(super) fn range(&self, reader: &Arc<dyn Reader>, range: Range<u64>) -> FileRange {
+    pub(super) fn range(&self, disk: &Arc<dyn Reader>, range: Range<u64>) -> FileRange {
         FileRange {
-            reader: reader.clone(),
+            reader: self.reader(disk),
             file: self.name.clone(),
             blocks: self.checksums.covering(range.clone()).collect(),
             range,
         }
+    }
+}
+
+/// Reads one file from the disk up to the offset `flushed`, and from its buffer beyond that.
+struct BufferedReader {
+    disk: Arc<dyn Reader>,
+    flushed: u64,
+    buffer: Vec<u8>,
+}
+
+impl Reader for BufferedReader {
+    fn read(&self, file: &FileName, offset: u64, into: &mut [u8]) -> Result<usize, StorageError> {
+        let on_disk = self.flushed.saturating_sub(offset).min(into.len() as u64) as usize;
+        let (front, back) = into.split_at_mut(on_disk);
+        if on_disk > 0 {
+            let read = self.disk.read(file, offset, front)?;
+            if read < on_disk {
+                return Ok(read);
+            }
+        }
+        let from = offset.saturating_sub(self.flushed) as usize;
+        let buffered = self.buffer.get(from..).unwrap_or_default();
+        let length = buffered.len().min(back.len());
+        back[..length].copy_from_slice(&buffered[..length]);
+        Ok(on_disk + length)
     }
 }
 

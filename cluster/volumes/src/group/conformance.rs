@@ -12,6 +12,7 @@ use treewarden_persistence::storage::SimulatedDisk;
 use super::machine::{Machine, MachineOn};
 use crate::files::disk::Disk;
 use crate::group::log::Log;
+use crate::group::pool::Pool;
 use crate::group::record::{Checkpoint, Entry, Replayed};
 
 type Types = raft::Types<TokioRuntime>;
@@ -29,7 +30,7 @@ impl StoreBuilder<Types, LogStore, MachineAdapter> for EmptyReplica {
         } = Checkpoint::default();
         let (files, cuts) = (Box::new(storage()), Default::default());
         let disk = Disk::open(files, &state, &editions, found.checksums, &cuts).unwrap();
-        let machine = Machine::new(None, disk, log.clone(), true);
+        let machine = Machine::new(None, disk, log.clone(), Pool::inline());
         let machine = MachineAdapter(Box::new(MachineOn::<TokioRuntime>(machine, PhantomData)));
         Ok((
             (),

@@ -14,8 +14,8 @@ use treewarden_base::sync::MutexExt;
 use treewarden_consensus::raft::{self, LogChange, LogWriter, Position, REQUEST_BYTES, Vote};
 use treewarden_persistence::{AppendError, Expected, Journal, NewEvent};
 
-use super::record::{Checkpoint, Entry, Record, Replayed, checkpoint_events};
-use crate::files::checksums::FileChecksums;
+use super::record::{Checkpoint, Entry, Record, Replayed, checkpoint_events, cut_event};
+use crate::files::checksums::{CutNote, FileChecksums};
 
 /// The pause before a write to a full disk is retried.
 const FULL_PAUSE: Duration = Duration::from_millis(500);
@@ -79,18 +79,29 @@ impl Log {
         self.inner.locked()
     }
 
+    #[cfg(test)]
+    pub(crate) fn last_event(&self) -> u64 {
+        self.lock().last_event
+    }
+
     /// Returns the error that has stopped the writer.
     pub(crate) fn failed(&self) -> Option<&AppendError> {
         self.failed.get()
     }
 
     /// Waits until all queued events are durable.
-    pub(crate) async fn flush(&self) -> Result<(), AppendError> {
+    async fn flush(&self) -> Result<(), AppendError> {
         let (done, written) = oneshot::channel();
         let done = Box::new(move |result| drop(done.send(result)));
         // If the writer has stopped, `done` is dropped.
         let _ = self.lock().jobs.send(Job::Flush(done));
         written.await.unwrap_or(Err(AppendError::Closed))
+    }
+
+    /// Makes the note of a truncation durable, and with it the entry that contains the truncation.
+    pub(crate) async fn save_cut(&self, note: CutNote) -> Result<(), AppendError> {
+        self.lock().write_encoded(cut_event(note), Box::new(|_| ()));
+        self.flush().await
     }
 
     /// Makes a checkpoint durable. The entries that it covers can be purged afterwards.

@@ -20,6 +20,7 @@ use treewarden_persistence::storage::{StorageError, StorageErrorKind};
 use crate::files::disk::Disk;
 use crate::files::state::{Effect, Outcome, State};
 use crate::group::log::Log;
+use crate::group::pool::Pool;
 use crate::group::record::{Checkpoint, Entry};
 
 /// The pause before a write to a full disk is retried.
@@ -41,8 +42,7 @@ struct Parts {
     sending: AtomicUsize,
     /// The newest durable checkpoint.
     latest: Mutex<Option<Arc<Checkpoint>>>,
-    /// Whether disk I/O runs on the calling thread, for simulations.
-    is_inline: bool,
+    pool: Pool,
 }
 
 pub(crate) struct Inner {
@@ -63,16 +63,23 @@ impl Drop for Sending {
 }
 
 impl Inner {
-    /// Performs the effects in order. An effect that fails stays in the iterator.
-    fn perform(
+    /// Repeats a change of the files while the disk is full.
+    async fn retrying<R: AsyncRuntime>(
         &mut self,
-        effects: &mut std::iter::Peekable<std::vec::IntoIter<Effect>>,
-    ) -> Result<(), StorageError> {
-        while let Some(effect) = effects.peek() {
-            self.disk.perform(effect)?;
-            effects.next();
+        change: impl Fn(&mut Disk) -> Result<(), StorageError>,
+    ) -> io::Result<()> {
+        let mut is_logged = false;
+        loop {
+            match change(&mut self.disk) {
+                Err(error) if error.kind == StorageErrorKind::Full => {
+                    if !std::mem::replace(&mut is_logged, true) {
+                        tracing::warn!(%error, "the disk is full; a volume replica waits for free space");
+                    }
+                    R::sleep(FULL_PAUSE).await;
+                }
+                changed => return changed.map_err(io::Error::other),
+            }
         }
-        Ok(())
     }
 
     /// The next index to be applied to this state.
@@ -80,7 +87,8 @@ impl Inner {
         next(self.last)
     }
 
-    /// Returns whether the files match the state, which they may not right after a snapshot.
+    /// Returns whether the files match the state, which they may not right after a snapshot or a
+    /// restart.
     pub(crate) fn is_whole(&self) -> bool {
         self.applied() >= self.whole_from
     }
@@ -106,16 +114,16 @@ impl Machine {
         checkpoint: Option<&Arc<Checkpoint>>,
         disk: Disk,
         log: Log,
-        is_inline: bool,
+        pool: Pool,
     ) -> Self {
         let from = checkpoint.map(|checkpoint| Checkpoint::clone(checkpoint));
         let from = from.unwrap_or_default();
         let inner = Inner {
+            whole_from: from.whole_from.max(disk.whole_from()),
             state: from.state,
             disk,
             last: from.last,
             membership: from.membership,
-            whole_from: from.whole_from,
         };
         Self(Arc::new(Parts {
             applied: watch::Sender::new(next(inner.last)),
@@ -124,7 +132,7 @@ impl Machine {
             log,
             sending: AtomicUsize::new(0),
             latest: Mutex::new(checkpoint.cloned()),
-            is_inline,
+            pool,
         }))
     }
 
@@ -165,6 +173,17 @@ impl Machine {
         self.lock().await.disk.close();
     }
 
+    /// Writes the buffers of the files. After a failure, the next entry tries again and handles
+    /// the error.
+    pub(crate) async fn flush(&self) {
+        let mut inner = self.lock().await;
+        if inner.disk.has_buffers()
+            && let Err(error) = inner.disk.flush()
+        {
+            tracing::debug!(%error, "failed to write the files of a volume replica");
+        }
+    }
+
     /// Writes a checkpoint of the current state.
     pub(crate) async fn checkpoint<R: AsyncRuntime>(&self) -> io::Result<Snapshot> {
         let _only = self.0.checkpointing.lock().await;
@@ -182,13 +201,7 @@ impl Machine {
         T: Send + 'static,
         F: FnOnce() -> T + Send + 'static,
     {
-        let is_inline = self.0.is_inline;
-        async move {
-            match is_inline {
-                true => Ok(work()),
-                false => R::spawn_blocking(work).await,
-            }
-        }
+        self.0.pool.run::<R, T, F>(work)
     }
 
     async fn apply<R: AsyncRuntime>(&self, entry: Entry) -> io::Result<Outcome> {
@@ -202,28 +215,19 @@ impl Machine {
             }
             Content::Command(command) => {
                 let (outcome, effects) = inner.state.apply(&command);
-                if effects
-                    .iter()
-                    .any(|effect| matches!(effect, Effect::Cut { .. }))
-                {
-                    // The majority may not include this replica. After a crash, only its own log
-                    // can tell a truncated file from a damaged one.
-                    self.0.log.flush().await.map_err(io::Error::other)?;
-                }
-                let mut effects = effects.into_iter().peekable();
-                let mut is_logged = false;
-                while effects.peek().is_some() {
+                for effect in effects {
                     // These writes go to the page cache. Only checkpoints wait for the disk.
-                    match inner.perform(&mut effects) {
-                        Ok(()) => {}
-                        Err(error) if error.kind == StorageErrorKind::Full => {
-                            if !std::mem::replace(&mut is_logged, true) {
-                                tracing::warn!(%error, "the disk is full; a volume replica waits for free space");
-                            }
-                            R::sleep(FULL_PAUSE).await;
-                        }
-                        Err(error) => return Err(io::Error::other(error)),
+                    inner.retrying::<R>(|disk| disk.perform(&effect)).await?;
+                    if let Effect::Cut { id, .. } = effect
+                        && let Some(note) = inner.disk.cut_note(at.index, id)
+                    {
+                        // The majority may not include this replica. After a crash, only its own
+                        // log can tell a truncated file from a damaged one, and verify the rest.
+                        self.0.log.save_cut(note).await.map_err(io::Error::other)?;
                     }
+                }
+                if inner.disk.needs_flush() {
+                    inner.retrying::<R>(Disk::flush).await?;
                 }
                 outcome
             }
@@ -239,6 +243,7 @@ impl Machine {
         self,
         mut inner: OwnedMutexGuard<Inner>,
     ) -> io::Result<Snapshot> {
+        inner.retrying::<R>(Disk::flush).await?;
         let sync = move || {
             let synced = inner.disk.sync();
             (inner, synced)
@@ -311,7 +316,8 @@ impl<R: AsyncRuntime> StateMachine for MachineOn<R> {
             inner.disk.install_incoming();
             inner.state = checkpoint.state.clone();
             (inner.last, inner.membership) = (checkpoint.last, checkpoint.membership.clone());
-            inner.whole_from = checkpoint.whole_from;
+            // Some bytes may have been copied from the old files.
+            inner.whole_from = inner.whole_from.max(checkpoint.whole_from);
             machine.clone().save_checkpoint::<R>(inner).await?;
             machine.0.applied.send_replace(next(checkpoint.last));
             Ok(())

@@ -9,6 +9,7 @@ mod conformance;
 mod log;
 mod machine;
 mod network;
+pub(crate) mod pool;
 mod receive;
 mod record;
 mod repair;
@@ -38,14 +39,18 @@ use treewarden_runtime::Failure;
 use self::log::Log;
 use self::machine::{Machine, MachineOn};
 use self::network::{Links, Network};
+use self::pool::Pool;
 use self::receive::Incoming;
 use self::record::Replayed;
 use self::repair::Repairer;
-use crate::files::disk::Disk;
+use crate::files::disk::{Cuts, Disk};
 use crate::files::state::{Command, Outcome};
 use crate::files::suspects::{BlockCounters, BlockId};
 
+/// The shortest time between two checks of the log's size.
 const POLL: Duration = Duration::from_millis(250);
+/// How long appended bytes stay in the buffers of the files, at most.
+const FLUSH_EVERY: Duration = Duration::from_secs(1);
 /// The timeout of one attempt to change the membership. A transfer to a new replica continues after
 /// it.
 const RECONFIGURE_MAX: Duration = Duration::from_secs(10);
@@ -73,8 +78,10 @@ pub(crate) struct Environment<R: AsyncRuntime> {
     pub(crate) rate: u64,
     pub(crate) bounds: LogBounds,
     pub(crate) build: Build<R>,
-    /// Whether disk I/O runs on the calling thread, for simulations.
-    pub(crate) is_inline: bool,
+    pub(crate) pool: Pool,
+    /// Periodic work starts at multiples of its period after this time, so that all replicas of a
+    /// node wake up together and their heartbeats share packets.
+    pub(crate) origin: R::Instant,
 }
 
 /// One replica of a volume. Clones refer to the same replica.
@@ -179,24 +186,28 @@ impl<R: AsyncRuntime> Replica<R> {
             rate,
             bounds,
             build,
-            is_inline,
+            pool,
+            origin,
         } = environment;
         let mut found = read(&journal).await?;
         let checkpoint = found.checkpoint.as_deref().cloned().unwrap_or_default();
-        let shortest = checkpoint.state.shortest(found.commands_after_checkpoint());
+        let cuts = Cuts {
+            shortest: checkpoint.state.shortest(found.commands_after_checkpoint()),
+            notes: std::mem::take(&mut found.cuts),
+        };
         let checksums = std::mem::take(&mut found.checksums);
         let open = move || {
             let (state, editions) = (&checkpoint.state, &checkpoint.editions);
-            Disk::open(files, state, editions, checksums, &shortest)
+            Disk::open(files, state, editions, checksums, &cuts)
         };
-        let disk = match is_inline {
-            true => open(),
-            false => R::spawn_blocking(open).await.map_err(OpenFailure::failed)?,
-        };
+        let disk = pool
+            .run::<R, _, _>(open)
+            .await
+            .map_err(OpenFailure::failed)?;
         let disk = disk.map_err(OpenFailure::failed)?;
         let blocks = disk.counters();
         let log = Log::start::<R>(journal, &found);
-        let machine = Machine::new(found.checkpoint.as_ref(), disk, log.clone(), is_inline);
+        let machine = Machine::new(found.checkpoint.as_ref(), disk, log.clone(), pool);
         let links = Arc::new(Links {
             me,
             peers,
@@ -234,7 +245,16 @@ impl<R: AsyncRuntime> Replica<R> {
             bounds,
         });
         parts.group.raft.run();
-        drop(R::spawn(compact_log(Arc::downgrade(&parts))));
+        let every = |period| Ticker::<R> { origin, period };
+        drop(R::spawn(beat(
+            Arc::downgrade(&parts),
+            every(timing.heartbeat),
+        )));
+        let beats = POLL.div_duration_f64(timing.heartbeat).ceil() as u32;
+        drop(R::spawn(compact(
+            Arc::downgrade(&parts),
+            every(timing.heartbeat * beats),
+        )));
         Ok(Self(parts))
     }
 
@@ -462,16 +482,50 @@ async fn read(journal: &Journal) -> Result<Replayed, OpenFailure> {
     Ok(found)
 }
 
-async fn compact_log<R: AsyncRuntime>(parts: Weak<Parts<R>>) {
-    let (mut compaction, mut now) = (Compaction::default(), Duration::ZERO);
-    while let Some(parts) = parts.upgrade() {
+/// Wakes a task at the multiples of a period.
+struct Ticker<R: AsyncRuntime> {
+    origin: R::Instant,
+    period: Duration,
+}
+
+impl<R: AsyncRuntime> Ticker<R> {
+    /// Waits for the next multiple, and returns the time since the origin.
+    async fn tick(&self) -> Duration {
+        let period = self.period.as_nanos().max(1);
+        let next = (self.origin.elapsed().as_nanos() / period + 1) * period;
+        let next = Duration::from_nanos(next as u64);
+        R::sleep_until(self.origin + next).await;
+        next
+    }
+}
+
+/// Drives the heartbeats and the election timer. It never waits for the disk.
+async fn beat<R: AsyncRuntime>(parts: Weak<Parts<R>>, ticker: Ticker<R>) {
+    loop {
+        ticker.tick().await;
+        let Some(parts) = parts.upgrade() else {
+            return;
+        };
+        parts.group.beat().await;
+    }
+}
+
+/// Keeps the log and the buffers of the files short.
+async fn compact<R: AsyncRuntime>(parts: Weak<Parts<R>>, ticker: Ticker<R>) {
+    let (mut compaction, mut flushed) = (Compaction::default(), Duration::ZERO);
+    loop {
+        let now = ticker.tick().await;
+        let Some(parts) = parts.upgrade() else {
+            return;
+        };
         if let Some(error) = parts.group.failure() {
             tracing::error!(%error, "a volume replica has stopped; fix the cause and restart");
             return;
         }
         parts.group.compact(&mut compaction, now).await;
-        drop(parts);
-        R::sleep(POLL).await;
-        now += POLL;
+        if now + ticker.period > flushed + FLUSH_EVERY {
+            parts.machine.flush().await;
+            flushed = now;
+        }
     }
 }

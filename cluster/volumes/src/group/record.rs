@@ -3,9 +3,8 @@
 //! Events before the last [`Record::Checkpoint`] are deleted, except for entries that other
 //! replicas may still need. A checkpoint therefore holds all state that is not in later events.
 //!
-//! The checksums of a checkpoint follow the encoded [`Record`] in the same event, as a
-//! [`ChecksumPart`]. Versions without checksums ignore these trailing bytes, so they can still open
-//! the log after a rollback.
+//! Checksums follow the encoded [`Record`] in the same event, as a [`Trailer`]. Versions without
+//! checksums ignore these trailing bytes, so they can still open the log after a rollback.
 
 use std::collections::VecDeque;
 use std::mem::take;
@@ -14,7 +13,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use treewarden_consensus::raft::{self, Content, Membership, Position, Progress, Vote, shared};
 
-use crate::files::checksums::FileChecksums;
+use crate::files::checksums::{CutNote, FileChecksums};
 use crate::files::disk::Editions;
 use crate::files::state::{Command, State};
 
@@ -61,37 +60,46 @@ impl Checkpoint {
     }
 }
 
-/// How many blocks one [`ChecksumPart`] covers, roughly. An event of the journal has a size limit.
+/// How many blocks one [`Trailer`] covers, roughly. An event of the journal has a size limit.
 const PART_BLOCKS: usize = 64 << 10;
 
-/// Some of the checksums of a checkpoint. The last part is attached to the checkpoint itself, and
-/// any others to empty [`Record::Entries`] right before it.
-#[derive(Debug, Default, Serialize, Deserialize)]
-struct ChecksumPart {
-    is_first: bool,
-    files: FileChecksums,
+/// What follows a record in its event. Stored on disk: add new variants at the end.
+///
+/// The checksums of a checkpoint come in one or more parts. The last part is attached to the
+/// checkpoint itself. All other trailers are attached to empty [`Record::Entries`].
+#[derive(Debug, Serialize, Deserialize)]
+enum Trailer {
+    NextPart(FileChecksums),
+    FirstPart(FileChecksums),
+    Cut(CutNote),
+}
+
+fn encode(record: &Record, trailer: Trailer) -> Vec<u8> {
+    raft::encode(&(record, trailer))
 }
 
 /// Encodes a checkpoint with its checksums, as one or more events.
 pub(crate) fn checkpoint_events(checkpoint: &Record, checksums: FileChecksums) -> Vec<Vec<u8>> {
-    let encode = |record: &Record, part: ChecksumPart| {
-        postcard::to_allocvec(&(record, part)).expect("what is kept can be written")
+    let trailer = |events: &[Vec<u8>], part| match events {
+        [] => Trailer::FirstPart(part),
+        _ => Trailer::NextPart(part),
     };
-    let (mut events, mut blocks) = (Vec::new(), 0);
-    let mut part = ChecksumPart {
-        is_first: true,
-        ..ChecksumPart::default()
-    };
+    let (mut events, mut part, mut blocks) = (Vec::new(), FileChecksums::new(), 0);
     for (id, file) in checksums {
         if blocks >= PART_BLOCKS {
-            events.push(encode(&Record::Entries(Vec::new()), take(&mut part)));
+            let trailer = trailer(&events, take(&mut part));
+            events.push(encode(&Record::Entries(Vec::new()), trailer));
             blocks = 0;
         }
         blocks += file.block_count() + 1;
-        part.files.insert(id, file);
+        part.insert(id, file);
     }
-    events.push(encode(checkpoint, part));
+    events.push(encode(checkpoint, trailer(&events, part)));
     events
+}
+
+pub(crate) fn cut_event(note: CutNote) -> Vec<u8> {
+    encode(&Record::Entries(Vec::new()), Trailer::Cut(note))
 }
 
 /// The state that results from replaying a journal.
@@ -106,6 +114,9 @@ pub(crate) struct Replayed {
     pub(crate) checksums: FileChecksums,
     /// The first event and the content of checksum parts whose checkpoint is still to come.
     parts: Option<(u64, FileChecksums)>,
+    /// The truncations that were applied. After [`finish`](Self::finish), only those that the
+    /// checkpoint does not include.
+    pub(crate) cuts: Vec<CutNote>,
     /// The entries, each with the number of the event that holds it.
     pub(crate) entries: VecDeque<(u64, Entry)>,
 }
@@ -116,14 +127,17 @@ impl Replayed {
         let undecodable = |error: postcard::Error| format!("event {event}: {error}");
         let (record, rest): (Record, _) =
             postcard::take_from_bytes(payload).map_err(undecodable)?;
-        if rest.is_empty() {
-            self.parts = None;
-        } else {
-            let part: ChecksumPart = postcard::from_bytes(rest).map_err(undecodable)?;
-            let earlier = self.parts.take().filter(|_| !part.is_first);
-            let (first, mut files) = earlier.unwrap_or((event, FileChecksums::new()));
-            files.extend(part.files);
-            self.parts = Some((first, files));
+        let earlier = self.parts.take();
+        if !rest.is_empty() {
+            match postcard::from_bytes(rest).map_err(undecodable)? {
+                Trailer::FirstPart(part) => self.parts = Some((event, part)),
+                Trailer::NextPart(part) => {
+                    let (first, mut files) = earlier.unwrap_or((event, FileChecksums::new()));
+                    files.extend(part);
+                    self.parts = Some((first, files));
+                }
+                Trailer::Cut(note) => self.cuts.push(note),
+            }
         }
         self.take(event, record)
     }
@@ -173,13 +187,14 @@ impl Replayed {
         Ok(())
     }
 
+    /// Returns the index of the last entry that the checkpoint includes.
+    fn checkpoint_index(&self) -> Option<u64> {
+        Some(self.checkpoint.as_ref()?.last?.index)
+    }
+
     /// Returns the commands that the checkpoint does not include.
     pub(crate) fn commands_after_checkpoint(&self) -> impl Iterator<Item = &Command> {
-        let last = self
-            .checkpoint
-            .as_ref()
-            .and_then(|checkpoint| checkpoint.last);
-        let last = last.map(|last| last.index);
+        let last = self.checkpoint_index();
         self.entries
             .iter()
             .filter_map(move |(_, entry)| match &entry.content {
@@ -190,6 +205,8 @@ impl Replayed {
 
     /// Completes the replay after the last event.
     pub(crate) fn finish(&mut self) -> Result<(), String> {
+        let last = self.checkpoint_index();
+        self.cuts.retain(|note| Some(note.index) > last);
         let purged = self.purged.map_or(0, |purged| purged.index + 1);
         while let Some((_, entry)) = self.entries.front()
             && entry.at.index < purged
@@ -209,7 +226,7 @@ impl Replayed {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::files::checksums::{BLOCK, Checksums};
+    use crate::files::checksums::{BLOCK, Check, Checksums};
 
     fn at(index: u64) -> Position {
         Position {
@@ -343,6 +360,28 @@ mod tests {
         assert_eq!(read.checkpoint.unwrap().last, Some(at(5)));
         events.push(postcard::to_allocvec(&checkpoint(6, None)).unwrap());
         assert!(decoded(&events).checksums.is_empty());
+    }
+
+    #[test]
+    fn notes_of_truncations_count_until_a_checkpoint_includes_them() {
+        let note = |index| CutNote {
+            index,
+            id: 1,
+            edition: 0,
+            length: 2,
+            last: Some((0, Check::Crc(9))),
+        };
+        let mut events = Vec::from([5, 6].map(|index| cut_event(note(index))));
+        assert_eq!(events[0], [1, 0, 2, 5, 1, 0, 2, 1, 0, 0, 9]);
+        // A version without checksums reads a note as an empty list of entries.
+        assert_eq!(postcard::from_bytes(&events[0]), Ok(entries(0..0)));
+        events.extend(checkpoint_events(
+            &checkpoint(5, None),
+            FileChecksums::new(),
+        ));
+        let mut found = decoded(&events);
+        found.finish().unwrap();
+        assert_eq!(found.cuts, [note(6)]);
     }
 
     #[test]

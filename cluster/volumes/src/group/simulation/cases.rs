@@ -42,7 +42,7 @@ impl Case {
         case
     }
 
-    fn command(&mut self, changes: Vec<Change>) -> Command {
+    pub(super) fn command(&mut self, changes: Vec<Change>) -> Command {
         self.number += 1;
         Command::Write {
             folder: FOLDER.into(),
@@ -64,6 +64,11 @@ impl Case {
     /// The power fails when the system has just written all files back.
     pub(super) async fn restart(&self, ids: &[u64]) {
         for id in ids {
+            if let Some((replica, _)) = self.world.running(*id) {
+                // A replica that waits for its log cannot flush.
+                let _ =
+                    SimRuntime::timeout(Duration::from_millis(1), replica.0.machine.flush()).await;
+            }
             let files = self.world.lock().machines[id].files.clone();
             for (file, bytes) in files.contents() {
                 files.put(file, bytes);
@@ -147,6 +152,7 @@ fn a_file_that_is_shorter_than_any_cut_made_it_is_repaired() {
         let mut case = Case::with_checkpoint(20_000).await;
         case.write(shorten()).await;
         case.assert_all_have(FILE, &[1, 1, 2]).await;
+        case.replica(1).0.machine.flush().await;
         let files = case.world.lock().machines[&1].files.clone();
         for (file, _) in files.contents() {
             files.put(file, vec![1]);
@@ -245,6 +251,74 @@ fn a_lost_copy_is_made_again_no_faster_than_the_rate() {
             SimRuntime::sleep(Duration::from_millis(50)).await;
         }
         assert_eq!(files.used(), length);
+    });
+}
+
+#[test]
+fn a_batch_shares_one_sync_and_each_write_has_its_own_outcome() {
+    use crate::message::{Call, Served, SharedCommand};
+
+    simulate(async {
+        let mut case = Case::with_checkpoint(20_000).await;
+        let write = |folder: &str, epoch, changes| Command::Write {
+            folder: folder.into(),
+            epoch,
+            number: 1,
+            changes,
+        };
+        for folder in ["fenced", "fenced", "invalid"] {
+            let (folder, floor) = (folder.into(), 0);
+            case.world.write(&Command::Claim { folder, floor }).await;
+        }
+        SimRuntime::sleep(Duration::from_secs(1)).await;
+        let batch = [
+            write("fenced", 1, vec![create(FILE)]),
+            write("invalid", 1, vec![append(FILE, 0, vec![3])]),
+            case.command(vec![append(FILE, 20_000, vec![1])]),
+        ];
+        let batch = Call::Writes(Vec::from(batch.map(|one| SharedCommand(one.into()))));
+        let events = |case: &Case| {
+            let replicas = case.world.ids().into_iter().map(|id| case.replica(id));
+            replicas.map(|one| one.0.log.last_event()).sum::<u64>()
+        };
+        let before = events(&case);
+        let served = case.replica(case.leader).serve(batch).await;
+        let Ok(Served::AllWritten(written)) = served else {
+            panic!("{served:?}");
+        };
+        let [
+            (Outcome::Fenced { epoch: 2 }, _),
+            (Outcome::Refused(_), _),
+            (Outcome::Written, seen),
+        ] = written[..]
+        else {
+            panic!("{written:?}");
+        };
+        case.seen = seen;
+        case.assert_all_have(FILE, &[1; 20_001]).await;
+        assert_eq!(events(&case) - before, 3, "one event on each replica");
+    });
+}
+
+#[test]
+fn a_replica_whose_files_are_full_waits_and_then_catches_up() {
+    simulate(async {
+        let mut case = Case::with_checkpoint(20_000).await;
+        let [full, _] = case.followers();
+        let files = case.world.lock().machine(full).files.clone();
+        files.set_capacity(files.used());
+        // The first write stays in the buffer, and the second causes a checkpoint.
+        for (offset, length) in [(20_000, 10), (20_010, 30_000)] {
+            case.write(vec![append(FILE, offset, vec![1; length])])
+                .await;
+            SimRuntime::sleep(Duration::from_secs(3)).await;
+        }
+        assert_eq!(case.replica(full).stopped(), None);
+        files.set_capacity(u64::MAX);
+        SimRuntime::sleep(Duration::from_secs(3)).await;
+        assert_eq!(files.used(), 50_010);
+        case.restart(&[full]).await;
+        case.assert_all_have(FILE, &[1; 50_010]).await;
     });
 }
 

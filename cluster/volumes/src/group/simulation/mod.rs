@@ -28,6 +28,7 @@ use treewarden_consensus::raft::{self, Group, LogBounds};
 use treewarden_persistence::storage::SimulatedDisk;
 use treewarden_persistence::{OpenError, StoreOptions};
 
+use super::pool::Pool;
 use super::{Environment, OpenFailure, Replica, ReplicaError, wire};
 use crate::files::state::{Change, Command, Outcome};
 
@@ -175,7 +176,8 @@ impl World {
                 kept_behind: 10,
             },
             build: Group::<SimRuntime>::build,
-            is_inline: true,
+            pool: Pool::inline(),
+            origin: SimInstant::now(),
         };
         let storage = Box::new(files.storage());
         let replica = match Replica::open(environment, store.journal("volume"), storage).await {
@@ -559,7 +561,11 @@ fn what_was_written_is_on_every_copy_once_and_in_order_whatever_fails() {
     }
     let seeds = number("TREEWARDEN_SEEDS").unwrap_or(SEEDS);
     let (mut told, mut repaired, mut set_aside) = (0, 0, 0);
-    for seed in 0..seeds {
+    // Not every seed damages both a file and a log, so a few more run until both have happened.
+    for seed in 0..seeds + 8 {
+        if seed >= seeds && repaired > 0 && set_aside > 0 {
+            break;
+        }
         println!("seed {seed}");
         let counts = run(seed, false);
         told += counts[0];

@@ -16,8 +16,6 @@ use super::stores::{Question, ask_any, storage};
 use super::*;
 
 const SEEDS: u64 = 4;
-/// The seed of [`volume_recovers_if_its_only_copy_of_a_block_is_unconfirmed`].
-const UNCONFIRMED_SEED: u64 = 2;
 /// So many ranges have an entity.
 const RANGES: u16 = 8;
 /// How long a call waits for a majority.
@@ -208,7 +206,7 @@ fn no_answered_event_is_lost_and_no_stale_owner_writes_while_owners_and_copies_f
         return;
     }
     let seeds = 0..number("TREEWARDEN_SEEDS").unwrap_or(SEEDS);
-    let all = seeds.filter(|seed| *seed != UNCONFIRMED_SEED).map(|seed| {
+    let all = seeds.map(|seed| {
         println!("seed {seed}");
         run(seed, false)
     });
@@ -222,12 +220,4 @@ fn no_answered_event_is_lost_and_no_stale_owner_writes_while_owners_and_copies_f
     let has_tried = |count: &fn(&Counts) -> u64| all.iter().any(|run| count(run) > 0);
     assert!(counted.iter().all(has_tried), "{all:?}");
     println!("{all:?}");
-}
-
-/// One replica lags, a second loses its disk, and the third crashes after it has truncated a file.
-/// No replica can confirm the truncated block, so the third cannot send a snapshot to the others.
-#[test]
-#[ignore = "it fails: see the limits in docs/concepts/volumes.md"]
-fn volume_recovers_if_its_only_copy_of_a_block_is_unconfirmed() {
-    run(UNCONFIRMED_SEED, false);
 }

@@ -168,6 +168,77 @@ fn a_truncation_inside_a_damaged_block_does_not_hide_the_damage() {
     });
 }
 
+/// One replica lags behind the leader's log, and a second loses its disk. The leader truncates the
+/// file to `kept` bytes and appends to it in between, and then restarts twice.
+async fn lose_all_but_the_truncated_replica(kept: usize) {
+    let mut case = Case::with_checkpoint(20_000).await;
+    let ([late, lost], leader) = (case.followers(), case.leader);
+    case.world.stop(late, false);
+    case.write(vec![append(FILE, 20_000, vec![1; LENGTH - 20_000])])
+        .await;
+    SimRuntime::sleep(Duration::from_secs(2)).await;
+    let end = kept as u64;
+    case.write(vec![cut(FILE, end + 9), append(FILE, end + 9, vec![3])])
+        .await;
+    case.write(vec![cut(FILE, end), append(FILE, end, vec![2; 5])])
+        .await;
+    SimRuntime::sleep(Duration::from_secs(2)).await;
+    case.world.stop(lost, true);
+    for _ in 0..2 {
+        case.restart(&[leader]).await;
+        assert_eq!(case.replica(leader).blocks().unconfirmed(), 0);
+        SimRuntime::sleep(Duration::from_secs(2)).await;
+    }
+    let new = case.world.add();
+    for id in [late, new] {
+        case.world.start(id).await;
+    }
+    case.write(Vec::new()).await;
+    case.becomes_whole().await;
+    case.assert_all_have(FILE, &[&CONTENT[..kept], &[2; 5]].concat())
+        .await;
+    assert_eq!(case.world.lock().false_alarms, [0; 0]);
+}
+
+#[test]
+fn the_only_complete_replica_rebuilds_the_others_after_a_truncation_and_a_crash() {
+    for kept in [0, 30_000, BLOCK as usize, LENGTH - 100] {
+        simulate(lose_all_but_the_truncated_replica(kept));
+    }
+}
+
+#[test]
+fn a_truncation_that_was_never_committed_costs_no_checksums() {
+    simulate(async {
+        let mut case = Case::with_checkpoint(LENGTH).await;
+        for id in case.followers() {
+            case.world.stop(id, false);
+        }
+        let replica = case.replica(case.leader);
+        let write = replica.write(case.command(vec![cut(FILE, 2)]));
+        let written = SimRuntime::timeout(Duration::from_millis(300), write).await;
+        assert!(written.is_err(), "{written:?}");
+        case.restart(&[case.leader]).await;
+        assert_eq!(case.replica(case.leader).blocks().unconfirmed(), 0);
+        assert!(case.read(case.leader).await.unwrap() == CONTENT);
+    });
+}
+
+#[test]
+fn damage_in_the_kept_part_of_a_block_is_found_after_a_crash() {
+    simulate(async {
+        let mut case = Case::with_checkpoint(LENGTH).await;
+        case.write(vec![cut(FILE, 2), append(FILE, 2, vec![2])])
+            .await;
+        SimRuntime::sleep(Duration::from_secs(2)).await;
+        case.damage(case.leader, Damage::FlippedBit, 1);
+        case.restart(&[case.leader]).await;
+        scrub(&case.replica(case.leader)).await;
+        assert_eq!(case.replica(case.leader).blocks().damaged(), 1);
+        case.assert_all_have(FILE, &[1, 1, 2]).await;
+    });
+}
+
 #[test]
 fn a_replica_keeps_writing_to_a_file_that_was_deleted() {
     simulate(async {
