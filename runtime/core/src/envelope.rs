@@ -215,6 +215,10 @@ impl MessageContext {
         self.receipt.as_ref()?.tag.clone()?.downcast().ok()
     }
 
+    pub(crate) fn has_receipt(&self) -> bool {
+        self.receipt.is_some()
+    }
+
     pub(crate) fn sender(&self) -> Sender {
         self.sender
     }

@@ -32,7 +32,7 @@ use crate::{
 
 /// What travels with a message, in the hands of whoever has yet to handle it. If it is dropped, its receipt hears that the message was not handled.
 #[derive(Default)]
-pub struct Travelling(Option<Arc<MessageContext>>);
+pub struct Travelling(pub(crate) Option<Arc<MessageContext>>);
 
 impl Travelling {
     /// What came with the message that `host` handles just now.
@@ -48,6 +48,12 @@ impl Travelling {
     #[inline]
     pub fn get(&self) -> Option<&MessageContext> {
         self.0.as_deref()
+    }
+
+    /// Returns whether a receipt waits for the message to be handled.
+    #[inline]
+    pub fn has_receipt(&self) -> bool {
+        self.get().is_some_and(MessageContext::has_receipt)
     }
 
     /// Whether the message is worth nothing any more.
@@ -93,6 +99,7 @@ pub struct Guest {
 
 impl Guest {
     /// The number has to be odd, and different from those of other guests: addresses of actors are even.
+    /// With 0, the code runs as if it were outside any actor.
     #[inline]
     pub fn new(id: usize, travelling: &Travelling) -> Self {
         let inherited = travelling.0.as_ref();

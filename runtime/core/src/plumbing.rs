@@ -41,5 +41,6 @@ pub mod routing {
 /// Small actors that live in an ordinary one: their handlers are polled within its own, and what the runtime does around a handler is done
 /// around each of theirs.
 pub mod guest {
+    pub use crate::cell::detached::DetachedAddress;
     pub use crate::guest::{Guest, Travelling, current, discard, reject};
 }

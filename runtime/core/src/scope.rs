@@ -69,6 +69,13 @@ pub(crate) fn enter_guest(guest: usize, context: Option<&Arc<MessageContext>>) -
     }
 }
 
+/// Changes the identity of the guest that is being polled, until its scope ends.
+pub(crate) fn rename_guest(address: usize) {
+    if CURRENT.load() & 1 == 1 {
+        CURRENT.store(address);
+    }
+}
+
 impl Drop for Entered {
     #[inline]
     fn drop(&mut self) {

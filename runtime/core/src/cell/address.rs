@@ -65,13 +65,30 @@ where
     S: Starter<A>,
     W: Watch,
 {
+    host_in(Phase::Between, cell, actor, starter, watch)
+}
+
+/// Like [`host`]. In [`Phase::Running`], `actor` is the instance of an incarnation that has started.
+#[inline]
+pub(super) fn host_in<A, S, W>(
+    phase: Phase,
+    cell: Arc<Cell<A::Msg>>,
+    actor: Option<A>,
+    starter: S,
+    watch: W,
+) -> impl Future<Output = ()> + Send
+where
+    A: Actor,
+    S: Starter<A>,
+    W: Watch,
+{
     let cell_at = cell.address();
     let address = Box::new(Address {
         cell,
         actor,
         starter,
         watch,
-        phase: Phase::Between,
+        phase,
     });
     Host {
         stage: Stage::Resting(Some(address)),

@@ -153,6 +153,20 @@ impl Core {
         ColdGuard(cold)
     }
 
+    /// Returns whether the address has had a watcher, a resource, a stash, a task or a failure
+    /// request.
+    pub(super) fn has_extras(&self) -> bool {
+        self.cold().is_some_and(|cold| cold.colder.is_some())
+    }
+
+    /// Returns whether the current incarnation has recorded a failure or a kill as its exit.
+    pub(super) fn has_exited(&self) -> bool {
+        self.cold().is_some_and(|cold| {
+            let exit = cold.last_exit.as_ref();
+            exit.is_some_and(|exit| exit.incarnation == self.incarnation())
+        })
+    }
+
     /// Before the address is hosted.
     pub(crate) fn set_observer(&self, observer: Arc<dyn Observer>) {
         self.make_cold().observer = Some(observer);

@@ -7,6 +7,7 @@
 //! | `guarded` | polling user code: kill, panic, scope |
 //! | `cold` | what most addresses never have: watchers, an observer, resources, a stash |
 //! | `address` | its task, and what an idle actor gives back |
+//! | `detached` | an address without a task, for a guest |
 //! | `run` | the life of an address: incarnations, one after the other |
 //! | `serve`, `handling`, `park` | the loop over messages; one handler; sleep |
 //! | `poll_budget` | how long one poll of it goes on |
@@ -51,6 +52,7 @@
 
 pub(crate) mod address;
 mod cold;
+pub(crate) mod detached;
 pub(crate) mod guarded;
 mod handling;
 mod injected;

@@ -278,7 +278,7 @@ impl System {
     }
 
     /// The same on the runtime of the caller, without a handle: all workers count those in one place.
-    fn spawn_task_here(&self, task: impl Future<Output = ()> + Send + 'static) {
+    pub(crate) fn spawn_task_here(&self, task: impl Future<Output = ()> + Send + 'static) {
         match &self.inner.task_scheduler {
             None => drop(tokio::spawn(SpendsCoopBudget { task })),
             Some(scheduler) => drop(tokio::spawn(scheduler.pass(Box::pin(task)))),
@@ -306,8 +306,21 @@ impl System {
         Ok(())
     }
 
-    fn next_id(&self) -> ActorId {
+    pub(crate) fn next_id(&self) -> ActorId {
         ActorId(self.inner.ids.next())
+    }
+
+    /// Creates a cell with the default mailbox and no orders.
+    pub(crate) fn default_cell<M: Send + 'static>(
+        &self,
+        id: ActorId,
+        path: Arc<str>,
+    ) -> Arc<Cell<M>> {
+        let config = Mailbox::default().queue_config(message_of, accessors());
+        Arc::new(Cell {
+            queue: Queue::new(config.expect("the default mailbox weighs nothing")),
+            core: Core::new(id, Some(path), self.clone(), 0),
+        })
     }
 
     fn cell<M>(
