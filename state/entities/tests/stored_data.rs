@@ -1,6 +1,7 @@
 //! A change that would hide stored data is refused: another model, another key type, a shared name.
 
 use std::borrow::Cow;
+use std::sync::atomic::{AtomicU32, Ordering};
 
 use tracing::Level;
 use treewarden_entities::{Entities, Key, Kind, accept_key_type};
@@ -314,4 +315,42 @@ async fn listings_and_read_models_do_not_see_the_record() {
         Vec::from_iter(batch.iter().map(|(journal, _)| &**journal)),
         ["accounts/1"]
     );
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_refused_key_type_does_not_list_the_journals_for_each_key() {
+    static PARSED: AtomicU32 = AtomicU32::new(0);
+
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    struct Counted(u32);
+
+    impl Key for Counted {
+        fn with_bytes<R>(&self, read: impl FnOnce(&[u8]) -> R) -> R {
+            self.0.with_bytes(read)
+        }
+
+        fn text(&self) -> Cow<'_, str> {
+            self.0.text()
+        }
+
+        fn parse(text: &str) -> Option<Self> {
+            PARSED.fetch_add(1, Ordering::Relaxed);
+            <u32 as Key>::parse(text).map(Self)
+        }
+    }
+
+    let store = new_store().await;
+    for number in 0..100 {
+        write_unrecorded(&store, &format!("accounts/user-{number}")).await;
+    }
+    let (accounts, child) = by_events(&store);
+    let _running = start([child]).await;
+    for key in 0..20 {
+        assert_eq!(pay(&accounts, Counted(key)).await, Err(AskError::Dead));
+    }
+    assert!(PARSED.load(Ordering::Relaxed) < 200);
+    accept_key_type::<Counted>(&store, "accounts")
+        .await
+        .unwrap();
+    assert_eq!(pay(&accounts, Counted(20)).await, Ok(100));
 }

@@ -23,8 +23,18 @@ pub struct KeyCheck {
     kind: Arc<str>,
     /// Whether the shard of a key selects the store.
     by_shard: bool,
-    /// The stores by their history, with whether the record is durable in them.
-    checked: Mutex<HashMap<u64, Arc<OnceCell<()>>>>,
+    /// The stores by their history.
+    checked: Mutex<HashMap<u64, Arc<Checked>>>,
+}
+
+/// The progress of the check in one store.
+#[derive(Default)]
+struct Checked {
+    /// Set once the record is durable.
+    recorded: OnceCell<()>,
+    /// Until then: a revision of the record, and whether the key type may replace that revision.
+    /// Reaching this verdict lists all journals, which must not be repeated for each activation.
+    verdict: Mutex<Option<(u64, Result<(), Failure>)>>,
 }
 
 impl KeyCheck {
@@ -53,9 +63,18 @@ impl KeyCheck {
             .or_default()
             .clone();
         let check = async || {
-            if self.is_recorded::<K, E>(store, key).await.map_err(Some)? {
-                return Ok(());
-            }
+            let revision = store.journal(journal_of(&self.kind)).last_sequence();
+            let known = checked.verdict.locked().clone();
+            let verdict = match known {
+                Some((judged, verdict)) if judged == revision => verdict,
+                _ => match self.is_recorded::<K, E>(store, key).await {
+                    Ok(true) => return Ok(()),
+                    Err(failure) if !failure.is_permanent() => return Err(Some(failure)),
+                    verdict => verdict.map(drop),
+                },
+            };
+            *checked.verdict.locked() = Some((revision, verdict.clone()));
+            verdict.map_err(Some)?;
             // Reads must keep working on a full disk. The next activation tries again.
             let written = Record::new(Some(key)).write(store, &self.kind).await;
             written.map_err(|error| {
@@ -63,7 +82,7 @@ impl KeyCheck {
                 None
             })
         };
-        match checked.get_or_try_init(check).await {
+        match checked.recorded.get_or_try_init(check).await {
             Err(Some(failure)) => Err(failure),
             Ok(()) | Err(None) => Ok(()),
         }
