@@ -1,42 +1,53 @@
 //! [`WholeActor`]: runs a full actor as an entity.
 //!
-//! The actor has its own address, task and mailbox. The entity starts it for the first message,
-//! forwards messages to it, and stops it at passivation. The mailbox survives a crash of the actor.
-//! If the actor crashes too often, the entity fails.
-//!
-//! If shards can move, the entity forwards one message at a time. The others stay in the entity's
-//! queue, from which they can be handed off even if the actor hangs.
+//! An ordinary actor has its own [task and mailbox](crate::running). A persistent actor runs
+//! [in its host](crate::light) until it uses its address.
 
 use std::fmt;
 use std::future::Future;
 use std::mem;
 use std::pin::Pin;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
-use tokio::sync::watch;
 use treewarden_base::lease::Token;
-use treewarden_runtime::plumbing::guest::{self, Travelling};
-use treewarden_runtime::plumbing::host::{HostHandle, HostSpec};
-use treewarden_runtime::{
-    Actor, ActorRef, AddressState, DeadLetterReason, ExitReason, Failure, Init, TellError,
-};
+use treewarden_runtime::{Actor, Failure, Init};
 
 use crate::context::EntityContext;
-use crate::cycle::as_entity;
 use crate::entity::{EndReason, Entity};
-use crate::host::{Control, HostMessage};
-use crate::key::{self, Key};
+use crate::key::Key;
 use crate::kind::Kind;
-use crate::restarter::{Phase, Restarter};
-use crate::watched::{Activity, Watched};
+use crate::light::{Driver, Light};
+use crate::running::Running;
 
 /// An [`Entity`] that runs an [`Actor`]. See [`Kind::of_actors`].
 pub struct WholeActor<K: Key, A: Actor> {
-    make: Make<K, A>,
-    /// This is `false` for a persistent actor, whose timers survive passivation.
-    timers_keep_awake: bool,
-    memory_of: Option<fn(&A) -> usize>,
-    running: Option<Running<A::Msg>>,
+    pub(crate) recipe: Arc<Recipe<K, A>>,
+    pub(crate) stage: Stage<A>,
+}
+
+/// What all entities of one type share.
+pub(crate) struct Recipe<K, A: Actor> {
+    pub(crate) make: Make<K, A>,
+    /// This is set for persistent actors.
+    driver: Option<&'static dyn Driver<A>>,
+    pub(crate) memory_of: Option<fn(&A) -> usize>,
+}
+
+impl<K, A: Actor> Recipe<K, A> {
+    pub(crate) fn driver(&self) -> &'static dyn Driver<A> {
+        self.driver.expect("only persistent actors run in a host")
+    }
+
+    pub(crate) fn heap_bytes(&self, actor: &A) -> usize {
+        self.memory_of.map_or(0, |memory_of| memory_of(actor))
+    }
+}
+
+/// Where the actor runs. The boxes keep the host's table small, including its unused slots.
+pub(crate) enum Stage<A: Actor> {
+    Stopped,
+    Light(Box<Light<A>>),
+    Running(Box<Running<A::Msg>>),
 }
 
 pub(crate) type Making<A> = Pin<Box<dyn Future<Output = Result<A, <A as Actor>::Error>> + Send>>;
@@ -90,7 +101,7 @@ impl<K: Key, A: Actor> Kind<WholeActor<K, A>> {
         let make = move |key: K, _: Token, init: Init<A::Msg>| -> Making<A> {
             Box::pin(factory(key, init))
         };
-        Self::made_by(name, Arc::new(make), true)
+        Self::made_by(name, Arc::new(make), None)
     }
 
     /// Sets the function that returns the heap memory of an actor, in bytes.
@@ -99,19 +110,32 @@ impl<K: Key, A: Actor> Kind<WholeActor<K, A>> {
     /// actor, it could be `|cart| cart.state().len() * 32`. The function runs after each message,
     /// so it must be fast. Without it, each actor counts as several hundred bytes.
     pub fn memory_of(self, memory_of: fn(&A) -> usize) -> Self {
-        self.adjusted(move |entity| entity.memory_of = Some(memory_of))
+        let shared = OnceLock::new();
+        self.adjusted(move |entity| {
+            let recipe = shared.get_or_init(|| {
+                Arc::new(Recipe {
+                    make: entity.recipe.make.clone(),
+                    driver: entity.recipe.driver,
+                    memory_of: Some(memory_of),
+                })
+            });
+            entity.recipe = recipe.clone();
+        })
     }
 
     pub(crate) fn made_by(
         name: impl Into<Arc<str>>,
         make: Make<K, A>,
-        timers_keep_awake: bool,
+        driver: Option<&'static dyn Driver<A>>,
     ) -> Self {
-        Self::new(name, move |_| WholeActor {
-            make: make.clone(),
-            timers_keep_awake,
+        let recipe = Arc::new(Recipe {
+            make,
+            driver,
             memory_of: None,
-            running: None,
+        });
+        Self::new(name, move |_| WholeActor {
+            recipe: recipe.clone(),
+            stage: Stage::Stopped,
         })
     }
 }
@@ -124,136 +148,63 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
     const FORWARDS: bool = true;
 
     async fn started(&mut self, cx: &mut EntityContext<Self>) -> Result<(), Failure> {
-        let (make, key, token) = (self.make.clone(), cx.key().clone(), cx.token());
-        let hash = key::hash(&key);
-        let activity = Arc::new(Activity::new(cx.entities.guest(hash)));
-        let (entities, stopped) = (cx.entities.clone(), key.clone());
-        let on_self_stop = move || {
-            if let Some(host) = entities.inner.shared_host(hash).host.get() {
-                // If the mailbox is full, the entity is passivated when it has been idle.
-                let _ = host.try_tell(HostMessage::control(Control::ActorStopped(
-                    hash,
-                    stopped.clone(),
-                )));
-            }
-        };
-        let restarter = Restarter::new(cx.system().clone(), activity.clone(), on_self_stop);
-        let restarter = Arc::new(restarter);
-        let (shared, memory_of) = (activity.clone(), self.memory_of);
-        let factory = move |init| {
-            let (mut making, activity) = (make(key.clone(), token, init), shared.clone());
-            async move {
-                let actor = as_entity(activity.entity(), making.as_mut()).await?;
-                Ok(Some(Watched {
-                    actor,
-                    activity,
-                    memory_of,
-                }))
-            }
-        };
-        let spec = HostSpec::new(cx.path());
-        let (actor, host) =
-            cx.system()
-                .host::<Watched<A>, _, _>(spec, factory, restarter.clone())?;
-        drop(restarter.host.set(host.clone()));
-        let running = self.running.insert(Running {
-            actor,
-            host,
-            phase: restarter.phase.subscribe(),
-            restarter,
-            activity,
-        });
-        running.host.start();
-        let phase = running
-            .phase
-            .wait_for(|phase| !matches!(phase, Phase::Starting))
-            .await;
-        match phase.map(|phase| phase.clone()) {
-            Ok(Phase::Over(ExitReason::Normal)) => cx.stop(),
-            Ok(Phase::Over(reason)) => return Err(failure_of(reason)),
-            _ if running.activity.stopped_at_start() => cx.stop(),
-            _ => {}
+        if self.recipe.driver.is_some() {
+            // Without the box, every suspended handler would be as large as a start.
+            return Box::pin(self.start_light(cx)).await;
         }
+        self.stage = Stage::Running(Box::new(Running::start(&self.recipe, cx).await?));
         Ok(())
     }
 
     async fn handle(&mut self, msg: A::Msg, cx: &mut EntityContext<Self>) -> Result<(), Failure> {
-        let running = self.running.as_ref().expect("it has started");
-        // The receipt moves with the message, and reports when the actor has handled it.
-        let (actor, travelling) = (&running.actor, mem::take(&mut cx.travelling));
-        let can_move = cx.entities.inner.remote.is_some();
-        let queued = || running.restarter.message_queued();
-        // The host reads the memory use when this returns.
-        let told = if can_move || self.memory_of.is_some() {
-            let activity = &running.activity;
-            activity.tell_and_wait(actor, msg, travelling, queued).await
-        } else {
-            let told = match travelling.into_context() {
-                Some(context) => actor.tell_with(msg, context).await,
-                None => actor.tell(msg).await,
-            };
-            told.map(|()| queued())
-        };
-        match told {
-            Ok(()) => {
-                // The host ignores the actor's notice while this handler is waiting.
-                if running.restarter.is_dormant() {
-                    cx.stop();
-                }
-                Ok(())
-            }
-            Err(TellError::Full(_) | TellError::TooHeavy(_)) => Err(Failure::msg(
-                "the mailbox of the actor rejected the message",
-            )),
-            Err(TellError::Stopped(msg) | TellError::Gone(msg)) => {
-                let phase = running.phase.borrow().clone();
-                match phase {
-                    Phase::Over(ExitReason::Normal) => {
-                        let (path, reason) = (|| cx.path(), DeadLetterReason::Stopped);
-                        guest::discard(cx.system(), path, msg, Travelling::default(), reason);
-                        cx.stop();
-                        Ok(())
-                    }
-                    Phase::Over(reason) => Err(Failure::permanent(format!(
-                        "the actor is not restarted any more: {reason}"
-                    ))),
-                    _ => Err(Failure::msg("the actor has stopped")),
-                }
-            }
+        if let Stage::Running(running) = &self.stage {
+            let reports_memory = self.recipe.memory_of.is_some();
+            return running.forward(msg, reports_memory, cx).await;
         }
+        self.handle_light(msg, cx).await;
+        Ok(())
     }
 
     async fn stopped(&mut self, _reason: &EndReason, _cx: &mut EntityContext<Self>) {
-        let Some(mut running) = self.running.take() else {
-            return;
-        };
-        running.restarter.stop_restarting();
-        // The actor handles the messages in its mailbox first.
-        running.host.stop(true);
-        let has_ended = |phase: &Phase| matches!(phase, Phase::Dormant | Phase::Over(_));
-        // This cannot fail, because `running` holds the sender.
-        let _ = running.phase.wait_for(has_ended).await;
+        match mem::replace(&mut self.stage, Stage::Stopped) {
+            Stage::Stopped => {}
+            Stage::Light(mut light) => self.recipe.driver().stop(light.actor()).await,
+            Stage::Running(mut running) => running.stop().await,
+        }
+    }
+
+    fn check_background(&mut self) -> Result<(), Failure> {
+        match &mut self.stage {
+            Stage::Light(light) => self.recipe.driver().check(light.actor()),
+            Stage::Stopped | Stage::Running(_) => Ok(()),
+        }
+    }
+
+    async fn repair(&mut self, failure: Failure, cx: &mut EntityContext<Self>) {
+        Box::pin(self.fail_light(failure, cx)).await;
     }
 
     fn has_stopped(&self) -> bool {
-        let running = self.running.as_ref();
-        running.is_some_and(|running| running.restarter.has_stopped())
+        matches!(&self.stage, Stage::Running(running) if running.restarter.has_stopped())
     }
 
     fn is_busy_by_itself(&self) -> bool {
-        let running = self.running.as_ref();
-        running.is_some_and(|running| {
-            running.activity.is_busy() || self.timers_keep_awake && running.host.has_timers()
-        })
+        let Stage::Running(running) = &self.stage else {
+            return false;
+        };
+        // The timers of a persistent actor survive passivation.
+        running.activity.is_busy() || self.recipe.driver.is_none() && running.host.has_timers()
     }
 
-    /// Includes an estimate for the task, the address and the mailbox.
     fn memory(&self) -> usize {
-        let held = self
-            .running
-            .as_ref()
-            .map(|running| running.activity.memory());
-        (700 + size_of::<A>()).saturating_add(held.unwrap_or(0))
+        match &self.stage {
+            Stage::Stopped => size_of::<Self>(),
+            Stage::Light(light) => light.memory(),
+            // This includes an estimate for the task, the address and the mailbox.
+            Stage::Running(running) => {
+                (700 + size_of::<A>()).saturating_add(running.activity.memory())
+            }
+        }
     }
 
     fn label(msg: &A::Msg) -> &'static str {
@@ -261,41 +212,12 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
     }
 }
 
-/// A started actor. Dropping this value kills it.
-struct Running<M> {
-    actor: ActorRef<M>,
-    host: HostHandle,
-    restarter: Arc<Restarter>,
-    activity: Arc<Activity>,
-    phase: watch::Receiver<Phase>,
-}
-
-impl<M> Drop for Running<M> {
-    fn drop(&mut self) {
-        self.restarter.stop_restarting();
-        // This also cancels a pending restart.
-        let phase = self
-            .restarter
-            .phase
-            .send_replace(Phase::Over(ExitReason::Killed));
-        if !matches!(phase, Phase::Dormant | Phase::Over(_)) {
-            self.host.kill();
-        }
-        self.host.mark(AddressState::Stopped);
-        self.host.retire();
-    }
-}
-
-fn failure_of(reason: ExitReason) -> Failure {
-    match reason {
-        ExitReason::Failed(failure) => failure,
-        reason => Failure::msg(reason.to_string()),
-    }
-}
-
 impl<K: Key, A: Actor> fmt::Debug for WholeActor<K, A> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let actor = self.running.as_ref().map(|running| &running.actor);
+        let actor = match &self.stage {
+            Stage::Running(running) => Some(&running.actor),
+            Stage::Stopped | Stage::Light(_) => None,
+        };
         f.debug_struct("WholeActor").field("actor", &actor).finish()
     }
 }

@@ -26,7 +26,11 @@ pub struct EntityContext<E: Entity> {
     /// The number of messages that can still be stashed.
     pub(crate) stash_capacity: u32,
     pub(crate) requests: Option<Box<Requests<E::Msg>>>,
+    pub(crate) background: Option<Background>,
 }
+
+/// Work that the host runs after a handler, concurrently with the following handlers.
+pub(crate) type Background = futures_util::future::BoxFuture<'static, ()>;
 
 /// The requests that a handler has made through its context.
 pub(crate) struct Requests<M> {

@@ -3,17 +3,20 @@
 use std::future::Future;
 use std::sync::Arc;
 
+use futures_util::future::BoxFuture;
 use treewarden_base::lease::Token;
 use treewarden_persistence::Store;
 use treewarden_persistence::actor::{
-    EventSourced, Persistent, PersistentOptions, StateStored, Whole,
+    EventSourced, Host, Persistent, PersistentOptions, Release, StateStored, Whole,
 };
-use treewarden_runtime::{Failure, Init};
+use treewarden_runtime::plumbing::guest::Travelling;
+use treewarden_runtime::{Context, Failure, FailureHandle, Init};
 
 use crate::actors::WholeActor;
 use crate::key::{Key, ShardId};
 use crate::key_type::KeyCheck;
 use crate::kind::Kind;
+use crate::light::{Driver, Services, Work};
 
 impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
     /// Creates an entity type of [event-sourced](EventSourced) actors.
@@ -26,6 +29,20 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
     ///
     /// An entity is not activated if its journal was written with another persistence model, or if
     /// `K` would hide entities that were stored with [another key type](Key::encoding).
+    ///
+    /// # Memory
+    ///
+    /// The entity runs in its [host](Self::hosts), without a task or a mailbox, and takes about 350
+    /// bytes beyond its state while it is idle. A handler that blocks its thread therefore delays
+    /// the other entities of that host.
+    ///
+    /// The entity gets a task and a mailbox, and takes about 2 KB until it is passivated, once it
+    /// uses its address. It does so if the factory keeps its [`Init`] or [`Init::myself`], if it has
+    /// durable `Timers`, or if a handler uses the timers, monitors, streams, tasks or stash of
+    /// [`Effects::context`](treewarden_persistence::actor::Effects::context). An entity whose
+    /// restart after a crash has failed also gets a task.
+    ///
+    /// # Examples
     ///
     /// ```
     /// use treewarden_entities::Kind;
@@ -139,6 +156,7 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
     {
         let (kind, key_max) = (name.clone(), crate::key::text_max(&name));
         let check = Arc::new(KeyCheck::new(name.clone(), by_shard));
+        let options = Arc::new(options);
         let make = move |key: K, token, init| -> crate::actors::Making<Persistent<A>> {
             // Senders check this too, but not those on nodes of an earlier release.
             if key.text().len() > key_max {
@@ -153,10 +171,10 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
                 let store = opening.await?;
                 check.run::<K, A::Event>(&store, &key).await?;
                 let actor = making.await.map_err(Into::into)?;
-                Ok(options.actor(actor, &store.journal(journal)))
+                Ok(Persistent::new(actor, store.journal(journal), options))
             })
         };
-        Self::made_by(name, Arc::new(make), false).with_journals()
+        Self::made_by(name, Arc::new(make), Some(&InHost)).with_journals()
     }
 }
 
@@ -197,5 +215,57 @@ impl<K: Key, A: StateStored> Kind<WholeActor<K, Persistent<Whole<A>>>> {
                 async move { making.await.map(Whole) }
             },
         )
+    }
+}
+
+/// Runs persistent actors in the hosts of their entities.
+struct InHost;
+
+impl<A: EventSourced> Driver<Persistent<A>> for InHost {
+    fn start<'a>(
+        &self,
+        actor: &'a mut Persistent<A>,
+        mut services: Services<'a, Persistent<A>>,
+    ) -> Work<'a> {
+        Box::pin(async move { actor.start_in(&mut services).await })
+    }
+
+    fn handle<'a>(
+        &self,
+        actor: &'a mut Persistent<A>,
+        msg: A::Msg,
+        mut services: Services<'a, Persistent<A>>,
+    ) -> Work<'a> {
+        Box::pin(async move { actor.handle_in(msg, &mut services).await })
+    }
+
+    fn stop<'a>(&self, actor: &'a mut Persistent<A>) -> BoxFuture<'a, ()> {
+        Box::pin(actor.settled())
+    }
+
+    fn check(&self, actor: &mut Persistent<A>) -> Result<(), Failure> {
+        actor.check()
+    }
+
+    fn report_to(&self, actor: &mut Persistent<A>, incarnation: FailureHandle<A::Msg>) {
+        actor.report_to(incarnation);
+    }
+}
+
+impl<A: EventSourced> Host<A> for Services<'_, Persistent<A>> {
+    fn context(&mut self) -> &mut Context<Persistent<A>> {
+        Services::context(self)
+    }
+
+    fn take_message(&mut self) -> Travelling {
+        Services::take_message(self)
+    }
+
+    fn is_stopping(&self) -> bool {
+        Services::is_stopping(self)
+    }
+
+    fn run(&mut self, release: Release) {
+        self.run_in_background(release);
     }
 }

@@ -122,6 +122,24 @@ pub trait Entity: Sized + Send + 'static {
         false
     }
 
+    /// Returns the failure of the entity's background work, if it has failed. Not part of the
+    /// public API.
+    #[doc(hidden)]
+    fn check_background(&mut self) -> Result<(), Failure> {
+        Ok(())
+    }
+
+    /// Recovers from a failure of the background work. Not part of the public API.
+    #[doc(hidden)]
+    fn repair(
+        &mut self,
+        failure: Failure,
+        cx: &mut EntityContext<Self>,
+    ) -> impl Future<Output = ()> + Send {
+        let _ = (failure, cx);
+        async {}
+    }
+
     /// Whether `handle` only passes messages on to an actor. Not part of the public API.
     #[doc(hidden)]
     const FORWARDS: bool = false;

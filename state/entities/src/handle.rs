@@ -10,7 +10,6 @@ use std::sync::{Arc, OnceLock};
 
 use treewarden_base::lease::Token;
 use treewarden_base::random;
-use treewarden_runtime::plumbing::guest;
 use treewarden_runtime::{ActorRef, MessageContext, Reply, System, TellError};
 
 use crate::ask::Ask;
@@ -453,9 +452,9 @@ impl<K: Key, M: Send + 'static> Inner<K, M> {
         }
         // Two entities that wait for capacity in each other's queues would deadlock. A plain entity
         // stops waiting after a timeout. An actor entity does so only if it is part of a cycle.
-        let passed = match guest::current() == waiter {
-            true => tokio::time::timeout(cycle::TIMEOUT, passing).await.ok(),
-            false => cycle::unless_deadlocked(waiter, self.guest(hash), passing).await,
+        let passed = match cycle::is_actor(waiter) {
+            false => tokio::time::timeout(cycle::TIMEOUT, passing).await.ok(),
+            true => cycle::unless_deadlocked(waiter, self.guest(hash), passing).await,
         };
         passed.unwrap_or_else(|| {
             tracing::warn!(

@@ -50,6 +50,8 @@ mod key;
 #[cfg(feature = "persistence")]
 mod key_type;
 mod kind;
+#[cfg_attr(not(feature = "persistence"), allow(dead_code))]
+mod light;
 mod locate;
 mod metrics;
 mod monitor;
@@ -57,6 +59,7 @@ mod recipient;
 #[cfg(feature = "persistence")]
 mod reminders;
 mod restarter;
+mod running;
 mod session;
 mod stragglers;
 mod tell;

@@ -6,7 +6,7 @@
 //! would stop in the same way.
 
 use std::sync::atomic::{AtomicBool, Ordering, fence};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::runtime::Handle;
@@ -35,8 +35,30 @@ pub(crate) enum Phase {
     Over(ExitReason),
 }
 
+/// What an actor was doing when it failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Cause {
+    Start,
+    Handler,
+    Reminder,
+}
+
+/// Records the failure of an actor, and returns how it recovers.
+pub(crate) fn decide(failures: &mut Failures, reason: &ExitReason, cause: Cause) -> Recovery {
+    let is_permanent = matches!(reason, ExitReason::Failed(failure) if failure.is_permanent());
+    match cause {
+        // A reminder has its own limit, and must not make the entity unavailable.
+        Cause::Reminder => Recovery::Restart,
+        _ => failures.note(Instant::now(), LIMIT, cause == Cause::Start, is_permanent),
+    }
+}
+
+pub(crate) fn log_failure(path: &str, reason: &ExitReason, recovery: Recovery) {
+    tracing::warn!(%path, %reason, ?recovery, "the actor of an entity failed");
+}
+
 pub(crate) struct Restarter {
-    pub(crate) host: OnceLock<HostHandle>,
+    host: HostHandle,
     activity: Arc<Activity>,
     pub(crate) phase: watch::Sender<Phase>,
     system: System,
@@ -52,15 +74,18 @@ pub(crate) struct Restarter {
 impl Restarter {
     pub(crate) fn new(
         system: System,
+        host: HostHandle,
         activity: Arc<Activity>,
+        phase: Phase,
+        failures: Failures,
         on_self_stop: impl Fn() + Send + Sync + 'static,
     ) -> Self {
         Self {
-            host: OnceLock::new(),
+            host,
             activity,
-            phase: watch::Sender::new(Phase::Starting),
+            phase: watch::Sender::new(phase),
             system,
-            failures: Mutex::default(),
+            failures: Mutex::new(failures),
             is_stopping: AtomicBool::new(false),
             is_dormant: AtomicBool::new(false),
             on_self_stop: Box::new(on_self_stop),
@@ -93,12 +118,10 @@ impl Restarter {
     }
 
     fn resume(&self, phase: &mut Phase) {
-        if let (Phase::Dormant, Some(host)) = (&*phase, self.host.get())
-            && host.queue_depth() > 0
-        {
+        if matches!(phase, Phase::Dormant) && self.host.queue_depth() > 0 {
             self.is_dormant.store(false, Ordering::Relaxed);
             *phase = Phase::Running;
-            host.start();
+            self.host.start();
         }
     }
 
@@ -129,17 +152,19 @@ impl Restarter {
         host.mark(AddressState::Stopped);
     }
 
-    fn failed(&self, host: &HostHandle, reason: ExitReason, was_starting: bool) {
-        let is_permanent = matches!(&reason, ExitReason::Failed(failure) if failure.is_permanent());
-        // A reminder has its own limit, and must not make the entity unavailable.
-        let recovery = match self.activity.take_is_in_reminder() {
-            true => Recovery::Restart,
-            false => {
-                let mut failures = self.failures.locked();
-                failures.note(Instant::now(), LIMIT, was_starting, is_permanent)
-            }
+    fn failed(&self, reason: ExitReason, cause: Cause) {
+        let cause = match self.activity.take_is_in_reminder() {
+            true => Cause::Reminder,
+            false => cause,
         };
-        tracing::warn!(path = %host.path(), %reason, ?recovery, "the actor of an entity failed");
+        let recovery = decide(&mut self.failures.locked(), &reason, cause);
+        log_failure(&self.host.path(), &reason, recovery);
+        self.recover(reason, recovery);
+    }
+
+    /// Restarts an actor that has failed, now or later, or gives up.
+    pub(crate) fn recover(&self, reason: ExitReason, recovery: Recovery) {
+        let host = &self.host;
         match recovery {
             Recovery::Restart => {
                 host.mark(AddressState::Restarting);
@@ -162,7 +187,7 @@ impl Restarter {
 
 impl Observer for Restarter {
     fn on_life(&self, event: Life) {
-        let host = self.host.get().expect("it is set before the first start");
+        let host = &self.host;
         let is_first = matches!(*self.phase.borrow(), Phase::Starting);
         let is_stopping = self.is_stopping.load(Ordering::SeqCst);
         match event {
@@ -176,12 +201,12 @@ impl Observer for Restarter {
             }
             // The host of the entity retries a failed activation.
             Life::StartFailed { reason, .. } if is_first || is_stopping => self.end(reason),
-            Life::StartFailed { reason, .. } => self.failed(host, reason, true),
+            Life::StartFailed { reason, .. } => self.failed(reason, Cause::Start),
             Life::Exited { reason, .. } => match reason {
                 ExitReason::Shutdown => self.end(reason),
                 reason if is_stopping => self.end(reason),
                 reason if reason.is_orderly() => self.self_stopped(host),
-                reason => self.failed(host, reason, false),
+                reason => self.failed(reason, Cause::Handler),
             },
             Life::Ignored { .. } => self.end(ExitReason::Normal),
             Life::Overran { .. } => {}

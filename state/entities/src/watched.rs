@@ -40,6 +40,13 @@ impl Activity {
         }
     }
 
+    /// Records the state of an incarnation that has run in its host so far.
+    pub(crate) fn resume(&self, has_received: bool, has_stash: bool, heap_bytes: usize) {
+        self.has_received.store(has_received, Ordering::Relaxed);
+        self.set_busy(has_stash);
+        self.memory.store(heap_bytes, Ordering::Relaxed);
+    }
+
     pub(crate) fn entity(&self) -> usize {
         self.entity
     }

@@ -10,6 +10,8 @@ mod durable;
 mod failures;
 mod fates;
 mod floods;
+#[cfg(feature = "persistence")]
+mod light;
 mod messages;
 #[cfg(feature = "persistence")]
 mod reminders;

@@ -71,6 +71,11 @@ pub(crate) fn current_entity() -> usize {
     }
 }
 
+/// Returns whether `entity`, which is being polled, runs an actor, in a task or in its host.
+pub(crate) fn is_actor(entity: usize) -> bool {
+    ACTOR_ENTITY.get() == entity
+}
+
 /// Polls the code of an actor as the handler of `entity`.
 pub(crate) fn as_entity<F: Future + ?Sized>(
     entity: usize,

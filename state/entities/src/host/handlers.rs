@@ -4,7 +4,7 @@
 //! allocation. A handler that waits keeps its box and is polled when it is woken, and the next
 //! handler gets another box. The future owns the entity, and returns it when it completes.
 
-use std::future::Future;
+use std::future::{Future, poll_fn};
 use std::mem;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -16,8 +16,9 @@ use tokio::runtime::Handle;
 use treewarden_runtime::plumbing::guest::Guest;
 use treewarden_runtime::{ActorRef, Failure, Panic, TellError};
 
+use super::background::BackgroundWork;
 use super::message::{Control, HostMessage};
-use crate::context::EntityContext;
+use crate::context::{Background, EntityContext};
 use crate::entity::{EndReason, Entity};
 use crate::key::{Key, ShardId};
 
@@ -30,6 +31,8 @@ pub(crate) enum Task<M> {
     Handle(M),
     /// Like `Handle`, for the message of a reminder.
     Remind(M),
+    /// Recovers from a failure of its background work.
+    Repair(Failure),
     End(EndReason),
 }
 
@@ -39,6 +42,7 @@ impl<M> Task<M> {
             Self::Start => Work::Starting,
             Self::Handle(message) => Work::Handling(E::label(message)),
             Self::Remind(message) => Work::Reminding(E::label(message)),
+            Self::Repair(_) => Work::Handling("restart"),
             Self::End(_) => Work::Ending,
         }
     }
@@ -54,9 +58,17 @@ pub(crate) struct Done<E: Entity> {
 /// A completed handler and its result.
 pub(super) type Outcome<E> = (HandlerId<<E as Entity>::Key>, Result<Done<E>, Panic>);
 
+/// Work that has ended while the host stops.
+pub(super) enum Ended<E: Entity> {
+    Handler(Outcome<E>),
+    /// The background work of the entity with this hash.
+    Background(u64),
+}
+
 pub(super) enum DoneTask {
     Started(Result<(), Failure>),
     Handled(Result<(), Failure>),
+    Repaired,
     Ended(EndReason),
 }
 
@@ -74,6 +86,10 @@ pub(crate) fn run<E: Entity>(
                 DoneTask::Handled(handled.map_err(Into::into))
             }
             Task::Start => DoneTask::Started(entity.started(&mut cx).await.map_err(Into::into)),
+            Task::Repair(failure) => {
+                entity.repair(failure, &mut cx).await;
+                DoneTask::Repaired
+            }
             Task::End(reason) => {
                 entity.stopped(&reason, &mut cx).await;
                 DoneTask::Ended(reason)
@@ -94,6 +110,7 @@ pub(super) struct Handlers<E: Entity, F, R> {
     waiting: FuturesUnordered<Waiting<E::Key, F>>,
     /// The number of suspended handlers.
     count: usize,
+    background: FuturesUnordered<BackgroundWork>,
     alarm: Arc<Alarm<E::Key, E::Msg>>,
     waker: Waker,
 }
@@ -150,6 +167,7 @@ where
             spare: Vec::new(),
             waiting: FuturesUnordered::new(),
             count: 0,
+            background: FuturesUnordered::new(),
             waker: alarm.clone().into(),
             alarm,
         }
@@ -237,10 +255,31 @@ where
         }
     }
 
-    /// Waits for the next handler to complete. Returns `None` if none is suspended.
-    pub(super) async fn finish_one(&mut self) -> Option<Outcome<E>> {
-        let finished = self.waiting.next().await?;
-        Some(self.take(finished))
+    /// Adds the background work of the entity with this hash.
+    pub(super) fn add_background(&mut self, hash: u64, work: Background) {
+        self.background.push(BackgroundWork::new(hash, work));
+        self.alarm.is_raised.store(true, Ordering::SeqCst);
+    }
+
+    /// Polls the woken background work, and returns the hash of an entity whose work has ended.
+    pub(super) fn next_background(&mut self) -> Option<u64> {
+        let mut cx = Context::from_waker(&self.waker);
+        match self.background.poll_next_unpin(&mut cx) {
+            Poll::Ready(hash) => hash,
+            Poll::Pending => None,
+        }
+    }
+
+    /// Waits until a handler or background work ends. Returns `None` if no handler is suspended.
+    pub(super) async fn finish_one(&mut self) -> Option<Ended<E>> {
+        poll_fn(|cx| {
+            if let Poll::Ready(Some(hash)) = self.background.poll_next_unpin(cx) {
+                return Poll::Ready(Some(Ended::Background(hash)));
+            }
+            let finished = self.waiting.poll_next_unpin(cx);
+            finished.map(|finished| Some(Ended::Handler(self.take(finished?))))
+        })
+        .await
     }
 
     fn take(
@@ -268,6 +307,17 @@ where
         self.count = self.waiting.len();
         self.raise_alarm();
         cut_off
+    }
+}
+
+impl<E: Entity, F, R> Drop for Handlers<E, F, R> {
+    /// Lets the background work finish in a task, so that callers still get their results.
+    fn drop(&mut self) {
+        if !self.background.is_empty() {
+            let Alarm { host, runtime, .. } = &*self.alarm;
+            let finishing = mem::take(&mut self.background).for_each(|_| async {});
+            host.system().spawn_task(runtime, finishing);
+        }
     }
 }
 

@@ -21,7 +21,7 @@ use std::time::Duration;
 
 use treewarden_base::lease::Token;
 use treewarden_runtime::plumbing::guest::{self, Guest, Travelling};
-use treewarden_runtime::{ActorRef, DeadLetterReason, ExitReason, Panic, System};
+use treewarden_runtime::{ActorRef, DeadLetterReason, ExitReason, Failure, Panic, System};
 
 use super::handlers::{Done, DoneTask, Handlers, Task, Work};
 use super::message::HostMessage;
@@ -308,6 +308,17 @@ where
         }
     }
 
+    /// Lets an idle entity recover from a failure of its background work.
+    #[cold]
+    pub(super) fn repair(&mut self, resident: &mut Resident<E>, token: Token, failure: Failure) {
+        let Stage::Idle(entity) = mem::replace(&mut resident.stage, Stage::Waiting) else {
+            unreachable!("the caller has checked the stage");
+        };
+        let key = (resident.key.clone(), Travelling::default());
+        self.begin(resident, entity, token, key, Task::Repair(failure));
+        self.serve(resident, token, None);
+    }
+
     /// Stops an idle entity now, or a waiting one after its handler. Returns whether it has
     /// stopped.
     pub(super) fn end(
@@ -353,6 +364,7 @@ where
             token,
             stash_capacity: self.config.queue.saturating_sub(stashed) as u32,
             requests: None,
+            background: None,
         };
         let work = task.work::<E>();
         let handler = (resident.hash, &resident.key);
@@ -389,9 +401,13 @@ where
             entities,
             travelling,
             requests,
+            background,
             ..
         } = cx;
         self.lent = Some(entities);
+        if let Some(work) = background {
+            self.handlers.add_background(resident.hash, work);
+        }
         match task {
             DoneTask::Handled(Ok(())) => {
                 travelling.handled();
@@ -417,6 +433,10 @@ where
             DoneTask::Started(Err(failure)) => {
                 self.drop_state(entity);
                 return self.failed(resident, work, ExitReason::Failed(failure));
+            }
+            DoneTask::Repaired => {
+                self.weigh(resident, &entity);
+                resident.stage = Stage::Idle(entity);
             }
             DoneTask::Ended(reason) => {
                 self.drop_state(entity);

@@ -14,6 +14,7 @@
 //!   dead letter with a reason.
 //! - All user code runs as a [guest](treewarden_runtime::plumbing::guest), which catches panics.
 
+mod background;
 mod failure;
 mod handlers;
 mod handoff;
@@ -38,7 +39,7 @@ use treewarden_runtime::{
     Actor, ActorRef, Context, DeadLetterReason, ExitReason, Failure, MissedTicks, Panic,
 };
 
-use self::handlers::{Done, HandlerId, Task, Work};
+use self::handlers::{Done, Ended, HandlerId, Task, Work};
 use self::lifecycle::{Deferred, Lifecycle};
 use self::pace::Pace;
 use self::passivation::Sweep;
@@ -312,6 +313,16 @@ where
         self.lifecycle.handlers.lower_alarm();
         let mut left = RESUME_MAX;
         while left > 0
+            && let Some(hash) = self.lifecycle.handlers.next_background()
+        {
+            self.background_ended(hash);
+            left -= 1;
+        }
+        if left == 0 {
+            self.lifecycle.handlers.raise_alarm();
+        }
+        left = RESUME_MAX;
+        while left > 0
             && let Some((handler, done)) = self.lifecycle.handlers.next()
         {
             self.resume(handler, done);
@@ -444,9 +455,12 @@ where
                 tokio::task::yield_now().await;
             }
             let mut has_waited = false;
-            while let Some((handler, done)) = self.lifecycle.handlers.finish_one().await {
+            while let Some(ended) = self.lifecycle.handlers.finish_one().await {
                 has_waited = true;
-                self.resume(handler, done);
+                match ended {
+                    Ended::Handler((handler, done)) => self.resume(handler, done),
+                    Ended::Background(hash) => self.background_ended(hash),
+                }
             }
             if !has_waited {
                 return;

@@ -139,7 +139,7 @@ impl<A: EventSourced> PersistentOptions<A> {
     /// Creates the actor itself, for [`System::spawn`](treewarden_runtime::System::spawn) and other
     /// hosts.
     pub fn actor(self, actor: A, journal: &Journal) -> Persistent<A> {
-        Persistent::new(actor, journal.clone(), self)
+        Persistent::new(actor, journal.clone(), Arc::new(self))
     }
 }
 

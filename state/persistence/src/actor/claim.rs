@@ -5,7 +5,7 @@
 
 use std::any::{TypeId, type_name};
 use std::collections::HashMap;
-use std::collections::hash_map::Entry;
+use std::ops::Deref;
 use std::sync::{Arc, LazyLock, Mutex};
 
 use treewarden_base::sync::MutexExt;
@@ -13,55 +13,108 @@ use treewarden_base::sync::MutexExt;
 use super::recovery::RecoveryError;
 use crate::Journal;
 
-/// The address of an open store, and the name of a journal in it.
-type JournalKey = (usize, Arc<str>);
+/// The journals that running actors use, by the address of their open store.
+static IN_USE: LazyLock<Mutex<HashMap<usize, Vec<Users>>>> = LazyLock::new(Mutex::default);
 
-/// The journals that running actors use.
-static IN_USE: LazyLock<Mutex<HashMap<JournalKey, Users>>> = LazyLock::new(Mutex::default);
-
+/// The running actors of one type in one store.
 struct Users {
     actor_type: TypeId,
     type_name: &'static str,
-    count: usize,
+    /// The number of actors that use each journal.
+    journals: HashMap<Arc<str>, u32>,
 }
 
-/// Reserves a journal for one actor type until it is dropped.
+/// The journal of an actor. It can be reserved for the actor's type until it is dropped.
 ///
 /// It keeps the store alive, so no other store can get the same address in the meantime.
-pub(super) struct Claim(Journal);
+pub(super) struct Claim {
+    journal: Journal,
+    is_reserved: bool,
+}
 
 impl Claim {
-    /// Reserves `journal` for actors of type `A`.
-    pub(super) fn new<A: 'static>(journal: &Journal) -> Result<Self, RecoveryError> {
+    pub(super) fn new(journal: Journal) -> Self {
+        Self {
+            journal,
+            is_reserved: false,
+        }
+    }
+
+    /// Reserves the journal for actors of type `A`.
+    pub(super) fn reserve<A: 'static>(&mut self) -> Result<(), RecoveryError> {
+        if self.is_reserved {
+            return Ok(());
+        }
+        let (name, actor_type) = (self.journal.name(), TypeId::of::<A>());
         let mut in_use = IN_USE.locked();
-        let users = in_use.entry(key_of(journal)).or_insert(Users {
-            actor_type: TypeId::of::<A>(),
-            type_name: type_name::<A>(),
-            count: 0,
-        });
-        if users.actor_type != TypeId::of::<A>() {
+        let types = in_use.entry(self.store_address()).or_default();
+        let mut others = types.iter().filter(|users| users.actor_type != actor_type);
+        if let Some(users) = others.find(|users| users.journals.contains_key(name)) {
             return Err(RecoveryError::InUse {
-                journal: journal.name().clone(),
+                journal: name.clone(),
                 by: users.type_name,
             });
         }
-        users.count += 1;
-        Ok(Self(journal.clone()))
+        let own = types
+            .iter()
+            .position(|users| users.actor_type == actor_type);
+        let own = own.unwrap_or_else(|| {
+            types.push(Users {
+                actor_type,
+                type_name: type_name::<A>(),
+                journals: HashMap::new(),
+            });
+            types.len() - 1
+        });
+        *types[own].journals.entry(name.clone()).or_default() += 1;
+        self.is_reserved = true;
+        Ok(())
+    }
+
+    fn store_address(&self) -> usize {
+        Arc::as_ptr(&self.journal.store().inner).addr()
+    }
+}
+
+impl Deref for Claim {
+    type Target = Journal;
+
+    fn deref(&self) -> &Journal {
+        &self.journal
     }
 }
 
 impl Drop for Claim {
     fn drop(&mut self) {
-        if let Entry::Occupied(mut users) = IN_USE.locked().entry(key_of(&self.0)) {
-            users.get_mut().count -= 1;
-            if users.get().count == 0 {
-                users.remove();
-            }
+        if !self.is_reserved {
+            return;
+        }
+        let (store, name) = (self.store_address(), self.journal.name());
+        let mut in_use = IN_USE.locked();
+        let Some(types) = in_use.get_mut(&store) else {
+            return;
+        };
+        types.retain_mut(|users| users.release(name));
+        if types.is_empty() {
+            in_use.remove(&store);
         }
     }
 }
 
-fn key_of(journal: &Journal) -> JournalKey {
-    let store = Arc::as_ptr(&journal.store().inner).addr();
-    (store, journal.name().clone())
+impl Users {
+    /// Removes one user of `journal`, if this type has one. Returns whether any actors remain.
+    fn release(&mut self, journal: &str) -> bool {
+        let journals = &mut self.journals;
+        match journals.get_mut(journal) {
+            Some(1) => {
+                journals.remove(journal);
+                if journals.len() < journals.capacity() / 8 {
+                    journals.shrink_to(2 * journals.len());
+                }
+            }
+            Some(count) => *count -= 1,
+            None => {}
+        }
+        !journals.is_empty()
+    }
 }

@@ -6,6 +6,7 @@ use treewarden_runtime::{ActorRef, AskError, Context, Reply};
 
 use super::event_sourced::EventSourced;
 use super::held::Effect;
+use super::host::Host;
 use super::persistent::Persistent;
 use crate::{Expected, Journal, Store};
 
@@ -14,7 +15,7 @@ use crate::{Expected, Journal, Store};
 ///
 /// Effects take place in the order in which they were requested, also across messages.
 pub struct Effects<'c, A: EventSourced> {
-    context: &'c mut Context<Persistent<A>>,
+    host: &'c mut dyn Host<A>,
     /// The store to which the events of this message are written.
     pub(crate) store: &'c Store,
     pub(super) wanted: Wanted<A>,
@@ -45,9 +46,9 @@ pub(super) enum Later<S> {
 }
 
 impl<'c, A: EventSourced> Effects<'c, A> {
-    pub(super) fn new(context: &'c mut Context<Persistent<A>>, store: &'c Store) -> Self {
+    pub(super) fn new(host: &'c mut dyn Host<A>, store: &'c Store) -> Self {
         Self {
-            context,
+            host,
             store,
             wanted: Wanted {
                 events: Vec::new(),
@@ -143,8 +144,12 @@ impl<'c, A: EventSourced> Effects<'c, A> {
     }
 
     /// Returns the ordinary actor context. Operations on it take effect immediately.
+    ///
+    /// A persistent entity has no task or mailbox until it needs one. It gets both, and uses about
+    /// 2 KB more until it is passivated, if the handler keeps a reference to the actor or uses its
+    /// timers, monitors, streams, tasks or stash. Reading from the context does not have this effect.
     pub fn context(&mut self) -> &mut Context<Persistent<A>> {
-        self.context
+        self.host.context()
     }
 }
 

@@ -1,17 +1,23 @@
 //! Effects that wait for their events to be durable.
 //!
-//! One task for each actor that has something to wait for, and none otherwise. It goes through the appends in their order, so effects happen in the
-//! order in which they were called for. After an append that failed none of them happens any more.
+//! An actor has one [`Release`] future while it has held effects, and none otherwise. That future
+//! awaits the appends in order, so effects run in the order in which they were requested. After an
+//! append has failed or an effect has panicked, no further effect runs.
 
 use std::collections::VecDeque;
-use std::future::Future;
-use std::pin::Pin;
+use std::future::{Future, poll_fn};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::{Pin, pin};
 use std::sync::{Arc, Mutex, MutexGuard};
+use std::task::Poll;
 
 use tokio::sync::Notify;
-
-use crate::{AppendError, Appending};
 use treewarden_base::sync::MutexExt;
+use treewarden_runtime::{Failure, Panic};
+
+use super::host::Release;
+use crate::Appending;
+use crate::abbreviated::Abbreviated;
 
 /// So many messages may wait for their events. Then the actor waits as well.
 const HELD_MAX: usize = 16 << 10;
@@ -43,46 +49,94 @@ impl Held {
     pub(super) fn new(appending: Option<Appending>, effects: Vec<Effect>) -> Self {
         Self { appending, effects }
     }
+
+    /// Waits for the events, and then runs or refuses the effects.
+    async fn release(self) -> Result<(), Failure> {
+        if let Some(appending) = self.appending
+            && let Err(error) = appending.await
+        {
+            refuse(self.effects);
+            return Err(error.into());
+        }
+        let mut happening = pin!(happen(self.effects));
+        poll_fn(
+            |cx| match catch_unwind(AssertUnwindSafe(|| happening.as_mut().poll(cx))) {
+                Ok(polled) => polled.map(Ok),
+                Err(payload) => {
+                    let error = format!("an effect panicked: {}", Panic::from_payload(payload));
+                    Poll::Ready(Err(Failure::msg(error)))
+                }
+            },
+        )
+        .await
+    }
 }
 
 /// All that an actor holds back.
-#[derive(Default)]
 pub(super) struct HeldBack {
+    /// The name of the journal, for the log.
+    journal: Arc<str>,
     queue: Mutex<Queue>,
-    /// Some of it has gone.
+    /// Notified when the queue has capacity again, and when its release has ended.
     moved: Notify,
 }
 
 #[derive(Default)]
 struct Queue {
+    /// The messages behind the one that is being released.
     waiting: VecDeque<Held>,
-    /// Whether a task goes through it.
+    /// Whether a [`Release`] exists.
     is_served: bool,
-    /// Events were not written: the state of the actor is worth nothing.
-    has_failed: bool,
+    /// Why the state of the actor must not be used any more.
+    failure: Option<Failure>,
+    on_failure: Option<Box<dyn FnOnce(Failure) + Send>>,
 }
 
 impl HeldBack {
+    pub(super) fn new(journal: Arc<str>) -> Self {
+        Self {
+            journal,
+            queue: Mutex::default(),
+            moved: Notify::new(),
+        }
+    }
+
     fn queue(&self) -> MutexGuard<'_, Queue> {
         self.queue.locked()
     }
 
-    /// Whether everything that the actor has written is durable, and every earlier effect has happened.
-    pub(super) fn is_clear(&self) -> bool {
+    /// Returns whether all events are durable and all effects have run, or the reason why they
+    /// never will.
+    pub(super) fn is_clear(&self) -> Result<bool, Failure> {
         let queue = self.queue();
-        queue.waiting.is_empty() && !queue.is_served && !queue.has_failed
+        queue.failure.clone().map_or(Ok(!queue.is_served), Err)
     }
 
-    /// Holds something back. `true`: nobody serves the queue, so the caller has to start [`serve`](Self::serve).
-    pub(super) fn push(&self, held: Held) -> bool {
+    /// Calls `report` at the first failure, or now if there has been one.
+    pub(super) fn on_failure(&self, report: impl FnOnce(Failure) + Send + 'static) {
         let mut queue = self.queue();
-        if queue.has_failed {
+        let Some(failure) = queue.failure.clone() else {
+            queue.on_failure = Some(Box::new(report));
+            return;
+        };
+        drop(queue);
+        report(failure);
+    }
+
+    /// Holds effects back. The caller must run the release, if one is returned.
+    pub(super) fn push(self: &Arc<Self>, held: Held) -> Option<Release> {
+        let mut queue = self.queue();
+        if queue.failure.is_some() {
             drop(queue);
             refuse(held.effects);
-            return false;
+            return None;
         }
-        queue.waiting.push_back(held);
-        !std::mem::replace(&mut queue.is_served, true)
+        if std::mem::replace(&mut queue.is_served, true) {
+            queue.waiting.push_back(held);
+            return None;
+        }
+        drop(queue);
+        Some(Box::pin(self.clone().serve(held)))
     }
 
     /// Waits until there are fewer than the most that may wait.
@@ -92,8 +146,7 @@ impl HeldBack {
 
     /// Waits until everything has happened or been refused.
     pub(super) async fn settled(&self) {
-        self.until(|queue| queue.waiting.is_empty() && !queue.is_served)
-            .await;
+        self.until(|queue| !queue.is_served).await;
     }
 
     async fn until(&self, is_so: impl Fn(&Queue) -> bool) {
@@ -106,41 +159,44 @@ impl HeldBack {
         }
     }
 
-    /// Goes through the queue until it is empty. `on_failure` is called once, when events were not written.
-    pub(super) async fn serve(self: Arc<Self>, on_failure: impl FnOnce(AppendError)) {
-        loop {
-            let next = {
-                let mut queue = self.queue();
-                let next = queue.waiting.pop_front();
-                queue.is_served = next.is_some();
-                next
+    /// Releases `first`, and then the queue until it is empty.
+    async fn serve(self: Arc<Self>, first: Held) {
+        let mut next = Some(first);
+        while let Some(held) = next {
+            next = match held.release().await {
+                Ok(()) => self.pop(),
+                Err(failure) => return self.fail(failure),
             };
-            self.moved.notify_waiters();
-            let Some(Held { appending, effects }) = next else {
-                return;
-            };
-            let outcome = match appending {
-                Some(appending) => appending.await.map(drop),
-                None => Ok(()),
-            };
-            match outcome {
-                Ok(()) => happen(effects).await,
-                Err(error) => {
-                    let rest = {
-                        let mut queue = self.queue();
-                        queue.has_failed = true;
-                        std::mem::take(&mut queue.waiting)
-                    };
-                    refuse(effects);
-                    // What was seen by the messages behind may never have been.
-                    rest.into_iter().for_each(|held| refuse(held.effects));
-                    on_failure(error);
-                    self.queue().is_served = false;
-                    self.moved.notify_waiters();
-                    return;
-                }
-            }
         }
+    }
+
+    fn pop(&self) -> Option<Held> {
+        let mut queue = self.queue();
+        let was_full = queue.waiting.len() >= HELD_MAX;
+        let next = queue.waiting.pop_front();
+        queue.is_served = next.is_some();
+        drop(queue);
+        if was_full || next.is_none() {
+            self.moved.notify_waiters();
+        }
+        next
+    }
+
+    #[cold]
+    fn fail(&self, failure: Failure) {
+        tracing::warn!(journal = %Abbreviated(&self.journal), error = %failure, "failed to write the events of an actor or to run their effects; it restarts from its durable state");
+        let (rest, report) = {
+            let mut queue = self.queue();
+            queue.failure = Some(failure.clone());
+            (std::mem::take(&mut queue.waiting), queue.on_failure.take())
+        };
+        // The later messages were handled in a state that may never become durable.
+        rest.into_iter().for_each(|held| refuse(held.effects));
+        if let Some(report) = report {
+            report(failure);
+        }
+        self.queue().is_served = false;
+        self.moved.notify_waiters();
     }
 }
 

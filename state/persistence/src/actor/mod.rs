@@ -87,6 +87,7 @@ mod claim;
 mod effects;
 mod event_sourced;
 mod held;
+mod host;
 mod model;
 mod persistent;
 mod recovery;
@@ -98,6 +99,8 @@ mod stored;
 pub use self::child::{PersistentChild, PersistentOptions};
 pub use self::effects::Effects;
 pub use self::event_sourced::EventSourced;
+#[doc(hidden)]
+pub use self::host::{Host, Release};
 pub use self::model::Model;
 pub use self::persistent::Persistent;
 pub use self::recovery::RecoveryError;

@@ -3,15 +3,15 @@
 use std::fmt;
 use std::sync::Arc;
 
-use tokio::runtime::Handle;
-use treewarden_runtime::plumbing::guest::{Travelling, reject};
-use treewarden_runtime::{Actor, Context, ExitReason, Failure};
+use treewarden_runtime::plumbing::guest::reject;
+use treewarden_runtime::{Actor, Context, ExitReason, Failure, FailureHandle};
 
 use super::child::PersistentOptions;
 use super::claim::Claim;
 use super::effects::{Beside, Effects, Later, Wanted};
 use super::event_sourced::EventSourced;
 use super::held::{Effect, Held, HeldBack, happen};
+use super::host::Host;
 use super::recovery;
 use super::rejection::Rejection;
 use super::snapshots::Since;
@@ -27,16 +27,21 @@ use crate::{Expected, Journal, NewEvent, Transaction};
 pub struct Persistent<A: EventSourced> {
     actor: A,
     state: A::State,
-    journal: Journal,
-    /// Held from the start of the recovery.
-    claim: Option<Claim>,
+    /// Reserved from the start of the recovery.
+    journal: Claim,
     /// The sequence of the last event in `state`.
     last: u64,
-    /// What this incarnation writes: `state` has the events of all of it, written or not.
+    /// An entity has this only while it has writes or effects in progress.
+    pipeline: Option<Pipeline>,
+    since_snapshot: Since,
+    options: Arc<PersistentOptions<A>>,
+}
+
+/// The writes and effects that are in progress.
+struct Pipeline {
+    /// `state` has the events of the whole series, whether they are written or not.
     series: Series,
     held: Arc<HeldBack>,
-    since_snapshot: Since,
-    options: PersistentOptions<A>,
 }
 
 /// The writes of one message, ready to be committed.
@@ -47,15 +52,15 @@ struct Prepared {
 }
 
 impl<A: EventSourced> Persistent<A> {
-    pub(super) fn new(actor: A, journal: Journal, options: PersistentOptions<A>) -> Self {
+    /// Creates an actor with shared options. Not part of the public API.
+    #[doc(hidden)]
+    pub fn new(actor: A, journal: Journal, options: Arc<PersistentOptions<A>>) -> Self {
         Self {
             actor,
             state: A::State::default(),
-            journal,
-            claim: None,
+            journal: Claim::new(journal),
             last: 0,
-            series: Series::default(),
-            held: Arc::default(),
+            pipeline: None,
             since_snapshot: Since::new(0),
             options,
         }
@@ -81,7 +86,7 @@ impl<A: EventSourced> Persistent<A> {
 
     /// Discards everything that a handler has requested, and returns the reason to its caller.
     #[cold]
-    fn reject(&self, mut wanted: Wanted<A>, rejection: Rejection, cx: &mut Context<Self>) {
+    fn reject(&self, mut wanted: Wanted<A>, rejection: Rejection, host: &mut dyn Host<A>) {
         wanted.undo.drain(..).rev().for_each(|undo| undo());
         self.journal.store().count_refusal();
         tracing::warn!(
@@ -90,8 +95,7 @@ impl<A: EventSourced> Persistent<A> {
             "rejected a message whose data cannot be stored; the actor keeps running"
         );
         // Dropping the context tells its receipt that the message was not handled.
-        let context = Travelling::take(&mut cx.wrapped::<Self>());
-        reject(rejection.error, (wanted, context));
+        reject(rejection.error, (wanted, host.take_message()));
     }
 
     /// Writes the events of one message, changes the state, and schedules the effects.
@@ -99,7 +103,7 @@ impl<A: EventSourced> Persistent<A> {
         &mut self,
         wanted: Wanted<A>,
         prepared: Option<Prepared>,
-        cx: &Context<Self>,
+        host: &mut dyn Host<A>,
     ) {
         let Wanted {
             events, effects, ..
@@ -122,33 +126,37 @@ impl<A: EventSourced> Persistent<A> {
             Later::WithState(with_state) => with_state(&self.state),
         });
         let mut effects: Vec<Effect> = effects.collect();
-        let now = (&self.state, self.last, &self.journal);
+        let now = (&self.state, self.last, &*self.journal);
         let snapshots = &self.options.snapshots;
         let snapshot = self
             .since_snapshot
             .note(snapshots, events.len(), bytes, now);
         effects.extend(snapshot.map(Effect::then));
-        let Some(Prepared { transaction, .. }) = prepared else {
-            if self.held.is_clear() {
-                happen(effects).await;
-            } else {
-                hold(&self.held, &self.journal, Held::new(None, effects), cx).await;
-            }
-            return;
-        };
-        let mut appending = transaction.commit_in(&mut self.series);
-        appending.queued().await;
-        hold(
-            &self.held,
-            &self.journal,
-            Held::new(Some(appending), effects),
-            cx,
-        )
-        .await;
+        let is_clear = |pipeline: &Pipeline| matches!(pipeline.held.is_clear(), Ok(true));
+        if !is_writing && self.pipeline.as_ref().is_none_or(is_clear) {
+            return happen(effects).await;
+        }
+        let Pipeline { series, held } = self.pipeline();
+        let mut appending = prepared.map(|prepared| prepared.transaction.commit_in(series));
+        if let Some(appending) = &mut appending {
+            appending.queued().await;
+        }
+        match held.push(Held::new(appending, effects)) {
+            Some(release) => host.run(release),
+            None => held.room().await,
+        }
+    }
+
+    fn pipeline(&mut self) -> &mut Pipeline {
+        self.pipeline.get_or_insert_with(|| Pipeline {
+            series: Series::default(),
+            held: Arc::new(HeldBack::new(self.journal.name().clone())),
+        })
     }
 
     fn encode(&self, events: &[A::Event], beside: &[Beside]) -> Result<Prepared, CodecError> {
-        let mut payloads = Vec::new();
+        // Most events fit, so the buffer rarely grows.
+        let mut payloads = Vec::with_capacity(128 * events.len().min(8));
         let mut ends = Vec::with_capacity(events.len());
         for event in events {
             event.encode(&mut payloads)?;
@@ -181,46 +189,28 @@ impl<A: EventSourced> Persistent<A> {
     }
 }
 
-/// Holds effects back until their turn, and waits if there are too many.
-async fn hold<A: EventSourced>(
-    held_back: &Arc<HeldBack>,
-    journal: &Journal,
-    held: Held,
-    cx: &Context<Persistent<A>>,
-) {
-    if held_back.push(held) {
-        let (ender, journal) = (cx.failure_handle(), journal.name().clone());
-        let serving = held_back.clone().serve(move |error| {
-            tracing::warn!(journal = %Abbreviated(&journal), %error, "failed to write the events of an actor; it restarts from its durable state");
-            ender.fail(error.into());
-        });
-        cx.system().spawn_task(&Handle::current(), serving);
-    }
-    held_back.room().await;
-}
-
-impl<A: EventSourced> Actor for Persistent<A> {
-    type Msg = A::Msg;
-    type Error = Failure;
-
-    async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
-        self.claim = Some(Claim::new::<A>(&self.journal)?);
-        let recovering = recovery::recover::<A>(&self.journal, &self.options, &*cx);
-        let recovered = recovering.await?;
+/// The interface for a [`Host`]. Not part of the public API.
+#[doc(hidden)]
+impl<A: EventSourced> Persistent<A> {
+    /// Recovers the state, and runs [`EventSourced::recovered`].
+    pub async fn start_in(&mut self, host: &mut dyn Host<A>) -> Result<(), Failure> {
+        self.journal.reserve::<A>()?;
+        let recovered = recovery::recover::<A>(&self.journal, &self.options, host).await?;
         self.since_snapshot = Since::new(recovered.replayed);
         (self.state, self.last) = (recovered.state, recovered.last);
-        let mut effects = Effects::new(cx, self.journal.store());
+        let mut effects = Effects::new(host, self.journal.store());
         let recovered = self.actor.recovered(&self.state, &mut effects).await;
         recovered.map_err(Into::into)?;
         let wanted = effects.wanted;
         // There is no caller that could be given the error.
         let prepared = self.prepare(&wanted).map_err(|rejected| rejected.cause)?;
-        self.carry_out(wanted, prepared, cx).await;
+        self.carry_out(wanted, prepared, host).await;
         Ok(())
     }
 
-    async fn handle(&mut self, msg: A::Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
-        let mut effects = Effects::new(cx, self.journal.store());
+    /// Handles one message. It returns when the events are queued, before they are durable.
+    pub async fn handle_in(&mut self, msg: A::Msg, host: &mut dyn Host<A>) -> Result<(), Failure> {
+        let mut effects = Effects::new(host, self.journal.store());
         let handled = self.actor.handle(msg, &self.state, &mut effects).await;
         let mut wanted = effects.wanted;
         let prepared = match handled {
@@ -230,23 +220,63 @@ impl<A: EventSourced> Actor for Persistent<A> {
         let prepared = match prepared {
             Ok(prepared) => prepared,
             Err(rejection) => {
-                self.reject(wanted, rejection, cx);
+                self.reject(wanted, rejection, host);
                 return Ok(());
             }
         };
-        if cx.message().is_some() {
-            // Whoever has a receipt for the message forgets it when that is told, so it waits like an answer.
-            let travelling = Travelling::take(&mut cx.wrapped::<Self>());
+        let travelling = host.take_message();
+        if travelling.has_receipt() {
+            // The sender forgets the message when it gets the receipt, so that waits like a reply.
             let told = Effect::then(move || travelling.handled());
             wanted.effects.insert(0, Later::Ready(told));
         }
-        self.carry_out(wanted, prepared, cx).await;
+        self.carry_out(wanted, prepared, host).await;
         Ok(())
     }
 
+    /// Waits until all held effects have run or were refused.
+    pub async fn settled(&mut self) {
+        if let Some(pipeline) = &self.pipeline {
+            pipeline.held.settled().await;
+        }
+    }
+
+    /// Frees the memory of completed writes, or returns the failure of a write or an effect.
+    ///
+    /// A host calls this after each handler and each release, unless it uses
+    /// [`report_to`](Self::report_to).
+    pub fn check(&mut self) -> Result<(), Failure> {
+        if let Some(pipeline) = &self.pipeline
+            && pipeline.held.is_clear()?
+        {
+            self.pipeline = None;
+        }
+        Ok(())
+    }
+
+    /// Fails `incarnation` when a write or an effect fails.
+    pub fn report_to(&mut self, incarnation: FailureHandle<A::Msg>) {
+        let held = &self.pipeline().held;
+        held.on_failure(move |failure| incarnation.fail(failure));
+    }
+}
+
+impl<A: EventSourced> Actor for Persistent<A> {
+    type Msg = A::Msg;
+    type Error = Failure;
+
+    async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+        self.report_to(cx.failure_handle());
+        self.start_in(cx).await
+    }
+
+    async fn handle(&mut self, msg: A::Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
+        self.handle_in(msg, cx).await
+    }
+
     async fn stopped(&mut self, _reason: &ExitReason, _cx: &mut Context<Self>) {
-        // Those who wait for an answer get it before the actor is gone.
-        self.held.settled().await;
+        // Callers get their replies before the actor is gone.
+        self.settled().await;
     }
 
     fn label(msg: &A::Msg) -> &'static str {

@@ -9,12 +9,12 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::task::Poll;
 
-use treewarden_runtime::{Context, Failure, Panic};
+use treewarden_runtime::{Failure, Panic};
 
 use super::child::PersistentOptions;
 use super::event_sourced::EventSourced;
+use super::host::Host;
 use super::model::Model;
-use super::persistent::Persistent;
 use super::stored::{CodecError, Stored};
 use crate::abbreviated::Abbreviated;
 use crate::{Event, Journal, ReadError};
@@ -96,7 +96,7 @@ pub(super) struct Recovered<S> {
 pub(super) async fn recover<A: EventSourced>(
     journal: &Journal,
     options: &PersistentOptions<A>,
-    cx: &Context<Persistent<A>>,
+    cx: &mut dyn Host<A>,
 ) -> Result<Recovered<A::State>, Failure> {
     let store = journal.store();
     let recoveries = &store.inner.recoveries;
@@ -123,7 +123,7 @@ pub(super) async fn recover<A: EventSourced>(
 async fn check_model<A: EventSourced>(
     journal: &Journal,
     options: &PersistentOptions<A>,
-    cx: &Context<Persistent<A>>,
+    cx: &mut dyn Host<A>,
 ) -> Result<(), Failure> {
     let actor = match options.is_whole {
         true => Model::StateStored,
@@ -147,7 +147,7 @@ async fn check_model<A: EventSourced>(
 async fn read_events<A: EventSourced>(
     journal: &Journal,
     options: &PersistentOptions<A>,
-    cx: &Context<Persistent<A>>,
+    cx: &mut dyn Host<A>,
 ) -> Result<Recovered<A::State>, Failure> {
     let (mut state, mut last) = options.snapshots.load(journal).await;
     let snapshot = last;
@@ -231,11 +231,11 @@ fn failed(journal: &Journal, error: ReadError) -> Failure {
 
 /// Waits for `future`, but not when the actor is told to stop: each order has this polled.
 async fn unless_stopped<A: EventSourced, F: Future>(
-    cx: &Context<Persistent<A>>,
+    cx: &mut dyn Host<A>,
     future: F,
 ) -> Result<F::Output, Failure> {
     let mut future = pin!(future);
-    std::future::poll_fn(|task| {
+    std::future::poll_fn(move |task| {
         if cx.is_stopping() {
             return Poll::Ready(Err(RecoveryError::Stopped.into()));
         }

@@ -138,8 +138,8 @@ pub(super) struct Since {
     events: u64,
     bytes: u64,
     begun: Instant,
-    /// Whether one is being saved.
-    is_saving: Arc<AtomicBool>,
+    /// Whether one is being saved. It is allocated for the first snapshot.
+    is_saving: Option<Arc<AtomicBool>>,
 }
 
 impl Since {
@@ -149,7 +149,7 @@ impl Since {
             events,
             bytes: 0,
             begun: Instant::now(),
-            is_saving: Arc::default(),
+            is_saving: None,
         }
     }
 
@@ -167,7 +167,11 @@ impl Since {
         let is_due = self.events >= snapshots.events
             || self.bytes >= snapshots.bytes
             || (snapshots.time < Duration::MAX && self.begun.elapsed() >= snapshots.time);
-        if !is_due || self.is_saving.swap(true, Ordering::AcqRel) {
+        if !is_due {
+            return None;
+        }
+        let is_saving = self.is_saving.get_or_insert_default();
+        if is_saving.swap(true, Ordering::AcqRel) {
             return None;
         }
         (self.events, self.bytes, self.begun) = (0, 0, Instant::now());
@@ -176,7 +180,7 @@ impl Since {
             journal: journal.clone(),
             sequence,
             deletes_events: snapshots.deletes_events,
-            is_saving: IsSaving(self.is_saving.clone()),
+            is_saving: IsSaving(is_saving.clone()),
         };
         Some(Box::new(move || {
             tokio::spawn(saving.run(encode));
@@ -187,8 +191,9 @@ impl Since {
 impl Drop for Since {
     /// A snapshot that is being saved keeps the store open after its actor has stopped.
     fn drop(&mut self) {
-        let is_saving = self.is_saving.clone();
-        closing::wait_for(move || is_saving.load(Ordering::Acquire));
+        if let Some(is_saving) = self.is_saving.take() {
+            closing::wait_for(move || is_saving.load(Ordering::Acquire));
+        }
     }
 }
 
