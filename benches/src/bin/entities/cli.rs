@@ -13,7 +13,7 @@ entities: what a small actor costs that is found by its key
 Usage: entities [--quick] [--system NAME]... [--only WORKLOAD]... [--alive COUNT]
 
   --quick          one round with a tenth of the keys; else five rounds, of which the median counts
-  --system NAME    entities, actors, ractor, kameo, actix, file; default: all
+  --system NAME    entities, persistent, actors, ractor, kameo, actix, file; default: all
   --only WORKLOAD  bytes, first, tell, alive, remote, durable, regions; default: all
   --alive COUNT    so many entities are awake at once (default 10000000, which takes about 1 GB)
 

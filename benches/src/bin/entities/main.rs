@@ -6,7 +6,7 @@
 //! - `cli`: the command line
 //! - `account`: what the actors do, and when all have done it
 //! - `measure`: the workloads, once for every system
-//! - `systems`: the systems
+//! - `systems`, `persistent`: the systems
 //! - `cluster`, `regions`: the workloads with several nodes, which share one process and its two workers
 //! - `report`: the processes, the table and the gates
 
@@ -19,6 +19,7 @@ mod measure;
 #[expect(dead_code, reason = "the peak is for other benchmarks")]
 #[path = "../../memory.rs"]
 mod memory;
+mod persistent;
 mod regions;
 mod report;
 mod systems;

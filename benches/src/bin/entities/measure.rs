@@ -62,6 +62,9 @@ impl Workload {
 
 /// Accounts that are found by a number, and made when it comes up first.
 pub(crate) trait Accounts: Send + 'static {
+    /// The number of accounts that may be starting at once.
+    const STARTS_MAX: u64 = u64::MAX;
+
     fn tell(&mut self, key: u64, msg: Msg) -> impl Future<Output = ()> + Send;
 }
 
@@ -100,10 +103,14 @@ pub(crate) async fn measure(mut accounts: impl Accounts, workload: Workload, key
 }
 
 /// Each gets its first message, and has handled it.
-async fn start(accounts: &mut impl Accounts, keys: std::ops::Range<u64>) {
-    expect(keys.end - keys.start);
-    for key in keys {
-        accounts.tell(key, Msg::PayAndTell(1)).await;
+async fn start<A: Accounts>(accounts: &mut A, mut keys: std::ops::Range<u64>) {
+    while !keys.is_empty() {
+        let count = (keys.end - keys.start).min(A::STARTS_MAX);
+        expect(count);
+        for key in keys.start..keys.start + count {
+            accounts.tell(key, Msg::PayAndTell(1)).await;
+        }
+        all_done().await;
+        keys.start += count;
     }
-    all_done().await;
 }

@@ -9,6 +9,8 @@ use crate::systems::System;
 
 /// Entities are so many times lighter, and faster to start, than the actors of the best peer.
 const GATE: f64 = 4.0;
+/// The most bytes that an idle persistent entity may take beyond its state.
+const PERSISTENT_BYTES_MAX: f64 = 500.0;
 
 /// Measures, and prints each row when it is there. `false`: a gate was missed.
 pub(crate) fn compare(plan: &Plan) -> io::Result<bool> {
@@ -58,7 +60,20 @@ pub(crate) fn compare(plan: &Plan) -> io::Result<bool> {
 
 fn passes(workload: Workload, medians: &[(System, f64)]) -> bool {
     let of = |wanted| medians.iter().find(|(system, _)| *system == wanted);
-    let is_peer = |system: &System| !matches!(system, System::Entities | System::Actors);
+    if let (Workload::Bytes, Some((_, bytes))) = (workload, of(System::Persistent))
+        && *bytes > PERSISTENT_BYTES_MAX
+    {
+        eprintln!(
+            "bytes: a persistent entity takes {bytes:.0}, and the gate is {PERSISTENT_BYTES_MAX}"
+        );
+        return false;
+    }
+    let is_peer = |system: &System| {
+        !matches!(
+            system,
+            System::Entities | System::Persistent | System::Actors
+        )
+    };
     let peers = medians.iter().filter(|(system, _)| is_peer(system));
     let best = peers.map(|(_, median)| *median).min_by(f64::total_cmp);
     let (Some((_, ours)), Some(best)) = (of(System::Entities), best) else {

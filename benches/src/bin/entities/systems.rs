@@ -9,11 +9,14 @@ use treewarden_supervisor::{Supervisor, Tree};
 
 use crate::account::{Account, Msg};
 use crate::measure::{Accounts, Workload, measure};
+use crate::persistent::PersistentAccounts;
 use crate::{cluster, regions};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum System {
     Entities,
+    /// Entities of `Kind::persistent`.
+    Persistent,
     /// Treewarden's own.
     Actors,
     Ractor,
@@ -24,8 +27,9 @@ pub(crate) enum System {
 }
 
 impl System {
-    pub(crate) const ALL: [Self; 6] = [
+    pub(crate) const ALL: [Self; 7] = [
         Self::Entities,
+        Self::Persistent,
         Self::Actors,
         Self::Ractor,
         Self::Kameo,
@@ -36,6 +40,7 @@ impl System {
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Entities => "entities",
+            Self::Persistent => "persistent",
             Self::Actors => "actors",
             Self::Ractor => "ractor",
             Self::Kameo => "kameo",
@@ -75,6 +80,11 @@ impl System {
             Self::Entities => {
                 on_workers(
                     async move { measure(EntityAccounts::new().await, workload, keys).await },
+                )
+            }
+            Self::Persistent => {
+                on_workers(
+                    async move { measure(PersistentAccounts::new().await, workload, keys).await },
                 )
             }
             Self::Actors => on_workers(measure(
