@@ -12,6 +12,8 @@ pub mod certs;
 pub mod chaos;
 pub mod check;
 mod command;
+#[cfg(unix)]
+mod dev;
 pub mod entities;
 mod escape;
 pub mod member;

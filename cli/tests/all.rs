@@ -3,6 +3,8 @@
 mod certs;
 mod chaos;
 mod common;
+#[cfg(target_os = "linux")]
+mod dev;
 mod member;
 mod new;
 mod operate;

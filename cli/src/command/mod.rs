@@ -37,6 +37,8 @@ Exit codes:
 #[command(name = "treewarden", bin_name = "treewarden", version, after_help = EXIT_CODES)]
 pub(crate) enum Command {
     New(generate::New),
+    #[cfg(unix)]
+    Dev(crate::dev::Args),
     Certs(cluster::Certs),
     Check(cluster::Check),
     Member(cluster::Member),
@@ -173,6 +175,10 @@ fn execute(command: Command) -> Result<(), Failure> {
     let out = &mut io::stdout();
     match command {
         Command::New(args) => args.run(),
+        #[cfg(unix)]
+        Command::Dev(args) => {
+            crate::dev::execute(&args).map_err(|error| Failure::of(error.is_of_input(), error))
+        }
         Command::Certs(args) => args.run(),
         Command::Check(args) => args.run(),
         Command::Member(args) => args.run(),

@@ -1,0 +1,138 @@
+//! [`Process`]: one run of a node, with the tasks that report its output, readiness and exit.
+
+use std::ffi::OsString;
+use std::net::Ipv4Addr;
+use std::process::Stdio;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use rustix::process::{Pid, Signal, kill_process_group};
+use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWriteExt, BufReader};
+use tokio::net::TcpStream;
+use tokio::process::Command;
+use tokio::sync::mpsc::Sender;
+use tokio::time::{sleep, timeout};
+use treewarden_base::sync::MutexExt;
+
+use super::DevError;
+use super::layout::Layout;
+use super::machine::Event;
+
+/// Longer lines are split.
+const LINE_BYTES_MAX: u64 = 64 << 10;
+const PROBE_EVERY: Duration = Duration::from_millis(200);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long to wait for the last output, in case a process outside the group holds the pipes.
+const OUTPUT_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Dropping it kills the process group.
+pub(super) struct Process(Group);
+
+/// The ID of a process group, or `None` once the system may have reused it.
+#[derive(Clone)]
+struct Group(Arc<Mutex<Option<Pid>>>);
+
+impl Group {
+    fn signal(&self, signal: Signal) {
+        if let Some(group) = *self.0.locked() {
+            // It fails only if all processes of the group have exited.
+            let _ = kill_process_group(group, signal);
+        }
+    }
+}
+
+impl Process {
+    pub(super) fn start(
+        program: &[OsString],
+        layout: &Layout,
+        node: usize,
+        events: &Sender<Event>,
+    ) -> Result<Self, DevError> {
+        let mut child = Command::new(&program[0])
+            .args(&program[1..])
+            .envs(layout.variables(node))
+            .process_group(0)
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
+            .map_err(|error| DevError::Spawn {
+                program: program[0].clone(),
+                error,
+            })?;
+        let pid = child.id().and_then(|id| Pid::from_raw(id.cast_signed()));
+        let group = Group(Arc::new(Mutex::new(pid)));
+        let stdout = child.stdout.take().expect("it is piped");
+        let stderr = child.stderr.take().expect("it is piped");
+        let outputs = [
+            tokio::spawn(forward(stdout, node, events.clone())),
+            tokio::spawn(forward(stderr, node, events.clone())),
+        ];
+        let probe = tokio::spawn(until_ready(layout.operate_port(node), node, events.clone()));
+        let (events, own) = (events.clone(), group.clone());
+        tokio::spawn(async move {
+            let status = child.wait().await;
+            probe.abort();
+            // A wrapper script may have left its children behind.
+            own.signal(Signal::KILL);
+            *own.0.locked() = None;
+            for output in outputs {
+                let _ = timeout(OUTPUT_TIMEOUT, output).await;
+            }
+            let status = status.map_or_else(|error| error.to_string(), |it| it.to_string());
+            let _ = events.send(Event::Exited(node, status)).await;
+        });
+        Ok(Self(group))
+    }
+
+    pub(super) fn signal(&self, signal: Signal) {
+        self.0.signal(signal);
+    }
+
+    /// Sends `SIGTERM`, and kills the process if it has not exited after `limit`.
+    pub(super) fn stop(&self, limit: Duration) {
+        self.signal(Signal::TERM);
+        let group = self.0.clone();
+        tokio::spawn(async move {
+            sleep(limit).await;
+            group.signal(Signal::KILL);
+        });
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        self.signal(Signal::KILL);
+    }
+}
+
+async fn forward(output: impl AsyncRead + Unpin, node: usize, events: Sender<Event>) {
+    let (mut output, mut line) = (BufReader::new(output), Vec::new());
+    while let Ok(1..) = (&mut output)
+        .take(LINE_BYTES_MAX)
+        .read_until(b'\n', &mut line)
+        .await
+    {
+        let text = String::from_utf8_lossy(&line).trim_end().to_owned();
+        line.clear();
+        if events.send(Event::Line(node, text)).await.is_err() {
+            return;
+        }
+    }
+}
+
+async fn until_ready(port: u16, node: usize, events: Sender<Event>) {
+    while !matches!(timeout(PROBE_TIMEOUT, is_ready(port)).await, Ok(Ok(true))) {
+        sleep(PROBE_EVERY).await;
+    }
+    let _ = events.send(Event::Ready(node)).await;
+}
+
+async fn is_ready(port: u16) -> std::io::Result<bool> {
+    let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await?;
+    let request = b"GET /readyz HTTP/1.1\r\nhost: 127.0.0.1\r\nconnection: close\r\n\r\n";
+    stream.write_all(request).await?;
+    let mut status = [0; 12];
+    stream.read_exact(&mut status).await?;
+    Ok(&status == b"HTTP/1.1 200")
+}
