@@ -88,6 +88,10 @@ impl<S: Storage> Storage for FaultyStorage<S> {
         self.inner.is_near()
     }
 
+    fn is_primary(&self) -> bool {
+        self.inner.is_primary()
+    }
+
     fn settle(&mut self) -> Result<(), StorageError> {
         self.inner.settle()
     }

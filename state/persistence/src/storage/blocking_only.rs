@@ -62,6 +62,10 @@ impl Storage for BlockingOnly<Box<dyn Storage>> {
         self.0.is_near()
     }
 
+    fn is_primary(&self) -> bool {
+        self.0.is_primary()
+    }
+
     fn was_settled(&self) -> bool {
         self.0.was_settled()
     }

@@ -155,6 +155,16 @@ pub trait Storage: Send + 'static {
         false
     }
 
+    /// Returns whether all writes pass through this machine, for a storage that several machines
+    /// can open. A writer on this machine saves a round trip.
+    ///
+    /// At most one machine should return `true`, and the result should change rarely, because
+    /// sharding moves ranges to that machine. It needs no claim and must not block. The default is
+    /// `false`.
+    fn is_primary(&self) -> bool {
+        false
+    }
+
     /// Records the current location as the original location of the files. The default does
     /// nothing.
     ///
@@ -289,6 +299,10 @@ impl Storage for Box<dyn Storage> {
 
     fn is_near(&self) -> bool {
         (**self).is_near()
+    }
+
+    fn is_primary(&self) -> bool {
+        (**self).is_primary()
     }
 
     fn settle(&mut self) -> Result<(), StorageError> {

@@ -71,6 +71,7 @@ pub struct Files {
     open: OpenFiles,
     resumed: Option<Resumed>,
     reserves: bool,
+    keeps_open: bool,
     is_directory_dirty: bool,
     has_failed: bool,
     reader: Arc<FileReader>,
@@ -81,7 +82,7 @@ impl Files {
     pub fn at(directory: impl Into<PathBuf>) -> Self {
         let directory = directory.into();
         Self {
-            reader: Arc::new(FileReader::new(directory.clone())),
+            reader: Arc::new(FileReader::new(directory.clone(), true)),
             directory,
             length: LENGTH,
             mode: Mode::OWNER_ONLY,
@@ -92,6 +93,7 @@ impl Files {
             open: OpenFiles::default(),
             resumed: None,
             reserves: true,
+            keeps_open: true,
             is_directory_dirty: false,
             has_failed: false,
         }
@@ -111,6 +113,18 @@ impl Files {
     pub fn unreserved(mut self) -> Self {
         self.reserves = false;
         self
+    }
+
+    /// Opens a file for each read and each change, instead of keeping recently used files open.
+    /// Use this for many directories whose files are written rarely and in large pieces.
+    ///
+    /// This also disables preallocation, as [`unreserved`](Self::unreserved) does. Under memory
+    /// pressure, Linux may forget a write error on a closed file, so the data needs checksums.
+    #[must_use]
+    pub fn uncached(mut self) -> Self {
+        self.keeps_open = false;
+        self.reader = Arc::new(FileReader::new(self.directory.clone(), false));
+        self.unreserved()
     }
 
     /// Sets the Unix permissions of new files. The default is `0o600`, for the owner only.
@@ -137,6 +151,12 @@ impl Files {
     fn opened(&mut self, name: &FileName) -> Result<&mut OpenFile, StorageError> {
         self.check_right(name)?;
         self.open.change(&self.directory, name)
+    }
+
+    fn close_unless_cached(&mut self) {
+        if !self.keeps_open {
+            self.open.close();
+        }
     }
 
     fn check_right(&self, name: &FileName) -> Result<(), StorageError> {
@@ -249,6 +269,7 @@ impl Storage for Files {
             self.open.add(file, created, 0);
             // Also one that stays empty has to be synced.
             self.opened(file)?;
+            self.close_unless_cached();
             return Ok(self.length);
         };
         let made = match ahead.take() {
@@ -287,6 +308,7 @@ impl Storage for Files {
         {
             filled = resumed.appended(&opened.file, filled.bytes, bytes.len() as u64);
         }
+        self.close_unless_cached();
         written.map_err(|error| {
             let path = self.path(file);
             let attempt = format!(
@@ -331,8 +353,9 @@ impl Storage for Files {
     fn truncate(&mut self, file: &FileName, length: u64) -> Result<(), StorageError> {
         // No zeros may follow what is appended now: it may be the table, which ends the file.
         self.resumed.take_if(|resumed| resumed.file == *file);
-        let opened = self.opened(file)?;
-        opened.file.set_len(length).map_err(|error| {
+        let cut = self.opened(file)?.file.set_len(length);
+        self.close_unless_cached();
+        cut.map_err(|error| {
             let path = self.path(file);
             StorageError::io(format!("cut {} to {length} bytes", path.display()), error)
         })

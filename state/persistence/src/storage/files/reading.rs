@@ -21,14 +21,16 @@ type OpenFiles = HashMap<FileName, Arc<File>>;
 #[derive(Debug)]
 pub(super) struct FileReader {
     directory: PathBuf,
+    keeps_open: bool,
     /// `Some` while a task waits to close the files.
     open: Arc<Mutex<Option<OpenFiles>>>,
 }
 
 impl FileReader {
-    pub(super) fn new(directory: PathBuf) -> Self {
+    pub(super) fn new(directory: PathBuf, keeps_open: bool) -> Self {
         Self {
             directory,
+            keeps_open,
             open: Arc::default(),
         }
     }
@@ -56,6 +58,9 @@ impl FileReader {
     }
 
     fn opened(&self, name: &FileName) -> io::Result<Arc<File>> {
+        if !self.keeps_open {
+            return File::open(self.directory.join(name.as_str())).map(Arc::new);
+        }
         let mut open = self.open.locked();
         let open = open.get_or_insert_with(|| {
             self.close_later();

@@ -65,6 +65,12 @@ impl OpenFiles {
         self.open.remove(place)
     }
 
+    /// Closes all files. The next sync still covers their changes.
+    pub(super) fn close(&mut self) {
+        let dirty = self.open.drain(..).filter(|opened| opened.is_dirty);
+        self.unsynced.extend(dirty.map(|dirty| dirty.name));
+    }
+
     /// The file will be removed.
     pub(super) fn forget(&mut self, name: &FileName) {
         self.take(name);
