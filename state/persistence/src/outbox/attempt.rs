@@ -14,7 +14,7 @@ use super::record::{Letter, time};
 use crate::actor::Stored;
 
 /// What came of an attempt.
-pub(super) enum Outcome {
+pub enum Outcome {
     Delivered,
     Failed(NotDelivered),
     /// The breaker wanted to know whether the receiver works again, and it does not. That says nothing about the message.
@@ -24,7 +24,7 @@ pub(super) enum Outcome {
 }
 
 /// Delivers a letter once.
-pub(super) async fn attempt<T, F, Fut>(
+pub async fn attempt<T, F, Fut>(
     bytes: &[u8],
     attempt: u32,
     options: &SenderOptions,

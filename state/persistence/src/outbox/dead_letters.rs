@@ -155,7 +155,7 @@ impl Inner {
     }
 
     /// The sequences of all dead letters, and the last event that was read for that.
-    async fn dead_now(&self) -> Result<(BTreeSet<u64>, u64), OutboxError> {
+    pub(super) async fn dead_now(&self) -> Result<(BTreeSet<u64>, u64), OutboxError> {
         let last = self.dead.last_sequence();
         let mut letters = BTreeSet::new();
         let mut replay = self.dead.replay(follow_from(&self.dead).await?..=last);

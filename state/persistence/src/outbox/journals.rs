@@ -15,7 +15,7 @@ const BYTES: usize = 1 << 20;
 
 /// Events that are not known to be durable.
 #[derive(Debug, Default)]
-pub(super) struct Unwritten {
+pub struct Unwritten {
     events: VecDeque<Record>,
     /// An append on its way, with how many of the events.
     writing: Option<(Appending, usize)>,
@@ -31,7 +31,8 @@ struct Record {
 }
 
 impl Unwritten {
-    pub(super) fn push(&mut self, name: &'static str, payload: Vec<u8>) {
+    /// Adds an event.
+    pub fn push(&mut self, name: &'static str, payload: Vec<u8>) {
         self.events.push_back(Record {
             name,
             payload,
@@ -40,7 +41,7 @@ impl Unwritten {
     }
 
     /// The letter is done, because it is a dead letter.
-    pub(super) fn push_dead(&mut self, id: u64, letter: &Letter<'_>, reason: &str) {
+    pub fn push_dead(&mut self, id: u64, letter: &Letter<'_>, reason: &str) {
         self.events.push_back(Record {
             name: DONE,
             payload: numbers(&[id]),
@@ -78,12 +79,12 @@ impl Unwritten {
     }
 
     /// Whether anything is on its way. What waits for room on the disk is not.
-    pub(super) fn is_writing(&self) -> bool {
+    pub fn is_writing(&self) -> bool {
         self.writing.is_some() || (!self.events.is_empty() && self.not_before.is_none())
     }
 
     /// Resolves when an append has ended; never if there is none. Cancel safe. After an error the events are kept.
-    pub(super) async fn written(&mut self) -> Result<(), AppendError> {
+    pub async fn written(&mut self) -> Result<(), AppendError> {
         let Some((appending, count)) = &mut self.writing else {
             return std::future::pending().await;
         };
@@ -96,12 +97,12 @@ impl Unwritten {
     }
 
     /// Writes nothing before this.
-    pub(super) fn wait_until(&mut self, at: Instant) {
+    pub fn wait_until(&mut self, at: Instant) {
         self.not_before = Some(at);
     }
 
     /// When it can write again, if it has to wait.
-    pub(super) fn next_at(&self) -> Option<Instant> {
+    pub fn next_at(&self) -> Option<Instant> {
         self.not_before
     }
 }

@@ -49,6 +49,7 @@
 //! takes about 200 bytes of memory, and their payloads take up to 16 MiB in total. Dead letters
 //! take no memory.
 
+#[doc(hidden)]
 mod attempt;
 mod backlog;
 mod dead_letters;
@@ -60,7 +61,11 @@ mod options;
 #[expect(clippy::module_inception, reason = "it is what the module is about")]
 mod outbox;
 mod outgoing;
+#[doc(hidden)]
+pub mod plumbing;
+#[doc(hidden)]
 mod queue;
+#[doc(hidden)]
 mod record;
 mod sender;
 

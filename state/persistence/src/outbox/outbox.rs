@@ -41,10 +41,16 @@ impl<T: Stored> Outbox<T> {
     /// Returns the outbox with this name in `store`.
     #[must_use]
     pub fn new(store: &Store, name: &str) -> Self {
+        let letters = store.journal(format!("$outbox/{name}"));
+        let dead = store.journal(format!("$dead-letters/{name}"));
+        Self::in_journals(name.into(), letters, dead)
+    }
+
+    pub(super) fn in_journals(name: Arc<str>, letters: Journal, dead: Journal) -> Self {
         let inner = Inner {
-            name: name.into(),
-            letters: store.journal(format!("$outbox/{name}")),
-            dead: store.journal(format!("$dead-letters/{name}")),
+            name,
+            letters,
+            dead,
             backlog: Mutex::default(),
             sending: Arc::default(),
         };
@@ -100,33 +106,7 @@ impl<T: Stored> Outbox<T> {
     ) -> Result<(IdempotencyKey, Vec<u8>), OutboxError> {
         // This journal has the longer name, and the sender must be able to write to it.
         self.inner.dead.check_name()?;
-        let key = match outgoing.key {
-            Some(key) => key,
-            None => random_key()?,
-        };
-        let mut payload = Vec::new();
-        let encoded = outgoing.message.encode(&mut payload);
-        encoded.map_err(OutboxError::NotEncoded)?;
-        let (name, version) = outgoing.message.format();
-        let letter = Letter {
-            id: 0,
-            key: key.bits(),
-            queued_ms: now_ms(),
-            attempts: 0,
-            order: &outgoing.order,
-            name,
-            version,
-            payload: &payload,
-        };
-        let mut bytes = Vec::with_capacity(payload.len() + 64);
-        letter.put(&mut bytes);
-        if bytes.len() > LETTER_MAX {
-            return Err(OutboxError::TooLarge {
-                bytes: bytes.len(),
-                bytes_max: LETTER_MAX,
-            });
-        }
-        Ok((key, bytes))
+        encode(outgoing)
     }
 }
 
@@ -143,6 +123,37 @@ impl Inner {
     pub(super) fn backlog(&self) -> std::sync::MutexGuard<'_, Option<Backlog>> {
         self.backlog.locked()
     }
+}
+
+/// Returns the idempotency key of a message, and the payload of its `queued` event.
+pub fn encode<T: Stored>(outgoing: Outgoing<T>) -> Result<(IdempotencyKey, Vec<u8>), OutboxError> {
+    let key = match outgoing.key {
+        Some(key) => key,
+        None => random_key()?,
+    };
+    let mut payload = Vec::new();
+    let encoded = outgoing.message.encode(&mut payload);
+    encoded.map_err(OutboxError::NotEncoded)?;
+    let (name, version) = outgoing.message.format();
+    let letter = Letter {
+        id: 0,
+        key: key.bits(),
+        queued_ms: now_ms(),
+        attempts: 0,
+        order: &outgoing.order,
+        name,
+        version,
+        payload: &payload,
+    };
+    let mut bytes = Vec::with_capacity(payload.len() + 64);
+    letter.put(&mut bytes);
+    if bytes.len() > LETTER_MAX {
+        return Err(OutboxError::TooLarge {
+            bytes: bytes.len(),
+            bytes_max: LETTER_MAX,
+        });
+    }
+    Ok((key, bytes))
 }
 
 fn random_key() -> Result<IdempotencyKey, OutboxError> {

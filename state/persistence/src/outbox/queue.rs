@@ -28,17 +28,17 @@ const ASKED: (usize, Duration) = (16, Duration::from_millis(100));
 
 /// The rules of one sender.
 #[derive(Clone, Debug)]
-pub(super) struct Rules {
-    pub(super) concurrency: usize,
-    pub(super) attempts_max: u32,
+pub struct Rules {
+    pub concurrency: usize,
+    pub attempts_max: u32,
     /// Payloads are kept in memory up to so many bytes altogether; the others are read again when it is their turn.
-    pub(super) memory: usize,
-    pub(super) backoff: Backoff,
-    pub(super) budget: Option<Arc<Budget>>,
+    pub memory: usize,
+    pub backoff: Backoff,
+    pub budget: Option<Arc<Budget>>,
 }
 
 #[derive(Debug)]
-pub(super) struct Queue {
+pub struct Queue {
     rules: Rules,
     letters: BTreeMap<u64, Waiting>,
     /// Which letter an event of the journal is still needed for.
@@ -80,21 +80,21 @@ enum Stage {
 
 /// An attempt to make now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Begin {
-    pub(super) id: u64,
+pub struct Begin {
+    pub id: u64,
     /// Counted from 1.
-    pub(super) attempt: u32,
+    pub attempt: u32,
 }
 
 /// What follows a failed attempt, to be written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum AfterFailure {
+pub enum AfterFailure {
     Retry { attempts: u32 },
     GiveUp { attempts: u32 },
 }
 
 impl Queue {
-    pub(super) fn new(rules: Rules) -> Self {
+    pub fn new(rules: Rules) -> Self {
         Self {
             rules,
             letters: BTreeMap::new(),
@@ -111,7 +111,7 @@ impl Queue {
     }
 
     /// The journal has a letter, or has it once more, further on. `None`: it cannot be read.
-    pub(super) fn queued(&mut self, place: u64, bytes: &[u8]) -> Option<()> {
+    pub fn queued(&mut self, place: u64, bytes: &[u8]) -> Option<()> {
         let letter = Letter::take(bytes)?;
         let id = if letter.id == 0 { place } else { letter.id };
         self.places.insert(place, id);
@@ -154,7 +154,7 @@ impl Queue {
     }
 
     /// Keeps the event at this place in memory, if it is needed and there is room.
-    pub(super) fn remember(&mut self, place: u64, bytes: &[u8]) {
+    pub fn remember(&mut self, place: u64, bytes: &[u8]) {
         if self.in_memory + bytes.len() > self.rules.memory {
             return;
         }
@@ -170,20 +170,20 @@ impl Queue {
     }
 
     /// The event of a letter if it is in memory, and its place in the journal.
-    pub(super) fn find(&self, id: u64) -> Option<(u64, Option<Arc<[u8]>>)> {
+    pub fn find(&self, id: u64) -> Option<(u64, Option<Arc<[u8]>>)> {
         let letter = self.letters.get(&id)?;
         Some((letter.place, letter.bytes.clone()))
     }
 
     /// The journal says that so many attempts failed.
-    pub(super) fn tried(&mut self, id: u64, attempts: u32) {
+    pub fn tried(&mut self, id: u64, attempts: u32) {
         if let Some(letter) = self.letters.get_mut(&id) {
             letter.attempts = letter.attempts.max(attempts);
         }
     }
 
     /// The journal says that nothing is left to do for a letter.
-    pub(super) fn done(&mut self, id: u64) {
+    pub fn done(&mut self, id: u64) {
         self.put(id, Stage::Ended);
         let Some(letter) = self.letters.remove(&id) else {
             return;
@@ -216,7 +216,7 @@ impl Queue {
     }
 
     /// The next attempt to make at `now`, if there is one.
-    pub(super) fn begin(&mut self, now: Instant, random: u64) -> Option<Begin> {
+    pub fn begin(&mut self, now: Instant, random: u64) -> Option<Begin> {
         if self.paused_until.is_some_and(|until| now < until) {
             return None;
         }
@@ -250,19 +250,13 @@ impl Queue {
     }
 
     /// It was delivered. To be written: that it is done.
-    pub(super) fn delivered(&mut self, id: u64) {
+    pub fn delivered(&mut self, id: u64) {
         self.put(id, Stage::Ended);
         self.admitted = (self.admitted + 1).min(self.rules.concurrency);
     }
 
     /// An attempt failed.
-    pub(super) fn failed(
-        &mut self,
-        id: u64,
-        failed: Failed,
-        now: Instant,
-        random: u64,
-    ) -> AfterFailure {
+    pub fn failed(&mut self, id: u64, failed: Failed, now: Instant, random: u64) -> AfterFailure {
         let letter = self.letters.get_mut(&id).expect("it is under way");
         letter.attempts = letter.attempts.saturating_add(1);
         let attempts = letter.attempts;
@@ -275,7 +269,7 @@ impl Queue {
     }
 
     /// Its turn comes again after the usual wait. By itself that counts as no attempt.
-    pub(super) fn put_off(&mut self, id: u64, failed: Failed, now: Instant, random: u64) {
+    pub fn put_off(&mut self, id: u64, failed: Failed, now: Instant, random: u64) {
         let attempts = self.attempts(id).max(1);
         let asked = failed.retry_after.unwrap_or_default().min(ASKED_MAX);
         let at = now + asked + self.wait(attempts, random);
@@ -283,18 +277,28 @@ impl Queue {
     }
 
     /// No attempt was made: its turn comes again.
-    pub(super) fn put_back(&mut self, id: u64) {
+    pub fn put_back(&mut self, id: u64) {
         self.put(id, Stage::Ready);
     }
 
+    /// Sets the time of the next attempt, of a letter that is not behind another one.
+    pub fn schedule(&mut self, id: u64, at: Instant) {
+        self.put(id, Stage::Later(at));
+    }
+
+    /// Allows the full concurrency without waiting for successes.
+    pub fn skip_slow_start(&mut self) {
+        self.admitted = self.rules.concurrency;
+    }
+
     /// Begins nothing before `until`, and gently then.
-    pub(super) fn pause(&mut self, until: Instant) {
+    pub fn pause(&mut self, until: Instant) {
         self.paused_until = self.paused_until.max(Some(until));
         self.admitted = 1;
     }
 
     /// When [`begin`](Self::begin) may have something that it does not have now.
-    pub(super) fn next_at(&self) -> Option<Instant> {
+    pub fn next_at(&self) -> Option<Instant> {
         if self.under_way >= self.admitted {
             return None;
         }
@@ -307,7 +311,7 @@ impl Queue {
     }
 
     /// The letters to write again at the end of a journal that ends with the event `last`, so that the events before can go.
-    pub(super) fn to_carry(&self, last: u64) -> Vec<u64> {
+    pub fn to_carry(&self, last: u64) -> Vec<u64> {
         let span = last + 1 - self.first_needed(last);
         if span <= SPAN_SLACK + SPAN_RATIO * self.letters.len() as u64 {
             return Vec::new();
@@ -318,34 +322,57 @@ impl Queue {
     }
 
     /// The first event that is still needed.
-    pub(super) fn first_needed(&self, last: u64) -> u64 {
+    pub fn first_needed(&self, last: u64) -> u64 {
         self.places.keys().next().copied().unwrap_or(last + 1)
     }
 
     /// Attempts of a letter so far, for its copy.
-    pub(super) fn attempts(&self, id: u64) -> u32 {
+    pub fn attempts(&self, id: u64) -> u32 {
         self.letters.get(&id).map_or(0, |letter| letter.attempts)
     }
 
-    pub(super) fn len(&self) -> usize {
+    pub fn contains(&self, id: u64) -> bool {
+        self.letters.contains_key(&id)
+    }
+
+    /// Returns the IDs of the letters that are not done.
+    pub fn ids(&self) -> impl Iterator<Item = u64> {
+        self.letters.keys().copied()
+    }
+
+    /// Returns the ordering key of a letter, if it has one.
+    pub fn order(&self, id: u64) -> Option<&Arc<str>> {
+        self.letters.get(&id)?.order.as_ref()
+    }
+
+    /// Returns when a letter was queued, in Unix time.
+    pub fn queued_ms(&self, id: u64) -> Option<u64> {
+        Some(self.letters.get(&id)?.queued_ms)
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.letters.is_empty()
+    }
+
+    pub fn len(&self) -> usize {
         self.letters.len()
     }
 
-    pub(super) fn under_way(&self) -> usize {
+    pub fn under_way(&self) -> usize {
         self.under_way
     }
 
     /// How many wait for their next attempt.
-    pub(super) fn retrying(&self) -> usize {
+    pub fn retrying(&self) -> usize {
         self.later.len()
     }
 
-    pub(super) fn is_paused(&self) -> bool {
+    pub fn is_paused(&self) -> bool {
         self.paused_until.is_some()
     }
 
     /// When the oldest letter was queued, in Unix time.
-    pub(super) fn oldest_ms(&self) -> Option<u64> {
+    pub fn oldest_ms(&self) -> Option<u64> {
         let (_, oldest) = self.letters.first_key_value()?;
         Some(oldest.queued_ms)
     }

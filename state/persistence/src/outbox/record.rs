@@ -16,32 +16,32 @@ use crate::Event;
 use crate::actor::CodecError;
 use crate::log::format::varint;
 
-pub(super) const QUEUED: &str = "queued";
-pub(super) const TRIED: &str = "tried";
-pub(super) const DONE: &str = "done";
+pub const QUEUED: &str = "queued";
+pub const TRIED: &str = "tried";
+pub const DONE: &str = "done";
 pub(super) const DEAD: &str = "dead";
 pub(super) const TAKEN: &str = "taken";
 /// The version of them all.
-pub(super) const VERSION: u32 = 1;
+pub const VERSION: u32 = 1;
 
 /// A message on its way.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Letter<'a> {
+pub struct Letter<'a> {
     /// The sequence with which it was first written; 0 in that event itself.
-    pub(super) id: u64,
-    pub(super) key: u128,
-    pub(super) queued_ms: u64,
-    pub(super) attempts: u32,
+    pub id: u64,
+    pub key: u128,
+    pub queued_ms: u64,
+    pub attempts: u32,
     /// Those with the same text are delivered one after the other. Empty: in any order.
-    pub(super) order: &'a str,
+    pub order: &'a str,
     /// The format of the payload.
-    pub(super) name: &'a str,
-    pub(super) version: u32,
-    pub(super) payload: &'a [u8],
+    pub name: &'a str,
+    pub version: u32,
+    pub payload: &'a [u8],
 }
 
 impl<'a> Letter<'a> {
-    pub(super) fn put(&self, into: &mut Vec<u8>) {
+    pub fn put(&self, into: &mut Vec<u8>) {
         into.extend_from_slice(&self.key.to_le_bytes());
         for number in [self.id, self.queued_ms, self.attempts.into()] {
             varint::put(into, number);
@@ -52,7 +52,7 @@ impl<'a> Letter<'a> {
         into.extend_from_slice(self.payload);
     }
 
-    pub(super) fn take(mut bytes: &'a [u8]) -> Option<Self> {
+    pub fn take(mut bytes: &'a [u8]) -> Option<Self> {
         let (key, rest) = bytes.split_first_chunk()?;
         bytes = rest;
         Some(Self {
@@ -79,7 +79,7 @@ pub(super) fn unreadable(journal: &str, event: &Event<'_>) -> CodecError {
     format!("event {sequence} of journal {journal:?}, {name:?} version {version}, cannot be read by this program").into()
 }
 
-pub(super) fn numbers(numbers: &[u64]) -> Vec<u8> {
+pub fn numbers(numbers: &[u64]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(10);
     for &number in numbers {
         varint::put(&mut bytes, number);
@@ -87,7 +87,7 @@ pub(super) fn numbers(numbers: &[u64]) -> Vec<u8> {
     bytes
 }
 
-pub(super) fn now_ms() -> u64 {
+pub fn now_ms() -> u64 {
     treewarden_base::clock::wall_clock().as_millis() as u64
 }
 
