@@ -74,6 +74,12 @@ impl<S> Snapshots<S> {
         self.deletes_events = true;
         self
     }
+
+    /// Returns whether this policy [deletes events](Self::delete_events).
+    #[must_use]
+    pub fn deletes_events(&self) -> bool {
+        self.deletes_events
+    }
 }
 
 impl<S: Stored + Clone + Send + 'static> Snapshots<S> {
