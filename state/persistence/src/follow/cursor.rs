@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use crate::Store;
 use crate::abbreviated::Abbreviated;
 use crate::log::History;
 
@@ -46,6 +47,19 @@ impl Cursor {
     #[must_use]
     pub fn start() -> Self {
         Self::default()
+    }
+
+    /// Returns whether the reader has passed all events that existed when it began.
+    #[must_use]
+    pub fn is_past_existing(&self) -> bool {
+        matches!(self.stage, Stage::Log { .. })
+    }
+
+    /// Returns whether `store` has all events that the reader has seen. Otherwise a reader fails
+    /// with [`OtherHistory`](super::FollowError::OtherHistory).
+    #[must_use]
+    pub fn belongs_to(&self, store: &Store) -> bool {
+        self.is_of(&store.inner.shared.histories)
     }
 
     pub(super) fn log(history: u64, position: u64) -> Self {

@@ -72,6 +72,14 @@ pub enum FollowError {
     /// An operator has requested a rebuild. This is only passed to `Projection::reset`.
     #[error("a rebuild of the read model was requested")]
     RebuildRequested,
+    /// The read model must be rebuilt for the given reason, such as a new version of its code.
+    /// `Projection::resume` can return this error, which is then passed to `Projection::reset`.
+    #[error("the read model must be rebuilt, because {0}")]
+    Outdated(String),
+    /// Another process has changed the saved cursor. If a method of a `Projection` returns this
+    /// error, a new instance resumes from the saved cursor, and no failure is reported.
+    #[error("another process has changed the cursor of the read model")]
+    CursorChanged,
 }
 
 impl FollowError {

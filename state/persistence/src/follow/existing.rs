@@ -5,16 +5,18 @@
 use std::collections::HashMap;
 
 use super::batch::Batch;
-use super::selection::Filter;
+use super::selection::{Filter, is_state};
 use super::tail::Tail;
 use super::{BATCH_BYTES, BATCH_EVENTS, Follow, FollowError};
 use crate::ReadError;
 use crate::log::Shared;
-use crate::log::format::entry::Kind;
+use crate::log::format::entry::{Kind, Record};
 use crate::log::read::{self, Cursor};
 
 /// So many journals are looked at while the index is locked.
 const SLICE: usize = 4096;
+/// A state counts as this many events in a batch, because each state takes a separate read.
+const STATE_WEIGHT: usize = 8;
 
 /// Events that are still to be read.
 #[derive(Debug)]
@@ -35,6 +37,8 @@ struct Rest {
     next: u64,
     /// Behind the last.
     end: u64,
+    /// Whether the journal holds a state. `next` is then its revision.
+    is_state: bool,
 }
 
 impl Existing {
@@ -46,8 +50,11 @@ impl Existing {
         (journal, sequence): (u32, u64),
     ) -> Result<Self, FollowError> {
         let mut rest = journals(shared, filter, journal);
+        if rest.iter().any(|journal| journal.is_state) && !filter.has_states(shared) {
+            rest.retain(|journal| !journal.is_state);
+        }
         if let Some(first) = rest.first_mut().filter(|first| first.journal == journal) {
-            first.next = sequence.max(1);
+            first.next = sequence.max(first.next);
         }
         // What was appended since then comes later, from the log.
         let appended = first_appended(shared, begun).await?;
@@ -84,6 +91,21 @@ impl Existing {
             && let Some(rest) = self.rest.last_mut()
         {
             let name = filter.journal(shared, rest.journal).unwrap_or_default();
+            if rest.is_state {
+                if let Some((kind, version, payload)) = read_state(shared, rest).await? {
+                    let record = Record {
+                        kind,
+                        version,
+                        payload: &payload,
+                    };
+                    let place = (rest.journal.into(), rest.next);
+                    batch.add(shared, filter, &name, place, &record);
+                }
+                seen += STATE_WEIGHT;
+                self.left -= 1;
+                self.rest.pop();
+                continue;
+            }
             let begin = || Cursor::new(rest.journal, rest.next);
             let cursor = self.cursor.get_or_insert_with(begin);
             self.memory.clear();
@@ -126,6 +148,26 @@ impl Existing {
     }
 }
 
+/// Reads the type, version and payload of a state. Returns `None` if the state has been replaced,
+/// in which case the reader finds its successor in the log.
+async fn read_state(
+    shared: &Shared,
+    rest: &Rest,
+) -> Result<Option<(u32, u32, Vec<u8>)>, ReadError> {
+    let locate = || {
+        let newest = shared.index().journal(rest.journal)?.snapshots[0];
+        newest.filter(|state| state.sequence == rest.next)
+    };
+    let mut missing = None;
+    while let Some(located) = locate() {
+        match read::read_snapshot(shared, located).await {
+            Err(error) if read::may_have_moved(&error, located.segment, &mut missing) => {}
+            state => return state.map(Some),
+        }
+    }
+    Ok(None)
+}
+
 /// All events of the journals that are followed, from a journal on.
 fn journals(shared: &Shared, filter: &Filter, first: u32) -> Vec<Rest> {
     let mut rest = Vec::new();
@@ -138,12 +180,13 @@ fn journals(shared: &Shared, filter: &Filter, first: u32) -> Vec<Rest> {
             return rest;
         }
         for (journal, number) in slice.zip(&mut numbers) {
-            let has_events = !journal.snapshots[0].is_some_and(|newest| newest.is_state);
-            if has_events && journal.last > 0 && filter.follow.has_journal(&journal.name) {
+            if journal.last > 0 && filter.follow.has_journal(&journal.name) {
+                let is_state = is_state(journal);
                 rest.push(Rest {
                     journal: number,
-                    next: 1,
+                    next: if is_state { journal.last } else { 1 },
                     end: journal.last + 1,
+                    is_state,
                 });
             }
         }
@@ -162,8 +205,7 @@ pub(super) fn find_deleted(shared: &Shared, follow: &Follow) -> Option<FollowErr
             break;
         }
         let found = slice.find(|journal| {
-            let has_events = !journal.snapshots[0].is_some_and(|newest| newest.is_state);
-            has_events && journal.deleted > 0 && follow.has_journal(&journal.name)
+            !is_state(journal) && journal.deleted > 0 && follow.has_journal(&journal.name)
         });
         if let Some(journal) = found {
             let (journal, first) = (journal.name.clone(), journal.deleted + 1);
@@ -181,7 +223,8 @@ async fn first_appended(shared: &Shared, begun: u64) -> Result<HashMap<u32, u64>
     let mut tail = Tail::before(shared, begun)?;
     tail.read(shared, end, &mut |frame| {
         for (position, entry) in frame.entries() {
-            if position >= begun && entry.kind == Kind::Events && !entry.is_copy {
+            let is_change = matches!(entry.kind, Kind::Events | Kind::State);
+            if position >= begun && is_change && !entry.is_copy {
                 appended.entry(entry.subject).or_insert(entry.sequence);
             }
         }

@@ -155,7 +155,7 @@ impl Follower {
     }
 
     /// The reader is done with all that it was given.
-    fn is_done(&self) {
+    pub(super) fn is_done(&self) {
         if let Some(reading) = &self.reading {
             self.progress.is_at(reading);
         }
@@ -189,10 +189,11 @@ impl Follower {
         &self.cursor
     }
 
-    /// Whether everything before this position was handed out.
+    /// Returns the position before which all events were returned, once the existing ones were.
     #[cfg(feature = "actors")]
-    pub(super) fn has_reached(&self, position: u64) -> bool {
-        matches!(self.cursor.stage, Stage::Log { position: next, .. } if next >= position)
+    pub(super) fn reached(&self) -> Option<u64> {
+        let cursor = Some(&self.cursor).filter(|cursor| cursor.is_past_existing());
+        cursor.map(|cursor| cursor.stage.position())
     }
 
     /// Returns how far the reader is behind the writers.

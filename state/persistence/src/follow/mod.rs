@@ -39,6 +39,7 @@
 //! - Events that existed when the reader began are returned journal by journal, because compaction
 //!   may have changed their order in the log. Later events are returned in commit order, and the
 //!   events of one transaction are in one batch.
+//! - Journals that hold a state instead of events are selected by [`Follow::with_states`].
 //! - A reader never blocks writers. A slow reader falls behind, and the log is
 //!   [retained](Follow::keep) for it up to a limit.
 

@@ -100,12 +100,15 @@ impl Reading {
             for (position, entry) in new {
                 let transaction = open_transaction.unwrap_or(position);
                 open_transaction = entry.is_more.then_some(transaction);
-                if entry.kind != Kind::Events || entry.is_copy {
+                if !matches!(entry.kind, Kind::Events | Kind::State) || entry.is_copy {
                     continue;
                 }
                 let Some(journal) = filter.journal(shared, entry.subject) else {
                     continue;
                 };
+                if entry.kind == Kind::State && !filter.has_states(shared) {
+                    continue;
+                }
                 let mut records = entry.records;
                 for sequence in entry.sequence..entry.sequence + u64::from(entry.count) {
                     let Some(record) = Record::take(&mut records) else {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::{Cursor, FollowError, Follower};
 use crate::Store;
-use crate::log::Shared;
+use crate::log::{Shared, index};
 
 /// Names of journals that begin so belong to the store's own parts: outboxes, timers, bookmarks.
 const INTERNAL: char = '$';
@@ -20,6 +20,7 @@ pub struct Follow {
     pub(super) name: Option<Arc<str>>,
     pub(super) keep: u64,
     pub(super) without_deleted: bool,
+    with_states: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -54,12 +55,27 @@ impl Follow {
             name: None,
             keep: 1 << 30,
             without_deleted: false,
+            with_states: false,
         }
     }
 
     /// Selects only the events with these names. Other events are not decoded.
     pub fn events(mut self, names: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.events = Some(names.into_iter().map(Into::into).collect());
+        self
+    }
+
+    /// Also selects the journals that hold a [state](crate::Journal::put) instead of events, such
+    /// as those of state-stored actors.
+    ///
+    /// The reader returns the latest state of each journal, and then each later state, as an event
+    /// whose sequence number is the state's revision. Do not write states to the selected journals
+    /// from the reader itself, because it would read them again.
+    ///
+    /// This is implied if the selection is [one journal](Self::journal), or a state-stored entity
+    /// type such as `Follow::journals("profiles/")`.
+    pub fn with_states(mut self) -> Self {
+        self.with_states = true;
         self
     }
 
@@ -122,15 +138,56 @@ pub(super) struct Filter {
     pub(super) follow: Follow,
     journals: HashMap<u32, Option<Arc<str>>>,
     events: HashMap<u32, Option<Arc<str>>>,
+    /// Whether states are followed, once that is certain.
+    has_states: Option<bool>,
+    has_warned: bool,
 }
 
 impl Filter {
     pub(super) fn new(follow: Follow) -> Self {
+        let is_one = matches!(follow.journals, Journals::One(_));
         Self {
+            has_states: (follow.with_states || is_one).then_some(true),
+            has_warned: false,
             follow,
             journals: HashMap::new(),
             events: HashMap::new(),
         }
+    }
+
+    /// Returns whether states are followed. The reader calls this when a selected journal has one.
+    ///
+    /// Programs keep states, such as cursors, beside the events that they follow. So states are
+    /// implied only by a selection that is within an entity type and has no events.
+    pub(super) fn has_states(&mut self, shared: &Shared) -> bool {
+        if let Some(has_states) = self.has_states {
+            return has_states;
+        }
+        let (follow, index) = (&self.follow, shared.index());
+        let is_entity_type = match &follow.journals {
+            Journals::Prefix(prefix) => prefix.match_indices('/').any(|(end, _)| {
+                let record = format!("$entity-type/{}", &prefix[..end]);
+                index.find(&record).is_some()
+            }),
+            _ => false,
+        };
+        if self.has_warned && !is_entity_type {
+            return false;
+        }
+        let has_events = index.journals().iter().any(|journal| {
+            journal.last > 0 && !is_state(journal) && follow.has_journal(&journal.name)
+        });
+        drop(index);
+        if has_events || is_entity_type {
+            return *self.has_states.insert(!has_events);
+        }
+        self.has_warned = true;
+        tracing::warn!(
+            journals = ?follow.journals,
+            "a reader ignores the selected journals, because they hold states instead of events; \
+             use Follow::with_states() to read them"
+        );
+        false
     }
 
     /// The name of a journal, if it is followed.
@@ -151,6 +208,11 @@ impl Filter {
         };
         self.events.entry(number).or_insert_with(find).clone()
     }
+}
+
+/// Returns whether a journal holds a state instead of events.
+pub(super) fn is_state(journal: &index::Journal) -> bool {
+    journal.snapshots[0].is_some_and(|newest| newest.is_state)
 }
 
 #[cfg(test)]

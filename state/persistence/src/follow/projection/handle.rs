@@ -8,6 +8,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::Failure;
 
 use super::status::{EventId, ProjectionFailure, Status};
+use crate::follow::Lag;
 
 /// Inspects and repairs a running projection. Clones refer to the same child.
 ///
@@ -52,6 +53,7 @@ pub(super) struct Command {
 pub(super) enum Request {
     Skip(EventId),
     Rebuild,
+    Resume,
 }
 
 impl ProjectionHandle {
@@ -72,6 +74,44 @@ impl ProjectionHandle {
     #[must_use]
     pub fn failure(&self) -> Option<ProjectionFailure> {
         self.status().ok()?.failure()
+    }
+
+    /// Returns how far the projection is behind the writers, or `None` if it is not running.
+    #[must_use]
+    pub fn lag(&self) -> Option<Lag> {
+        let status = self.status().ok()?;
+        let store = status.store.upgrade()?;
+        Some(status.progress.lag(&store))
+    }
+
+    /// Waits until the projection has processed all events that were durable when this was called.
+    /// It keeps waiting while the projection is failing, so apply a timeout.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the projection is not running, or stops.
+    pub async fn caught_up(&self) -> Result<(), ProjectionError> {
+        let (mut reached, end) = {
+            let status = self.status()?;
+            let store = status.store.upgrade().ok_or(ProjectionError::NotRunning)?;
+            let end = Some(store.index().position);
+            if *status.reached.borrow() < end {
+                status.hurry.notify_one();
+            }
+            (status.reached.subscribe(), end)
+        };
+        let waited = reached.wait_for(|reached| *reached >= end).await;
+        waited.map(drop).map_err(|_| ProjectionError::NotRunning)
+    }
+
+    /// Replaces the instance with a new one, which [resumes](super::Projection::resume) at once.
+    /// Use it after another process has changed the saved cursor.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the projection is not running.
+    pub async fn resume(&self) -> Result<(), ProjectionError> {
+        self.status()?.request(Request::Resume).await
     }
 
     /// Skips one of the [events of the current failure](ProjectionFailure::events), and retries at

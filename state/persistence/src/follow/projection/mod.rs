@@ -4,6 +4,7 @@
 //! so a read model never uses restart intensity and never fails the start of its tree.
 
 mod handle;
+mod host;
 mod isolation;
 mod report;
 mod runner;
@@ -15,10 +16,11 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::Failure;
+use treewarden_runtime::{Failure, System};
 use treewarden_supervisor::Child;
 
 pub use self::handle::{ProjectionError, ProjectionHandle};
+use self::host::Host;
 use self::runner::Runner;
 pub use self::status::{EventId, ProjectionFailure};
 use super::{Cursor, Follow, FollowError, Followed};
@@ -56,7 +58,8 @@ pub trait Projection: Send + 'static {
     /// This is called when the store no longer has the events after the cursor, because it was
     /// restored from an older backup ([`FollowError::OtherHistory`]) or the reader fell too far
     /// behind ([`FollowError::Gone`]). It is also called on a new instance, before `resume`, when an
-    /// operator requests a rebuild ([`FollowError::RebuildRequested`]).
+    /// operator requests a rebuild ([`FollowError::RebuildRequested`]), and after `resume` has
+    /// returned [`FollowError::Outdated`]. It is not called if deleted events prevent a rebuild.
     ///
     /// The default implementation fails with `why`.
     fn reset(&mut self, why: FollowError) -> impl Future<Output = Result<(), Failure>> + Send {
@@ -101,6 +104,7 @@ impl ProjectionChild for Child {
 #[must_use = "options do nothing until a child is made with them"]
 pub struct ProjectionOptions {
     stall_timeout: Duration,
+    interval: Duration,
 }
 
 impl ProjectionOptions {
@@ -108,6 +112,7 @@ impl ProjectionOptions {
     pub fn new() -> Self {
         Self {
             stall_timeout: Duration::from_secs(30),
+            interval: Duration::ZERO,
         }
     }
 
@@ -116,6 +121,47 @@ impl ProjectionOptions {
     pub fn stall_timeout(mut self, timeout: Duration) -> Self {
         self.stall_timeout = timeout;
         self
+    }
+
+    /// Sets the pause after a batch that has reached the end of the log. The default is zero.
+    ///
+    /// A pause collects the events of a busy store into fewer, larger batches, at the cost of that
+    /// much lag. The first event after an idle period is not delayed, nor is a backlog.
+    pub fn interval(mut self, interval: Duration) -> Self {
+        self.interval = interval;
+        self
+    }
+
+    /// Creates a future that runs the projection until it is dropped, and its handle. Use it where
+    /// there is no supervisor, such as in `Stores::for_each_range`.
+    ///
+    /// The projection is reported under `name`, together with all others of that name. `path`
+    /// identifies this one in the log and in its actions, which it offers only while it is failing.
+    pub fn run<P, F>(
+        self,
+        system: &System,
+        name: Arc<str>,
+        path: Arc<str>,
+        store: &Store,
+        follow: Follow,
+        factory: F,
+    ) -> (
+        impl Future<Output = ()> + Send + use<P, F>,
+        ProjectionHandle,
+    )
+    where
+        P: Projection,
+        F: FnMut() -> P + Send + 'static,
+    {
+        let follow = match follow.name {
+            Some(_) => follow,
+            None => follow.named(name.clone()),
+        };
+        let host = Host::Future(system.clone(), path);
+        let runner = Runner::new(host, store, &follow, name, &self, &Arc::default());
+        let handle = ProjectionHandle::new();
+        handle.attach(runner.status());
+        (runner.run(factory), handle)
     }
 
     /// Creates the child, as [`Child::projection`](ProjectionChild::projection) does, and a handle
@@ -141,10 +187,14 @@ impl ProjectionOptions {
         // Shared by the incarnations, so that a restart after a stall isolates the event too.
         let suspects = Arc::default();
         let child = Child::task(id, move |context| {
-            let runner = Runner::new(context, &store, &follow, name.clone(), &self, &suspects);
+            let host = Host::Child(Arc::new(context));
+            let runner = Runner::new(host, &store, &follow, name.clone(), &self, &suspects);
             shared.attach(runner.status());
             let factory = factory.clone();
-            runner.run(move || factory.locked()())
+            async move {
+                runner.run(move || factory.locked()()).await;
+                Ok::<_, Failure>(())
+            }
         });
         (child, handle)
     }

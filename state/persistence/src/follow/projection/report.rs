@@ -11,6 +11,9 @@ use super::status::Status;
 use crate::follow::Lag;
 use crate::group::{Group, Member, Membership};
 
+/// Health lists at most this many failing projections of one name separately.
+const PROBLEMS_SHOWN: usize = 3;
+
 impl Member for Status {
     type Totals = u64;
 
@@ -28,12 +31,20 @@ pub(super) fn register(system: &System, name: Arc<str>, status: Arc<Status>) -> 
         system.health().add(move || {
             let (members, _) = health.read()?;
             let problem = |status: &Arc<Status>| problem(&health.name, status);
-            Some(members.iter().filter_map(problem).collect())
+            let mut problems = members.iter().filter_map(problem);
+            let mut shown: Vec<_> = problems.by_ref().take(PROBLEMS_SHOWN).collect();
+            if let others @ 1.. = problems.count() {
+                let component = format!("projection/{}", health.name);
+                let problem = HealthProblem::degraded(component, "the read model is failing");
+                shown.push(problem.with_detail(format_args!("in {others} more of its stores")));
+            }
+            Some(shown)
         });
         system.actions().add(move || {
             let (members, _) = actions.read()?;
             let offered = members
                 .iter()
+                .filter(|one| one.is_child || one.failure().is_some())
                 .flat_map(|one| [skip(one), Some(rebuild(one))]);
             Some(offered.flatten().collect())
         });

@@ -15,9 +15,9 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{Failure, Panic};
-use treewarden_supervisor::TaskContext;
 
 use super::handle::{Command, ProjectionError, Request};
+use super::host::Host;
 use super::isolation::Suspects;
 use super::status::{EventId, Operation, Part, ProjectionFailure, Status};
 use super::{Projection, ProjectionOptions, report, skipped};
@@ -45,7 +45,7 @@ impl<E: Into<Failure>> From<E> for Interruption {
 }
 
 pub(super) struct Runner {
-    context: TaskContext,
+    host: Host,
     name: Arc<str>,
     store: Store,
     follow: Follow,
@@ -53,6 +53,7 @@ pub(super) struct Runner {
     status: Arc<Status>,
     commands: mpsc::Receiver<Command>,
     suspects: Arc<Mutex<Suspects>>,
+    interval: Duration,
     backoff: Duration,
     /// Whether the current attempt has resumed and started to read.
     is_reading: bool,
@@ -63,7 +64,7 @@ pub(super) struct Runner {
 
 impl Runner {
     pub(super) fn new(
-        context: TaskContext,
+        host: Host,
         store: &Store,
         follow: &Follow,
         name: Arc<str>,
@@ -72,10 +73,13 @@ impl Runner {
     ) -> Self {
         let (sender, commands) = mpsc::channel(1);
         let status = Arc::new(Status {
-            path: context.path().clone(),
+            path: host.path().clone(),
+            is_child: matches!(host, Host::Child(_)),
             commands: sender,
             store: Arc::downgrade(&store.inner.shared),
             progress: Arc::default(),
+            reached: Default::default(),
+            hurry: Default::default(),
             stall_timeout: options.stall_timeout,
             failure: Mutex::default(),
             operation: Mutex::default(),
@@ -83,14 +87,15 @@ impl Runner {
             skipped: 0.into(),
         });
         Self {
-            context,
-            skip_journal: skipped::journal(store, &name),
+            host,
+            skip_journal: skipped::journal(store, follow.name.as_ref().unwrap_or(&name)),
             name,
             store: store.clone(),
             follow: follow.clone(),
             status,
             commands,
             suspects: suspects.clone(),
+            interval: options.interval,
             backoff: BACKOFF_MIN,
             is_reading: false,
             must_catch_up: false,
@@ -102,11 +107,8 @@ impl Runner {
     }
 
     /// Runs one instance after another until the child is told to stop.
-    pub(super) async fn run<P: Projection>(
-        mut self,
-        mut factory: impl FnMut() -> P,
-    ) -> Result<(), Failure> {
-        let system = self.context.system();
+    pub(super) async fn run<P: Projection>(mut self, mut factory: impl FnMut() -> P) {
+        let system = self.host.system();
         let _registered = report::register(system, self.name.clone(), self.status.clone());
         let mut next = None;
         loop {
@@ -116,9 +118,16 @@ impl Runner {
                     Err(interruption) => interruption,
                 },
             };
+            self.status.reached.send_replace(None);
             let outcome = match interruption {
-                Interruption::Stopped => return Ok(()),
+                Interruption::Stopped => return,
                 Interruption::Command(command) => self.execute(command, &mut factory).await,
+                Interruption::Failed(error)
+                    if matches!(error.downcast_ref(), Some(FollowError::CursorChanged)) =>
+                {
+                    *self.status.operation.locked() = None;
+                    self.interruptible(sleep(BACKOFF_MIN)).await
+                }
                 Interruption::Failed(error) => {
                     self.record_failure(&error);
                     let delay = self.backoff;
@@ -145,14 +154,23 @@ impl Runner {
         self.status.to_skip.locked().replace(to_skip);
         let mut projection = factory();
         let resuming = projection.resume();
-        let cursor = self.call("Projection::resume", None, resuming).await?;
-        let mut follower = match self.open(cursor) {
-            Err(why @ FollowError::OtherHistory { .. }) => self.reset(&mut projection, why).await?,
+        let opened = match self.call("Projection::resume", None, resuming).await {
+            Err(Interruption::Failed(error)) => match error.downcast_ref() {
+                Some(FollowError::Outdated(reason)) => Err(FollowError::Outdated(reason.clone())),
+                _ => return Err(error.into()),
+            },
+            cursor => self.open(cursor?),
+        };
+        let mut follower = match opened {
+            Err(why @ (FollowError::OtherHistory { .. } | FollowError::Outdated(_))) => {
+                self.reset(&mut projection, why).await?
+            }
             opened => opened?,
         };
         let (mut has_read, mut has_caught_up) = (false, false);
         self.is_reading = true;
         loop {
+            let end = *self.store.durable().borrow();
             let page = async { Ok::<_, Failure>(follower.page().await) };
             let batch = match self.read(page).await? {
                 // If the reader fell behind during this attempt, the next one checks its cursor.
@@ -168,17 +186,39 @@ impl Runner {
             if !is_idle {
                 self.deliver(&mut projection, Arc::new(batch)).await?;
             }
-            if !has_caught_up && follower.has_reached(existing) {
+            if !has_caught_up && follower.reached() >= Some(existing) {
                 has_caught_up = true;
                 self.suspects.locked().clear();
                 self.must_catch_up = false;
-                self.context.ready();
+                self.host.ready();
             }
             self.record_progress();
-            if is_idle && !self.interruptible(follower.wait()).await? {
-                return Err(AppendError::Closed.into());
+            follower.is_done();
+            self.status.reached.send_replace(follower.reached());
+            if is_idle {
+                if self.unless_hurried(follower.wait()).await? == Some(false) {
+                    return Err(AppendError::Closed.into());
+                }
+            } else if !self.interval.is_zero() && follower.reached() >= Some(end) {
+                self.unless_hurried(sleep(self.interval)).await?;
             }
         }
+    }
+
+    /// Awaits `future`. Returns `None` early if a caller waits for the projection to catch up.
+    async fn unless_hurried<F: Future>(
+        &mut self,
+        future: F,
+    ) -> Result<Option<F::Output>, Interruption> {
+        let status = self.status.clone();
+        let waiting = async {
+            tokio::select! {
+                biased;
+                output = future => Some(output),
+                () = status.hurry.notified() => None,
+            }
+        };
+        self.interruptible(waiting).await
     }
 
     fn open(&self, cursor: Cursor) -> Result<Follower, FollowError> {
@@ -194,9 +234,19 @@ impl Runner {
         why: FollowError,
     ) -> Result<Follower, Interruption> {
         let reason = why.to_string();
+        // The read model may be the only remaining record of those events.
+        if let Some(deleted) = find_deleted(&self.store.inner.shared, &self.follow) {
+            let error = ProjectionError::Incomplete(deleted);
+            return Err(Failure::msg(format!("{reason}; {error}")).into());
+        }
+        let is_expected = matches!(why, FollowError::Outdated(_));
         let resetting = projection.reset(why);
         self.call("Projection::reset", None, resetting).await?;
-        tracing::warn!(path = %self.status.path, reason, "rebuilding a read model");
+        let path = &self.status.path;
+        match is_expected {
+            true => tracing::info!(%path, reason, "rebuilding a read model"),
+            false => tracing::warn!(%path, reason, "rebuilding a read model"),
+        }
         Ok(self.open(Cursor::start())?)
     }
 
@@ -214,7 +264,8 @@ impl Runner {
                 range: start..end,
             };
             let events = self.decode(&part)?;
-            let handling = async { projection.handle(events, &cursor).await };
+            // The box keeps the future of an idle projection small.
+            let handling = Box::pin(async { projection.handle(events, &cursor).await });
             self.call("Projection::handle", Some(part.clone()), handling)
                 .await?;
             self.suspects.locked().passed(&part);
@@ -291,10 +342,10 @@ impl Runner {
         if let Ok(command) = self.commands.try_recv() {
             return Err(Interruption::Command(command));
         }
-        let context = self.context.clone();
+        let host = self.host.clone();
         tokio::select! {
             biased;
-            () = context.cancelled() => Err(Interruption::Stopped),
+            () = host.cancelled() => Err(Interruption::Stopped),
             output = self.call("a read from the store", None, read) => output,
         }
     }
@@ -302,7 +353,7 @@ impl Runner {
     async fn interruptible<F: Future>(&mut self, future: F) -> Result<F::Output, Interruption> {
         tokio::select! {
             biased;
-            () = self.context.cancelled() => Err(Interruption::Stopped),
+            () = self.host.cancelled() => Err(Interruption::Stopped),
             Some(command) = self.commands.recv() => Err(Interruption::Command(command)),
             output = future => Ok(output),
         }
@@ -354,7 +405,7 @@ impl Runner {
                 }
             }
         }
-        self.context.ready();
+        self.host.ready();
     }
 
     /// Clears the failure once the projection is past its cause.
@@ -379,6 +430,7 @@ impl Runner {
             match request {
                 Request::Skip(event) => self.skip(&event).await,
                 Request::Rebuild => self.rebuild(factory).await,
+                Request::Resume => Ok(Ok(())),
             }
         };
         let (outcome, next) = match caught(executing).await {

@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
-use tokio::sync::mpsc;
+use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
 
@@ -104,9 +104,15 @@ pub(super) struct Operation {
 /// The state of one incarnation. It does not keep the store open.
 pub(super) struct Status {
     pub(super) path: Arc<str>,
+    /// Whether the projection runs as a child of a supervisor.
+    pub(super) is_child: bool,
     pub(super) commands: mpsc::Sender<Command>,
     pub(super) store: Weak<Shared>,
     pub(super) progress: Arc<Progress>,
+    /// The log position before which the current instance has processed all events.
+    pub(super) reached: watch::Sender<Option<u64>>,
+    /// Tells the task to read now, instead of waiting for its interval to end.
+    pub(super) hurry: Notify,
     pub(super) stall_timeout: Duration,
     /// It stays set during the retries, until the projection has recovered.
     pub(super) failure: Mutex<Option<ProjectionFailure>>,

@@ -1,0 +1,42 @@
+//! [`Host`]: what runs a projection.
+
+use std::sync::Arc;
+
+use treewarden_runtime::System;
+use treewarden_supervisor::TaskContext;
+
+#[derive(Clone)]
+pub(super) enum Host {
+    Child(Arc<TaskContext>),
+    /// A future with a path. It stops by being dropped.
+    Future(System, Arc<str>),
+}
+
+impl Host {
+    pub(super) fn system(&self) -> &System {
+        match self {
+            Self::Child(context) => context.system(),
+            Self::Future(system, _) => system,
+        }
+    }
+
+    pub(super) fn path(&self) -> &Arc<str> {
+        match self {
+            Self::Child(context) => context.path(),
+            Self::Future(_, path) => path,
+        }
+    }
+
+    pub(super) fn ready(&self) {
+        if let Self::Child(context) = self {
+            context.ready();
+        }
+    }
+
+    pub(super) async fn cancelled(&self) {
+        match self {
+            Self::Child(context) => context.cancelled().await,
+            Self::Future(..) => std::future::pending().await,
+        }
+    }
+}
