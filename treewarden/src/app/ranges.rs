@@ -30,6 +30,8 @@ pub(super) const RANGES: u16 = 256;
 pub(super) struct Range(pub(super) u16);
 
 impl Range {
+    pub(super) const JOURNAL_PREFIX: &str = "$range/";
+
     pub(super) fn all() -> impl Iterator<Item = Self> + Clone {
         (0..RANGES).map(Self)
     }
@@ -42,7 +44,15 @@ impl Range {
 
     /// Returns the name of one of this range's own journals.
     pub(super) fn journal(self, name: &str) -> String {
-        format!("$range/{}/{name}", self.0)
+        format!("{}{}/{name}", Self::JOURNAL_PREFIX, self.0)
+    }
+
+    /// Splits the name of a [range's journal](Self::journal) into the range and the rest.
+    pub(super) fn of_journal(journal: &str) -> Option<(Self, &str)> {
+        let (range, name) = journal
+            .strip_prefix(Self::JOURNAL_PREFIX)?
+            .split_once('/')?;
+        Some((Self(range.parse().ok()?), name))
     }
 
     /// Returns a key that belongs to this range.
