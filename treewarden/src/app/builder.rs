@@ -16,6 +16,7 @@ use super::deployment::Deployment;
 use super::entity::{self, DurableEntity, Entities, EntityOptions};
 use super::error::AppError;
 use super::ranges::RangeServices;
+use super::read_models::ReadModels;
 use super::shared::{Registry, Shared};
 
 /// A durable service that is being assembled.
@@ -28,6 +29,7 @@ pub struct App {
     pub(super) deployment: Deployment,
     pub(super) registry: Registry,
     pub(super) range_services: RangeServices,
+    pub(super) read_models: ReadModels,
     /// Children that start after the entities, and stop before them.
     pub(super) children: Vec<Child>,
 }
@@ -50,6 +52,7 @@ impl App {
             deployment,
             registry: Registry::default(),
             range_services: RangeServices::default(),
+            read_models: ReadModels::default(),
             children: Vec::new(),
         })
     }
@@ -106,6 +109,7 @@ impl App {
         let kind = self.range_services.into_kind(self.deployment.store_of());
         let calls = self.deployment.add(kind);
         self.registry.range_calls = Some(calls.expect("no other entity type has a $ in its name"));
+        self.read_models.release_others(&mut self.deployment);
         self.shared.publish(self.registry);
         let supervisor = self.deployment.into_supervisor(&self.shared.name);
         supervisor.children(self.children).into()

@@ -21,9 +21,12 @@ mod deployment;
 mod entity;
 mod error;
 mod ranges;
+mod read_models;
 mod run;
 mod shared;
 
+/// The PostgreSQL client whose transactions a [`PostgresReadModel`] gets.
+pub use tokio_postgres;
 pub use treewarden_macros::Stored;
 pub use treewarden_persistence::actor::{Model, Snapshots, Stored};
 
@@ -33,3 +36,7 @@ pub use self::entity::{
     Call, CallError, Context, DurableEntity, Entities, EntityOptions, EntityRef, IntoKey,
 };
 pub use self::error::AppError;
+pub use self::read_models::{
+    Page, PostgresReadModel, PostgresTarget, ReadModel, ReadModelError, ReadModelOptions,
+    ReadModelStatus, View,
+};

@@ -1,0 +1,47 @@
+//! [`Pool`]: the connections of read models.
+//!
+//! It is separate from the pool of the stores, so that a slow read model cannot delay a commit.
+
+use deadpool::managed::{self, Manager, Metrics, Object, PoolError, RecycleError, RecycleResult};
+use tokio_postgres::Client;
+use treewarden_postgres::{Address, ConnectError};
+use treewarden_runtime::Failure;
+
+#[derive(Clone)]
+pub(super) struct Pool(managed::Pool<Connector>);
+
+pub(super) struct Connector(Address);
+
+impl Pool {
+    pub(super) fn new(address: Address, connections: usize) -> Self {
+        let pool = managed::Pool::builder(Connector(address)).max_size(connections);
+        Self(pool.build().expect("only timeouts need a runtime"))
+    }
+
+    pub(super) async fn get(&self) -> Result<Object<Connector>, Failure> {
+        self.0.get().await.map_err(|error| {
+            let place = self.0.manager().0.place();
+            let cause = match error {
+                PoolError::Backend(error) => error.to_string(),
+                other => other.to_string(),
+            };
+            Failure::msg(format!("failed to connect to {place}: {cause}"))
+        })
+    }
+}
+
+impl Manager for Connector {
+    type Type = Client;
+    type Error = ConnectError;
+
+    async fn create(&self) -> Result<Client, ConnectError> {
+        self.0.connect().await
+    }
+
+    async fn recycle(&self, client: &mut Client, _: &Metrics) -> RecycleResult<ConnectError> {
+        match client.is_closed() {
+            true => Err(RecycleError::message("the connection is closed")),
+            false => Ok(()),
+        }
+    }
+}
