@@ -146,6 +146,10 @@ impl Entity {
                 (quote!(StateStored), quote!(#entity), apply)
             }
         };
+        let apply_owned =
+            self.arguments.event.is_none().then(
+                || quote!(fn apply_owned(&mut #this, #event: Self::Event) { *#this = #event; }),
+            );
         let snapshots = self
             .arguments
             .snapshots
@@ -169,6 +173,8 @@ impl Entity {
                 fn apply(&mut #this, #event: &Self::Event) {
                     #apply
                 }
+
+                #apply_owned
 
                 async fn handle(
                     &#this,

@@ -29,6 +29,12 @@ pub trait EventSourced: Sized + Send + 'static {
     /// event, so validate commands in the handler.
     fn apply(state: &mut Self::State, event: &Self::Event);
 
+    /// Applies an event that is not needed afterwards, with the same result as
+    /// [`apply`](Self::apply). Override it to move data out of the event instead of cloning it.
+    fn apply_owned(state: &mut Self::State, event: Self::Event) {
+        Self::apply(state, &event);
+    }
+
     /// Handles one message, and requests writes and replies through [`Effects`].
     ///
     /// The state changes after this has returned `Ok`. After an error or a panic, nothing of this

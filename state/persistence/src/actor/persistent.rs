@@ -110,13 +110,14 @@ impl<A: EventSourced> Persistent<A> {
         } = wanted;
         let is_writing = prepared.is_some();
         let bytes = prepared.as_ref().map_or(0, |prepared| prepared.bytes);
+        let count = events.len();
         // Before anything is written: a panic here must not come back at each recovery.
-        for event in &events {
-            A::apply(&mut self.state, event);
+        for event in events {
+            A::apply_owned(&mut self.state, event);
         }
         self.last += match self.options.is_whole {
-            true => u64::from(!events.is_empty()),
-            false => events.len() as u64,
+            true => u64::from(count > 0),
+            false => count as u64,
         };
         if !is_writing && effects.is_empty() {
             return;
@@ -128,9 +129,7 @@ impl<A: EventSourced> Persistent<A> {
         let mut effects: Vec<Effect> = effects.collect();
         let now = (&self.state, self.last, &*self.journal);
         let snapshots = &self.options.snapshots;
-        let snapshot = self
-            .since_snapshot
-            .note(snapshots, events.len(), bytes, now);
+        let snapshot = self.since_snapshot.note(snapshots, count, bytes, now);
         effects.extend(snapshot.map(Effect::then));
         let is_clear = |pipeline: &Pipeline| matches!(pipeline.held.is_clear(), Ok(true));
         if !is_writing && self.pipeline.as_ref().is_none_or(is_clear) {

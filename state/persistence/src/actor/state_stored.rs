@@ -87,6 +87,10 @@ impl<A: StateStored> EventSourced for Whole<A> {
         state.clone_from(event);
     }
 
+    fn apply_owned(state: &mut A::State, event: A::State) {
+        *state = event;
+    }
+
     async fn handle(
         &mut self,
         msg: A::Msg,

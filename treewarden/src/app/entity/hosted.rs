@@ -60,6 +60,10 @@ impl<E: DurableEntity> EventSourced for Hosted<E> {
         state.apply(event);
     }
 
+    fn apply_owned(state: &mut E, event: E::Event) {
+        state.apply_owned(event);
+    }
+
     async fn handle(
         &mut self,
         request: Request,

@@ -60,6 +60,12 @@ pub trait DurableEntity: Default + Send + Sync + 'static {
     /// Applies an event, when it is persisted and again in each recovery. It must be deterministic.
     fn apply(&mut self, event: &Self::Event);
 
+    /// Applies an event that is not needed afterwards, with the same result as
+    /// [`apply`](Self::apply). A state-stored entity overrides it to avoid a clone.
+    fn apply_owned(&mut self, event: Self::Event) {
+        self.apply(&event);
+    }
+
     /// Handles a command. Its events, its reply and its other effects are requested through `cx`,
     /// and take place together once the events are durable.
     ///
