@@ -226,6 +226,7 @@
 //! | `http` | `http`, `axum`, `tonic` | Status codes for actor errors, and deadline propagation |
 //! | `config` | `config` | Typed configuration from TOML and the environment |
 //! | `persistence` | `persistence` | Event sourcing, an outbox, durable timers, read models and backups |
+//! | `Stored` | `serde`, `macros` | A trait and its derive that give a serde type a versioned format |
 //! | `entities` | `entities` | Virtual actors that are addressed by key and passivated when idle |
 //! | `cluster` | `cluster` | SWIM membership and references to actors on other nodes |
 //! | `singleton` | `cluster` | A tree that runs on one node at a time, with failover |

@@ -12,3 +12,5 @@ mod released_placement;
 #[cfg(feature = "cluster")]
 mod singleton;
 mod steps;
+#[cfg(all(feature = "app", feature = "testkit"))]
+mod stored;

@@ -5,6 +5,10 @@
 //! Use it as `treewarden::actor`, with the feature `macros`. You could write all of the generated code by hand, and can
 //! mix both: the messages are a normal enum, and the client is an `ActorRef` with methods.
 //!
+//! This page describes `actor`. The crate also has two macros for durable state, which are beta:
+//! [`macro@entity`] turns methods into a durable entity, and [`Stored`] gives a serde type a
+//! versioned format.
+//!
 //! # What you write
 //!
 #![doc = "```"]
@@ -170,14 +174,41 @@ pub fn actor(arguments: TokenStream, item: TokenStream) -> TokenStream {
     expand::actor(arguments.into(), item.into()).into()
 }
 
-/// Turns an `impl` block into a durable entity: generates the command enum, `impl DurableEntity`,
-/// and a typed client.
+#[doc = include_str!("entity/docs.md")]
+///
+/// # What you write
+///
+#[doc = "```"]
+#[doc = "#[derive(Clone, Default, serde::Serialize, serde::Deserialize, treewarden::Stored)]"]
+#[doc = "#[stored(name = \"counter\", version = 1)]"]
+#[doc = "pub struct Counter {"]
+#[doc = "    total: u64,"]
+#[doc = "}"]
+#[doc = ""]
+#[doc = include_str!("written/entity_input.rs")]
+#[doc = "# fn main() {}"]
+#[doc = "```"]
+///
+/// # What is generated
+///
+/// This listing omits `allow` attributes and shortens paths. The generated code reaches serde
+/// through `treewarden`, so it needs no other dependency.
+///
+#[doc = "```"]
+#[doc = "# use std::fmt;"]
+#[doc = "# use treewarden::{app::*, runtime::Failure};"]
+#[doc = "# #[derive(Clone, Default, serde::Serialize, serde::Deserialize, Stored)]"]
+#[doc = "# #[stored(name = \"counter\", version = 1)]"]
+#[doc = "# pub struct Counter { total: u64 }"]
+#[doc = include_str!("written/entity_output.rs")]
+#[doc = "# fn main() {}"]
+#[doc = "```"]
 #[proc_macro_attribute]
 pub fn entity(arguments: TokenStream, item: TokenStream) -> TokenStream {
     entity::expand(arguments.into(), item.into()).into()
 }
 
-/// Implements the trait `Stored` for a serde type, with CBOR as its format.
+#[doc = include_str!("stored.md")]
 #[proc_macro_derive(Stored, attributes(stored))]
 pub fn stored(item: TokenStream) -> TokenStream {
     stored::expand(item.into()).into()

@@ -35,7 +35,7 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | `actor` | Event-sourced and state-stored actors |
+//! | `actor` | Event-sourced and state-stored actors, and a CBOR codec (feature `serde`) |
 //! | `outbox` | A transactional outbox with at-least-once delivery |
 //! | `timers` | Durable timers |
 //! | [`follow`] | Read models and event feeds |

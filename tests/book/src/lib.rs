@@ -18,6 +18,7 @@ pages! {
     configuration: "reference/configuration.md",
     consensus: "concepts/consensus.md",
     deployment: "operations/deployment.md",
+    durable_entities: "guides/durable-entities.md",
     embedding: "guides/embedding.md",
     http_and_grpc: "guides/http-and-grpc.md",
     entities: "concepts/entities.md",

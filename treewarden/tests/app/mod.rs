@@ -3,3 +3,4 @@
 mod by_hand;
 mod configuration;
 mod deployments;
+mod macros;

@@ -36,6 +36,9 @@ fn lines(tokens: TokenStream) -> Vec<String> {
     let text = flattened
         .join(" ")
         .replace(": : treewarden : : runtime : : ", "")
+        .replace(": : treewarden : : app : : ", "")
+        .replace(": : treewarden : : __private : : ", "")
+        .replace("crate = \"::treewarden::__private::serde\" , ", "")
         .replace(": : core : : fmt : : ", "fmt : : ")
         .replace(": : core : : clone : : ", "")
         .replace(": : core : : convert : : ", "")
@@ -58,4 +61,19 @@ fn what_is_written_by_hand_in_the_docs_is_what_is_generated() {
         assert_eq!(generated, by_hand);
     }
     assert_eq!(generated.len(), by_hand.len());
+}
+
+#[test]
+fn entity_in_the_docs_is_what_is_generated() {
+    let mut block: ItemImpl = syn::parse_str(include_str!("../written/entity_input.rs")).unwrap();
+    let attribute = block.attrs.remove(0);
+    let arguments = attribute.meta.require_list().unwrap().tokens.clone();
+    let generated = crate::entity::expand(arguments, block.into_token_stream());
+    let mut generated = lines(generated).join("\n");
+    while let Some(start) = generated.find("# [ allow") {
+        let length = generated[start..].find("] ").unwrap() + 2;
+        generated.replace_range(start..start + length, "");
+    }
+    let by_hand = include_str!("../written/entity_output.rs").parse().unwrap();
+    assert_eq!(generated, lines(by_hand).join("\n"));
 }

@@ -6,7 +6,10 @@ use std::error::Error;
 ///
 /// You choose the names and versions, and the store writes them beside the bytes. Type names and
 /// the order of variants can therefore change, and old versions can be converted when they are
-/// read. Encode the bytes by hand or with any serde format. For a recursive type, limit the nesting
+/// read. For a serde type, derive the trait as `treewarden::Stored` (features `macros` and
+/// `serde`).
+///
+/// An implementation by hand can use any format. For a recursive type, it should limit the nesting
 /// depth, because decoding a very deep value can overflow the stack.
 ///
 /// ```

@@ -32,6 +32,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use self::nesting::LimitedWriter;
 use super::CodecError;
+use crate::abbreviated::Abbreviated;
 
 /// The deepest nesting that [`encode`] accepts. Each struct, collection and enum variant with data
 /// is a level, and a variant with several fields or with named fields is two.
@@ -91,7 +92,9 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
         }
         // Tracking the path is slow, so only a second attempt does it.
         Err(error) => match read::<FailedAt<T>>(&mut &*bytes) {
-            Ok(FailedAt(Some(path), _)) => Err(format!("at `{path}`: {}", describe(error)).into()),
+            Ok(FailedAt(Some(path), _)) => {
+                Err(format!("at `{}`: {}", Abbreviated(&path), describe(error)).into())
+            }
             _ => Err(describe(error).into()),
         },
     }
