@@ -310,7 +310,7 @@ impl Entity {
         let reply = command.reply.as_ref().map_or(quote!(()), |ty| quote!(#ty));
         // Without this bound, a reply that cannot be decoded would be reported at each `.await`.
         let bound = command.reply.as_ref().map(|ty| {
-            quote_spanned!(ty.span()=> where #ty: #krate::__private::serde::de::DeserializeOwned)
+            quote_spanned!(ty.span()=> where #ty: #krate::__private::serde::de::DeserializeOwned,)
         });
         let (entity, name) = (&self.block.self_ty, self.command_name());
         quote! {
