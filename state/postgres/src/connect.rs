@@ -103,8 +103,8 @@ impl Address {
             (Some("42501"), _) => (Denied, "grant the role CONNECT on the database".into()),
             (Some("53300"), _) => (
                 Transient,
-                "raise max_connections or use a connection pooler; each open store needs two \
-                 connections"
+                "raise max_connections or use a connection pooler; the stores of a process need \
+                 up to Postgres::max_connections"
                     .into(),
             ),
             (None, _) if text.contains("password missing") => (

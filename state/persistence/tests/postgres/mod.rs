@@ -2,13 +2,18 @@
 
 mod actors;
 mod copies;
+mod format1;
 mod outages;
 mod pooler;
 mod proxy;
 mod readers;
 mod refusals;
 use treewarden_test_support::postgres as server;
+mod sharing;
 mod storage;
+
+use std::io::{BufRead, BufReader, Write};
+use std::process::{Child, Stdio};
 
 use treewarden_persistence::storage::Storage;
 use treewarden_persistence::{
@@ -38,6 +43,50 @@ fn payloads(journal: &Journal) -> Vec<Vec<u8>> {
         }
     }
     payloads
+}
+
+/// Runs statements with the role and in the database of `url`, and returns their output.
+fn sql_at(server: &server::Server, url: &str, statements: &str) -> String {
+    let mut psql = server.program("psql");
+    psql.args([
+        "-XqAt",
+        "-v",
+        "ON_ERROR_STOP=1",
+        "-d",
+        url,
+        "-c",
+        statements,
+    ]);
+    let output = psql.output().expect("psql runs");
+    assert!(output.status.success(), "{statements}: {output:?}");
+    String::from_utf8_lossy(&output.stdout)
+        .trim_end()
+        .to_owned()
+}
+
+/// An open transaction, which ends when it is dropped.
+struct Session(Child);
+
+impl Session {
+    /// Returns once the transaction has executed `statements`.
+    fn holding(server: &server::Server, url: &str, statements: &str) -> Self {
+        let mut psql = server.program("psql");
+        psql.args(["-XqAt", "-v", "ON_ERROR_STOP=1", "-d", url]);
+        let psql = psql.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
+        let mut psql = psql.expect("psql runs");
+        let input = psql.stdin.as_mut().expect("it is piped");
+        writeln!(input, "BEGIN; {statements}; SELECT 'held';").expect("psql reads");
+        let mut output = BufReader::new(psql.stdout.as_mut().expect("it is piped")).lines();
+        assert!(output.any(|line| line.expect("text") == "held"));
+        Self(psql)
+    }
+}
+
+impl Drop for Session {
+    fn drop(&mut self) {
+        drop(self.0.stdin.take());
+        let _ = self.0.wait();
+    }
 }
 
 /// Returns storage in `schema`, with short files.

@@ -72,7 +72,7 @@ fn appends_wait_while_the_server_restarts_and_go_on_by_themselves() {
         }
         store.close_blocking().expect("it closes");
     };
-    // First over the readers' connection, which broke too, and then over new ones.
+    // First over the pool whose connections broke, and then over new ones.
     verify_and_close(store);
     verify_and_close(open(super::in_schema(&server, "restarted")));
 }
@@ -144,11 +144,10 @@ fn a_server_that_has_lost_what_it_confirmed_is_noticed_at_the_next_append() {
     };
     let forget = [
         // A standby that was behind by an append, and one that was behind by a claim.
-        "DO $$ DECLARE last text; BEGIN
-             SELECT 'forgetful.bytes_' || max(number) INTO last FROM forgetful.file;
-             EXECUTE format('DELETE FROM %1$s WHERE at = (SELECT max(at) FROM %1$s)', last);
-         END $$",
-        "UPDATE forgetful.store SET epoch = epoch - 1, stamp = 7",
+        "DELETE FROM forgetful.chunk WHERE (file, at) = (
+             SELECT id, at FROM forgetful.file JOIN forgetful.chunk ON file = id
+             ORDER BY name DESC, at DESC LIMIT 1)",
+        "UPDATE forgetful.log SET epoch = epoch - 1, stamp = 7",
     ];
     for (last, forget) in forget.into_iter().enumerate() {
         // Nothing is written but what is appended here.

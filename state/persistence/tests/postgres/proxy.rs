@@ -1,16 +1,23 @@
-//! A way to the server that can be cut.
+//! A proxy in front of the server, which counts, delays and cuts requests.
 
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::thread;
+use std::time::Duration;
 
-/// Forwards connections, and cuts each after some requests.
+#[derive(Default)]
 pub(crate) struct Proxy {
     pub(crate) port: u16,
-    cuts: Arc<Mutex<Cuts>>,
-    pub(crate) broken: Arc<AtomicU64>,
+    cuts: Mutex<Vec<Cut>>,
+    pub(crate) broken: AtomicU64,
+    pub(crate) connections: AtomicU64,
+    /// The number of round trips, including those of connecting.
+    pub(crate) requests: AtomicU64,
+    pub(crate) latency_ms: AtomicU64,
+    /// While this is set, requests wait in the proxy.
+    pub(crate) is_paused: AtomicBool,
 }
 
 /// What happens next.
@@ -22,24 +29,24 @@ pub(crate) enum Cut {
     After,
 }
 
-type Cuts = Vec<Cut>;
-
 impl Proxy {
-    pub(crate) fn to(server: u16) -> Self {
+    pub(crate) fn to(server: u16) -> Arc<Self> {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
-        let port = listener.local_addr().expect("an address").port();
-        let proxy = Self {
-            port,
-            cuts: Arc::default(),
-            broken: Arc::default(),
-        };
-        let (cuts, broken) = (proxy.cuts.clone(), proxy.broken.clone());
+        let proxy = Arc::new(Self {
+            port: listener.local_addr().expect("an address").port(),
+            ..Self::default()
+        });
+        let shared = proxy.clone();
         thread::spawn(move || {
             for client in listener.incoming().flatten() {
                 let server =
                     TcpStream::connect(("127.0.0.1", server)).expect("the server is there");
-                let (cuts, broken) = (cuts.clone(), broken.clone());
-                thread::spawn(move || forward(&client, &server, &cuts, &broken));
+                for stream in [&client, &server] {
+                    stream.set_nodelay(true).expect("a TCP stream");
+                }
+                let proxy = shared.clone();
+                proxy.connections.fetch_add(1, Ordering::Relaxed);
+                thread::spawn(move || forward(&client, &server, &proxy));
             }
         });
         proxy
@@ -52,7 +59,7 @@ impl Proxy {
 }
 
 /// From the client to the server here, and the answers beside it.
-fn forward(client: &TcpStream, server: &TcpStream, cuts: &Mutex<Cuts>, broken: &AtomicU64) {
+fn forward(client: &TcpStream, server: &TcpStream, proxy: &Proxy) {
     thread::scope(|scope| {
         scope.spawn(|| {
             let _ = std::io::copy(&mut &*server, &mut &*client);
@@ -61,13 +68,23 @@ fn forward(client: &TcpStream, server: &TcpStream, cuts: &Mutex<Cuts>, broken: &
         let mut bytes = vec![0; 64 << 10];
         while let Ok(read @ 1..) = (&*client).read(&mut bytes) {
             let request = &bytes[..read];
-            let is_append = request.windows(11).any(|some| some == b"INSERT INTO");
+            proxy.requests.fetch_add(1, Ordering::Relaxed);
+            thread::sleep(Duration::from_millis(
+                proxy.latency_ms.load(Ordering::Relaxed),
+            ));
+            while proxy.is_paused.load(Ordering::Relaxed) {
+                thread::sleep(Duration::from_millis(5));
+            }
+            let appends = [b"log_append(", b"INSERT INTO"];
+            let is_append = request
+                .windows(11)
+                .any(|some| appends.iter().any(|it| some == *it));
             let cut = match is_append {
-                true => cuts.lock().expect("no panic").pop(),
+                true => proxy.cuts.lock().expect("no panic").pop(),
                 false => None,
             };
             if cut.is_some() {
-                broken.fetch_add(1, Ordering::Relaxed);
+                proxy.broken.fetch_add(1, Ordering::Relaxed);
                 let _ = client.shutdown(Shutdown::Both);
             }
             if matches!(cut, Some(Cut::Before)) || (&*server).write_all(request).is_err() {

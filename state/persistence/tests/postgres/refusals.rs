@@ -59,6 +59,9 @@ fn a_wrong_address_is_refused_with_its_place_and_a_remedy() {
         Postgres::at(&good).schema("no\"schema"),
         &["no\\\"schema", "characters"],
     );
+    for name in ["a\0b", &"x".repeat(256)] {
+        refused(Postgres::at(&good).store(name), &["invalid store name"]);
+    }
 }
 
 #[test]
@@ -109,13 +112,13 @@ fn tables_of_a_later_version_are_refused_and_not_changed() {
     open(super::in_schema(server, "later"))
         .close_blocking()
         .expect("it closes");
-    server.sql("UPDATE later.store SET format = 2");
-    let epoch = server.sql("SELECT epoch FROM later.store");
+    server.sql("CREATE OR REPLACE VIEW later.store AS SELECT 3 AS format");
+    let epoch = server.sql("SELECT epoch FROM later.log");
     refused(
         super::in_schema(server, "later"),
-        &["later", "reads format 2"],
+        &["later", "reads format 3"],
     );
-    assert_eq!(server.sql("SELECT epoch FROM later.store"), epoch);
+    assert_eq!(server.sql("SELECT epoch FROM later.log"), epoch);
 }
 
 #[test]
@@ -204,8 +207,10 @@ fn tables_that_lost_their_newest_file_or_all_files_are_refused() {
         );
     };
     // As after a pg_restore that was interrupted.
-    let newest = server.sql("SELECT max(number) FROM emptied.file");
-    server.sql(&format!("TRUNCATE emptied.bytes_{}", newest.trim()));
+    server.sql(
+        "DELETE FROM emptied.chunk
+         WHERE file = (SELECT id FROM emptied.file WHERE name = 'log-0000000002')",
+    );
     assert_refused(DamageKind::Truncated);
     server.sql("TRUNCATE emptied.file");
     assert_refused(DamageKind::Missing);

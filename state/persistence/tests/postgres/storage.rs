@@ -8,7 +8,7 @@ use treewarden_persistence::{AppendError, Expected, conformance};
 use treewarden_test_support::until_blocking;
 
 use super::server::Server;
-use super::{append, open, payloads};
+use super::{Session, append, open, payloads};
 
 #[test]
 fn a_schema_conforms() {
@@ -64,26 +64,13 @@ fn a_claimant_does_not_wait_for_ever_for_a_transaction_of_the_last_owner() {
     let first = open(humble);
     append(&first.journal("a"), Expected::At(0), b"one").expect("an append");
     // This simulates a process that hangs in the middle of a change.
-    let mut stuck = server
-        .program("psql")
-        .stdin(Stdio::piped())
-        .stdout(Stdio::null())
-        .spawn()
-        .expect("psql runs");
-    let input = stuck.stdin.as_mut().expect("it is piped");
-    input
-        .write_all(b"BEGIN; SELECT FROM stuck.store FOR UPDATE;\n")
-        .expect("psql listens");
-    let locked = "SELECT count(*) FROM pg_stat_activity WHERE state = 'idle in transaction' AND query LIKE '%stuck.store%'";
-    until_blocking("psql holds the lock", || server.sql(locked) != "0");
+    let _stuck = Session::holding(server, &server.url(), "SELECT FROM stuck.log FOR UPDATE");
     let mut humble = Postgres::at(server.url().replace("app@", "humble@")).schema("stuck");
     let refused = humble.claim(Epoch(0)).expect_err("it may not end it");
     assert_eq!(refused.kind, StorageErrorKind::InUse, "{refused}");
     // psql keeps its transaction open, so this succeeds only by terminating it.
     let second = open(super::in_schema(server, "stuck"));
     append(&second.journal("a"), Expected::At(1), b"two").expect("an append");
-    drop(stuck.stdin.take());
-    stuck.wait().expect("it ends");
 }
 
 #[test]
@@ -94,7 +81,7 @@ fn a_full_server_refuses_appends_until_there_is_room_again() {
     let store = open(super::in_schema(server, "filled"));
     let journal = store.journal("a");
     append(&journal, Expected::At(0), b"one").expect("an append");
-    let table = server.sql("SELECT 'filled.bytes_' || max(number) FROM filled.file");
+    let table = "filled.chunk";
     // What the server says when it cannot make a table longer.
     server.sql(&format!(
         "CREATE FUNCTION filled.no_room() RETURNS trigger LANGUAGE plpgsql AS
@@ -120,13 +107,14 @@ fn a_role_that_does_not_wait_for_the_disk_does_so_here() {
     let url = server.url().replace("app@", "hasty@");
     let storage = Postgres::at(url).schema("hasty");
     let store = open(storage);
-    let table = server.sql("SELECT 'hasty.bytes_' || max(number) FROM hasty.file");
-    server.sql(&format!(
+    // A deferred trigger sees the setting with which the transaction commits.
+    server.sql(
         "CREATE TABLE hasty.seen (setting text); GRANT ALL ON hasty.seen TO hasty;
          CREATE FUNCTION hasty.look() RETURNS trigger LANGUAGE plpgsql AS
          $$ BEGIN INSERT INTO hasty.seen VALUES (current_setting('synchronous_commit')); RETURN NULL; END $$;
-         CREATE TRIGGER look AFTER INSERT ON {table} EXECUTE FUNCTION hasty.look()"
-    ));
+         CREATE CONSTRAINT TRIGGER look AFTER INSERT ON hasty.chunk INITIALLY DEFERRED
+         FOR EACH ROW EXECUTE FUNCTION hasty.look()",
+    );
     append(&store.journal("a"), Expected::At(0), b"one").expect("an append");
     assert_eq!(server.sql("SELECT DISTINCT setting FROM hasty.seen"), "on");
 }
@@ -137,9 +125,7 @@ fn the_space_of_a_removed_file_is_given_back_also_while_somebody_reads_all_table
         return;
     };
     let file = |name| FileName::new(name).expect("a good name");
-    let tables = || {
-        server.sql("SELECT count(*) FROM pg_tables WHERE schemaname = 'space' AND tablename LIKE 'bytes_%'")
-    };
+    let bytes = || server.sql("SELECT coalesce(sum(length(bytes)), 0) FROM space.chunk");
     let mut storage = super::in_schema(server, "space");
     storage.claim(Epoch(0)).expect("a claim");
     for name in ["a", "b"] {
@@ -148,34 +134,20 @@ fn the_space_of_a_removed_file_is_given_back_also_while_somebody_reads_all_table
             .append(&file(name), 0, &[7; 100_000])
             .expect("an append");
     }
-    assert_eq!(tables(), "2");
+    assert_eq!(bytes(), "200000");
     storage.remove(&file("a")).expect("a removal");
-    assert_eq!(tables(), "1");
+    assert_eq!(bytes(), "100000");
 
     // As pg_dump does.
-    let table = server.sql("SELECT 'space.bytes_' || max(number) FROM space.file");
-    let mut dump = server
-        .program("psql")
-        .stdin(Stdio::piped())
-        .stdout(Stdio::null())
-        .spawn()
-        .expect("psql runs");
-    let input = dump.stdin.as_mut().expect("it is piped");
-    writeln!(input, "BEGIN; LOCK {table} IN ACCESS SHARE MODE;").expect("psql listens");
-    let held =
-        format!("SELECT count(*) FROM pg_locks WHERE relation = '{table}'::regclass AND granted");
-    until_blocking("psql holds the lock", || server.sql(&held) != "0");
+    let lock = "LOCK space.log, space.file, space.chunk IN ACCESS SHARE MODE";
+    let _dump = Session::holding(server, &server.url(), lock);
     storage.remove(&file("b")).expect("a removal");
-    assert_eq!(tables(), "1", "the removal did not wait for the lock");
+    assert_eq!(bytes(), "0");
     let gone = storage
         .reader()
         .read(&file("b"), 0, &mut [0])
         .expect_err("it was removed");
     assert_eq!(gone.kind, StorageErrorKind::NotFound);
-    drop(dump.stdin.take());
-    dump.wait().expect("it ends");
-    storage.claim(Epoch(0)).expect("a claim");
-    assert_eq!(tables(), "0");
 }
 
 /// Whether the tables belong elsewhere. From then on they belong where they are.

@@ -10,14 +10,16 @@ use treewarden_postgres::{ConnectError, ConnectErrorKind, describe, is_transient
 use crate::storage::{StorageError, StorageErrorKind};
 
 /// Why a request did not succeed.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) enum Failure {
     /// An error from the server or the connection.
-    Server(tokio_postgres::Error),
+    Server(Arc<tokio_postgres::Error>),
     /// No server accepted a connection.
     Connect(ConnectError),
     /// No connection was ready in time.
     Silence(Duration),
+    /// Another transaction has locked the store, and nothing was changed.
+    Locked,
     /// A storage error that was derived from a response.
     Found(StorageErrorKind, String),
     /// The request is invalid, and nothing was changed.
@@ -26,7 +28,7 @@ pub(super) enum Failure {
 
 impl From<tokio_postgres::Error> for Failure {
     fn from(error: tokio_postgres::Error) -> Self {
-        Self::Server(error)
+        Self::Server(Arc::new(error))
     }
 }
 
@@ -35,15 +37,58 @@ impl Failure {
         Self::Found(kind, text.into())
     }
 
+    pub(super) fn no_file() -> Self {
+        Self::found(StorageErrorKind::NotFound, "there is no such file")
+    }
+
+    pub(super) fn file_exists() -> Self {
+        Self::Refused("it already exists".into())
+    }
+
     /// Returns whether a retry can succeed, as after a restart, a failover or a deadlock.
     pub(super) fn may_pass(&self) -> bool {
         match self {
             Self::Server(error) => is_transient(error),
             // A certificate can be invalid for a moment while it is rotated.
             Self::Connect(error) => error.kind() <= ConnectErrorKind::Certificate,
-            Self::Silence(_) => true,
+            Self::Silence(_) | Self::Locked => true,
             Self::Found(..) | Self::Refused(_) => false,
         }
+    }
+
+    /// Returns whether the server is unavailable, or the connection can no longer be used.
+    pub(super) fn is_outage(&self) -> bool {
+        let conflicts = [
+            SqlState::T_R_SERIALIZATION_FAILURE,
+            SqlState::T_R_DEADLOCK_DETECTED,
+            SqlState::QUERY_CANCELED,
+        ];
+        self.may_pass() && !self.is_locked() && !conflicts.iter().any(|code| self.is(code))
+    }
+
+    /// Returns whether the request was not sent, because there was no connection.
+    pub(super) fn is_unconnected(&self) -> bool {
+        matches!(self, Self::Connect(_) | Self::Silence(_))
+    }
+
+    /// Returns whether a working server has rolled the statement back.
+    pub(super) fn is_rejection(&self) -> bool {
+        matches!(self, Self::Server(_)) && !self.is_outage()
+    }
+
+    pub(super) fn is_locked(&self) -> bool {
+        matches!(self, Self::Locked) || self.is(&SqlState::LOCK_NOT_AVAILABLE)
+    }
+
+    /// Returns whether the schema does not have the expected tables, as after a migration.
+    pub(super) fn is_outdated(&self) -> bool {
+        let codes = [
+            SqlState::INVALID_SCHEMA_NAME,
+            SqlState::UNDEFINED_TABLE,
+            SqlState::UNDEFINED_COLUMN,
+            SqlState::UNDEFINED_FUNCTION,
+        ];
+        codes.iter().any(|code| self.is(code))
     }
 
     /// Returns whether nothing was changed for certain, so that further changes are safe.
@@ -51,7 +96,8 @@ impl Failure {
         match self {
             Self::Refused(_) => true,
             Self::Found(kind, _) => *kind == StorageErrorKind::NotFound,
-            Self::Connect(_) | Self::Silence(_) => false,
+            // An earlier attempt may have been executed.
+            Self::Connect(_) | Self::Silence(_) | Self::Locked => false,
             Self::Server(error) => kind(error) == StorageErrorKind::Full,
         }
     }
@@ -67,6 +113,7 @@ impl Failure {
             SqlState::UNIQUE_VIOLATION,
             SqlState::DUPLICATE_SCHEMA,
             SqlState::DUPLICATE_TABLE,
+            SqlState::DUPLICATE_OBJECT,
         ];
         codes.iter().any(|code| self.is(code))
     }
@@ -77,7 +124,7 @@ impl Failure {
         let (kind, text) = match self {
             Self::Found(kind, text) => (kind, text),
             Self::Refused(text) => (StorageErrorKind::Failed, text),
-            Self::Silence(_) => (StorageErrorKind::Failed, self.text()),
+            Self::Silence(_) | Self::Locked => (StorageErrorKind::Failed, self.text()),
             Self::Connect(error) => {
                 if error.kind() == ConnectErrorKind::Denied {
                     cause = io::ErrorKind::PermissionDenied;
@@ -103,6 +150,7 @@ impl Failure {
         match self {
             Self::Found(_, text) | Self::Refused(text) => text.clone(),
             Self::Silence(time) => format!("failed to connect within {} s", time.as_secs()),
+            Self::Locked => "another transaction has locked the store; see pg_locks".into(),
             Self::Connect(error) => error.to_string(),
             Self::Server(error) => describe(error),
         }
@@ -112,7 +160,6 @@ impl Failure {
 fn kind(error: &tokio_postgres::Error) -> StorageErrorKind {
     match error.code() {
         Some(code) if *code == SqlState::DISK_FULL => StorageErrorKind::Full,
-        Some(code) if *code == SqlState::UNDEFINED_TABLE => StorageErrorKind::NotFound,
         _ => StorageErrorKind::Failed,
     }
 }
@@ -122,10 +169,14 @@ fn explain(error: &tokio_postgres::Error) -> String {
     let text = describe(error);
     let remedy = match error.code().map(SqlState::code) {
         Some("3F000" | "42501") => {
-            "the role needs its own schema: CREATE SCHEMA name AUTHORIZATION role"
+            "apply the output of `treewarden store schema --role ROLE` as an administrator, or give \
+             the role its own schema: CREATE SCHEMA name AUTHORIZATION role"
         }
         Some("42703" | "42P07") => {
             "the schema contains another application's tables; choose another with Postgres::schema"
+        }
+        Some("42P01" | "42883") => {
+            "if the schema was migrated, reopen the store; otherwise restore a backup"
         }
         Some("25006") => {
             "the server is a standby or its disk is full; name the primary in the address"

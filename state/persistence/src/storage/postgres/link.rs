@@ -1,93 +1,141 @@
-//! A connection that reconnects and retries requests.
+//! A store's link to its server, which runs and retries its requests.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 
-use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
-use tokio_postgres::Client;
+use tokio_postgres::Row;
 
+use super::batch::Call;
+use super::cache::Cache;
 use super::failure::Failure;
+use super::pool::SLOW;
+use super::schema::{Layout, Schema};
 use super::server::Server;
+use crate::storage::StorageErrorKind::Failed;
 
-const PAUSE: Duration = Duration::from_millis(20);
+const PAUSE: Duration = Duration::from_millis(5);
 const PAUSE_MAX: Duration = Duration::from_secs(1);
+/// A locked store is retried at least this long, because a lock is not an outage.
+const LOCKED_MIN: Duration = Duration::from_secs(10);
+/// How often a request is repeated because the tables have changed under it.
+const OUTDATED_MAX: u32 = 3;
 
-/// One connection, on which the requests of several threads are pipelined.
-#[derive(Debug)]
+/// A storage shares its link with its readers.
 pub(super) struct Link {
     pub(super) server: Arc<Server>,
+    pub(super) schema: Schema,
+    pub(super) layout: Arc<Layout>,
+    /// The name of the store, which is empty for the default store of the schema.
+    pub(super) store: Arc<str>,
+    pub(super) cache: Cache,
     /// How long requests are retried while the server is unavailable.
     retry_timeout: Duration,
-    client: Mutex<Option<Arc<Client>>>,
-    /// Until the first connection succeeds, a wrong address is more likely than an outage.
+    /// Until the server has been reached, a wrong address is more likely than an outage.
     has_answered: AtomicBool,
+    /// Whether the server has rejected the last call. The next one then stays out of batches.
+    is_failing: AtomicBool,
+}
+
+/// One attempt of a request.
+pub(super) struct Attempt {
+    pub(super) link: Arc<Link>,
+    /// Whether an earlier attempt may have been executed.
+    pub(super) is_again: bool,
+    /// When an attempt first found the store locked.
+    pub(super) locked_since: Option<Instant>,
 }
 
 impl Link {
-    pub(super) fn new(server: Arc<Server>, retry_timeout: Duration) -> Self {
+    pub(super) fn new(
+        server: Arc<Server>,
+        schema: Schema,
+        store: Arc<str>,
+        retry_timeout: Duration,
+    ) -> Self {
         Self {
+            layout: server.layouts.get(schema.clone(), Layout::default),
+            cache: Cache::new(server.blocks.clone()),
             server,
+            schema,
+            store,
             retry_timeout,
-            client: Mutex::default(),
             has_answered: AtomicBool::new(false),
+            is_failing: AtomicBool::new(false),
         }
     }
 
-    /// Sends a request, and blocks until it completes. Retries while the server is unavailable.
+    /// Returns the server, the schema and the store, for messages.
+    pub(super) fn place(&self) -> String {
+        let (server, schema) = (self.server.pool.place(), self.schema.name());
+        match &*self.store {
+            "" => format!("{server}, schema {schema}"),
+            store => format!("{server}, schema {schema}, name {store}"),
+        }
+    }
+
+    /// Runs a request on the server's runtime, and retries it while the server is unavailable.
     ///
-    /// The second argument of `request` is `true` if an earlier attempt may have been executed.
-    pub(super) fn request<T, F>(
+    /// The future works with any executor. The request completes even if the future is dropped, so
+    /// no connection returns to the pool within a transaction.
+    pub(super) async fn request<T, F>(
         self: &Arc<Self>,
-        request: impl Fn(Arc<Client>, bool) -> F + Send + Sync + 'static,
+        request: impl Fn(Attempt) -> F + Send + Sync + 'static,
     ) -> Result<T, Failure>
     where
         T: Send + 'static,
-        F: Future<Output = Result<T, Failure>> + Send,
+        F: Future<Output = Result<T, Failure>> + Send + 'static,
     {
-        let link = self.clone();
-        let answer = async move { link.repeat(request).await };
-        self.server.wait(answer).and_then(|answer| answer)
+        let running = self.server.runtime.spawn(self.clone().repeat(request));
+        let panicked = |_| Failure::found(Failed, "a request to the server has panicked");
+        running.await.map_err(panicked)?
     }
 
-    async fn repeat<T, F>(&self, request: impl Fn(Arc<Client>, bool) -> F) -> Result<T, Failure>
+    async fn repeat<T, F>(self: Arc<Self>, request: impl Fn(Attempt) -> F) -> Result<T, Failure>
     where
         F: Future<Output = Result<T, Failure>>,
     {
-        let server = self.server.place();
-        let mut is_again = false;
-        let mut away_since = None;
-        let mut pause = PAUSE;
+        let pool = &self.server.pool;
+        let (mut is_again, mut failing_since, mut locked_since) = (false, None, None);
+        let (mut pause, mut outdated) = (PAUSE, 0);
         loop {
-            let failure = match self.client().await {
-                Ok(client) => match request(client.clone(), is_again).await {
-                    Ok(answer) => {
-                        if away_since.is_some() {
-                            tracing::info!(server, "PostgreSQL is available again");
-                        }
-                        return Ok(answer);
-                    }
-                    Err(failure) => {
-                        is_again = true;
-                        if failure.may_pass() {
-                            // A new connection may reach another server.
-                            self.forget(&client).await;
-                        }
-                        failure
-                    }
-                },
+            let attempt = Attempt {
+                link: self.clone(),
+                is_again,
+                locked_since,
+            };
+            let failure = match request(attempt).await {
+                Ok(reply) => {
+                    self.has_answered.store(true, Relaxed);
+                    return Ok(reply);
+                }
                 Err(failure) => failure,
             };
-            let since = *away_since.get_or_insert_with(|| {
-                if failure.may_pass() && self.has_answered.load(Ordering::Relaxed) {
-                    let (error, timeout_seconds) = (failure.text(), self.retry_timeout.as_secs());
-                    tracing::warn!(server, %error, timeout_seconds, "PostgreSQL is unavailable; retrying");
-                }
-                Instant::now()
-            });
-            let is_over = since.elapsed() + pause > self.retry_timeout;
-            if is_over || !failure.may_pass() || !self.has_answered.load(Ordering::Relaxed) {
+            if !failure.is_unconnected() || pool.is_connected() {
+                self.has_answered.store(true, Relaxed);
+            }
+            if failure.is_outdated() && outdated < OUTDATED_MAX {
+                outdated += 1;
+                self.layout.forget().await;
+                continue;
+            }
+            if !failure.may_pass() || !self.has_answered.load(Relaxed) {
+                return Err(failure);
+            }
+            let waited = failing_since.get_or_insert_with(Instant::now).elapsed();
+            let mut timeout = self.retry_timeout;
+            if failure.is_outage() {
+                is_again |= !failure.is_unconnected();
+                pool.report_unavailable(&failure, timeout);
+            } else if waited >= SLOW {
+                pool.report_slow(waited, &format!("{}: {}", self.place(), failure.text()));
+            }
+            if failure.is_locked() {
+                locked_since.get_or_insert_with(Instant::now);
+                timeout = timeout.max(LOCKED_MIN);
+            }
+            if waited + pause > timeout {
                 return Err(failure);
             }
             sleep(pause).await;
@@ -95,26 +143,15 @@ impl Link {
         }
     }
 
-    /// The connection, opened again if it was lost.
-    async fn client(&self) -> Result<Arc<Client>, Failure> {
-        // While one task connects, the others wait for the same connection.
-        let mut current = self.client.lock().await;
-        if let Some(client) = current.as_ref().filter(|client| !client.is_closed()) {
-            return Ok(client.clone());
-        }
-        let client = Arc::new(self.server.connect().await?);
-        *current = Some(client.clone());
-        self.has_answered.store(true, Ordering::Relaxed);
-        Ok(client)
-    }
-
-    async fn forget(&self, client: &Arc<Client>) {
-        let mut current = self.client.lock().await;
-        if current
-            .as_ref()
-            .is_some_and(|current| Arc::ptr_eq(current, client))
-        {
-            *current = None;
-        }
+    /// Makes a call in a batch, unless this store would probably fail the batch.
+    pub(super) async fn call(&self, call: Call) -> Result<Vec<Row>, Failure> {
+        let batches = &self.server.batches;
+        let result = match self.is_failing.load(Relaxed) {
+            true => batches.call_isolated(call).await,
+            false => batches.call(call).await,
+        };
+        let is_failing = result.as_ref().is_err_and(Failure::is_rejection);
+        self.is_failing.store(is_failing, Relaxed);
+        result
     }
 }

@@ -12,165 +12,95 @@
 
 use std::time::Duration;
 
-use tokio::time::{sleep, timeout};
-use tokio_postgres::Client;
 use tokio_postgres::types::Type;
-use treewarden_postgres::describe;
 
 use super::failure::Failure;
-use super::schema::Schema;
-use super::server::Server;
-use crate::storage::Epoch;
+use super::link::Attempt;
+use super::schema::Format;
 use crate::storage::StorageErrorKind::{Failed, Fenced, InUse};
 
-/// Raises `synchronous_commit` from `off` to `on` for this transaction, and keeps stricter values.
-pub(super) const DURABLY: &str = "set_config('synchronous_commit', \
-    CASE current_setting('synchronous_commit') WHEN 'off' THEN 'on' ELSE current_setting('synchronous_commit') END, true) <> 'off'";
-
-/// The server ends a hung client's transaction after this time, which unlocks the store's row.
-const IDLE_MAX: Duration = Duration::from_secs(10);
 /// How long a claim waits for the previous writer's transaction before terminating it.
 const OTHERS_MAX: Duration = Duration::from_secs(3);
-/// The time that a terminated transaction needs to disappear.
-const LOOK_AGAIN: Duration = Duration::from_millis(50);
-/// The timeout for the lock on the store's row.
-const LOCK_MAX: Duration = Duration::from_secs(10);
 
-/// Who may write.
+/// The right to write.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Right {
     pub(super) epoch: i64,
     pub(super) stamp: i64,
 }
 
-/// Raises the epoch above the current one and above `floor`.
-pub(super) async fn claim(
-    server: &Server,
-    client: &Client,
-    schema: &Schema,
-    floor: Epoch,
-) -> Result<Right, Failure> {
-    let floor = i64::try_from(floor.0).unwrap_or(i64::MAX);
-    let stamp = new_stamp()?;
-    let raise = format!(
-        "UPDATE {schema}.store SET epoch = greatest(epoch, $1) + 1, stamp = $2 WHERE {DURABLY} RETURNING epoch"
-    );
-    transaction(client, async {
-        let prepare = "SELECT pg_backend_pid(), set_config('lock_timeout', $1, true)";
-        let lock_timeout = LOCK_MAX.as_millis().to_string();
-        let own = client
-            .query_typed_one(prepare, &[(&lock_timeout, Type::TEXT)])
-            .await?;
-        let own: i32 = own.try_get(0)?;
-        let parameters = [(&floor as _, Type::INT8), (&stamp as _, Type::INT8)];
-        let mut raising = std::pin::pin!(client.query_typed_one(&raise, &parameters));
-        let raised = match timeout(OTHERS_MAX, &mut raising).await {
-            Ok(raised) => raised,
-            Err(_) => {
-                end_others(server, own).await?;
-                raising.await
-            }
-        };
-        let epoch = raised?.try_get(0)?;
-        Ok(Right { epoch, stamp })
-    })
-    .await
+impl Right {
+    /// Explains why the store has another stamp, given the epoch that it has now.
+    pub(super) fn superseded(self, found: i64) -> Failure {
+        let Self { epoch, .. } = self;
+        match found > epoch {
+            true => Failure::found(Fenced, format!("the epoch is {found} now, and was {epoch}")),
+            false => lost("the right to write"),
+        }
+    }
 }
 
-/// Terminates the transactions that block the backend `waiting`. None of them was acknowledged.
+/// Terminates the transaction that has locked the store's row, once a claim has waited long enough.
 ///
-/// A blocker can itself be queued behind another one, so this repeats until none is left.
-async fn end_others(server: &Server, waiting: i32) -> Result<(), Failure> {
-    let client = server.connect().await?;
-    let others = "SELECT unnest(pg_blocking_pids($1))";
-    loop {
-        let blocking = client
-            .query_typed(others, &[(&waiting, Type::INT4)])
-            .await?;
-        if blocking.is_empty() {
+/// That transaction was not acknowledged. If it is a batch, its other stores repeat their requests.
+pub(super) async fn terminate_stuck_writer(
+    attempt: &Attempt,
+    format: Format,
+) -> Result<(), Failure> {
+    let since = attempt.locked_since;
+    if since.is_none_or(|since| since.elapsed() < OTHERS_MAX) {
+        return Ok(());
+    }
+    let (link, schema) = (&attempt.link, &attempt.link.schema);
+    let (table, row) = match format {
+        Format::One => ("store", "$1 = ''"),
+        Format::Two => ("log", "s.name = $1"),
+    };
+    // A locked row has the id of the locking transaction in its column `xmax`. If the whole table
+    // is locked, as by a migration, the query would wait, and nothing is terminated.
+    let exclusive = format!(
+        "SELECT FROM pg_catalog.pg_locks WHERE relation = '{schema}.{table}'::regclass \
+         AND database = (SELECT oid FROM pg_catalog.pg_database WHERE datname = current_database()) \
+         AND locktype = 'relation' AND mode = 'AccessExclusiveLock'"
+    );
+    let holders = format!(
+        "SELECT l.pid FROM {schema}.{table} s JOIN pg_catalog.pg_locks l ON l.transactionid = s.xmax \
+         WHERE {row} AND l.granted AND l.mode = 'ExclusiveLock' AND l.pid IS NOT NULL"
+    );
+    let client = link.server.pool.get().await?;
+    let terminate = async {
+        if client.execute_typed(&exclusive, &[]).await? > 0 {
             return Ok(());
         }
-        for other in blocking {
-            let pid: i32 = other.try_get(0)?;
-            let end = "SELECT pg_terminate_backend($1)";
-            if let Err(error) = client.query_typed(end, &[(&pid, Type::INT4)]).await {
-                // Otherwise the rollback would wait for the lock timeout, which is the fallback.
-                let cancel = "SELECT pg_cancel_backend($1)";
-                let _ = client.query_typed(cancel, &[(&waiting, Type::INT4)]).await;
-                let text = format!(
-                    "the server process {pid} has locked the store in an open transaction, and \
-                     this role may not terminate it: {}",
-                    describe(&error)
-                );
-                return Err(Failure::found(InUse, text));
-            }
+        let store: &str = &link.store;
+        for holder in client
+            .query_typed(&holders, &[(&store, Type::TEXT)])
+            .await?
+        {
+            let pid: i32 = holder.try_get(0)?;
+            let terminate = "SELECT pg_terminate_backend($1)";
+            let terminated = client.query_typed(terminate, &[(&pid, Type::INT4)]).await;
+            match terminated.map_err(Failure::from) {
+                Err(failure) if failure.is_rejection() => {
+                    let text = format!(
+                        "the server process {pid} has locked the store in an open transaction, and \
+                         this role may not terminate it: {}",
+                        failure.text()
+                    );
+                    return Err(Failure::found(InUse, text));
+                }
+                terminated => terminated?,
+            };
+            let server = link.place();
             tracing::warn!(
-                server = server.place(),
+                server,
                 pid,
                 "terminated a transaction of the store's previous writer"
             );
         }
-        sleep(LOOK_AGAIN).await;
-    }
-}
-
-impl Right {
-    /// Creates, truncates or removes a file in one transaction, and returns the new right.
-    ///
-    /// `next` is the new stamp. It identifies a transaction whose commit was not acknowledged.
-    pub(super) async fn change(
-        self,
-        client: &Client,
-        schema: &Schema,
-        next: i64,
-        work: impl Future<Output = Result<(), Failure>>,
-    ) -> Result<Self, Failure> {
-        let own = Self {
-            stamp: next,
-            ..self
-        };
-        let stamp = format!("UPDATE {schema}.store SET stamp = $2 WHERE stamp = $1 AND {DURABLY}");
-        let changed = transaction(client, async {
-            let parameters = [(&self.stamp as _, Type::INT8), (&next as _, Type::INT8)];
-            if client.execute_typed(&stamp, &parameters).await? == 0 {
-                return Ok(false);
-            }
-            work.await?;
-            Ok(true)
-        });
-        if !changed.await? {
-            // Either an earlier attempt did it, or the right is lost.
-            own.check(client, schema).await?;
-        }
-        Ok(own)
-    }
-
-    /// Checks that no other writer has claimed the store, and that all earlier changes are durable.
-    ///
-    /// # Errors
-    ///
-    /// Returns [`Fenced`], or an error that the server has lost changes.
-    pub(super) async fn check(self, client: &Client, schema: &Schema) -> Result<(), Failure> {
-        // Locking the row makes this a writing transaction, so its commit waits until earlier ones
-        // are on disk and on synchronous standbys.
-        let current = format!("SELECT epoch, stamp FROM {schema}.store WHERE {DURABLY} FOR UPDATE");
-        let row = client.query_typed_one(&current, &[]).await?;
-        let found = Self {
-            epoch: row.try_get(0)?,
-            stamp: row.try_get(1)?,
-        };
-        if found.stamp == self.stamp {
-            return Ok(());
-        }
-        let Self { epoch, .. } = self;
-        Err(match found.epoch > epoch {
-            true => {
-                let text = format!("the epoch is {} now, and was {epoch}", found.epoch);
-                Failure::found(Fenced, text)
-            }
-            false => lost("the right to write"),
-        })
-    }
+        Ok(())
+    };
+    client.watch(terminate).await
 }
 
 /// The server does not have what it had confirmed.
@@ -188,23 +118,4 @@ pub(super) fn new_stamp() -> Result<i64, Failure> {
         Failure::found(Failed, text)
     })?;
     Ok((random >> 1) as i64)
-}
-
-/// Commits if `work` succeeds.
-async fn transaction<T>(
-    client: &Client,
-    work: impl Future<Output = Result<T, Failure>>,
-) -> Result<T, Failure> {
-    let begin = format!(
-        "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = {}",
-        IDLE_MAX.as_millis()
-    );
-    client.batch_execute(&begin).await?;
-    let done = work.await;
-    match &done {
-        Ok(_) => client.batch_execute("COMMIT").await?,
-        // If this fails as well, the connection is gone, and the transaction with it.
-        Err(_) => drop(client.batch_execute("ROLLBACK").await),
-    }
-    done
 }

@@ -1,28 +1,93 @@
-//! The tables of a store, and the version of their layout.
-//!
-//! | Table | Contents |
-//! |---|---|
-//! | `store` | One row with the layout's version, the epoch, the stamp and the server's identity |
-//! | `file` | The name and the number of each file |
-//! | `bytes_<number>` | The bytes of one file, in consecutive rows |
-//! | `bytes` | The template for these tables. Its only row is the high-water mark of the log |
-//!
-//! Each file has its own table, so removing it frees its space immediately, without a vacuum.
+//! The name of a schema, the format of its tables, and their creation.
 
 use std::fmt;
 use std::sync::Arc;
+use std::time::Instant;
 
+use tokio::sync::Mutex;
 use tokio_postgres::Client;
 use tokio_postgres::types::Type;
 
 use super::failure::Failure;
-use crate::storage::StorageErrorKind::{Failed, NotFound};
+use super::format1;
+use super::link::Link;
+use crate::storage::FileName;
+use crate::storage::StorageErrorKind::Failed;
 
-/// The version of this layout.
-const FORMAT: i32 = 1;
+/// Creates the tables of format 2 in the first schema of the search path.
+pub(super) const TABLES: &str = include_str!("schema.sql");
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Format {
+    One,
+    Two,
+}
+
+/// The format that a schema was last seen to have. All stores of the schema share it.
+#[derive(Default)]
+pub(super) struct Layout(Mutex<Option<Seen>>);
+
+#[derive(Clone, Copy)]
+struct Seen {
+    /// `None` if the schema has no tables.
+    format: Option<Format>,
+    /// When the query started.
+    at: Instant,
+}
+
+impl Layout {
+    /// Returns the format, or `None` if the schema has no tables.
+    ///
+    /// Concurrent callers share a query. Format 2 is remembered until a statement finds that the
+    /// tables have changed.
+    pub(super) async fn current(&self, link: &Link) -> Result<Option<Format>, Failure> {
+        let now = Instant::now();
+        let is_valid = |seen: &Seen| seen.format == Some(Format::Two) || seen.at > now;
+        Self::refresh(&mut *self.0.lock().await, link, is_valid).await
+    }
+
+    /// Like [`current`](Self::current), but also remembers format 1.
+    pub(super) async fn last_seen(&self, link: &Link) -> Result<Option<Format>, Failure> {
+        let is_valid = |seen: &Seen| seen.format.is_some();
+        Self::refresh(&mut *self.0.lock().await, link, is_valid).await
+    }
+
+    /// Returns the format, and creates the tables unless they exist.
+    pub(super) async fn prepare(&self, link: &Link) -> Result<Format, Failure> {
+        let is_valid = |seen: &Seen| seen.format == Some(Format::Two);
+        let mut seen = self.0.lock().await;
+        if let Some(format) = Self::refresh(&mut seen, link, is_valid).await? {
+            return Ok(format);
+        }
+        let (client, at) = (link.server.pool.get().await?, Instant::now());
+        let creating = link.schema.create(&client, !link.store.is_empty());
+        let created = client.watch(creating).await?;
+        let format = Some(created);
+        *seen = Some(Seen { format, at });
+        Ok(created)
+    }
+
+    pub(super) async fn forget(&self) {
+        *self.0.lock().await = None;
+    }
+
+    async fn refresh(
+        seen: &mut Option<Seen>,
+        link: &Link,
+        is_valid: impl Fn(&Seen) -> bool,
+    ) -> Result<Option<Format>, Failure> {
+        if let Some(seen) = seen.filter(is_valid) {
+            return Ok(seen.format);
+        }
+        let (client, at) = (link.server.pool.get().await?, Instant::now());
+        let format = client.watch(link.schema.format(&client)).await?;
+        *seen = Some(Seen { format, at });
+        Ok(format)
+    }
+}
 
 /// The name of a schema, which is safe in a statement as it is.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct Schema(Arc<str>);
 
 impl Schema {
@@ -48,113 +113,71 @@ impl Schema {
         }
     }
 
-    /// The table of the file with this number.
-    pub(super) fn bytes(&self, number: i64) -> String {
-        format!("{self}.bytes_{number}")
+    /// Returns the name without quotes.
+    pub(super) fn name(&self) -> &str {
+        &self.0
     }
 
-    /// Creates the tables unless they exist.
-    ///
-    /// # Errors
-    ///
-    /// Returns an error if a later version created them, or if the role lacks the privilege.
-    pub(super) async fn prepare(&self, client: &Client) -> Result<(), Failure> {
-        if self.is_prepared(client).await? {
-            return Ok(());
-        }
-        match self.create(client).await {
-            // Another process may have created the same store concurrently.
-            Err(failure) if failure.is_duplicate() => match self.is_prepared(client).await? {
-                true => Ok(()),
-                false => Err(failure),
-            },
-            created => created,
-        }
+    /// Validates a name from the table `file`.
+    pub(super) fn file_name(&self, name: &str) -> Result<FileName, Failure> {
+        FileName::new(name).ok_or_else(|| {
+            Failure::Refused(format!(
+                "{self}.file contains an invalid file name: {name:?}"
+            ))
+        })
     }
 
-    /// Whether the tables are there.
-    pub(super) async fn is_prepared(&self, client: &Client) -> Result<bool, Failure> {
-        match self.format(client).await? {
-            Some(FORMAT) => Ok(true),
-            Some(format) => {
-                let text = format!(
-                    "the tables in the schema {self} need a version that reads format {format}; this one reads {FORMAT}"
-                );
-                Err(Failure::found(Failed, text))
-            }
-            None => Ok(false),
-        }
-    }
-
-    /// The version of the tables, if there are any.
-    async fn format(&self, client: &Client) -> Result<Option<i32>, Failure> {
-        let found = "SELECT FROM pg_catalog.pg_class c \
-                     JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace \
-                     WHERE n.nspname = $1 AND c.relname = 'store'";
-        if client
-            .execute_typed(found, &[(&&*self.0, Type::TEXT)])
-            .await?
-            == 0
-        {
+    /// Returns the format of the tables, if there are any.
+    pub(super) async fn format(&self, client: &Client) -> Result<Option<Format>, Failure> {
+        let exists = "SELECT FROM pg_catalog.pg_class c \
+                      JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace \
+                      WHERE n.nspname = $1 AND c.relname = 'store'";
+        let name = [(&self.name() as _, Type::TEXT)];
+        if client.execute_typed(exists, &name).await? == 0 {
             return Ok(None);
         }
-        let format = format!("SELECT format FROM {self}.store");
+        let format = format!("SELECT format FROM {self}.store LIMIT 1");
         let row = client.query_typed_opt(&format, &[]).await?;
-        match row {
-            Some(row) => Ok(Some(row.try_get(0)?)),
-            None => {
-                let text = format!("the table {self}.store is empty; restore a backup");
-                Err(Failure::found(Failed, text))
-            }
-        }
+        let text = match row.map(|row| row.try_get::<_, i32>(0)).transpose()? {
+            Some(1) => return Ok(Some(Format::One)),
+            Some(2) => return Ok(Some(Format::Two)),
+            Some(format) => format!(
+                "the tables in the schema {self} need a version that reads format {format}; \
+                 this one reads 1 and 2"
+            ),
+            None => format!("the table {self}.store is empty; restore a backup"),
+        };
+        Err(Failure::found(Failed, text))
     }
 
-    async fn create(&self, client: &Client) -> Result<(), Failure> {
-        let exists = "SELECT FROM pg_catalog.pg_namespace WHERE nspname = $1";
-        let exists = client
-            .execute_typed(exists, &[(&&*self.0, Type::TEXT)])
-            .await?
-            > 0;
-        let schema = match exists {
+    /// Creates the tables, and returns their format.
+    ///
+    /// While the database has stores of format 1, an older release may still be running, or may be
+    /// deployed again. It must be able to open a new range's store, so that store gets format 1 too.
+    /// No such release can address a named store.
+    async fn create(&self, client: &Client, is_named: bool) -> Result<Format, Failure> {
+        let facts = format!(
+            "SELECT EXISTS (SELECT FROM pg_catalog.pg_namespace WHERE nspname = $1), EXISTS ({})",
+            format1::SCHEMAS
+        );
+        let name = [(&self.name() as _, Type::TEXT)];
+        let facts = client.query_typed_one(&facts, &name).await?;
+        let schema = match facts.try_get(0)? {
             // A role that may not create schemas can still use an existing one.
             true => String::new(),
             false => format!("CREATE SCHEMA {self};"),
         };
-        // The batch is one transaction. Rows of bytes are short and read in order, so they are
-        // neither compressed nor stored out of line.
-        let tables = format!(
-            "{schema}
-             CREATE TABLE {self}.store (
-                 one boolean PRIMARY KEY DEFAULT true CHECK (one),
-                 format int NOT NULL,
-                 epoch bigint NOT NULL,
-                 stamp bigint NOT NULL,
-                 home text NOT NULL DEFAULT ''
-             );
-             CREATE TABLE {self}.file (
-                 name text PRIMARY KEY,
-                 number bigint NOT NULL GENERATED ALWAYS AS IDENTITY
-             );
-             CREATE TABLE {self}.bytes (at bigint PRIMARY KEY, bytes bytea NOT NULL);
-             ALTER TABLE {self}.bytes ALTER bytes SET STORAGE PLAIN;
-             INSERT INTO {self}.store (format, epoch, stamp) VALUES ({FORMAT}, 0, 0);"
-        );
-        Ok(client.batch_execute(&tables).await?)
-    }
-
-    /// The number of a file.
-    ///
-    /// # Errors
-    ///
-    /// [`NotFound`] if there is none of that name.
-    pub(super) async fn number(&self, client: &Client, file: &str) -> Result<i64, Failure> {
-        let number = format!("SELECT number FROM {self}.file WHERE name = $1");
-        let row = client
-            .query_typed_opt(&number, &[(&file, Type::TEXT)])
-            .await?;
-        match row {
-            Some(row) => Ok(row.try_get(0)?),
-            None => Err(Failure::found(NotFound, "there is no such file")),
+        let (format, tables) = match facts.try_get(1)? && !is_named {
+            true => (Format::One, format1::TABLES),
+            false => (Format::Two, TABLES),
+        };
+        // The statements are one transaction.
+        let create = format!("{schema} SET LOCAL search_path = {self}; {tables}");
+        match client.batch_execute(&create).await.map_err(Failure::from) {
+            Ok(()) => Ok(format),
+            // Another process may have created the tables concurrently.
+            Err(failure) if failure.is_duplicate() => self.format(client).await?.ok_or(failure),
+            Err(failure) => Err(failure),
         }
     }
 }
@@ -185,6 +208,6 @@ mod tests {
             assert!(Schema::new(name).is_err(), "{name:?}");
         }
         let schema = Schema::new("order_7").expect("a good name");
-        assert_eq!(schema.bytes(12), "\"order_7\".bytes_12");
+        assert_eq!(schema.to_string(), "\"order_7\"");
     }
 }

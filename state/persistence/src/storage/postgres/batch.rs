@@ -1,0 +1,264 @@
+//! Group commit across stores: concurrent calls of a function in `schema.sql` share one statement,
+//! which is one round trip and one transaction.
+//!
+//! - A call never waits for more calls. A batch consists of the calls that arrived while the
+//!   previous batch was in flight.
+//! - The functions report a fenced or locked store in their results, so it does not affect a batch.
+//! - If the server rejects a statement, the batch is split until the error has reached only the
+//!   calls that cause it.
+
+use std::fmt::Write;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::{BoxFuture, join_all};
+use tokio::runtime::Handle;
+use tokio::sync::{Semaphore, mpsc, oneshot};
+use tokio::time::timeout;
+use tokio_postgres::Row;
+use tokio_postgres::types::{ToSql, Type};
+
+use super::failure::Failure;
+use super::pool::Pool;
+use super::schema::Schema;
+use crate::storage::StorageErrorKind::Failed;
+
+const CALLS_MAX: usize = 256;
+/// Each schema adds locks to the transaction, and the server's lock table is small.
+const SCHEMAS_MAX: usize = 32;
+/// A batch is closed when its calls move this many bytes.
+const BYTES_MAX: usize = 4 << 20;
+/// A call that moves more bytes would delay a batch, so it gets its own statement.
+const LARGE: usize = 512 << 10;
+/// The next batch starts after this time even if the previous one is still in flight.
+const OVERLAP: Duration = Duration::from_millis(5);
+
+/// The functions of `schema.sql`.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Function {
+    Append,
+    Change,
+    List,
+    Read,
+}
+
+impl Function {
+    const ALL: [Self; 4] = [Self::Append, Self::Change, Self::List, Self::Read];
+
+    fn name(self) -> &'static str {
+        match self {
+            Self::Append => "log_append",
+            Self::Change => "log_change",
+            Self::List => "log_list",
+            Self::Read => "log_read",
+        }
+    }
+}
+
+pub(super) enum Argument {
+    Number(i64),
+    Text(Arc<str>),
+    Bytes(Arc<[u8]>),
+}
+
+/// One store's request.
+pub(super) struct Call {
+    pub(super) function: Function,
+    pub(super) schema: Schema,
+    /// One element for each array that follows the function's parameter `requests`.
+    pub(super) arguments: Vec<Argument>,
+    /// The approximate number of bytes that the server writes, reads or deletes.
+    pub(super) bytes: usize,
+}
+
+struct Waiting {
+    call: Call,
+    reply: oneshot::Sender<Result<Vec<Row>, Failure>>,
+}
+
+pub(super) struct Batches {
+    pool: Arc<Pool>,
+    /// One queue for each function.
+    queues: [mpsc::Sender<Waiting>; Function::ALL.len()],
+    /// Limits the connections of calls that may wait for a lock.
+    isolated: Semaphore,
+}
+
+impl Batches {
+    pub(super) fn start(pool: &Arc<Pool>, runtime: &Handle) -> Self {
+        let share = (pool.limits.connections / 3).max(1);
+        let queues = Function::ALL.map(|_| {
+            let (queue, calls) = mpsc::channel(4 * CALLS_MAX);
+            runtime.spawn(collect(pool.clone(), calls, share));
+            queue
+        });
+        Self {
+            pool: pool.clone(),
+            queues,
+            isolated: Semaphore::new(share),
+        }
+    }
+
+    /// Makes a call together with those of other stores, and returns its rows.
+    pub(super) async fn call(&self, call: Call) -> Result<Vec<Row>, Failure> {
+        if call.bytes > LARGE {
+            return Box::pin(query(&self.pool, &[&call])).await;
+        }
+        let queue = &self.queues[call.function as usize];
+        let (reply, result) = oneshot::channel();
+        // If the queue is closed, the reply is dropped with the call.
+        let _ = queue.send(Waiting { call, reply }).await;
+        let panicked = |_| Failure::found(Failed, "a batch of requests has panicked");
+        result.await.map_err(panicked)?
+    }
+
+    /// Makes a call that is likely to fail or to wait for a lock, in its own statement.
+    pub(super) async fn call_isolated(&self, call: Call) -> Result<Vec<Row>, Failure> {
+        let _permit = self.isolated.acquire().await;
+        Box::pin(query(&self.pool, &[&call])).await
+    }
+}
+
+/// Forms batches, and keeps up to `concurrency` of them in flight.
+async fn collect(pool: Arc<Pool>, mut calls: mpsc::Receiver<Waiting>, concurrency: usize) {
+    let slots = Arc::new(Semaphore::new(concurrency));
+    while let Some(first) = calls.recv().await {
+        let slot = slots.clone().acquire_owned().await;
+        // Requests that have reached this runtime join the queue first.
+        tokio::task::yield_now().await;
+        let (mut bytes, mut schemas) = (first.call.bytes, vec![first.call.schema.clone()]);
+        let mut batch = vec![first];
+        while batch.len() < CALLS_MAX
+            && schemas.len() < SCHEMAS_MAX
+            && bytes < BYTES_MAX
+            && let Ok(next) = calls.try_recv()
+        {
+            bytes += next.call.bytes;
+            if !schemas.contains(&next.call.schema) {
+                schemas.push(next.call.schema.clone());
+            }
+            batch.push(next);
+        }
+        batch.sort_by(|a, b| a.call.schema.cmp(&b.call.schema));
+        let pool = pool.clone();
+        let running = tokio::spawn(async move {
+            execute(&pool, batch).await;
+            drop(slot);
+        });
+        let _ = timeout(OVERLAP, running).await;
+    }
+}
+
+/// Executes calls that are sorted by schema, and replies to each of them.
+fn execute(pool: &Pool, batch: Vec<Waiting>) -> BoxFuture<'_, ()> {
+    Box::pin(async move {
+        let calls: Vec<&Call> = batch.iter().map(|waiting| &waiting.call).collect();
+        let result = query(pool, &calls).await;
+        let failure = match result.and_then(|rows| by_request(rows, calls.len())) {
+            Ok(replies) => {
+                for (waiting, rows) in batch.into_iter().zip(replies) {
+                    let _ = waiting.reply.send(Ok(rows));
+                }
+                return;
+            }
+            Err(failure) => failure,
+        };
+        let lengths = split(&calls, &failure);
+        let mut batch = batch.into_iter();
+        let parts = lengths.iter().map(|&length| {
+            let part = batch.by_ref().take(length).collect();
+            execute(pool, part)
+        });
+        let parts: Vec<_> = parts.collect();
+        for waiting in batch {
+            let _ = waiting.reply.send(Err(failure.clone()));
+        }
+        join_all(parts).await;
+    })
+}
+
+/// Returns the lengths of the parts in which to repeat a failed batch, or none if the failure
+/// applies to all of its calls.
+fn split(calls: &[&Call], failure: &Failure) -> Vec<usize> {
+    if calls.len() == 1 || !failure.is_rejection() {
+        return Vec::new();
+    }
+    let schemas = calls.chunk_by(|a, b| a.schema == b.schema);
+    let schemas: Vec<usize> = schemas.map(<[_]>::len).collect();
+    match schemas[..] {
+        // Rows are never waited for, so the lock is on a table.
+        [_] if failure.is_locked() || failure.is_outdated() => Vec::new(),
+        [all] => vec![all / 2, all - all / 2],
+        _ => schemas,
+    }
+}
+
+fn by_request(rows: Vec<Row>, calls: usize) -> Result<Vec<Vec<Row>>, Failure> {
+    let mut replies: Vec<Vec<Row>> = (0..calls).map(|_| Vec::new()).collect();
+    for row in rows {
+        let request: i64 = row.try_get(0)?;
+        let unknown = || Failure::found(Failed, "the server has replied to an unknown request");
+        let reply = replies.get_mut(request as usize).ok_or_else(unknown)?;
+        reply.push(row);
+    }
+    Ok(replies)
+}
+
+/// Sends one statement with a function call for each schema.
+async fn query(pool: &Pool, calls: &[&Call]) -> Result<Vec<Row>, Failure> {
+    let (mut statement, mut arrays, mut first) = (String::new(), Vec::new(), 0);
+    for calls in calls.chunk_by(|a, b| a.schema == b.schema) {
+        let (schema, function) = (&calls[0].schema, calls[0].function.name());
+        let union = if first == 0 { "" } else { " UNION ALL " };
+        let _ = write!(
+            statement,
+            "{union}SELECT * FROM {schema}.{function}('{schema}'"
+        );
+        let requests = Array::Numbers((first..).take(calls.len()).collect());
+        let arguments = (0..calls[0].arguments.len()).map(|index| Array::of(calls, index));
+        for array in [requests].into_iter().chain(arguments) {
+            arrays.push(array);
+            let _ = write!(statement, ", ${}", arrays.len());
+        }
+        statement.push(')');
+        first += calls.len() as i64;
+    }
+    let parameters: Vec<_> = arrays.iter().map(Array::parameter).collect();
+    let connection = pool.get().await?;
+    let rows = async { Ok(connection.query_typed(&statement, &parameters).await?) };
+    connection.watch(rows).await
+}
+
+/// The same argument of several calls.
+enum Array<'c> {
+    Numbers(Vec<i64>),
+    Texts(Vec<&'c str>),
+    Bytes(Vec<&'c [u8]>),
+}
+
+impl<'c> Array<'c> {
+    fn of(calls: &[&'c Call], index: usize) -> Self {
+        let mut array = match calls[0].arguments[index] {
+            Argument::Number(_) => Self::Numbers(Vec::new()),
+            Argument::Text(_) => Self::Texts(Vec::new()),
+            Argument::Bytes(_) => Self::Bytes(Vec::new()),
+        };
+        for call in calls {
+            match (&mut array, &call.arguments[index]) {
+                (Self::Numbers(array), Argument::Number(number)) => array.push(*number),
+                (Self::Texts(array), Argument::Text(text)) => array.push(text),
+                (Self::Bytes(array), Argument::Bytes(bytes)) => array.push(bytes),
+                _ => unreachable!("all calls of a function have arguments of the same types"),
+            }
+        }
+        array
+    }
+
+    fn parameter(&self) -> (&(dyn ToSql + Sync), Type) {
+        match self {
+            Self::Numbers(array) => (array, Type::INT8_ARRAY),
+            Self::Texts(array) => (array, Type::TEXT_ARRAY),
+            Self::Bytes(array) => (array, Type::BYTEA_ARRAY),
+        }
+    }
+}

@@ -1,0 +1,169 @@
+//! Format 1: one store in a schema, with a table for each file.
+//!
+//! | Table | Contents |
+//! |---|---|
+//! | `store` | One row with the format, the epoch, the stamp and the server's identity |
+//! | `file` | The name and the id of each file |
+//! | `bytes_<id>` | The bytes of one file, in consecutive rows |
+//! | `bytes` | The template for these tables. Its only row is the high-water mark of the log |
+//!
+//! Release 8f7e94e knows only this format. Such a store is written as that release does until an
+//! operator migrates it, so that rolling upgrades and rollbacks work. Its changes are not batched.
+
+mod change;
+mod end;
+mod migration;
+mod transaction;
+
+use tokio_postgres::Client;
+use tokio_postgres::types::Type;
+
+use self::change::Writer;
+pub(super) use self::migration::migrate;
+use self::transaction::{DURABLY, transaction};
+use super::failure::Failure;
+use super::home::Home;
+use super::link::{Attempt, Link};
+use super::operations::{Change, Chunks, Listing};
+use super::right::Right;
+use super::schema::Schema;
+use crate::storage::{DurableEnd, FileInfo};
+
+/// Creates the tables in the first schema of the search path. Rows of bytes are short and read in
+/// order, so they are neither compressed nor stored out of line.
+pub(super) const TABLES: &str = "
+    CREATE TABLE store (
+        one boolean PRIMARY KEY DEFAULT true CHECK (one),
+        format int NOT NULL,
+        epoch bigint NOT NULL,
+        stamp bigint NOT NULL,
+        home text NOT NULL DEFAULT ''
+    );
+    CREATE TABLE file (
+        name text PRIMARY KEY,
+        number bigint NOT NULL GENERATED ALWAYS AS IDENTITY
+    );
+    CREATE TABLE bytes (at bigint PRIMARY KEY, bytes bytea NOT NULL);
+    ALTER TABLE bytes ALTER bytes SET STORAGE PLAIN;
+    INSERT INTO store (format, epoch, stamp) VALUES (1, 0, 0);";
+
+/// Selects the names of the schemas in this format that the role can write to.
+pub(super) const SCHEMAS: &str = "
+    SELECT n.nspname::text FROM pg_catalog.pg_class c
+    JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+    WHERE c.relname = 'store' AND c.relkind = 'r' AND has_table_privilege(c.oid, 'UPDATE')
+    AND 4 = (SELECT count(*) FROM pg_catalog.pg_attribute
+             WHERE attrelid = c.oid AND attname IN ('one', 'format', 'epoch', 'stamp'))";
+
+/// The maximum number of tables that one statement reads.
+const TABLES_MAX: usize = 100;
+
+/// Returns the table of a file.
+fn table(schema: &Schema, id: i64) -> String {
+    format!("{schema}.bytes_{id}")
+}
+
+/// Returns an expression for the length of a file.
+fn end_of(table: &str) -> String {
+    format!("coalesce((SELECT at + length(bytes) FROM {table} ORDER BY at DESC LIMIT 1), 0)")
+}
+
+/// Returns the ids of all tables of bytes that match `condition`, in which `c` is their `pg_class`.
+async fn table_ids(client: &Client, schema: &Schema, condition: &str) -> Result<Vec<i64>, Failure> {
+    let ids = format!(
+        "SELECT substr(c.relname, 7)::bigint FROM pg_catalog.pg_class c \
+         WHERE c.relnamespace = $1::text::regnamespace AND c.relkind = 'r' \
+         AND c.relname ~ '^bytes_[0-9]+$' AND {condition}"
+    );
+    let parameters = [(&schema.to_string() as _, Type::TEXT)];
+    let rows = client.query_typed(&ids, &parameters).await?;
+    rows.iter().map(|row| Ok(row.try_get(0)?)).collect()
+}
+
+pub(super) async fn claim(link: &Link, floor: i64, stamp: i64) -> Result<(Right, Home), Failure> {
+    let (client, schema) = (link.server.pool.get().await?, &link.schema);
+    let raise = format!(
+        "UPDATE {schema}.store SET epoch = greatest(epoch, $1) + 1, stamp = $2 WHERE {DURABLY} \
+         RETURNING epoch, home"
+    );
+    let claim = async {
+        let parameters = [(&floor as _, Type::INT8), (&stamp as _, Type::INT8)];
+        let raising = async { Ok(client.query_typed_one(&raise, &parameters).await?) };
+        let row = transaction(&client, raising).await?;
+        let epoch = row.try_get(0)?;
+        let home = Home::new(here(&client, schema).await?, row.try_get(1)?);
+        change::drop_removed(&client, schema).await;
+        Ok((Right { epoch, stamp }, home))
+    };
+    client.watch(claim).await
+}
+
+/// Returns the identity of the schema, as `log_change` in `schema.sql` does.
+async fn here(client: &Client, schema: &Schema) -> Result<String, Failure> {
+    let here = "SELECT concat_ws('/', system_identifier, left(pg_walfile_name(pg_current_wal_lsn()), 8), \
+                d.oid, $1::text::regnamespace::oid) \
+                FROM pg_control_system(), pg_database d WHERE d.datname = current_database()";
+    let parameters = [(&schema.to_string() as _, Type::TEXT)];
+    match client.query_typed_one(here, &parameters).await {
+        Ok(row) => Ok(row.try_get(0)?),
+        Err(error) if error.as_db_error().is_some() => Ok(String::new()),
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Makes a change, and replaces the stamp with `next`.
+pub(super) async fn change(
+    attempt: &Attempt,
+    right: Right,
+    change: &Change,
+    next: i64,
+) -> Result<(), Failure> {
+    let client = attempt.link.server.pool.get().await?;
+    let writer = Writer {
+        client: &client,
+        schema: &attempt.link.schema,
+        right,
+        is_again: attempt.is_again,
+    };
+    client.watch(writer.change(change, next)).await
+}
+
+pub(super) async fn list(link: &Link) -> Result<Listing, Failure> {
+    let (client, schema) = (link.server.pool.get().await?, &link.schema);
+    let list = async {
+        let select = format!("SELECT name, number FROM {schema}.file");
+        let mut files = Listing::new();
+        for row in client.query_typed(&select, &[]).await? {
+            let name = schema.file_name(row.try_get(0)?)?;
+            files.push((FileInfo { name, length: 0 }, row.try_get(1)?));
+        }
+        for files in files.chunks_mut(TABLES_MAX) {
+            let end = |(_, id): &(FileInfo, i64)| end_of(&table(schema, *id));
+            let ends: Vec<String> = files.iter().map(end).collect();
+            let lengths = format!("SELECT unnest(ARRAY[{}])", ends.join(","));
+            let lengths = client.query_typed(&lengths, &[]).await?;
+            for ((file, _), length) in files.iter_mut().zip(lengths) {
+                file.length = length.try_get::<_, i64>(0)? as u64;
+            }
+        }
+        Ok(files)
+    };
+    client.watch(list).await
+}
+
+pub(super) async fn recorded_end(link: &Link) -> Result<Option<DurableEnd>, Failure> {
+    let client = link.server.pool.get().await?;
+    client.watch(end::read(&client, &link.schema)).await
+}
+
+pub(super) async fn read(link: &Link, id: i64, range: (i64, i64)) -> Result<Chunks, Failure> {
+    let (client, table) = (link.server.pool.get().await?, table(&link.schema, id));
+    // The first row may begin before the range.
+    let select = format!(
+        "SELECT at, bytes FROM {table} \
+         WHERE at >= (SELECT max(at) FROM {table} WHERE at <= $1) AND at < $2"
+    );
+    let parameters = [(&range.0 as _, Type::INT8), (&range.1 as _, Type::INT8)];
+    let read = async { Ok(Chunks(client.query_typed(&select, &parameters).await?)) };
+    client.watch(read).await
+}

@@ -1,0 +1,217 @@
+//! Calls of the functions in `schema.sql`, and the meaning of their results.
+
+use std::sync::Arc;
+
+use tokio_postgres::Row;
+
+use super::batch::Argument::{Bytes, Number, Text};
+use super::batch::{Argument, Call, Function};
+use super::failure::Failure;
+use super::home::Home;
+use super::link::{Attempt, Link};
+use super::operations::{Change, Chunks, Listing};
+use super::right::{Right, lost};
+use crate::storage::StorageErrorKind::Failed;
+use crate::storage::{DurableEnd, FileInfo, FileName};
+
+/// The arguments of `log_change` that depend on the action.
+#[derive(Default)]
+struct Action<'a> {
+    name: &'a str,
+    subject: &'a str,
+    number: i64,
+    mark: &'a [u8],
+    /// The number of bytes that it deletes.
+    deleted: u64,
+}
+
+impl<'a> Action<'a> {
+    fn new(name: &'a str, subject: &'a str, number: i64) -> Self {
+        Self {
+            name,
+            subject,
+            number,
+            ..Self::default()
+        }
+    }
+
+    fn call(self, link: &Link, right: Right, next: i64) -> Call {
+        let arguments = [
+            Text(self.name.into()),
+            Number(right.stamp),
+            Number(next),
+            Text(self.subject.into()),
+            Number(self.number),
+            Bytes(self.mark.into()),
+        ];
+        let bytes = usize::try_from(self.deleted).unwrap_or(usize::MAX);
+        call(link, Function::Change, arguments, bytes)
+    }
+}
+
+/// Creates a call. Every function takes the name of the store before its other arguments.
+fn call(
+    link: &Link,
+    function: Function,
+    arguments: impl IntoIterator<Item = Argument>,
+    bytes: usize,
+) -> Call {
+    let store = Text(link.store.clone());
+    Call {
+        function,
+        schema: link.schema.clone(),
+        arguments: [store].into_iter().chain(arguments).collect(),
+        bytes,
+    }
+}
+
+/// Returns the row of a change that was made.
+fn done(mut rows: Vec<Row>, right: Right) -> Result<Row, Failure> {
+    let unexpected = |what| Failure::found(Failed, format!("log_change has returned {what}"));
+    let row = rows.pop().ok_or_else(|| unexpected("no row".to_owned()))?;
+    Err(match row.try_get("outcome")? {
+        "done" => return Ok(row),
+        "locked" => Failure::Locked,
+        "stale" => right.superseded(row.try_get("log_epoch")?),
+        "no store" => lost("the store"),
+        "no file" => Failure::no_file(),
+        "exists" => Failure::file_exists(),
+        other => unexpected(format!("{other:?}")),
+    })
+}
+
+pub(super) async fn claim(
+    attempt: &Attempt,
+    floor: i64,
+    stamp: i64,
+) -> Result<(Right, Home), Failure> {
+    let (link, none) = (&attempt.link, Right::default());
+    let claim = |action| Action::new(action, "", floor).call(link, none, stamp);
+    let rows = match attempt.locked_since {
+        None => link.call(claim("claim")).await?,
+        // A busy writer rarely leaves its row unlocked, so the claim has to queue for it.
+        Some(_) => {
+            let batches = &link.server.batches;
+            batches.call_isolated(claim("wait and claim")).await?
+        }
+    };
+    let row = done(rows, none)?;
+    let epoch = row.try_get("log_epoch")?;
+    let home = Home::new(row.try_get("here")?, row.try_get("log_home")?);
+    Ok((Right { epoch, stamp }, home))
+}
+
+/// Makes a change, and replaces the stamp with `next`.
+pub(super) async fn change(
+    attempt: &Attempt,
+    right: Right,
+    change: &Change,
+    next: i64,
+) -> Result<(), Failure> {
+    let link = &attempt.link;
+    let encoded;
+    let action = match change {
+        Change::Append { id, offset, bytes } => {
+            return append(attempt, right, *id, *offset, bytes).await;
+        }
+        Change::Create(file) => Action::new("create", file.as_str(), 0),
+        Change::Truncate { file, length, .. } => Action::new("truncate", file.as_str(), *length),
+        Change::Remove { file, length } => Action {
+            deleted: *length,
+            ..Action::new("remove", file.as_str(), 0)
+        },
+        Change::Settle(here) => Action::new("settle", here, 0),
+        Change::Mark(end) => {
+            encoded = end.encode();
+            Action {
+                mark: &encoded,
+                ..Action::new("mark", "", 0)
+            }
+        }
+        Change::Check => Action::new("check", "", 0),
+    };
+    done(link.call(action.call(link, right, next)).await?, right)?;
+    if let Change::Create(file) = change {
+        link.cache.set_id(file, next);
+    }
+    Ok(())
+}
+
+async fn append(
+    attempt: &Attempt,
+    right: Right,
+    id: i64,
+    offset: i64,
+    bytes: &Arc<[u8]>,
+) -> Result<(), Failure> {
+    let link = &attempt.link;
+    let arguments = [
+        Number(right.stamp),
+        Number(id),
+        Number(offset),
+        Bytes(bytes.clone()),
+    ];
+    let append = call(link, Function::Append, arguments, bytes.len());
+    match link.call(append).await {
+        Ok(accepted) if !accepted.is_empty() => return Ok(()),
+        Ok(_) => {}
+        // An earlier attempt was still in flight, and has committed.
+        Err(failure) if attempt.is_again && failure.is_duplicate() => {}
+        Err(failure) => return Err(failure),
+    }
+    // The check locks the store's row, so its commit also waits until an earlier attempt is durable.
+    let check = Action::new("check", "", id).call(link, right, right.stamp);
+    let end: i64 = done(link.call(check).await?, right)?.try_get("file_length")?;
+    if end == offset {
+        // The append was skipped, and the lock has been released since.
+        Err(Failure::Locked)
+    } else if attempt.is_again && end == offset + bytes.len() as i64 {
+        Ok(())
+    } else {
+        Err(lost(&format!("bytes of a file (it now ends at {end})")))
+    }
+}
+
+/// Returns the files and the mark of the store, or `None` if it does not exist.
+pub(super) async fn list(link: &Link) -> Result<Option<(Listing, Option<DurableEnd>)>, Failure> {
+    let rows = link.call(call(link, Function::List, [], 0)).await?;
+    let Some(first) = rows.first() else {
+        return Ok(None);
+    };
+    let mark: Option<&[u8]> = first.try_get("log_mark")?;
+    let mut files = Vec::new();
+    for row in &rows {
+        if let Some(name) = row.try_get("file_name")? {
+            let name = link.schema.file_name(name)?;
+            let length = row.try_get::<_, i64>("file_length")? as u64;
+            files.push((FileInfo { name, length }, row.try_get("file_id")?));
+        }
+    }
+    Ok(Some((files, mark.and_then(DurableEnd::decode))))
+}
+
+pub(super) async fn read(
+    link: &Link,
+    file: &FileName,
+    id: i64,
+    (start, end): (i64, i64),
+) -> Result<Chunks, Failure> {
+    let name = Text(file.as_str().into());
+    let arguments = [name, Number(id), Number(start), Number(end)];
+    let read = call(link, Function::Read, arguments, (end - start) as usize);
+    let rows = link.call(read).await?;
+    match rows.is_empty() {
+        true => Err(Failure::no_file()),
+        false => Ok(Chunks(rows)),
+    }
+}
+
+pub(super) async fn store_names(link: &Link) -> Result<Vec<String>, Failure> {
+    let connection = link.server.pool.get().await?;
+    let names = async {
+        let names = format!("SELECT name FROM {}.log ORDER BY name", link.schema);
+        let rows = connection.query_typed(&names, &[]).await?;
+        rows.iter().map(|row| Ok(row.try_get(0)?)).collect()
+    };
+    connection.watch(names).await
+}
