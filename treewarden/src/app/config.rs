@@ -29,6 +29,9 @@ const NAME_BYTES_MAX: usize = 48;
 /// | `node_file` | | the [node's configuration](NodeConfig::from_file), which selects a cluster |
 /// | `replicas` | 3, or 1 with a single voter | the number of replicas of each volume |
 /// | `call_timeout` | `"30s"` | how long a call waits unless it has its own timeout |
+/// | `idempotency_retention` | `"24h"` | how long an idempotency key is kept |
+/// | `idempotency_keys_max` | 10,000,000 | the most idempotency keys in one process |
+/// | `backlog_max` | 1,000,000 | the most undelivered messages in one process |
 /// | `listen` | `127.0.0.1:8080` | the address of the HTTP server |
 /// | `operate` | `127.0.0.1:9464` | the address of metrics and probes; the dashboard has the next port |
 /// | `notice` | `"5s"`, or 0 on loopback | how long the HTTP server keeps serving after `SIGTERM` |
@@ -54,6 +57,10 @@ pub(super) struct Settings {
     pub(super) replicas: Option<usize>,
     #[serde(with = "config::time")]
     pub(super) call_timeout: Duration,
+    #[serde(with = "config::time")]
+    pub(super) idempotency_retention: Duration,
+    pub(super) idempotency_keys_max: usize,
+    pub(super) backlog_max: usize,
     pub(super) listen: SocketAddr,
     pub(super) operate: SocketAddr,
     pub(super) notice: Option<Notice>,
@@ -73,6 +80,9 @@ impl Default for Settings {
             node_file: None,
             replicas: None,
             call_timeout: Duration::from_secs(30),
+            idempotency_retention: Duration::from_secs(24 * 3600),
+            idempotency_keys_max: 10_000_000,
+            backlog_max: 1_000_000,
             listen: ([127, 0, 0, 1], 8080).into(),
             operate: ([127, 0, 0, 1], 9464).into(),
             notice: None,
@@ -180,6 +190,28 @@ impl AppConfig {
         self
     }
 
+    /// Sets how long an [idempotency key](super::Call::idempotency_key) is kept after its first
+    /// use. The default is 24 hours.
+    pub fn idempotency_retention(mut self, retention: Duration) -> Self {
+        self.settings.idempotency_retention = retention;
+        self
+    }
+
+    /// Limits the idempotency keys that one process keeps. Each takes up to 100 bytes of memory. At
+    /// the limit, calls with new keys fail with [`Busy`](super::CallError::Busy).
+    pub fn idempotency_keys_max(mut self, keys: usize) -> Self {
+        self.settings.idempotency_keys_max = keys;
+        self
+    }
+
+    /// Limits the undelivered messages of one process, including those in outboxes. Each takes
+    /// about 300 bytes of memory. One receiver or outbox can have up to half of them. A command that
+    /// would add to a full backlog fails with [`Busy`](super::CallError::Busy).
+    pub fn backlog_max(mut self, messages: usize) -> Self {
+        self.settings.backlog_max = messages;
+        self
+    }
+
     /// Sets the address of the HTTP server of [`App::run`](super::App::run).
     pub fn listen(mut self, address: SocketAddr) -> Self {
         self.settings.listen = address;
@@ -232,6 +264,13 @@ impl AppConfig {
                 "database_schema is set, but database_url is not; set both, or neither"
             }
             _ if settings.call_timeout.is_zero() => "call_timeout is 0; it must be positive",
+            _ if settings.idempotency_retention.is_zero() => {
+                "idempotency_retention is 0; it must be positive"
+            }
+            _ if settings.idempotency_keys_max == 0 => {
+                "idempotency_keys_max is 0; it must be positive"
+            }
+            _ if settings.backlog_max == 0 => "backlog_max is 0; it must be positive",
             _ => return Ok(()),
         };
         Err(AppError::Invalid(format!("the setting {problem}")))

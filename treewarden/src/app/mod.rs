@@ -20,6 +20,7 @@ mod data_dir;
 mod deployment;
 mod entity;
 mod error;
+mod messaging;
 mod ranges;
 mod read_models;
 mod run;
@@ -29,6 +30,7 @@ mod shared;
 pub use tokio_postgres;
 pub use treewarden_macros::Stored;
 pub use treewarden_persistence::actor::{Model, Snapshots, Stored};
+pub use treewarden_persistence::outbox::{Delivery, NotDelivered, SenderOptions};
 
 pub use self::builder::App;
 pub use self::config::AppConfig;
@@ -36,6 +38,7 @@ pub use self::entity::{
     Call, CallError, Context, DurableEntity, Entities, EntityOptions, EntityRef, IntoKey,
 };
 pub use self::error::AppError;
+pub use self::messaging::{IdempotencyKey, OutboxHandler};
 pub use self::read_models::{
     Page, PostgresReadModel, PostgresTarget, ReadModel, ReadModelError, ReadModelOptions,
     ReadModelStatus, View,

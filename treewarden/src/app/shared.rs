@@ -8,6 +8,7 @@ use std::time::Duration;
 use treewarden_runtime::System;
 
 use super::entity::Requests;
+use super::messaging::{Messaging, Outboxes};
 use super::ranges::RangeCalls;
 
 /// It holds no node, store or child, so their closures can hold it without forming a cycle.
@@ -22,6 +23,9 @@ pub(super) struct Shared {
 #[derive(Default)]
 pub(super) struct Registry {
     pub(super) entity_types: BTreeMap<&'static str, Requests>,
+    /// They move into `messaging` when the app becomes a child.
+    pub(super) outboxes: Outboxes,
+    pub(super) messaging: Option<Arc<Messaging>>,
     pub(super) resources: BTreeMap<TypeId, Box<dyn Any + Send + Sync>>,
     pub(super) range_calls: Option<RangeCalls>,
 }
@@ -43,6 +47,12 @@ impl Shared {
 
     pub(super) fn entity_type(&self, name: &str) -> Option<&Requests> {
         self.registry.get()?.entity_types.get(name)
+    }
+
+    /// Returns the state of messaging. Only handlers and background work may call this.
+    pub(super) fn messaging(&self) -> &Messaging {
+        let messaging = self.registry.get().and_then(|it| it.messaging.as_ref());
+        messaging.expect("the app has become a child")
     }
 
     pub(super) fn resource<T: 'static>(&self) -> Option<&T> {

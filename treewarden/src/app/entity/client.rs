@@ -9,11 +9,11 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use serde::de::DeserializeOwned;
 use treewarden_persistence::actor::cbor;
-use treewarden_runtime::AskError;
 
 use super::DurableEntity;
+use super::asking::{ask, ask_with_retries};
 use super::error::CallError;
-use super::request::{Request, Response};
+use crate::app::messaging::{IdempotencyKey, Origin};
 use crate::app::shared::Shared;
 
 /// The entities of one type, wherever they run. Clones are cheap.
@@ -97,6 +97,7 @@ impl<E: DurableEntity> EntityRef<E> {
             to: self.clone(),
             command: encoded.map(|()| bytes.into()),
             timeout: None,
+            idempotency_key: None,
             reply: PhantomData,
         }
     }
@@ -112,6 +113,7 @@ pub struct Call<E, R> {
     to: EntityRef<E>,
     command: Result<Bytes, CallError>,
     timeout: Option<Duration>,
+    idempotency_key: Option<String>,
     reply: PhantomData<fn() -> R>,
 }
 
@@ -122,6 +124,38 @@ impl<E: DurableEntity, R> Call<E, R> {
         self.timeout = Some(timeout);
         self
     }
+
+    /// Makes this call safe to repeat. The entity handles the first call with this key, and returns
+    /// that call's reply to later ones, also after a crash or a move to another node.
+    ///
+    /// A key belongs to one entity, has 1 to 255 bytes, and is kept for the app's
+    /// [`idempotency_retention`](crate::app::AppConfig::idempotency_retention), 24 hours by default.
+    /// The same key with another command fails with [`CallError::KeyReused`]. A call that fails
+    /// without an effect does not use up its key.
+    ///
+    /// The call repeats itself after a lost response or a failover, until its deadline. An
+    /// [`IdempotencyKey`] of a request without the header, or `None`, leaves the call without a key.
+    pub fn idempotency_key(mut self, key: impl Into<IdempotencyKey>) -> Self {
+        match key.into().checked() {
+            Ok(key) => self.idempotency_key = key,
+            Err(error) => self.command = Err(error),
+        }
+        self
+    }
+
+    /// Returns the receiver's key and the command, for a message or a timer.
+    pub(super) fn into_stored(self) -> Result<(String, Bytes), String> {
+        if self.idempotency_key.is_some() {
+            return Err(
+                "a message or a timer takes effect once, and has no idempotency key".into(),
+            );
+        }
+        match self.command {
+            Ok(command) => Ok((self.to.key, command)),
+            Err(CallError::Rejected(cause)) => Err(cause),
+            Err(error) => Err(error.to_string()),
+        }
+    }
 }
 
 impl<E: DurableEntity, R: DeserializeOwned + 'static> IntoFuture for Call<E, R> {
@@ -131,36 +165,26 @@ impl<E: DurableEntity, R: DeserializeOwned + 'static> IntoFuture for Call<E, R> 
     fn into_future(self) -> Self::IntoFuture {
         Box::pin(async move {
             let EntityRef { shared, key, .. } = self.to;
-            let reply = ask(&shared, E::NAME, &key, self.command?, self.timeout).await?;
+            let command = self.command?;
+            let reply = match self.idempotency_key {
+                None => ask(&shared, E::NAME, &key, command, self.timeout).await?,
+                Some(once) => {
+                    let limit = self.timeout.unwrap_or(shared.call_timeout);
+                    let origin = Origin::Call { key: once };
+                    // The box keeps the future of a plain call small.
+                    Box::pin(ask_with_retries(
+                        &shared,
+                        E::NAME,
+                        &key,
+                        command,
+                        origin,
+                        limit,
+                    ))
+                    .await?
+                }
+            };
             cbor::decode(&reply).map_err(|error| CallError::BadReply(error.to_string()))
         })
-    }
-}
-
-async fn ask(
-    shared: &Shared,
-    entity_type: &str,
-    key: &String,
-    command: Bytes,
-    timeout: Option<Duration>,
-) -> Result<Bytes, CallError> {
-    let Some(entities) = shared.entity_type(entity_type) else {
-        return Err(CallError::Rejected(format!(
-            "the entity type {entity_type} is not running; add it with App::entities, and start \
-             the app"
-        )));
-    };
-    let ask = entities.ask(key, |reply| Request { command, reply });
-    let response = match timeout {
-        Some(timeout) => ask.timeout(timeout).await?,
-        None => tokio::time::timeout(shared.call_timeout, ask)
-            .await
-            .map_err(|_| AskError::Timeout)??,
-    };
-    match response {
-        Response::Handled(reply) => Ok(reply),
-        Response::UnknownCommand(cause) => Err(CallError::UnknownCommand(cause)),
-        Response::Rejected(cause) => Err(CallError::Rejected(cause)),
     }
 }
 

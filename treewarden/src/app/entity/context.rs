@@ -3,19 +3,34 @@
 use std::any::type_name;
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
+use bytes::Bytes;
 use serde::Serialize;
-use treewarden_persistence::actor::cbor;
+use treewarden_persistence::actor::{Stored, cbor};
+use treewarden_persistence::outbox::{Outgoing, plumbing};
 
 use super::DurableEntity;
-use super::client::{EntityRef, IntoKey};
+use super::client::{Call, EntityRef, IntoKey};
+use crate::app::messaging::{Effect, PAYLOAD_BYTES_MAX, Timer};
 use crate::app::shared::Shared;
+
+/// The limit of a journal's name, which an entity's type and key form.
+const ADDRESS_BYTES_MAX: usize = 1024;
+const TIMER_NAME_BYTES_MAX: usize = 255;
 
 /// What does not change while an entity is active.
 pub(super) struct Identity<E: DurableEntity> {
     pub(super) shared: Arc<Shared>,
     pub(super) key: E::Key,
     pub(super) key_text: String,
+}
+
+impl<E: DurableEntity> Identity<E> {
+    /// Returns `type/key`.
+    pub(super) fn address(&self) -> String {
+        [E::NAME, "/", &self.key_text].concat()
+    }
 }
 
 /// The context of a [`DurableEntity`]'s handler.
@@ -26,6 +41,7 @@ pub struct Context<E: DurableEntity> {
     identity: Arc<Identity<E>>,
     pub(super) events: Vec<E::Event>,
     pub(super) reply: Option<Vec<u8>>,
+    pub(super) effects: Vec<Effect>,
     /// Why the command is rejected.
     pub(super) rejection: Option<String>,
 }
@@ -36,6 +52,7 @@ impl<E: DurableEntity> Context<E> {
             identity,
             events: Vec::new(),
             reply: None,
+            effects: Vec::new(),
             rejection: None,
         }
     }
@@ -58,6 +75,72 @@ impl<E: DurableEntity> Context<E> {
             Ok(()) => self.reply = Some(bytes),
             Err(error) => self.reject(format_args!("failed to encode the reply: {error}")),
         }
+    }
+
+    /// Sends a durable message: `cx.send(cx.of::<Stock>(item).reserve(2))`.
+    ///
+    /// The message commits with this command's events, and takes effect exactly once. Messages from
+    /// one entity to another are handled in order. A message whose handler fails is retried until
+    /// it succeeds or an operator discards it, so the call's own timeout does not apply.
+    ///
+    /// Only a command without a result can be sent, because no caller would see an error. To report
+    /// an outcome, the receiver sends a message back. A command can have up to 1 MiB.
+    pub fn send<T: DurableEntity>(&mut self, call: Call<T, ()>) {
+        let Some((key, command)) = self.stored(call) else {
+            return;
+        };
+        let receiver = [T::NAME, "/", &key].concat();
+        if receiver.len() > ADDRESS_BYTES_MAX {
+            let bytes_max = ADDRESS_BYTES_MAX - (receiver.len() - key.len());
+            return self.reject(format_args!(
+                "a key of {} has {} bytes; the limit is {bytes_max}",
+                T::NAME,
+                key.len()
+            ));
+        }
+        self.effects.push(Effect::Send { receiver, command });
+    }
+
+    /// Sets a durable timer: `cx.timer("expire", delay, cx.myself().expire())`.
+    ///
+    /// The timer commits with this command's events, and replaces a timer of the same name. After
+    /// `delay`, the entity handles the command exactly once. It is activated for that if necessary.
+    ///
+    /// The call must be to [this entity](Self::myself). An entity can have 1,000 timers, with names
+    /// of up to 255 bytes.
+    pub fn timer(&mut self, name: impl Into<String>, delay: Duration, call: Call<E, ()>) {
+        self.set_timer(name.into(), delay, None, call);
+    }
+
+    /// Sets a [timer](Self::timer) that fires after each `period` until it is cancelled or replaced.
+    ///
+    /// If several ticks were missed, for example while the app was stopped, it fires once and then
+    /// returns to its schedule. The period must not be zero.
+    pub fn periodic_timer(&mut self, name: impl Into<String>, period: Duration, call: Call<E, ()>) {
+        if period.is_zero() {
+            return self.reject("the period of a timer is zero");
+        }
+        self.set_timer(name.into(), period, Some(period), call);
+    }
+
+    /// Cancels a timer, if it exists. It no longer takes effect, even if it is already due.
+    pub fn cancel_timer(&mut self, name: impl Into<String>) {
+        self.effects.push(Effect::Timer(name.into(), None));
+    }
+
+    /// Queues a message for an outside system, in the [outbox](crate::app::App::outbox) of its type.
+    ///
+    /// The message commits with this command's events, and is delivered at least once, in any
+    /// order. It can have up to 4 MiB.
+    pub fn deliver<T: Stored + 'static>(&mut self, message: T) {
+        self.queue(Outgoing::new(message));
+    }
+
+    /// Like [`deliver`](Self::deliver), but after the earlier messages that this entity has queued
+    /// in order in the same outbox. They are delivered one at a time. If one becomes a dead letter,
+    /// the later ones continue.
+    pub fn deliver_in_order<T: Stored + 'static>(&mut self, message: T) {
+        self.queue(Outgoing::new(message).in_order(self.identity.address()));
     }
 
     /// Returns the client of another entity.
@@ -87,6 +170,66 @@ impl<E: DurableEntity> Context<E> {
             );
         };
         resource
+    }
+
+    /// Returns the receiver's key and the command, or rejects the current command.
+    fn stored<T: DurableEntity>(&mut self, call: Call<T, ()>) -> Option<(String, Bytes)> {
+        match call.into_stored() {
+            Ok((key, command)) if command.len() <= PAYLOAD_BYTES_MAX => {
+                return Some((key, command));
+            }
+            Ok((_, command)) => self.reject(format_args!(
+                "a command for {} has {} bytes; the limit is {PAYLOAD_BYTES_MAX}",
+                T::NAME,
+                command.len()
+            )),
+            Err(cause) => self.reject(cause),
+        }
+        None
+    }
+
+    fn set_timer(
+        &mut self,
+        name: String,
+        delay: Duration,
+        period: Option<Duration>,
+        call: Call<E, ()>,
+    ) {
+        let Some((key, command)) = self.stored(call) else {
+            return;
+        };
+        if name.len() > TIMER_NAME_BYTES_MAX {
+            return self.reject(format_args!(
+                "the name of a timer has {} bytes; the limit is {TIMER_NAME_BYTES_MAX}",
+                name.len()
+            ));
+        }
+        if key != self.identity.key_text {
+            return self.reject(format_args!(
+                "the timer {name:?} calls another entity; call cx.myself(), and send a message \
+                 when the timer fires"
+            ));
+        }
+        let timer = Timer {
+            delay,
+            period,
+            command,
+        };
+        self.effects.push(Effect::Timer(name, Some(timer)));
+    }
+
+    fn queue<T: Stored + 'static>(&mut self, outgoing: Outgoing<T>) {
+        let outboxes = &self.identity.shared.messaging().outboxes;
+        let Some(outbox) = outboxes.name_of::<T>().cloned() else {
+            return self.reject(format_args!(
+                "the app has no outbox for {}; add one with App::outbox",
+                type_name::<T>()
+            ));
+        };
+        match plumbing::encode(outgoing) {
+            Ok((_, queued)) => self.effects.push(Effect::Deliver(outbox, queued)),
+            Err(error) => self.reject(error),
+        }
     }
 
     /// Discards all effects of this command. The first cause is returned to the caller.

@@ -24,6 +24,16 @@ pub enum CallError {
     /// The command has taken effect, but its reply cannot be decoded.
     #[error("the command has taken effect, but its reply cannot be decoded: {0}")]
     BadReply(String),
+    /// The entity's node cannot accept the command now, for example because too many messages wait
+    /// for one of its receivers. HTTP status 503.
+    #[error("{0}; nothing was changed, and a later retry is safe")]
+    Busy(String),
+    /// The idempotency key is empty, too long or malformed. HTTP status 400.
+    #[error("invalid idempotency key: {0}")]
+    InvalidKey(String),
+    /// The idempotency key was already used with another command. HTTP status 422.
+    #[error("the idempotency key was already used for a different request; nothing was changed")]
+    KeyReused,
 }
 
 impl CallError {
@@ -32,8 +42,8 @@ impl CallError {
     pub fn is_safe_to_retry(&self) -> bool {
         match self {
             Self::Ask(error) => error.is_safe_to_retry(),
-            Self::UnknownCommand(_) => true,
-            Self::Rejected(_) | Self::BadReply(_) => false,
+            Self::UnknownCommand(_) | Self::Busy(_) => true,
+            Self::Rejected(_) | Self::BadReply(_) | Self::InvalidKey(_) | Self::KeyReused => false,
         }
     }
 }
@@ -43,7 +53,11 @@ impl IntoResponse for CallError {
     fn into_response(self) -> Response {
         match self {
             Self::Ask(error) => error.into_response(),
-            Self::UnknownCommand(_) => Refusal::Busy.into_response(),
+            Self::UnknownCommand(_) | Self::Busy(_) => Refusal::Busy.into_response(),
+            Self::InvalidKey(_) => (StatusCode::BAD_REQUEST, format!("{self}\n")).into_response(),
+            Self::KeyReused => {
+                (StatusCode::UNPROCESSABLE_ENTITY, format!("{self}\n")).into_response()
+            }
             Self::Rejected(_) | Self::BadReply(_) => {
                 tracing::warn!(error = %self, "a call to an entity has failed");
                 (

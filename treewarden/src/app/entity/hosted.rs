@@ -1,23 +1,27 @@
 //! [`Hosted`]: runs a [`DurableEntity`] as a persistent entity.
 
+use std::panic::{AssertUnwindSafe, resume_unwind};
 use std::sync::Arc;
 
 use bytes::Bytes;
+use futures_util::FutureExt;
 use treewarden_entities::{Entity, Kind};
 use treewarden_persistence::actor::{Effects, EventSourced, PersistentOptions, cbor};
-use treewarden_runtime::Failure;
+use treewarden_persistence::outbox::plumbing::store_of;
+use treewarden_persistence::{Expected, NewEvent};
+use treewarden_runtime::{Failure, Panic};
 
 use super::DurableEntity;
 use super::context::{Context, Identity};
-use super::request::{Request, Response};
+use super::request::{NO_REPLY, Refusal, Request, Response, decode_origin};
 use crate::app::deployment::StoreOf;
+use crate::app::messaging::{Admission, Effect, Origin, Session};
 use crate::app::shared::Shared;
-
-/// The encoding of `()`.
-const NO_REPLY: Bytes = Bytes::from_static(&[0xf6]);
 
 struct Hosted<E: DurableEntity> {
     identity: Arc<Identity<E>>,
+    /// It starts with the first message, timer, delivery or idempotency key.
+    session: Option<Session>,
 }
 
 /// Returns the entity type that hosts `E`.
@@ -46,7 +50,119 @@ impl<E: DurableEntity> Hosted<E> {
             key,
             key_text,
         });
-        Ok(Self { identity })
+        Ok(Self {
+            identity,
+            session: None,
+        })
+    }
+
+    /// Handles a request. An error fails the entity.
+    async fn respond(
+        &mut self,
+        (command, headers): (Bytes, Bytes),
+        state: &E,
+        effects: &mut Effects<'_, Self>,
+    ) -> Result<Response, Failure> {
+        let unknown = |error| {
+            let cause = format!("failed to decode a command of {}: {error}", E::NAME);
+            Ok(Err(Refusal::unknown_command(cause)))
+        };
+        let origin = match decode_origin(&headers) {
+            Ok(origin) => origin,
+            Err(error) => return unknown(error),
+        };
+        // The boxes keep the future of a plain call small.
+        if let Some(origin) = &origin {
+            match Box::pin(self.admit(origin, &command, effects)).await {
+                Ok(Admission::New) => {}
+                Ok(Admission::Repeated(reply)) => return Ok(Ok(reply)),
+                Err(refusal) => return refuse(refusal, effects),
+            }
+        }
+        let decoded = match cbor::decode(&command) {
+            Ok(decoded) => decoded,
+            Err(error) => return unknown(error),
+        };
+        let mut cx = Context::new(self.identity.clone());
+        let handling = AssertUnwindSafe(async { state.handle(decoded, &mut cx).await });
+        // A request that is retried must not use up the entity's failures and take it down. A
+        // handler cannot change the state, so the entity can continue without a recovery.
+        match handling.catch_unwind().await {
+            Ok(Ok(())) => {}
+            Ok(Err(error)) if origin.is_none() => return Err(error),
+            Err(panic) if origin.is_none() => resume_unwind(panic),
+            Ok(Err(error)) => return Ok(Err(self.failed(origin, format!("{error:#}")))),
+            Err(panic) => {
+                let error = format!("panic: {}", Panic::from_payload(panic));
+                return Ok(Err(self.failed(origin, error)));
+            }
+        }
+        if let Some(cause) = cx.rejection {
+            return Ok(Err(Refusal::rejected(cause)));
+        }
+        let reply = cx.reply.map_or(NO_REPLY, Bytes::from);
+        if origin.is_some() || !cx.effects.is_empty() {
+            let recording = self.record(origin, (&command, &reply), cx.effects, effects);
+            if let Err(refusal) = Box::pin(recording).await {
+                return refuse(refusal, effects);
+            }
+        }
+        for event in cx.events {
+            effects.persist(event);
+        }
+        Ok(Ok(reply))
+    }
+
+    fn failed(&self, origin: Option<Origin>, error: String) -> Refusal {
+        // The sender of a message or a timer logs its failure, once.
+        if let Some(Origin::Call { .. }) = origin {
+            let entity = self.identity.address();
+            tracing::warn!(entity, error, "a handler has failed; nothing was changed");
+        }
+        Refusal::failed(format!("the handler has failed: {error}"))
+    }
+
+    async fn admit(
+        &mut self,
+        origin: &Origin,
+        command: &[u8],
+        effects: &mut Effects<'_, Self>,
+    ) -> Result<Admission, Refusal> {
+        let (messaging, entity) = (self.identity.shared.messaging(), self.identity.address());
+        let start = || Session::new(messaging, &self.identity.key_text, &store_of(effects));
+        let session = self.session.get_or_insert_with(start);
+        session.admit(messaging, &entity, origin, command).await
+    }
+
+    /// Adds the records of a command to its transaction.
+    async fn record(
+        &mut self,
+        origin: Option<Origin>,
+        command_and_reply: (&Bytes, &Bytes),
+        wanted: Vec<Effect>,
+        effects: &mut Effects<'_, Self>,
+    ) -> Result<(), Refusal> {
+        let (messaging, entity) = (self.identity.shared.messaging(), self.identity.address());
+        let start = || Session::new(messaging, &self.identity.key_text, &store_of(effects));
+        let session = self.session.get_or_insert_with(start);
+        let recording = session.record(messaging, &entity, origin, command_and_reply, wanted);
+        let writes = recording.await?;
+        for (journal, name, payload) in &writes.records {
+            effects.persist_beside(journal, Expected::Any, NewEvent::new(name, 1, payload));
+        }
+        effects.then(writes.on_durable());
+        Ok(())
+    }
+}
+
+/// Fails the entity if its store has failed, because its next incarnation gets the reopened store.
+fn refuse<A: EventSourced>(
+    refusal: Refusal,
+    effects: &Effects<'_, A>,
+) -> Result<Response, Failure> {
+    match store_of(effects).has_failed() {
+        true => Err(Failure::msg("the store has failed")),
+        false => Ok(Err(refusal)),
     }
 }
 
@@ -70,25 +186,14 @@ impl<E: DurableEntity> EventSourced for Hosted<E> {
         state: &E,
         effects: &mut Effects<'_, Self>,
     ) -> Result<(), Failure> {
-        let command = match cbor::decode(&request.command) {
-            Ok(command) => command,
-            Err(error) => {
-                let cause = format!("failed to decode a command of {}: {error}", E::NAME);
-                effects.reply(request.reply, Response::UnknownCommand(cause));
-                return Ok(());
-            }
-        };
-        let mut cx = Context::new(self.identity.clone());
-        state.handle(command, &mut cx).await?;
-        if let Some(cause) = cx.rejection {
-            effects.reply(request.reply, Response::Rejected(cause));
-            return Ok(());
-        }
-        for event in cx.events {
-            effects.persist(event);
-        }
-        let reply = cx.reply.map_or(NO_REPLY, Bytes::from);
-        effects.reply(request.reply, Response::Handled(reply));
+        let Request {
+            command,
+            headers,
+            reply,
+        } = request;
+        let response = self.respond((command, headers), state, effects).await?;
+        // Even a repeated reply waits until the entity's earlier writes are durable.
+        effects.reply(reply, response);
         Ok(())
     }
 

@@ -4,6 +4,7 @@
 //! encoded in every deployment. A command that cannot be encoded therefore fails in a single process
 //! as it would in a cluster, and nodes of different versions can exchange the commands they share.
 
+mod asking;
 mod client;
 mod context;
 mod error;
@@ -19,12 +20,14 @@ use serde::de::DeserializeOwned;
 use treewarden_persistence::actor::{Model, Snapshots, Stored};
 use treewarden_runtime::Failure;
 
+pub(super) use self::asking::{ask_once, deadline};
 pub use self::client::{Call, Entities, EntityRef, IntoKey};
 pub use self::context::Context;
 pub use self::error::CallError;
 pub(super) use self::hosted::kind;
 pub use self::options::EntityOptions;
 use self::request::Request;
+pub(super) use self::request::{NO_REPLY, Refusal};
 
 /// The untyped handle of an entity type.
 pub(super) type Requests = treewarden_entities::Entities<String, Request>;

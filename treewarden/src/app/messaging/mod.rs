@@ -1,0 +1,106 @@
+//! Durable messages, timers, outboxes and idempotency keys.
+//!
+//! A command's effects are appended to journals of its entity's range, in the transaction of its
+//! events. A [table](table) in memory follows each journal, and a worker for each range acts on
+//! the tables. Nothing depends on a store's identity or log positions: a message is identified by
+//! its range and its sequence number.
+//!
+//! | Journal of a range | Table | Worker |
+//! |---|---|---|
+//! | `messages`, `timers`, `outbox/NAME` | [`ledger`], built on the outbox's queue | [`courier`] |
+//! | `received` | [`receipts`] | [`upkeep`] |
+//! | `idempotency` | [`keys`] | [`upkeep`] |
+//!
+//! The worker of an unused range is a task that waits for a notification.
+
+mod backlog;
+mod courier;
+mod key;
+mod keys;
+mod ledger;
+mod monitor;
+mod outbox;
+mod range;
+mod receipts;
+mod records;
+mod session;
+mod table;
+#[cfg(test)]
+mod tests;
+mod upkeep;
+
+use std::sync::atomic::AtomicUsize;
+use std::sync::{Arc, Mutex, Weak};
+use std::time::Duration;
+
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::Store;
+use treewarden_persistence::outbox::plumbing::is_same_opening;
+
+use self::backlog::Backlog;
+pub use self::key::IdempotencyKey;
+pub use self::outbox::OutboxHandler;
+pub(super) use self::outbox::Outboxes;
+use self::range::RangeState;
+pub(super) use self::session::{Admission, Effect, Origin, Session, Timer};
+use super::builder::App;
+use super::ranges::Range;
+
+/// The size limit of a stored command or reply.
+pub(super) const PAYLOAD_BYTES_MAX: usize = 1 << 20;
+
+/// The state of one process.
+pub(super) struct Messaging {
+    pub(super) outboxes: Outboxes,
+    backlog: Arc<Backlog>,
+    /// The number of idempotency keys in memory.
+    keys: Arc<AtomicUsize>,
+    keys_max: usize,
+    retention: Duration,
+    /// For each range, one state for each opening of its store that is still in use.
+    ranges: Vec<Mutex<Vec<Weak<RangeState>>>>,
+}
+
+/// Adds the workers, metrics, health check and actions to an app that is about to start.
+pub(super) fn install(app: &mut App) {
+    let settings = &app.config.settings;
+    let messaging = Arc::new(Messaging {
+        outboxes: std::mem::take(&mut app.registry.outboxes),
+        backlog: Arc::new(Backlog::new(settings.backlog_max)),
+        keys: Arc::default(),
+        keys_max: settings.idempotency_keys_max,
+        retention: settings.idempotency_retention,
+        ranges: Range::all().map(|_| Mutex::default()).collect(),
+    });
+    monitor::register(&app.shared.system, &app.shared.name, &messaging);
+    app.registry.messaging = Some(messaging);
+    let shared = app.shared.clone();
+    app.deployment
+        .for_each_store("messaging", move |ranges, store| {
+            range::serve(shared.clone(), ranges, store)
+        });
+}
+
+impl Messaging {
+    /// Returns the state that the entities and the worker of a range share.
+    fn range(&self, range: Range, store: &Store) -> Arc<RangeState> {
+        let mut states = self.ranges[usize::from(range.0)].locked();
+        states.retain(|state| state.strong_count() > 0);
+        let mut live = states.iter().filter_map(Weak::upgrade);
+        if let Some(state) = live.find(|state| is_same_opening(&state.store, store)) {
+            return state;
+        }
+        let state = Arc::new(RangeState::new(self, range, store));
+        states.push(Arc::downgrade(&state));
+        state
+    }
+
+    /// Returns the ranges that this process serves.
+    fn served(&self) -> impl Iterator<Item = Arc<RangeState>> {
+        self.ranges.iter().filter_map(|states| {
+            let states = states.locked();
+            let mut live = states.iter().filter_map(Weak::upgrade);
+            live.rfind(|state| state.is_served())
+        })
+    }
+}

@@ -1,0 +1,356 @@
+//! [`Session`]: an entity's side of messaging. It recognizes repeated requests, and turns a
+//! command's effects into records that commit with its events.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use treewarden_persistence::outbox::plumbing::{QUEUED, now_ms};
+use treewarden_persistence::{Journal, ReadError, Store};
+use treewarden_runtime::Failure;
+
+use super::keys::fingerprint;
+use super::ledger::DELAY_MAX;
+use super::range::RangeState;
+use super::receipts::Progress;
+use super::records::{Message, Received, Record, Replied, TimerEnded, TimerSet};
+use super::table::{Followed, Table, Writing};
+use super::{Messaging, PAYLOAD_BYTES_MAX};
+use crate::app::entity::{NO_REPLY, Refusal};
+use crate::app::ranges::Range;
+
+const TIMERS_MAX: usize = 1000;
+
+/// Why a command must take effect only once. It travels with the request as CBOR. A later version
+/// can add fields, and a node refuses a variant that it does not know.
+#[derive(Serialize, Deserialize)]
+pub(in crate::app) enum Origin {
+    /// A call with an idempotency key.
+    Call { key: String },
+    /// The message `id` of the range `from`.
+    Message {
+        from: u16,
+        id: u64,
+        progress: Progress,
+    },
+    Timer {
+        name: String,
+        id: u64,
+        due_ms: u64,
+        period_ms: Option<u64>,
+    },
+}
+
+/// What a handler has requested besides its events and its reply.
+pub(in crate::app) enum Effect {
+    Send {
+        receiver: String,
+        command: Bytes,
+    },
+    /// Sets or cancels the timer with this name.
+    Timer(String, Option<Timer>),
+    /// The name of an outbox, and the payload of a `queued` event.
+    Deliver(Arc<str>, Vec<u8>),
+}
+
+pub(in crate::app) struct Timer {
+    pub(in crate::app) delay: Duration,
+    pub(in crate::app) period: Option<Duration>,
+    pub(in crate::app) command: Bytes,
+}
+
+pub(in crate::app) enum Admission {
+    New,
+    /// The request has already taken effect with this reply, or must no longer take effect.
+    Repeated(Bytes),
+}
+
+/// The records of one command.
+#[derive(Default)]
+pub(in crate::app) struct Writes {
+    pub(in crate::app) records: Vec<(Journal, &'static str, Vec<u8>)>,
+    marks: Vec<Box<dyn Writing>>,
+}
+
+impl Writes {
+    fn add<T: Table>(
+        &mut self,
+        (to, writer): (&Arc<Followed<T>>, u32),
+        mark: T::Mark,
+        name: &'static str,
+        payload: Vec<u8>,
+    ) {
+        self.records.push((to.journal.clone(), name, payload));
+        self.marks.push(to.mark(writer, mark));
+    }
+
+    /// Returns the function to call once the records are durable, and to drop otherwise.
+    pub(in crate::app) fn on_durable(self) -> impl FnOnce() + Send {
+        let marks = self.marks;
+        move || marks.into_iter().for_each(|mut mark| mark.is_durable())
+    }
+}
+
+/// The state of one incarnation of an entity, from its first use of messaging.
+pub(in crate::app) struct Session {
+    state: Arc<RangeState>,
+    writer: u32,
+    /// Whether each table has the writes of earlier incarnations.
+    has_keys: bool,
+    has_receipts: bool,
+    has_timers: bool,
+}
+
+async fn load<T: Table>(table: &Followed<T>, is_loaded: &mut bool) -> Result<(), Refusal> {
+    if !*is_loaded {
+        table.catch_up().await.map_err(unavailable)?;
+        *is_loaded = true;
+    }
+    Ok(())
+}
+
+fn unavailable(error: Failure) -> Refusal {
+    Refusal::overload(format!("{error:#}"))
+}
+
+impl Session {
+    /// Starts a session. The entity has recovered, so its earlier writes have ended.
+    pub(in crate::app) fn new(messaging: &Messaging, key: &String, store: &Store) -> Self {
+        let state = messaging.range(Range::of(key), store);
+        Self {
+            writer: state.writers.fetch_add(1, Ordering::Relaxed),
+            state,
+            has_keys: false,
+            has_receipts: false,
+            has_timers: false,
+        }
+    }
+
+    /// Decides whether the handler runs. `entity` is `type/key`.
+    pub(in crate::app) async fn admit(
+        &mut self,
+        messaging: &Messaging,
+        entity: &str,
+        origin: &Origin,
+        command: &[u8],
+    ) -> Result<Admission, Refusal> {
+        let state = &*self.state;
+        let is_new = match origin {
+            Origin::Call { key } => return self.admit_call(messaging, entity, key, command).await,
+            &Origin::Message { from, id, .. } => {
+                load(&state.receipts, &mut self.has_receipts).await?;
+                state.receipts.view(self.writer, |receipts, marks| {
+                    let mut later = marks.filter(|mark| mark.0 == from && mark.1 >= id);
+                    later.next().is_none() && !receipts.has(from, entity, id)
+                })
+            }
+            Origin::Timer { name, id, .. } => {
+                // The table must have the timer before its absence means that it has ended.
+                state.timers.catch_up().await.map_err(unavailable)?;
+                let (is_pending, is_changing) = state.timers.view(self.writer, |ledger, marks| {
+                    let is_changing = marks.flatten().any(|(changed, _)| changed == name);
+                    (ledger.timer(entity, name) == Some(*id), is_changing)
+                });
+                // The mark may be that of this very timer. The next attempt will tell.
+                if *id > state.timers.journal.last_sequence() || (is_pending && is_changing) {
+                    return Err(Refusal::overload("the timer is being changed".into()));
+                }
+                is_pending
+            }
+        };
+        Ok(match is_new {
+            true => Admission::New,
+            false => Admission::Repeated(NO_REPLY),
+        })
+    }
+
+    async fn admit_call(
+        &mut self,
+        messaging: &Messaging,
+        entity: &str,
+        key: &str,
+        command: &[u8],
+    ) -> Result<Admission, Refusal> {
+        let keys = &self.state.keys;
+        load(keys, &mut self.has_keys).await?;
+        let (mut first, sequence) = keys.view(self.writer, |keys, marks| {
+            let marked = marks.filter(|replied| replied.key == key).last();
+            (marked.cloned(), keys.find(entity, key))
+        });
+        if let (None, Some(sequence)) = (&first, sequence) {
+            first = read_reply(keys, sequence).await.map_err(unavailable)?;
+        }
+        match first {
+            Some(first) if first.command == fingerprint(command) => {
+                Ok(Admission::Repeated(first.reply))
+            }
+            Some(_) => Err(Refusal::key_reused()),
+            None if messaging.keys.load(Ordering::Relaxed) >= messaging.keys_max => {
+                Err(Refusal::overload(format!(
+                    "the node has reached idempotency_keys_max ({})",
+                    messaging.keys_max
+                )))
+            }
+            None => Ok(Admission::New),
+        }
+    }
+
+    /// Returns the records of a command that has been handled.
+    pub(in crate::app) async fn record(
+        &mut self,
+        messaging: &Messaging,
+        entity: &str,
+        origin: Option<Origin>,
+        (command, reply): (&Bytes, &Bytes),
+        effects: Vec<Effect>,
+    ) -> Result<Writes, Refusal> {
+        let (state, writer, now_ms) = (self.state.clone(), self.writer, now_ms());
+        let mut writes = Writes::default();
+        let mut timers = BTreeMap::new();
+        match origin {
+            None => {}
+            Some(Origin::Call { .. }) if reply.len() > PAYLOAD_BYTES_MAX => {
+                return Err(Refusal::rejected(format!(
+                    "the reply has {} bytes; with an idempotency key, the limit is \
+                     {PAYLOAD_BYTES_MAX}",
+                    reply.len()
+                )));
+            }
+            Some(Origin::Call { key }) => {
+                let replied = Replied {
+                    entity: entity.into(),
+                    key,
+                    at_ms: now_ms,
+                    command: fingerprint(command),
+                    reply: reply.clone(),
+                };
+                let record = replied.encode();
+                writes.add((&state.keys, writer), replied, Replied::NAME, record);
+            }
+            Some(Origin::Message { from, id, progress }) => {
+                let record = Received { from, progress }.encode();
+                writes.add(
+                    (&state.receipts, writer),
+                    (from, id),
+                    Received::NAME,
+                    record,
+                );
+            }
+            Some(Origin::Timer {
+                name,
+                due_ms,
+                period_ms,
+                ..
+            }) => {
+                let next = period_ms.map(|period_ms| Timer {
+                    delay: Duration::from_millis(until_next_tick(due_ms, period_ms, now_ms)),
+                    period: Some(Duration::from_millis(period_ms)),
+                    command: command.clone(),
+                });
+                timers.insert(name, next);
+            }
+        }
+        let admit = |receiver: &str| match messaging.backlog.admits(receiver) {
+            true => Ok(()),
+            false => Err(Refusal::overload(format!(
+                "too many messages wait for {receiver:?}; see the setting backlog_max"
+            ))),
+        };
+        for effect in effects {
+            match effect {
+                Effect::Send { receiver, command } => {
+                    admit(&receiver)?;
+                    let from = entity.into();
+                    let queued = Message { from, command }.queued(&receiver, now_ms);
+                    writes.add((&state.messages, writer), None, QUEUED, queued);
+                }
+                Effect::Deliver(outbox, queued) => {
+                    admit(&outbox)?;
+                    let outbox = state.outbox(messaging, &outbox);
+                    writes.add((&outbox, writer), None, QUEUED, queued);
+                }
+                Effect::Timer(name, timer) => drop(timers.insert(name, timer)),
+            }
+        }
+        if !timers.is_empty() {
+            load(&state.timers, &mut self.has_timers).await?;
+            self.record_timers(entity, timers, now_ms, &mut writes)?;
+        }
+        Ok(writes)
+    }
+
+    fn record_timers(
+        &self,
+        entity: &str,
+        mut changes: BTreeMap<String, Option<Timer>>,
+        now_ms: u64,
+        writes: &mut Writes,
+    ) -> Result<(), Refusal> {
+        let timers = &self.state.timers;
+        let count = timers.view(self.writer, |ledger, marks| {
+            let mut pending: BTreeSet<&str> = ledger.timers_of(entity).collect();
+            for (name, is_pending) in marks.flatten() {
+                match is_pending {
+                    true => pending.insert(name),
+                    false => pending.remove(&**name),
+                };
+            }
+            changes.retain(|name, timer| timer.is_some() | pending.remove(&**name));
+            pending.len() + changes.values().flatten().count()
+        });
+        if count > TIMERS_MAX {
+            return Err(Refusal::rejected(format!(
+                "the entity would have {count} timers; the limit is {TIMERS_MAX}"
+            )));
+        }
+        for (name, timer) in changes {
+            let (mark, entity) = (Some((name.clone(), timer.is_some())), entity.into());
+            let (event, record) = match timer {
+                None => (TimerEnded::NAME, TimerEnded { entity, name }.encode()),
+                Some(timer) => {
+                    let set = TimerSet {
+                        entity,
+                        name,
+                        period_ms: timer.period.map(millis),
+                        command: timer.command,
+                    };
+                    // The clock is rounded down, and a timer must not fire early.
+                    (QUEUED, set.queued("", now_ms + millis(timer.delay) + 1))
+                }
+            };
+            writes.add((timers, self.writer), mark, event, record);
+        }
+        Ok(())
+    }
+}
+
+/// Returns `None` if the record has just expired.
+async fn read_reply<T: Table>(
+    keys: &Followed<T>,
+    sequence: u64,
+) -> Result<Option<Replied>, Failure> {
+    let mut replay = keys.journal.replay(sequence..=sequence);
+    let event = match replay.next().await {
+        Err(ReadError::Gone { .. }) => return Ok(None),
+        events => events?.and_then(|events| events.iter().next()),
+    };
+    let replied = event.ok_or_else(|| "it is missing".into());
+    let replied = replied.and_then(|event| Replied::of_event(&event));
+    Ok(Some(
+        replied.map_err(|cause| keys.unreadable(sequence, &cause))?,
+    ))
+}
+
+fn millis(duration: Duration) -> u64 {
+    duration.min(DELAY_MAX).as_nanos().div_ceil(1_000_000) as u64
+}
+
+/// Returns the delay that keeps a periodic timer on its schedule, and skips the ticks that were
+/// missed. It allows for the millisecond that is added to every delay.
+pub(super) fn until_next_tick(due_ms: u64, period_ms: u64, now_ms: u64) -> u64 {
+    let period_ms = period_ms.max(1);
+    period_ms - now_ms.saturating_sub(due_ms) % period_ms - 1
+}
