@@ -65,6 +65,9 @@ pub enum AskError {
     /// The actor rejected the request because a value that it would store failed to encode.
     /// Nothing was stored. The actor's node logs the cause.
     NotEncoded,
+    /// The entity's node runs another version of the program, which lacks the entity type or cannot
+    /// decode the request. It was not handled, and can succeed when the rolling update is complete.
+    Incompatible,
 }
 
 impl AskError {
@@ -76,6 +79,7 @@ impl AskError {
             | Self::Expired
             | Self::Dead
             | Self::CrashedBeforeHandling
+            | Self::Incompatible
             | Self::SelfAsk => true,
             Self::Timeout | Self::CrashedWhileHandling | Self::NoReply | Self::Disconnected => {
                 false
@@ -120,6 +124,10 @@ impl fmt::Display for AskError {
                 );
             }
             Self::NotEncoded => "a value of the request failed to encode; nothing was stored",
+            Self::Incompatible => {
+                "the entity's node runs another version of the program, which lacks the entity \
+                 type or cannot decode the request; it was not handled"
+            }
         })
     }
 }

@@ -184,6 +184,12 @@ pub fn reject<T>(error: AskError, remains: T) {
     scope::settle_unanswered(error);
 }
 
+/// Drops a message that cannot be sent. The replies in it get `error`.
+#[cold]
+pub fn refuse<M>(error: AskError, message: M) {
+    scope::discarding(error, || drop(message));
+}
+
 /// Drops a message that nobody will handle: counts it, and tells its asker. `path` says for whom it was.
 #[cold]
 pub fn discard<M>(

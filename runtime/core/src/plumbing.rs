@@ -42,5 +42,5 @@ pub mod routing {
 /// around each of theirs.
 pub mod guest {
     pub use crate::cell::detached::DetachedAddress;
-    pub use crate::guest::{Guest, Travelling, current, discard, reject};
+    pub use crate::guest::{Guest, Travelling, current, discard, refuse, reject};
 }

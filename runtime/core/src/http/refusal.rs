@@ -117,7 +117,7 @@ impl From<AskError> for Refusal {
         match error {
             AskError::Refused | AskError::Shed | AskError::CrashedBeforeHandling => Self::Busy,
             AskError::Expired | AskError::Timeout => Self::TooLate,
-            AskError::Dead | AskError::Disconnected => Self::Gone,
+            AskError::Dead | AskError::Disconnected | AskError::Incompatible => Self::Gone,
             AskError::CrashedWhileHandling | AskError::NoReply | AskError::SelfAsk => Self::Failed,
             AskError::TooLarge { .. } | AskError::TooMany { .. } => Self::TooLarge,
             AskError::NotEncoded => Self::Failed,

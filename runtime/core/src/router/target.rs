@@ -134,6 +134,7 @@ impl Outcome {
             | AskError::SelfAsk
             | AskError::TooLarge { .. }
             | AskError::TooMany { .. }
+            | AskError::Incompatible
             | AskError::NotEncoded => Self::NotToBlame,
         }
     }
