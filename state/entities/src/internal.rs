@@ -276,6 +276,36 @@ impl<K: Key, M: Send + 'static> Shards<K, M> {
         }
     }
 
+    /// Delivers a message with `context` if nothing is in its way. The envelope must have no
+    /// context.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`NotTaken::NoRoom`] if the host's mailbox is full, and otherwise
+    /// [`NotTaken::NotHere`]. In both cases, use [`offer`](Self::offer).
+    #[inline]
+    pub fn offer_at_once(
+        &self,
+        envelope: Envelope<K, M>,
+        context: Option<&MessageContext>,
+    ) -> Result<(), NotTaken<K, M>> {
+        let (inner, hash) = (&self.0.inner, key::hash(&envelope.key));
+        let Some(host) = inner.direct(hash) else {
+            return Err(NotTaken::NotHere(envelope));
+        };
+        let (command, _) = HostMessage::posted(hash, envelope);
+        let told = match context {
+            Some(context) => host.try_tell_with(command, context.once_more()),
+            None => host.try_tell(command),
+        };
+        inner.check_straggler(hash);
+        let back = |command: HostMessage<K, M>| command.into_envelope(Travelling::default());
+        told.map_err(|error| match error {
+            TellError::Full(command) => NotTaken::NoRoom(back(command)),
+            error => NotTaken::NotHere(back(error.into_message())),
+        })
+    }
+
     /// Waits, in order with other senders, until an entity has capacity for one message. Send that
     /// message with [`deliver_accepted`](Self::deliver_accepted).
     pub async fn room(&self, KeyHash(hash): KeyHash) {
