@@ -11,7 +11,8 @@ use treewarden_runtime::{ActorId, ActorRef, Monitor};
 
 use super::{
     TARGET_BYTES_MAX,
-    channel::{Channel, Inbound},
+    channel::{Channel, Inbound, Receiver},
+    endpoint::{Entrance, Resolver},
     error::ExposeError,
     frame::OpenRefusal,
     inbound::Answering,
@@ -21,7 +22,11 @@ use treewarden_base::sync::MutexExt;
 
 /// The names of one node.
 #[derive(Default)]
-pub(crate) struct Exposures(Mutex<HashMap<Arc<str>, Named>>);
+pub(crate) struct Exposures {
+    actors: Mutex<HashMap<Arc<str>, Named>>,
+    /// By the names of the endpoints without their last segment.
+    endpoints: Mutex<HashMap<Arc<str>, Resolver>>,
+}
 
 /// Who has a name.
 struct Named {
@@ -58,7 +63,8 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Exposed for Target<W, M> {
     }
 
     fn open(&self, channel: u32, answering: Arc<Answering>) -> Box<dyn Inbound> {
-        Box::new(Channel::<W, M>::new(channel, self.0.clone(), answering))
+        let receiver = Receiver::Actor(self.0.clone());
+        Box::new(Channel::<W, M>::new(channel, receiver, answering))
     }
 
     fn monitor(&self) -> Monitor {
@@ -77,7 +83,7 @@ impl Exposures {
             return Err(ExposeError::NameLength { bytes: name.len() });
         }
         let target = Arc::new(Target::<M, M>(target.clone(), PhantomData));
-        let mut names = self.0.locked();
+        let mut names = self.actors.locked();
         match names.entry(name.into()) {
             Entry::Occupied(mut entry) => {
                 let named = entry.get_mut();
@@ -106,7 +112,7 @@ impl Exposures {
         target: &ActorRef<M>,
     ) -> Result<(), ExposeError> {
         let also: Arc<dyn Exposed> = Arc::new(Target::<W, M>(target.clone(), PhantomData));
-        let mut names = self.0.locked();
+        let mut names = self.actors.locked();
         let Some(named) = names
             .get_mut(name)
             .filter(|named| named.target.id() == target.id())
@@ -120,7 +126,7 @@ impl Exposures {
 
     /// Takes a name back, if it is `id`'s, or whoever's it is.
     pub(crate) fn remove(&self, name: &str, id: Option<ActorId>) -> bool {
-        let mut names = self.0.locked();
+        let mut names = self.actors.locked();
         let is_meant = names
             .get(name)
             .is_some_and(|named| id.is_none_or(|id| named.target.id() == id));
@@ -129,7 +135,11 @@ impl Exposures {
 
     /// The actor with this name, unless it is gone.
     pub(crate) fn find(&self, name: &str) -> Option<Arc<dyn Exposed>> {
-        let found = self.0.locked().get(name).map(|named| named.target.clone());
+        let found = self
+            .actors
+            .locked()
+            .get(name)
+            .map(|named| named.target.clone());
         found.filter(|target| !target.is_gone())
     }
 
@@ -140,7 +150,7 @@ impl Exposures {
         message: &str,
         version: u32,
     ) -> Result<Arc<dyn Exposed>, OpenRefusal> {
-        let names = self.0.locked();
+        let names = self.actors.locked();
         let named = names
             .get(name)
             .filter(|named| !named.target.is_gone())
@@ -159,13 +169,48 @@ impl Exposures {
         }
     }
 
+    pub(crate) fn insert_endpoints(
+        &self,
+        prefix: &str,
+        resolver: Resolver,
+    ) -> Result<(), ExposeError> {
+        match self.endpoints.locked().entry(prefix.into()) {
+            Entry::Occupied(_) => Err(ExposeError::NameTaken {
+                name: prefix.into(),
+            }),
+            Entry::Vacant(entry) => {
+                entry.insert(resolver);
+                Ok(())
+            }
+        }
+    }
+
+    pub(crate) fn remove_endpoints(&self, prefix: &str) {
+        let removed = self.endpoints.locked().remove(prefix);
+        drop(removed);
+    }
+
+    /// Returns the endpoint with this name, if it takes these messages.
+    pub(crate) fn find_endpoint(
+        &self,
+        name: &str,
+        message: &str,
+        version: u32,
+    ) -> Result<Entrance, OpenRefusal> {
+        let (prefix, last) = name.rsplit_once('/').ok_or(OpenRefusal::UnknownTarget)?;
+        let resolver = self.endpoints.locked().get(prefix).cloned();
+        resolver.ok_or(OpenRefusal::UnknownTarget)?(last, message, version)
+    }
+
     pub(crate) fn clear(&self) {
-        self.0.locked().clear();
+        let endpoints = std::mem::take(&mut *self.endpoints.locked());
+        drop(endpoints);
+        self.actors.locked().clear();
     }
 }
 
 impl fmt::Debug for Exposures {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_set().entries(self.0.locked().keys()).finish()
+        f.debug_set().entries(self.actors.locked().keys()).finish()
     }
 }

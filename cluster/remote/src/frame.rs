@@ -30,8 +30,8 @@ use super::lane::Lane;
 pub use decoder::Decoder;
 pub use encoding::encode;
 pub(crate) use encoding::{encode_fragment_head, encode_reply_fragment_head, encode_tell_head};
-pub(crate) use messages::Run;
 pub use messages::{Messages, MessagesIter};
+pub(crate) use messages::{Run, SHARED_CHANNEL, varint};
 
 /// The version of the framing. Every frame contains it, so that a misaligned stream is detected.
 pub const FRAMING: u8 = 1;

@@ -39,6 +39,8 @@ mod credit;
 mod deliveries;
 mod dial;
 mod directory;
+#[doc(hidden)]
+pub mod endpoint;
 mod error;
 mod exposed;
 pub mod frame;
@@ -49,6 +51,7 @@ mod large;
 mod links;
 mod message;
 mod monitor;
+mod numbered;
 mod outbox;
 mod patience;
 mod peer;

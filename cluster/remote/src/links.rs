@@ -32,6 +32,7 @@ use super::{
     deliveries::{Deliveries, DeliveryId},
     dial::{drive, note_end},
     directory::{Directory, Location},
+    endpoint::Resolver,
     error::{ExposeError, LinkError},
     exposed::Exposures,
     frame::{self, Frame, Refusal},
@@ -211,6 +212,41 @@ impl Links {
         self.shared.remote(node, name)
     }
 
+    /// Exposes endpoints under all names of the form `PREFIX/SEGMENT` that no actor has.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`ExposeError::NameTaken`] if the prefix is in use.
+    #[doc(hidden)]
+    pub fn expose_endpoints(&self, prefix: &str, resolver: Resolver) -> Result<(), ExposeError> {
+        self.shared.exposures.insert_endpoints(prefix, resolver)
+    }
+
+    /// Removes a prefix. Open channels stay open until their endpoints report that they are gone.
+    #[doc(hidden)]
+    pub fn withdraw_endpoints(&self, prefix: &str) {
+        self.shared.exposures.remove_endpoints(prefix);
+    }
+
+    /// Returns a reference to an endpoint, whose channel is opened with `version`. On a node of an
+    /// earlier release, it reaches the actor with that name.
+    #[doc(hidden)]
+    pub fn remote_endpoint<M: RemoteMessage>(
+        &self,
+        node: &NodeId,
+        name: &str,
+        version: u32,
+    ) -> RemoteRef<M> {
+        let key = TargetKey {
+            name: name.into(),
+            message: M::NAME,
+            version,
+            is_endpoint: true,
+        };
+        let peer = self.shared.peer(node, Lane::default());
+        RemoteRef::new(peer.target(key), name.into())
+    }
+
     /// What names and groups work with; it keeps no link open.
     #[doc(hidden)]
     pub fn weak(&self) -> Weak<Shared> {
@@ -343,6 +379,7 @@ impl Shared {
             name: on_the_wire.into(),
             message: M::NAME,
             version: M::VERSION,
+            is_endpoint: false,
         };
         RemoteRef::new(self.peer(node, Lane::default()).target(key), name.into())
     }

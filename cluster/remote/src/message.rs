@@ -54,6 +54,24 @@ pub trait RemoteMessage: Serialize + DeserializeOwned + Send + 'static {
     const NAME: &'static str;
     /// The version of the type. Increase it with each change of the encoding.
     const VERSION: u32;
+    /// The oldest version with which a sharded entity type exchanges messages. The default is 0.
+    ///
+    /// Sharding delivers a message between two versions only if both give it the same variants,
+    /// field names and field types. It cannot notice a changed meaning of a field, or a changed
+    /// type of a reply. After such a change, set this to [`VERSION`](Self::VERSION).
+    ///
+    /// An exposed actor accepts only its own version, and those added with
+    /// [`expose_also`](crate::Links::expose_also).
+    const COMPATIBLE_SINCE: u32 = 0;
+
+    /// Returns the version in which this variant was added. The default is 0.
+    ///
+    /// Sharding returns a message to its sender if the owner of the entity has an earlier version.
+    /// Without this, the owner detects the unknown variant, after a tell has returned `Ok`.
+    #[inline]
+    fn introduced_in(&self) -> u32 {
+        0
+    }
 
     /// Encodes the message, by default with postcard.
     ///
@@ -385,6 +403,7 @@ pub(crate) fn context_from_wire(wire: &WireContext<'_>, now: Instant) -> Message
 const REJECTED_TOO_LARGE: u64 = 0xffff_0001;
 const REJECTED_TOO_MANY: u64 = 0xffff_0002;
 const REJECTED_NOT_ENCODED: u64 = 0xffff_0003;
+const REJECTED_INCOMPATIBLE: u64 = 0xffff_0004;
 
 fn rejection(tag: u64, limit: u32) -> NoAnswer {
     let bytes = tag << 32 | u64::from(limit);
@@ -406,6 +425,7 @@ pub(crate) fn error_to_wire(error: AskError) -> NoAnswer {
         AskError::TooLarge { bytes_max } => rejection(REJECTED_TOO_LARGE, bytes_max),
         AskError::TooMany { count_max } => rejection(REJECTED_TOO_MANY, count_max),
         AskError::NotEncoded => rejection(REJECTED_NOT_ENCODED, 0),
+        AskError::Incompatible => rejection(REJECTED_INCOMPATIBLE, 0),
         // An error that this version has no number for: that there is no answer is still true.
         _ => NoAnswer::NoReply,
     }
@@ -427,6 +447,7 @@ pub(crate) fn error_from_wire(error: NoAnswer) -> (AskError, Option<RemoteAskErr
             (REJECTED_TOO_LARGE, bytes_max) => AskError::TooLarge { bytes_max },
             (REJECTED_TOO_MANY, count_max) => AskError::TooMany { count_max },
             (REJECTED_NOT_ENCODED, _) => AskError::NotEncoded,
+            (REJECTED_INCOMPATIBLE, _) => AskError::Incompatible,
             _ => {
                 let note = RemoteAskError::AnswerTooLarge { bytes };
                 return (AskError::NoReply, Some(note));
@@ -504,6 +525,7 @@ mod tests {
             AskError::TooLarge { bytes_max: 1 << 24 },
             AskError::TooMany { count_max: 1000 },
             AskError::NotEncoded,
+            AskError::Incompatible,
         ] {
             let sent = error_to_wire(error);
             assert!(matches!(sent, NoAnswer::TooLarge { .. }));

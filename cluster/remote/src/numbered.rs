@@ -1,14 +1,14 @@
-//! A map by numbers that this node has counted out itself: nobody can choose them so that they collide.
+//! A map for keys that a member of the cluster has counted up, and so has not chosen to collide.
 
 use std::{
     collections::HashMap,
     hash::{BuildHasherDefault, Hasher},
 };
 
-pub(super) type Numbered<V> = HashMap<u64, V, BuildHasherDefault<Fibonacci>>;
+pub(crate) type Numbered<V> = HashMap<u64, V, BuildHasherDefault<Fibonacci>>;
 
 #[derive(Default)]
-pub(super) struct Fibonacci(u64);
+pub(crate) struct Fibonacci(u64);
 
 impl Hasher for Fibonacci {
     fn write(&mut self, _: &[u8]) {

@@ -11,7 +11,7 @@ use bytes::Bytes;
 
 use super::{
     codec::{self, Encoded},
-    frame::{self, Frame, Run},
+    frame::{self, Frame, Run, SHARED_CHANNEL},
     large::LargeKey,
     shared_bytes::UNCOPIED_BYTES,
 };
@@ -45,6 +45,16 @@ impl Batch {
             run => run.insert(Run::begin(&mut self.bytes, channel)),
         };
         run.push(&mut self.bytes, message);
+    }
+
+    /// Like [`push_short`](Self::push_short), in a frame that all channels can share.
+    #[inline(always)]
+    pub(crate) fn push_shared(&mut self, channel: u32, message: &[u8]) {
+        let run = match &mut self.run {
+            Some(run) if run.takes(&self.bytes, SHARED_CHANNEL, message) => run,
+            run => run.insert(Run::begin(&mut self.bytes, SHARED_CHANNEL)),
+        };
+        run.push_shared(&mut self.bytes, channel, message);
     }
 
     pub(crate) fn push_tell(&mut self, channel: u32, payload: Encoded) {
@@ -142,6 +152,13 @@ impl Outbox {
     #[inline(always)]
     pub(crate) fn push_short(&mut self, channel: u32, message: &[u8]) {
         self.batch.push_short(channel, message);
+        self.messages += 1;
+    }
+
+    /// A short message without a context, in a frame that all channels can share.
+    #[inline(always)]
+    pub(crate) fn push_shared(&mut self, channel: u32, message: &[u8]) {
+        self.batch.push_shared(channel, message);
         self.messages += 1;
     }
 
@@ -248,6 +265,24 @@ mod tests {
             (1, vec![6]),
         ];
         assert_eq!(found, expected);
+    }
+
+    #[test]
+    fn messages_for_different_endpoints_share_one_frame() {
+        let sent = [0, 127, 128, 1 << 14, u32::MAX - 1].map(|channel| (channel, vec![7; 127]));
+        let mut batch = Batch::default();
+        for (channel, message) in &sent {
+            batch.push_shared(*channel, message);
+        }
+        let mut decoder = Decoder::new();
+        decoder.feed(batch.as_slice().unwrap());
+        let Ok(Some(Frame::Tells { channel, messages })) = decoder.next(FRAME_BYTES_MAX) else {
+            panic!("the batch starts with another frame");
+        };
+        let split = |message| frame::varint(message).map(|(own, rest)| (own, rest.to_vec()));
+        let found: Vec<_> = messages.iter().filter_map(split).collect();
+        assert_eq!((channel, found), (SHARED_CHANNEL, sent.to_vec()));
+        assert!(!decoder.has_part());
     }
 
     #[test]

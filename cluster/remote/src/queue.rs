@@ -21,6 +21,8 @@ pub(crate) struct Queue {
     phase: Phase,
     /// There is something of which the writer does not know.
     has_news: bool,
+    /// Whether the other side reads frames that channels share.
+    pub(crate) can_share: bool,
 }
 
 #[derive(Debug, Default, PartialEq)]
@@ -44,6 +46,15 @@ impl Queue {
         self.push_by(
             #[inline(always)]
             |outbox| outbox.push_short(channel, message),
+        )
+    }
+
+    /// Like [`push_short`](Self::push_short), in a frame that all channels can share.
+    #[inline(always)]
+    pub(crate) fn push_shared(&mut self, channel: u32, message: &[u8]) -> bool {
+        self.push_by(
+            #[inline(always)]
+            |outbox| outbox.push_shared(channel, message),
         )
     }
 

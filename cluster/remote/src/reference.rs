@@ -105,6 +105,52 @@ impl<M: RemoteMessage> RemoteRef<M> {
         self.try_send(message, outgoing)
     }
 
+    /// Like [`try_tell`](Self::try_tell), for a caller that sends a returned message again.
+    ///
+    /// Encoding takes the replies out of a message. If the channel is full, a message with replies
+    /// therefore stays in the channel's queue, and the result is `Ok(false)`. To keep that queue
+    /// bounded, the caller must then await a [`tell`](Self::tell) before it calls this again.
+    ///
+    /// # Errors
+    ///
+    /// The same as for [`try_tell`](Self::try_tell).
+    #[doc(hidden)]
+    #[inline]
+    pub fn offer(
+        &self,
+        message: M,
+        context: Option<&MessageContext>,
+    ) -> Result<bool, RemoteTellError<M>> {
+        let Some(context) = context else {
+            let send = |short: &[u8]| self.target.send_short(short).then_some(Ok(true));
+            let otherwise = |message, outgoing| self.offer_encoded(message, outgoing);
+            return encode_plain(message, self.bytes_max(), send, otherwise);
+        };
+        let outgoing = encode(&message, Some(context.once_more()), None, self.bytes_max());
+        self.offer_encoded(message, outgoing)
+    }
+
+    #[inline(never)]
+    fn offer_encoded(
+        &self,
+        message: M,
+        outgoing: Result<Outgoing, CodecError>,
+    ) -> Result<bool, RemoteTellError<M>> {
+        match outgoing {
+            Ok(outgoing) if !outgoing.replies().is_empty() => match self.target.send(outgoing) {
+                Ok(ticket) => {
+                    hand_over(message);
+                    Ok(ticket.is_none())
+                }
+                Err((unsent, outgoing)) => {
+                    outgoing.disarm();
+                    Err(tell_error(unsent, message))
+                }
+            },
+            outgoing => self.try_send(message, outgoing).map(|()| true),
+        }
+    }
+
     #[inline]
     fn bytes_max(&self) -> usize {
         self.target.peer.payload_bytes_max()

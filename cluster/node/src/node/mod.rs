@@ -366,6 +366,12 @@ impl Node {
         self.inner.links.remote(node, name)
     }
 
+    /// Returns the links, for the endpoints of sharding.
+    #[doc(hidden)]
+    pub fn links(&self) -> &Links {
+        &self.inner.links
+    }
+
     /// Returns the counters of the node's links since its start.
     pub fn counters(&self) -> &LinkCounters {
         self.inner.links.counters()

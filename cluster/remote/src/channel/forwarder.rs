@@ -22,11 +22,11 @@ use std::{
 use bytes::Bytes;
 use treewarden_runtime::{AskError, MessageContext, Tell, TellError, wire};
 
-use super::mailbox::{Mailbox, drop_refused};
+use super::mailbox::{Mailbox, Receiver, drop_refused};
 use crate::{
     counters::LinkCount,
     credit::{Returns, Window},
-    frame::Nack,
+    endpoint::Endpoint,
     inbound::Answering,
     shared_bytes::decoding,
 };
@@ -141,9 +141,9 @@ impl<M: Send + 'static> Forwarder<M> {
             let message = match waiting.message {
                 Message::Decoded(message) => message,
                 Message::Encoded(payload, decode) => {
-                    let decoded = self.decode_elsewhere(payload, decode).await;
+                    let decoded = self.decode_elsewhere(payload.clone(), decode).await;
                     let Some((message, has_reply)) = decoded else {
-                        self.mailbox.refused(waiting.sequence, Nack::Undecodable);
+                        self.mailbox.undecodable(waiting.sequence, &payload);
                         self.forwarded(waiting.bytes);
                         continue;
                     };
@@ -152,9 +152,15 @@ impl<M: Send + 'static> Forwarder<M> {
                     message
                 }
             };
-            let telling = match waiting.context {
-                None => self.mailbox.target.tell(message),
-                Some(context) => self.mailbox.target.tell_with(message, context),
+            let telling = match (&self.mailbox.target, waiting.context) {
+                (Receiver::Actor(actor), None) => actor.tell(message),
+                (Receiver::Actor(actor), Some(context)) => actor.tell_with(message, context),
+                (Receiver::Endpoint(endpoint), context) => {
+                    self.offer(&**endpoint, message, context, waiting.sequence)
+                        .await;
+                    self.forwarded(waiting.bytes);
+                    continue;
+                }
             };
             let telling = Telling {
                 telling: Some(telling),
@@ -164,6 +170,34 @@ impl<M: Send + 'static> Forwarder<M> {
                 self.mailbox.not_told(error, waiting.sequence);
             }
             self.forwarded(waiting.bytes);
+        }
+    }
+
+    /// Offers a message to an endpoint until it is taken or refused.
+    async fn offer(
+        &self,
+        endpoint: &dyn Endpoint<M>,
+        message: M,
+        context: Option<MessageContext>,
+        sequence: u64,
+    ) {
+        /// Counts a message whose link ends while it waits.
+        struct Held<'a, M>(Option<M>, &'a Answering);
+        impl<M> Drop for Held<'_, M> {
+            fn drop(&mut self) {
+                if let Some(message) = self.0.take() {
+                    drop_refused(message, AskError::Disconnected);
+                    self.1.counters().add(LinkCount::MessagesDiscarded, 1);
+                }
+            }
+        }
+        let mut held = Held(Some(message), &self.mailbox.answering);
+        while let Some(message) = held.0.take() {
+            held.0 = self.mailbox.try_tell(message, context.as_ref(), sequence);
+            match held.0 {
+                Some(_) => endpoint.capacity().await,
+                None => tokio::task::coop::consume_budget().await,
+            }
         }
     }
 

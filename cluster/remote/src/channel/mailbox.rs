@@ -5,7 +5,7 @@
 use std::{
     cell::Cell,
     panic::{AssertUnwindSafe, catch_unwind},
-    sync::Arc,
+    sync::{Arc, atomic::Ordering},
 };
 
 use treewarden_runtime::{ActorRef, AskError, MessageContext, TellError};
@@ -13,14 +13,20 @@ use treewarden_runtime::{ActorRef, AskError, MessageContext, TellError};
 use crate::{
     counters::LinkCount,
     credit::Window,
+    endpoint::{Endpoint, Offered},
     frame::{Frame, Nack},
     inbound::Answering,
 };
 
+pub(crate) enum Receiver<M> {
+    Actor(ActorRef<M>),
+    Endpoint(Arc<dyn Endpoint<M>>),
+}
+
 pub(super) struct Mailbox<M> {
     /// Of the channel.
     pub(super) number: u32,
-    pub(super) target: ActorRef<M>,
+    pub(super) target: Receiver<M>,
     pub(super) answering: Arc<Answering>,
 }
 
@@ -32,9 +38,20 @@ impl<M: Send + 'static> Mailbox<M> {
         context: Option<&MessageContext>,
         sequence: u64,
     ) -> Option<M> {
-        let told = match context {
-            None => self.target.try_tell(message),
-            Some(context) => self.target.try_tell_with(message, context.once_more()),
+        let told = match (&self.target, context) {
+            (Receiver::Actor(actor), None) => actor.try_tell(message),
+            (Receiver::Actor(actor), Some(context)) => {
+                actor.try_tell_with(message, context.once_more())
+            }
+            (Receiver::Endpoint(endpoint), _) => match endpoint.offer(message, context) {
+                Offered::Taken => return None,
+                Offered::Congested => {
+                    self.answering.is_congested.store(true, Ordering::Relaxed);
+                    return None;
+                }
+                Offered::Full(message) => return Some(message),
+                Offered::Gone(message) => Err(TellError::Gone(message)),
+            },
         };
         match told {
             Ok(()) => {}
@@ -57,6 +74,25 @@ impl<M: Send + 'static> Mailbox<M> {
         self.refused(sequence, nack);
     }
 
+    /// Runs a decoder. The replies that it drops when it fails get the error of the whole message.
+    #[inline]
+    pub(super) fn decoding<R>(&self, decode: impl FnOnce() -> R) -> R {
+        if let Receiver::Actor(_) = self.target {
+            return decode();
+        }
+        VERDICT.set(Some(AskError::Incompatible));
+        let decoded = decode();
+        VERDICT.set(None);
+        decoded
+    }
+
+    pub(super) fn undecodable(&self, sequence: u64, payload: &[u8]) {
+        if let Receiver::Endpoint(endpoint) = &self.target {
+            endpoint.undecodable(&self.answering.caller, payload);
+        }
+        self.refused(sequence, Nack::Undecodable);
+    }
+
     pub(super) fn refused(&self, sequence: u64, reason: Nack) {
         let counters = self.answering.counters();
         counters.add(
@@ -68,7 +104,9 @@ impl<M: Send + 'static> Mailbox<M> {
             },
             1,
         );
-        tracing::debug!(path = %self.target.path(), ?reason, "a message from another node was not accepted");
+        if let Receiver::Actor(actor) = &self.target {
+            tracing::debug!(path = %actor.path(), ?reason, "a message from another node was not accepted");
+        }
         self.answering.send(&Frame::Nack {
             channel: self.number,
             sequence,

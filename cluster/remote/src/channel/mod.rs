@@ -40,7 +40,7 @@ use forwarder::{Forwarder, Message, Waiting};
 use mailbox::Mailbox;
 
 pub(crate) use forwarder::Forwarding;
-pub(crate) use mailbox::verdict_over;
+pub(crate) use mailbox::{Receiver, verdict_over};
 
 /// A channel, whatever its messages. Messages are delivered under the link's port for replies: [`wire::receive`].
 pub(crate) trait Inbound: Send {
@@ -160,12 +160,12 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
     }
 
     /// Gives the mailbox what was decoded, as far as it takes or refuses it at once.
-    fn hand_in(&self, decoded: &mut VecDeque<M>) {
+    fn hand_in(&self, actor: &ActorRef<M>, decoded: &mut VecDeque<M>) {
         // Nobody but this reader starts a forwarder; one that is at work has something that comes first.
         if self.forwarder.is_at_work() {
             return;
         }
-        while let Err(error) = self.mailbox().target.try_tell_all(decoded) {
+        while let Err(error) = actor.try_tell_all(decoded) {
             match error {
                 // Whether its policy is to wait is found out by waiting.
                 TellError::Full(message) => return decoded.push_front(message),
@@ -177,7 +177,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
         }
     }
 
-    pub(crate) fn new(number: u32, target: ActorRef<M>, answering: Arc<Answering>) -> Self {
+    pub(crate) fn new(number: u32, target: Receiver<M>, answering: Arc<Answering>) -> Self {
         let (credit, returns, extra) = ReceiveCredit::new(answering.window());
         let mailbox = Mailbox {
             number,
@@ -207,10 +207,12 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
 
 impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
     fn deliver_all(&mut self, messages: Messages<'_>) -> Result<Option<Forwarding>, Overrun> {
-        if messages.count() == 1
-            && let Some(payload) = messages.iter().next()
-        {
-            return self.deliver(payload, None);
+        if messages.count() == 1 || matches!(self.mailbox().target, Receiver::Endpoint(_)) {
+            let mut forwarding = None;
+            for payload in messages {
+                forwarding = self.deliver(payload, None)?.or(forwarding);
+            }
+            return Ok(forwarding);
         }
         let (before_last, last) = messages.bytes();
         self.charge(messages.count() as u32, before_last, last)?;
@@ -222,7 +224,9 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
             let count = decoded.len();
             left -= count;
             self.received += count as u64;
-            self.hand_in(&mut decoded);
+            if let Receiver::Actor(actor) = &self.mailbox().target {
+                self.hand_in(actor, &mut decoded);
+            }
             let taken = count - decoded.len();
             self.taken(taken as u32, lengths.by_ref().take(taken).sum());
             if !decoded.is_empty() {
@@ -256,9 +260,11 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
             return Ok(None);
         };
         let sequence = arrived.sequence;
-        let decoded = decode_with(&mut arrived.context, || decode::<W, M>(payload));
+        let decoded = decode_with(&mut arrived.context, || {
+            self.mailbox().decoding(|| decode::<W, M>(payload))
+        });
         let Some(message) = decoded else {
-            self.mailbox().refused(sequence, Nack::Undecodable);
+            self.mailbox().undecodable(sequence, payload);
             self.taken(1, bytes);
             return Ok(None);
         };

@@ -6,10 +6,17 @@
 //!
 //! The frame grows as long as nothing else is queued behind it. So whoever reads it looks for the channel once for all of them, and what is
 //! around a message is a byte or two.
+//!
+//! In a frame for [`SHARED_CHANNEL`], each message starts with the varint of its own channel. A
+//! dialer sends such frames only after the acceptor has granted that channel a credit of zero,
+//! which earlier releases neither send nor act on.
 
 use std::fmt;
 
 use super::{FRAMING, Frame, LENGTH_BYTES, encoding::TELLS};
+
+/// The pseudo-channel of frames whose messages are for different channels.
+pub(crate) const SHARED_CHANNEL: u32 = u32::MAX;
 
 /// Longest frame that another message is put into, in bytes: what is first in it waits until all of it has arrived.
 const RUN_BYTES_MAX: usize = 8 * 1024;
@@ -125,6 +132,21 @@ impl Run {
     pub(crate) fn push(&mut self, out: &mut Vec<u8>, message: &[u8]) {
         let length = u32::try_from(message.len()).expect("messages in a run are short");
         push_varint(out, length);
+        self.finish(out, message);
+    }
+
+    /// Adds a message for `channel` to a frame for [`SHARED_CHANNEL`].
+    #[inline(always)]
+    pub(crate) fn push_shared(&mut self, out: &mut Vec<u8>, channel: u32, message: &[u8]) {
+        let length = u32::try_from(message.len()).expect("messages in a run are short");
+        let channel_bytes = (channel | 1).ilog2() / 7 + 1;
+        push_varint(out, channel_bytes + length);
+        push_varint(out, channel);
+        self.finish(out, message);
+    }
+
+    #[inline(always)]
+    fn finish(&mut self, out: &mut Vec<u8>, message: &[u8]) {
         out.extend_from_slice(message);
         self.count += 1;
         let frame = &mut out[self.begin..];
@@ -159,7 +181,7 @@ pub(super) fn decode(body: &[u8]) -> Option<Frame<'_>> {
 
 /// A number in postcard's encoding, and what is behind it.
 #[inline]
-fn varint(bytes: &[u8]) -> Option<(u32, &[u8])> {
+pub(crate) fn varint(bytes: &[u8]) -> Option<(u32, &[u8])> {
     let (&first, mut rest) = bytes.split_first()?;
     if first < 0x80 {
         return Some((first.into(), rest));

@@ -1,6 +1,9 @@
 //! What goes back on an inbound link: answers, credit, and whatever else its channels have to say.
 
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{
+    Arc, Mutex, Weak,
+    atomic::{AtomicBool, Ordering},
+};
 
 use treewarden_runtime::{
     AskError,
@@ -15,7 +18,7 @@ use crate::{
     counters::{InHand, LinkCount, LinkCounters},
     credit::Window,
     deliveries::Deliveries,
-    frame::{FRAGMENT_BYTES, Frame, NoAnswer},
+    frame::{FRAGMENT_BYTES, Frame, NoAnswer, SHARED_CHANNEL},
     large::LargeKey,
     message::error_to_wire,
     pipe::{HasQueue, Pipe},
@@ -27,7 +30,7 @@ pub(crate) struct Answering {
     pub(super) myself: Weak<Self>,
     pub(super) pipe: Arc<Pipe>,
     /// Whose link it is.
-    pub(super) caller: NodeId,
+    pub(crate) caller: NodeId,
     pub(super) counters: Arc<LinkCounters>,
     pub(super) deliveries: Arc<Mutex<Deliveries<Awaited>>>,
     window: Window,
@@ -35,6 +38,9 @@ pub(crate) struct Answering {
     answer_bytes_max: usize,
     /// Answers that find more than this in the queue are not sent.
     queue_bytes_max: usize,
+    has_invited: AtomicBool,
+    /// Set by a channel whose endpoint needs the reader to yield.
+    pub(crate) is_congested: AtomicBool,
 }
 
 /// How far answers may pile up beyond the point at which the reader stops: as many times.
@@ -60,6 +66,8 @@ impl Answering {
                 .queue_bytes_max
                 .max(config.message_bytes_max)
                 .saturating_mul(ANSWERS_PILE_MAX),
+            has_invited: AtomicBool::new(false),
+            is_congested: AtomicBool::new(false),
         })
     }
 
@@ -74,6 +82,17 @@ impl Answering {
     /// Sends a frame, if the link has not ended.
     pub(crate) fn send(&self, frame: &Frame<'_>) {
         self.pipe.push(frame);
+    }
+
+    /// Tells the dialer, once, that this side reads frames for [`SHARED_CHANNEL`].
+    pub(crate) fn invite_shared_frames(&self) {
+        if !self.has_invited.swap(true, Ordering::Relaxed) {
+            self.send(&Frame::Credit {
+                channel: SHARED_CHANNEL,
+                messages: 0,
+                bytes: 0,
+            });
+        }
     }
 
     /// Whether an answer of so many bytes is not too long, and not one too many.

@@ -8,7 +8,7 @@ use crate::{
     counters::LinkCount,
     credit::Overrun,
     error::LinkError,
-    frame::{Frame, WireContext},
+    frame::{Frame, Messages, OpenRefusal, WireContext, varint},
 };
 
 /// A context that outlives the frame that it came in. The time that its message took to arrive counts.
@@ -48,7 +48,7 @@ impl InboundLink<'_> {
             let counters = &self.answering.counters;
             counters.add(LinkCount::MessagesMisdirected, 1);
         }
-        self.channels.remove(&channel)
+        self.channels.remove(&channel.into())
     }
 
     /// A long message is announced.
@@ -58,7 +58,7 @@ impl InboundLink<'_> {
         bytes: u32,
         context: Option<&WireContext<'_>>,
     ) -> Result<(), LinkError> {
-        if !self.channels.contains_key(&channel) {
+        if !self.channels.contains_key(&channel.into()) {
             return Err(LinkError::Rules("it sent on a channel that is not open"));
         }
         let context = context.map(OwnedContext::new);
@@ -90,13 +90,27 @@ impl InboundLink<'_> {
         self.deliver_by(channel, 1, |open| open.deliver(payload, context))
     }
 
+    /// Delivers the messages of a frame that several channels share.
+    pub(super) fn deliver_shared(&mut self, messages: Messages<'_>) -> Result<(), LinkError> {
+        for message in messages {
+            let Some((channel, payload)) = varint(message) else {
+                return Err(LinkError::Rules("it sent a message without a channel"));
+            };
+            if self.messages.has(&channel) {
+                return Err(LinkError::Rules("it sent a message within a message"));
+            }
+            self.deliver(channel, payload, None)?;
+        }
+        Ok(())
+    }
+
     pub(super) fn deliver_by(
         &mut self,
         channel: u32,
         messages: usize,
         deliver: impl FnOnce(&mut dyn Inbound) -> Result<Option<Forwarding>, Overrun>,
     ) -> Result<(), LinkError> {
-        match self.channels.get_mut(&channel) {
+        match self.channels.get_mut(&channel.into()) {
             Some(Some(open)) => match deliver(&mut **open) {
                 Ok(None) => {}
                 Ok(Some(forwarding)) => drop(self.tasks.spawn(forwarding)),
@@ -121,16 +135,19 @@ impl InboundLink<'_> {
         if self.channels.len() >= self.config.channels_max {
             return Err(LinkError::Rules("it opened too many channels"));
         }
-        let found = self.exposures.find_for(target, message, version);
-        if let Err(reason) = found {
+        let answering = self.answering.clone();
+        let opened = match self.exposures.find_for(target, message, version) {
+            Err(OpenRefusal::UnknownTarget) => {
+                let found = self.exposures.find_endpoint(target, message, version);
+                found.map(|endpoint| endpoint.open(channel, answering))
+            }
+            found => found.map(|actor| actor.open(channel, answering)),
+        };
+        if let Err(reason) = opened {
             tracing::debug!(target, message, version, ?reason, "a channel was refused");
             self.answering.send(&Frame::OpenRefused { channel, reason });
         }
-        let answering = &self.answering;
-        let opened = found
-            .ok()
-            .map(|target| target.open(channel, answering.clone()));
-        match self.channels.insert(channel, opened) {
+        match self.channels.insert(channel.into(), opened.ok()) {
             None => Ok(()),
             Some(_) => Err(LinkError::Rules("it opened a channel twice")),
         }

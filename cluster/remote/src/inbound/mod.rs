@@ -10,8 +10,8 @@ mod receipts;
 mod watch;
 
 use std::{
-    collections::{BTreeMap, HashMap},
-    sync::{Arc, Mutex},
+    collections::HashMap,
+    sync::{Arc, Mutex, atomic::Ordering},
 };
 
 use tokio::{
@@ -28,9 +28,10 @@ use super::{
     deliveries::Deliveries,
     error::LinkError,
     exposed::Exposures,
-    frame::{Decoder, FRAME_BYTES_MAX, Frame},
+    frame::{Decoder, FRAME_BYTES_MAX, Frame, SHARED_CHANNEL},
     handshake::Greeted,
     large::LargeIn,
+    numbered::Numbered,
     patience::Patience,
     pipe::{self, Pipe, StopReceiver},
     shared_bytes::decoding,
@@ -69,7 +70,7 @@ pub(crate) async fn serve(
         ),
         exposures: environment.exposures,
         config: environment.config,
-        channels: BTreeMap::new(),
+        channels: Numbered::default(),
         messages: LargeIn::new(),
         monitors: HashMap::new(),
         tasks: JoinSet::new(),
@@ -98,7 +99,7 @@ struct InboundLink<'a> {
     exposures: &'a Exposures,
     config: &'a LinkConfig,
     /// `None`: it was refused, and what comes for it is dropped.
-    channels: BTreeMap<u32, Option<Box<dyn Inbound>>>,
+    channels: Numbered<Option<Box<dyn Inbound>>>,
     /// Long messages that are arriving, by channel.
     messages: LargeIn<u32, Option<OwnedContext>>,
     monitors: HashMap<u64, AbortHandle>,
@@ -139,6 +140,11 @@ impl InboundLink<'_> {
                     match memory {
                         None => self.handle(frame)?,
                         Some(memory) => decoding(memory.clone(), || self.handle(frame))?,
+                    }
+                    let is_congested = &self.answering.is_congested;
+                    if is_congested.load(Ordering::Relaxed) {
+                        is_congested.store(false, Ordering::Relaxed);
+                        break;
                     }
                 }
                 Ok::<_, LinkError>(true)
@@ -191,6 +197,10 @@ impl InboundLink<'_> {
             {
                 Err(LinkError::Rules("it sent a message within a message"))
             }
+            Frame::Tells {
+                channel: SHARED_CHANNEL,
+                messages,
+            } => self.deliver_shared(messages),
             Frame::Tells { channel, messages } => {
                 self.deliver_by(channel, messages.count(), |open| open.deliver_all(messages))
             }

@@ -13,7 +13,6 @@
 //!   lost, everything that depended on it is told, and the next wish dials again, after a pause that grows with failures.
 
 mod locked;
-mod numbered;
 mod places;
 mod state;
 mod target;
@@ -37,7 +36,7 @@ use super::{
     counters::{LinkCount, LinkCounters},
     deliveries::DeliveryId,
     error::{LinkError, RemoteAskError},
-    frame::{Frame, Nack},
+    frame::{Frame, Nack, SHARED_CHANNEL},
     lane::Lane,
     links::Shared,
     message::{error_from_wire, next_number},
@@ -52,6 +51,9 @@ use treewarden_base::sync::MutexExt;
 use treewarden_membership::swim::{BootUid, NodeId};
 
 pub(crate) use target::{Target, TargetKey};
+
+/// The shortest time between two warnings about messages that one node could not decode.
+const WARNING_INTERVAL: Duration = Duration::from_secs(10);
 
 pub(crate) struct Peer {
     pub(crate) id: NodeId,
@@ -370,6 +372,10 @@ impl Peer {
                 self.answered(number, Err(error), note);
             }
             Frame::Credit {
+                channel: SHARED_CHANNEL,
+                ..
+            } => self.locked().queue.can_share = true,
+            Frame::Credit {
                 channel,
                 messages,
                 bytes,
@@ -391,7 +397,10 @@ impl Peer {
                 reason,
             } => {
                 self.counters.add(LinkCount::MessagesNacked, 1);
-                let (error, note) = RemoteAskError::from_nack(reason);
+                let (mut error, note) = RemoteAskError::from_nack(reason);
+                if reason == Nack::Undecodable && self.note_undecodable(channel) {
+                    error = AskError::Incompatible;
+                }
                 self.fail_asks(error, note, |ask| {
                     ask.channel == channel && ask.sequence == sequence
                 });
@@ -454,6 +463,29 @@ impl Peer {
             }
         }
         Ok(())
+    }
+
+    /// Logs that the other side could not decode a message, because the sender of a tell has no
+    /// other way to learn that. Returns whether the message was for an endpoint.
+    fn note_undecodable(&self, channel: u32) -> bool {
+        let mut state = self.locked();
+        let Some(&slot) = state.slot_of_number.get(&channel) else {
+            return false;
+        };
+        let key = state.channel(slot).key.clone();
+        if state
+            .warned_at
+            .is_none_or(|at| at.elapsed() >= WARNING_INTERVAL)
+        {
+            state.warned_at = Some(Instant::now());
+            drop(state);
+            tracing::warn!(
+                node = %self.id, receiver = &*key.name, message_type = key.message,
+                "another node could not decode a message, and has not handled it; it probably \
+                 runs another version of the program"
+            );
+        }
+        key.is_endpoint
     }
 
     fn answered(

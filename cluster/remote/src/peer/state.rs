@@ -10,11 +10,11 @@ use tokio::time::Instant;
 use treewarden_runtime::AskError;
 
 use super::{
-    numbered::Numbered,
     places::{Place, Places},
     target::{Target, TargetKey},
 };
 use crate::{
+    codec,
     config::LinkConfig,
     credit::SendCredit,
     error::RemoteAskError,
@@ -22,7 +22,9 @@ use crate::{
     large::{LargeIn, LargeKey},
     message::{Exported, Outgoing, Sink, context_to_wire},
     monitor::MonitorInbox,
+    numbered::Numbered,
     queue::Queue,
+    shared_bytes::UNCOPIED_BYTES,
     ticket::{Unsent, Waiting},
 };
 
@@ -50,6 +52,8 @@ pub(super) struct State {
     /// Long answers that are arriving.
     pub(super) answers: LargeIn<u64, ()>,
     pub(super) monitors: HashMap<u64, Arc<MonitorInbox>>,
+    /// When an undecodable message was last logged.
+    pub(super) warned_at: Option<Instant>,
 }
 
 pub(super) enum Phase {
@@ -114,6 +118,7 @@ impl State {
             asks: Numbered::default(),
             answers: LargeIn::new(),
             monitors: HashMap::new(),
+            warned_at: None,
         }
     }
 
@@ -273,7 +278,10 @@ impl State {
         {
             return false;
         }
-        self.queue.push_short(number, message);
+        match channel.key.is_endpoint && self.queue.can_share {
+            true => self.queue.push_shared(number, message),
+            false => self.queue.push_short(number, message),
+        };
         channel.credit.spend(message.len());
         channel.sent += 1;
         true
@@ -314,6 +322,12 @@ impl State {
                 };
                 self.queue
                     .push_large(&begin, LargeKey::Message(number), payload.into_vec())
+            }
+            None if channel.key.is_endpoint && self.queue.can_share && bytes < UNCOPIED_BYTES => {
+                let message = payload.into_vec();
+                let is_queued = self.queue.push_shared(number, &message);
+                codec::recycle(message);
+                is_queued
             }
             None => self.queue.push_tell(number, payload),
             Some(context) => self.queue.push(&Frame::TellWith {

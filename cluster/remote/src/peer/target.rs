@@ -16,6 +16,8 @@ pub(crate) struct TargetKey {
     pub(crate) name: Arc<str>,
     pub(crate) message: &'static str,
     pub(crate) version: u32,
+    /// Whether the target is an [endpoint](crate::endpoint).
+    pub(crate) is_endpoint: bool,
 }
 
 /// What all references to one remote actor share.
