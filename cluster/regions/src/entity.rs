@@ -34,6 +34,14 @@ impl<M: RemoteMessage> RemoteMessage for Input<M> {
     const NAME: &'static str = M::NAME;
     /// The bit distinguishes this type from the application's message.
     const VERSION: u32 = M::VERSION | 1 << 30;
+    const COMPATIBLE_SINCE: u32 = M::COMPATIBLE_SINCE | 1 << 30;
+
+    fn introduced_in(&self) -> u32 {
+        match &self.0 {
+            Source::Application(message) => message.introduced_in() | 1 << 30,
+            Source::Region(..) => 0,
+        }
+    }
 }
 
 /// The location of an entity type's journals.

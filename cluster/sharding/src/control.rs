@@ -81,7 +81,7 @@ fn if_present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
     Ok(Option::deserialize(bytes).unwrap_or(None))
 }
 
-/// An actor that other nodes can reach. Dropping this withdraws and kills the actor.
+/// An actor or endpoints that other nodes can reach. Dropping this withdraws and stops them.
 pub(crate) struct Exposed(Box<dyn Fn() + Send + Sync>);
 
 impl Exposed {
@@ -92,10 +92,14 @@ impl Exposed {
     ) -> Result<Self, Failure> {
         node.expose(&name, &actor).inspect_err(|_| actor.kill())?;
         let node = node.clone();
-        Ok(Self(Box::new(move || {
+        Ok(Self::until(move || {
             node.withdraw(&name);
             actor.kill();
-        })))
+        }))
+    }
+
+    pub(crate) fn until(withdraw: impl Fn() + Send + Sync + 'static) -> Self {
+        Self(Box::new(withdraw))
     }
 }
 

@@ -113,7 +113,7 @@ impl Sharding {
         E::Msg: RemoteMessage,
     {
         let sharded = ShardedKind::new(self.shared.state.clone(), stores.clone());
-        let (entities, child) = kind.child_with(Arc::new(Router(Arc::downgrade(&sharded))));
+        let (entities, child) = kind.child_with(Arc::new(Router::new(&sharded)));
         sharded.attach(&entities);
         let state = &self.shared.state;
         entities.join_wait_scope(cycles::scope(&state.node), &state.config.name);

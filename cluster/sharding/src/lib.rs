@@ -78,6 +78,11 @@
 //! node, or if the previous owner stops responding. If a node or a connection is lost, the messages
 //! in flight to it are lost too.
 //!
+//! Nodes can differ in their entity types and [message
+//! versions](treewarden_cluster::remote::RemoteMessage::COMPATIBLE_SINCE) during a rolling update.
+//! An ask that the owner's version lacks fails with
+//! [`AskError::Incompatible`](treewarden_runtime::AskError::Incompatible).
+//!
 //! The feature `simulation` exports the cluster simulation for the tests of other crates. It is not
 //! part of the stable API.
 

@@ -15,7 +15,7 @@ use crate::stores::Stores;
 
 type Read = fn(&Counts) -> &AtomicU64;
 
-const COUNTERS: [(&str, &str, Read); 5] = [
+const COUNTERS: [(&str, &str, Read); 6] = [
     (
         "sharding_messages_sent_total",
         "Messages sent to entities on other nodes.",
@@ -40,6 +40,11 @@ const COUNTERS: [(&str, &str, Read); 5] = [
         "sharding_messages_lost_total",
         "Messages that an entity had accepted and that did not reach the next owner of their range.",
         |counts| &counts.lost,
+    ),
+    (
+        "sharding_messages_incompatible_total",
+        "Messages that were not sent or not decoded, because two nodes run different versions of the program.",
+        |counts| &counts.incompatible,
     ),
 ];
 

@@ -18,6 +18,7 @@ use treewarden_supervisor::TaskContext;
 
 use crate::allocator::{Availability, Member};
 use crate::control::{Control, Exposed, Server};
+use crate::kind::expose_types;
 use crate::shared::Shared;
 use crate::stores::Unverified;
 use crate::table::{Owner, Ownership, Table};
@@ -50,8 +51,9 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
     state.session.send_replace(None);
     close_all(&shared, Instant::now() + state.config.hand_over).await;
     let kinds = shared.kinds();
-    let ingress: Result<Vec<_>, Failure> = kinds.iter().map(|kind| kind.expose()).collect();
+    let ingress: Result<Vec<_>, Failure> = kinds.iter().map(|kind| kind.expose(&kinds)).collect();
     let _ingress = ingress?;
+    let _types = expose_types(state, &kinds)?;
     let server = cx.system().spawn(Server(shared.clone()));
     let _control = Exposed::new(&state.node, state.control_name(), server)?;
     let _catalog = catalog::expose(&shared.catalog)?;
@@ -85,6 +87,7 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
         () = sessions => {}
         () = follow_assignment(&shared) => {}
         () = follow_session(&shared) => {}
+        () = learn_versions(&shared) => {}
         () = audit_stores(&shared) => {}
         () = reopen_shards(&shared) => {}
         () = peers::probe(&shared) => {}
@@ -143,6 +146,25 @@ async fn follow_session(shared: &Shared) {
         shared.follow();
         shared.state.nudge();
         if sessions.changed().await.is_err() {
+            return;
+        }
+    }
+}
+
+/// Asks each new owner for its message versions, before a caller that cannot wait needs them.
+async fn learn_versions(shared: &Shared) {
+    let (mut tables, kinds) = (shared.state.tables(), shared.kinds());
+    loop {
+        let table = tables.borrow_and_update().clone();
+        let mut owners = table.owners();
+        owners.retain(|owner| owner.node.name != shared.state.name);
+        let mut requests = Vec::new();
+        for owner in &owners {
+            requests.extend(kinds.iter().map(|kind| kind.learn_version(owner)));
+        }
+        if join_all(requests).await.contains(&false) {
+            sleep(POLL_INTERVAL).await;
+        } else if tables.changed().await.is_err() {
             return;
         }
     }

@@ -17,3 +17,4 @@ mod replicated;
 mod seen;
 mod sessions;
 mod shared_stores;
+mod upgrades;

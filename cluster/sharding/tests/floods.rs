@@ -1,10 +1,13 @@
 //! Keys that get more from other nodes than their entities handle.
 
 use std::ops::Range;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use treewarden_entities::ShardId;
-use treewarden_runtime::AskError;
+use treewarden_runtime::{AskError, Reply};
+use treewarden_sharding::range_of;
 
 use crate::lab::{CounterMsg, Lab, Part, SAFETY_NET, soon, until};
 
@@ -45,6 +48,50 @@ async fn handled(lab: &Lab, key: u64, count: u64) -> Vec<u64> {
         (numbers.len() as u64 >= count).then_some(numbers)
     })
     .await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_range_without_credit_delays_no_other_range_and_loses_no_reply() {
+    let lab = Lab::calm();
+    let config = lab.config(&Arc::default()).hand_over_within(SAFETY_NET);
+    let config = || config.clone().balance_after(100 * SAFETY_NET);
+    let a = lab.start_with("a", &[], config(), Arc::default()).await;
+    a.sees(&["a"]).await;
+    let b = lab.start_with("b", &[&a], config(), Arc::default()).await;
+    b.sees(&["a"]).await;
+    let other = (1..)
+        .find(|key: &u64| range_of(key) != range_of(&0_u64))
+        .unwrap();
+    soon(b.counters.tell(&0, CounterMsg::Hang)).await.unwrap();
+
+    // The sender runs out of credit when the entity, its parking and its ingress are full.
+    let (mut sent, mut stalls) = (0, 0);
+    while stalls < 3 {
+        let before = sent;
+        while b.counters.try_tell(&0, CounterMsg::Nap).is_ok() {
+            sent += 1;
+        }
+        assert!(sent < 1 << 15, "there is no backpressure");
+        stalls = if sent == before { stalls + 1 } else { 0 };
+        let answer = soon(b.counters.ask(&other, CounterMsg::Where)).await;
+        assert_eq!(answer.unwrap(), "a");
+    }
+    let count = |number| CounterMsg::Count { sender: 0, number };
+    for number in 0..5000 {
+        soon(b.counters.tell(&other, count(number))).await.unwrap();
+    }
+    // Some of these find no credit, and must keep their replies while they wait.
+    let answered = Arc::new(AtomicU64::new(0));
+    for _ in 0..6000 {
+        let answered = answered.clone();
+        let reply = Reply::from_fn(move |token: Result<u64, _>| {
+            answered.fetch_add(u64::from(token.is_ok()), Ordering::Relaxed);
+        });
+        let told = b.counters.tell(&other, CounterMsg::Token(reply));
+        soon(told).await.unwrap();
+    }
+    until(async || (answered.load(Ordering::Relaxed) == 6000).then_some(())).await;
+    assert_eq!(lab.record.numbers(other, 0), Vec::from_iter(0..5000));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

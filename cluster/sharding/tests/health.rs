@@ -1,9 +1,10 @@
 //! The health of a node shows whether it serves its keys, and recovers with it.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use crate::lab::{Lab, SAFETY_NET, healthy, problem, soon, until};
+use crate::lab::{CounterMsg, Lab, healthy, problem, soon, start_node, until};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_is_not_ready_while_it_has_ranges_but_no_session() {
@@ -28,32 +29,30 @@ async fn a_node_is_not_ready_while_its_entity_hosts_are_stopped() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_with_another_entity_type_degrades_health_until_it_leaves() {
+async fn stuck_ranges_and_misdirected_messages_degrade_health() {
     const STUCK: &str = "sharding_ranges_stuck";
-    let mut lab = Lab::calm();
-    let config = lab.config(&Arc::default()).delivery_timeout(SAFETY_NET);
-    let config = config.hand_over_within(Duration::from_millis(100));
-    let a = lab
-        .start_with("a", &[], config.clone(), Arc::default())
-        .await;
-    a.sees(&["a"]).await;
-    assert_eq!(a.figure(STUCK, &[]), 0);
-    lab.kind = "others";
-    let b = lab.start_with("b", &[&a], config, Arc::default()).await;
-
-    let cause = "node a does not run this entity type";
-    problem(&b.node, &format!("of others: {cause}")).await;
-    problem(
-        &b.node,
-        &format!("rejects the messages of this entity type: {cause}"),
-    )
-    .await;
-    for text in ["ranges that are stuck", "misdirected"] {
-        assert!(!problem(&a.node, text).await.blocks_readiness);
+    let (lab, is_cut) = (Lab::with_short_sessions(), Arc::new(AtomicBool::new(true)));
+    let config = lab
+        .config(&is_cut)
+        .hand_over_within(Duration::from_millis(100));
+    let a = lab.start_with("a", &[], config, is_cut).await;
+    let other = start_node("other", Some(&a.node)).await;
+    let nowhere = other.remote::<CounterMsg>(&a.node.id(), "sharding/test/unknown/0");
+    let misdirect = async {
+        loop {
+            let _ = nowhere.tell(CounterMsg::Nap).await;
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    tokio::select! {
+        () = misdirect => {}
+        found = problem(&a.node, "misdirected") => assert!(!found.blocks_readiness),
     }
+    let stuck = problem(&a.node, "ranges that are stuck").await;
+    assert!(!stuck.blocks_readiness && stuck.to_string().contains("has no owner"));
     assert!(a.figure(STUCK, &[("sharding", "test")]) > 0);
 
-    soon(b.tree.shutdown()).await;
+    a.cut_off(false);
     healthy(&a.node).await;
     assert_eq!(a.figure(STUCK, &[]), 0);
     until(async || (a.logged("has cleared cause=Stuck") == 1).then_some(())).await;

@@ -62,7 +62,7 @@ fn problems(shared: &Shared) -> Vec<(Cause, HealthProblem)> {
             (Cause::Refusals, refusals::problem(kind, &name)),
             (Cause::Stores, stores(kind, &name)),
             (Cause::Shards, shards(kind, &name)),
-            (Cause::Rejected, rejected(kind, &name, &findings)),
+            (Cause::Rejected, rejected(kind, &name)),
         ]);
     }
     let present = |(cause, problem): (Cause, Option<HealthProblem>)| Some((cause, problem?));
@@ -133,13 +133,13 @@ fn stuck(shared: &Shared, name: &str, ranges: &[Range]) -> Option<HealthProblem>
 fn misdirected(name: &str, findings: &Findings) -> Option<HealthProblem> {
     let reason = "this node keeps receiving misdirected or undecodable messages";
     let detail = "other nodes use an entity type, an actor name or a message version that this \
-                  node does not have; run the same entity types and message versions on all nodes";
+                  node does not have; finish or roll back the update";
     let problem = || HealthProblem::degraded(name, reason).with_detail(detail);
     findings.is_misdirected.then(problem)
 }
 
-fn rejected(kind: &dyn AnyKind, name: &str, findings: &Findings) -> Option<HealthProblem> {
-    let detail = findings.rejections.get(kind.name())?;
+fn rejected(kind: &dyn AnyKind, name: &str) -> Option<HealthProblem> {
+    let detail = kind.rejection()?;
     let reason = "an owner of ranges rejects the messages of this entity type";
     Some(HealthProblem::degraded(name, reason).with_detail(detail))
 }

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use tokio::time::{Instant, sleep};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::LinkCount;
@@ -13,8 +12,6 @@ use crate::shared::Shared;
 use crate::table::Range;
 
 const INTERVAL: Duration = Duration::from_secs(1);
-/// The shortest time between two checks whether the owners accept this node's messages.
-const REJECTION_INTERVAL: Duration = Duration::from_secs(3);
 
 /// The results of the latest check.
 #[derive(Clone, Debug, Default)]
@@ -22,8 +19,6 @@ pub(crate) struct Findings {
     /// The ranges that have been moving or without an owner for too long.
     pub(crate) stuck: Vec<Range>,
     pub(super) is_misdirected: bool,
-    /// For each entity type whose messages an owner rejects, the node and the reason.
-    pub(super) rejections: BTreeMap<String, String>,
 }
 
 /// Updates the findings every second. It never returns.
@@ -34,21 +29,13 @@ pub(crate) async fn monitor(shared: &Shared) {
         || count(LinkCount::MessagesMisdirected) + count(LinkCount::MessagesUndecodable);
     let mut stream = Stream::new(misdirected());
     let mut unsettled_since = BTreeMap::new();
-    let (mut nacked, mut checked_at) = (count(LinkCount::MessagesNacked), Instant::now());
-    let mut rejections = BTreeMap::new();
     let mut logged = BTreeSet::new();
     loop {
         sleep(INTERVAL).await;
         let now = Instant::now();
-        let is_suspect = count(LinkCount::MessagesNacked) > nacked || !rejections.is_empty();
-        if is_suspect && now - checked_at >= REJECTION_INTERVAL {
-            (nacked, checked_at) = (count(LinkCount::MessagesNacked), now);
-            rejections = find_rejections(shared).await;
-        }
         *shared.findings.locked() = Findings {
             stuck: find_stuck(shared, now, &mut unsettled_since),
             is_misdirected: stream.sample(misdirected()),
-            rejections: rejections.clone(),
         };
         log_changes(shared, &mut logged);
     }
@@ -70,24 +57,6 @@ fn find_stuck(shared: &Shared, now: Instant, since: &mut BTreeMap<Range, Instant
         }
     }
     stuck
-}
-
-async fn find_rejections(shared: &Shared) -> BTreeMap<String, String> {
-    let (kinds, mut owners) = (shared.kinds(), shared.state.table().nodes());
-    owners.retain(|node| node.name != shared.state.name);
-    let mut checks = Vec::new();
-    for kind in &kinds {
-        for node in &owners {
-            checks.push(async move {
-                let reason = kind.rejection(node).await?;
-                Some((
-                    kind.name().to_owned(),
-                    format!("node {} {reason}", node.name),
-                ))
-            });
-        }
-    }
-    join_all(checks).await.into_iter().flatten().collect()
 }
 
 fn log_changes(shared: &Shared, logged: &mut BTreeSet<(String, Cause)>) {

@@ -19,7 +19,7 @@ use treewarden_cluster::membership::NodeName;
 use treewarden_cluster::remote::{RemoteAskError, RemoteMessage};
 use treewarden_runtime::{AskError, MessageContext};
 
-use super::send::RouteState;
+use super::queue::RouteState;
 use super::wire::{Command, IngressMsg};
 use super::{RemoteKey, ShardedKind};
 use crate::holdings::Stage;

@@ -20,12 +20,12 @@ use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::backoff::grown;
 use treewarden_base::lease::Token;
 use treewarden_base::sync::MutexExt;
-use treewarden_cluster::remote::{RemoteAskError, RemoteMessage, RemoteRef};
+use treewarden_cluster::remote::{RemoteMessage, RemoteRef};
 use treewarden_entities::ShardId;
-use treewarden_entities::internal::ReplyGuard;
 use treewarden_runtime::MessageContext;
 
-use super::wire::{Command, HandedOver, HandoffMsg, HandoffSummary, IngressMsg, describe};
+use super::versions::Relation;
+use super::wire::{Command, HandedOver, HandoffMsg, HandoffSummary, IngressMsg};
 use super::{Envelope, Obstacle, RemoteKey, ShardedKind};
 use crate::holdings::{self, Asked, Stage};
 use crate::table::{Owner, Range};
@@ -98,7 +98,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         self.obstacles.locked().remove(&range);
         let received = self.received.locked().remove(&(range, token));
         // They are older than any message of the same sender that is still pending here.
-        self.prepend_pending(range, received.unwrap_or_default());
+        self.prepend_pending(range, received.into_iter().flatten().flatten().collect());
         self.open_shards(range, token).await;
         if let Some(stores) = &self.stores {
             stores.opened(range, Token(token));
@@ -124,7 +124,6 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             let Some(owner) = table.place(range).from.iter().find(is_due) else {
                 return done;
             };
-            let ingress = self.ingress(owner, range);
             let hand_over = |reply| {
                 let asker = me.clone();
                 IngressMsg::Command(Command::HandOver {
@@ -133,17 +132,20 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                     reply,
                 })
             };
-            // The request has no timeout, because it may be queued behind many messages.
-            let ask = ingress.ask(hand_over).context(MessageContext::new());
+            let request = async {
+                if self.relation(owner).await? == Relation::Missing {
+                    return Ok(HandedOver::Free(HandoffSummary::default()));
+                }
+                let ingress = self.ingress(owner, range);
+                // The request has no timeout, because it may be queued behind many messages.
+                ingress.ask(hand_over).context(MessageContext::new()).await
+            };
             let reply = tokio::select! {
-                reply = ask.into_future() => reply,
+                reply = request => reply,
                 () = self.state.until_elsewhere(range, owner) => continue,
             };
             let obstacle = match &reply {
                 Ok(_) => Obstacle::Handoff,
-                Err(RemoteAskError::NotOpened(refusal)) => {
-                    Obstacle::Failed(format!("node {owner} {}", describe::<M>(*refusal)))
-                }
                 Err(error) => Obstacle::Failed(format!("the handoff from {owner} fails: {error}")),
             };
             self.obstacles.locked().insert(range, obstacle);
@@ -192,9 +194,21 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         }
     }
 
+    /// Counts a refused message of a handoff as arrived, so that the move does not wait for it.
+    pub(super) fn skip_handed_over(&self, range: Range, token: u64) {
+        if self.stage(range) == Stage::Taken(token) {
+            self.received
+                .locked()
+                .entry((range, token))
+                .or_default()
+                .push(None);
+            self.changed();
+        }
+    }
+
     fn prepend_pending(&self, range: Range, envelopes: Vec<Envelope<K, M>>) {
-        let mut pending = self.queue(range).pending.locked();
-        let later = std::mem::replace(&mut *pending, envelopes.into());
+        let pending = &mut self.queue(range).pending().messages;
+        let later = std::mem::replace(pending, envelopes.into());
         pending.extend(later);
     }
 
@@ -225,7 +239,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         if matches!(self.stage(range), Stage::Open(_)) {
             return Vec::new();
         }
-        let mut pending = self.queue(range).pending.locked();
+        let pending = &mut self.queue(range).pending().messages;
         let is_for_shard = |envelope: &Envelope<K, M>| ShardId::of(&envelope.key) == shard;
         let (own, others): (Vec<_>, Vec<_>) = pending.drain(..).partition(is_for_shard);
         pending.extend(others);
@@ -282,7 +296,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         // Messages from previous owners go on to the next owner.
         let mut received = self.received.locked();
         let received = received.extract_if(|key, _| key.0 == range);
-        self.prepend_pending(range, received.flat_map(|(_, all)| all).collect());
+        self.prepend_pending(range, received.flat_map(|(_, all)| all).flatten().collect());
         had_store
     }
 
@@ -317,22 +331,39 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         HandedOver::Free(summary)
     }
 
+    /// Closes a range if its next owner lacks this entity type. That node requests only its own
+    /// types, and then opens the store that they may share with this one.
+    pub(super) async fn hand_over_if_missing(&self, range: Range, token: u64, next: &Owner) {
+        if self.stage(range) != Stage::Away && self.relation(next).await == Ok(Relation::Missing) {
+            while self.hand_over(range, token, next).await == HandedOver::Busy {
+                sleep(BUSY_PAUSE).await;
+            }
+        }
+    }
+
     /// Sends the pending messages to the next owner, and returns how many were sent. If that node
-    /// is lost in the meantime, the rest stays pending.
+    /// is lost or does not respond, the rest stays pending.
     async fn send_handoff(&self, range: Range, token: u64, next: &Owner) -> u64 {
-        let target: RemoteRef<HandoffMsg<K, M>> =
-            self.state.node.remote(&next.node, &self.handoff_name());
+        if self.queue(range).pending().messages.is_empty() {
+            return 0;
+        }
+        let Ok(relation) = self.relation(next).await else {
+            return 0;
+        };
+        let target: RemoteRef<HandoffMsg<K, M>> = self.endpoint(next, &self.handoff_name());
         let mut sent = 0;
         while !self.state.is_lost(next) {
-            let Some(envelope) = self.queue(range).pending.locked().pop_front() else {
+            let Some(envelope) = self.queue(range).pending().messages.pop_front() else {
                 break;
             };
-            let (key, message, context) = envelope.into_parts();
-            let envelope = IngressMsg::Envelope {
-                seen: 0,
-                key,
-                message,
-                guard: ReplyGuard::default(),
+            let (envelope, context) = match self.wrap((next, relation), 0, envelope) {
+                Ok(wrapped) => wrapped,
+                Err(result) => {
+                    self.counts
+                        .lost
+                        .fetch_add(u64::from(result.is_err()), Ordering::Relaxed);
+                    continue;
+                }
             };
             let handoff = HandoffMsg {
                 range,

@@ -1,169 +1,319 @@
-//! The actors that receive messages from other nodes: one ingress actor for each range, which keeps
+//! The endpoints that receive messages from other nodes: one *ingress* for each range, which keeps
 //! their order, and one receiver for the messages of handoffs.
+//!
+//! While an ingress is idle, the reader of a link puts a message directly into the mailbox of its
+//! entity's host. Anything else goes to the ingress's queue, and a task handles it in order. An
+//! idle range therefore has no task, and a range that waits delays only its own senders.
 
-use std::convert::Infallible;
-use std::sync::Arc;
+use std::collections::VecDeque;
+use std::panic::AssertUnwindSafe;
 use std::sync::atomic::Ordering;
-use std::time::Duration;
+use std::sync::{Arc, Mutex};
 
+use futures_util::FutureExt;
+use futures_util::future::{BoxFuture, join, join_all};
+use tokio::runtime::Handle;
+use tokio::sync::{Notify, watch};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::membership::NodeId;
-use treewarden_cluster::remote::{RemoteAskError, RemoteMessage, RemoteRef};
+use treewarden_cluster::remote::endpoint::{Endpoint, Entrance, Offered};
+use treewarden_cluster::remote::{OpenRefusal, RemoteMessage};
 use treewarden_entities::ShardId;
-use treewarden_runtime::plumbing::guest::Travelling;
-use treewarden_runtime::{Actor, Context, Failure, MessageContext};
+use treewarden_entities::internal::NotTaken;
+use treewarden_runtime::plumbing::guest;
+use treewarden_runtime::{AskError, DeadLetterReason, Failure, MessageContext};
 
-use super::wire::{Command, HandoffMsg, IngressMsg};
-use super::{Envelope, RemoteKey, ShardedKind};
+use super::wire::{Command, Foreign, HandoffMsg, INGRESS_FLAG, IngressMsg, handoff_of};
+use super::{AnyKind, Envelope, HANDOFF_SEGMENT, RemoteKey, ShardedKind};
 use crate::control::Exposed;
 use crate::holdings::Stage;
 use crate::table::Range;
 
-/// How long a node has to show whether it accepts the messages of an entity type.
-const REJECTION_TIMEOUT: Duration = Duration::from_secs(1);
+/// The most messages in the queue of one ingress. Further ones use up the credit of their senders.
+const QUEUE_MAX: usize = 1024;
 
-/// Starts and exposes the actors of an entity type.
-pub(super) fn expose<K: RemoteKey, M: RemoteMessage>(
-    kind: &Arc<ShardedKind<K, M>>,
-) -> Result<Vec<Exposed>, Failure> {
-    let node = &kind.state.node;
-    let receiver = node.system().spawn(HandoffReceiver(kind.clone()));
-    let mut exposed = vec![Exposed::new(node, kind.handoff_name(), receiver)?];
-    for range in Range::all() {
-        let ingress = node.system().spawn(Ingress {
-            kind: kind.clone(),
-            range,
-            // The previous actor of this range may have parked messages.
-            has_parked: true,
-        });
-        exposed.push(Exposed::new(node, kind.ingress_name(range), ingress)?);
-    }
-    Ok(exposed)
+/// What the endpoints of one entity type share while they are exposed.
+struct Exposure<K, M> {
+    kind: Arc<ShardedKind<K, M>>,
+    /// The other entity types of the sharding.
+    others: Vec<Arc<dyn AnyKind>>,
+    runtime: Handle,
+    is_withdrawn: watch::Sender<bool>,
 }
 
-/// Returns why `node` rejects the messages of an entity type, if it does.
-pub(super) async fn rejection<K: RemoteKey, M: RemoteMessage>(
-    kind: &ShardedKind<K, M>,
-    node: &NodeId,
-) -> Option<String> {
-    let receiver: RemoteRef<HandoffMsg<K, M>> = kind.state.node.remote(node, &kind.handoff_name());
-    // The receiver of every release drops a command without any effect.
-    let probe = |reply| HandoffMsg {
-        range: Range(0),
-        token: 0,
-        envelope: IngressMsg::Command(Command::Flush {
-            asker: kind.state.name.clone(),
-            reply,
-        }),
+/// Exposes the endpoints of an entity type.
+pub(super) fn expose<K: RemoteKey, M: RemoteMessage>(
+    kind: &Arc<ShardedKind<K, M>>,
+    all: &[Arc<dyn AnyKind>],
+) -> Result<Exposed, Failure> {
+    let others = all.iter().filter(|other| other.name() != kind.name());
+    let exposure = Arc::new(Exposure {
+        kind: kind.clone(),
+        others: others.cloned().collect(),
+        runtime: Handle::current(),
+        is_withdrawn: watch::Sender::new(false),
+    });
+    let ingresses: Arc<[_]> = (Range::all().map(|range| Ingress::new(&exposure, range))).collect();
+    let (receiver, ranges) = (exposure.clone(), ingresses.clone());
+    // Every version is accepted, because commands do not depend on it.
+    let resolve = move |segment: &str, message: &str, version: u32| {
+        let is_own = (message, version) == (M::NAME, IngressMsg::<K, M>::VERSION);
+        let ingress = (segment.parse::<usize>().ok()).and_then(|index| ranges.get(index));
+        let ingress = ingress.cloned();
+        Ok(match (ingress, is_own) {
+            (None, _) if segment != HANDOFF_SEGMENT => return Err(OpenRefusal::UnknownTarget),
+            _ if version & INGRESS_FLAG == 0 => return Err(OpenRefusal::WrongType),
+            (Some(ingress), true) => Entrance::new::<IngressMsg<K, M>, _>(ingress),
+            (Some(ingress), false) => Entrance::new::<Foreign<IngressMsg<K, M>>, _>(ingress),
+            (None, true) => Entrance::new::<HandoffMsg<K, M>, _>(receiver.clone()),
+            (None, false) => Entrance::new::<Foreign<HandoffMsg<K, M>>, _>(receiver.clone()),
+        })
     };
-    let ask = receiver.ask(probe).context(MessageContext::new());
-    let Err(RemoteAskError::NotOpened(refusal)) = ask.timeout(REJECTION_TIMEOUT).await else {
-        return None;
-    };
-    Some(super::wire::describe::<M>(refusal))
+    let (node, prefix) = (kind.state.node.clone(), kind.endpoint_prefix());
+    node.links().expose_endpoints(&prefix, Arc::new(resolve))?;
+    Ok(Exposed::until(move || {
+        node.links().withdraw_endpoints(&prefix);
+        exposure.is_withdrawn.send_replace(true);
+        ingresses.iter().for_each(|ingress| ingress.close());
+    }))
 }
 
 /// Receives the messages of other nodes for one range.
 struct Ingress<K, M> {
-    kind: Arc<ShardedKind<K, M>>,
+    myself: std::sync::Weak<Self>,
+    exposure: Arc<Exposure<K, M>>,
     range: Range,
-    /// If `false`, no message of the range is parked.
-    has_parked: bool,
+    /// Held during a direct delivery, so that the task never handles a command at the same time.
+    inbox: Mutex<Inbox<K, M>>,
+    capacity: Notify,
 }
 
-impl<K: RemoteKey, M: RemoteMessage> Actor for Ingress<K, M> {
-    type Msg = IngressMsg<K, M>;
-    type Error = Infallible;
+struct Inbox<K, M> {
+    queue: VecDeque<(IngressMsg<K, M>, Option<MessageContext>)>,
+    has_task: bool,
+    /// If `false` and there is no task, no message of the range is parked.
+    has_parked: bool,
+    is_closed: bool,
+}
+
+impl<K: RemoteKey, M: RemoteMessage> Endpoint<IngressMsg<K, M>> for Ingress<K, M> {
+    #[inline]
+    fn offer(
+        &self,
+        mut message: IngressMsg<K, M>,
+        context: Option<&MessageContext>,
+    ) -> Offered<IngressMsg<K, M>> {
+        let mut inbox = self.inbox.locked();
+        if inbox.is_closed {
+            return Offered::Gone(message);
+        }
+        if inbox.queue.len() >= QUEUE_MAX {
+            return Offered::Full(message);
+        }
+        let mut offered = Offered::Taken;
+        if !inbox.has_task && !inbox.has_parked {
+            message = match message.into_envelope() {
+                Err(command) => IngressMsg::Command(command),
+                Ok((envelope, seen)) => {
+                    match self.exposure.kind.shards().offer_at_once(envelope, context) {
+                        Ok(()) => return Offered::Taken,
+                        Err(NotTaken::NoRoom(envelope)) => {
+                            offered = Offered::Congested;
+                            IngressMsg::envelope(envelope, seen)
+                        }
+                        Err(NotTaken::NotHere(envelope)) => IngressMsg::envelope(envelope, seen),
+                        Err(NotTaken::Refused(_)) => unreachable!("the envelope is returned"),
+                    }
+                }
+            };
+        }
+        let context = context.map(MessageContext::once_more);
+        inbox.queue.push_back((message, context));
+        let had_task = std::mem::replace(&mut inbox.has_task, true);
+        drop(inbox);
+        if !had_task {
+            self.start_task();
+        }
+        offered
+    }
+
+    fn capacity(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async {
+            let notified = self.capacity.notified();
+            if self.inbox.locked().queue.len() >= QUEUE_MAX {
+                notified.await;
+            }
+        })
+    }
+
+    fn undecodable(&self, sender: &NodeId, _: &[u8]) {
+        self.exposure.kind.note_undecodable(&sender.name);
+    }
+}
+
+impl<K: RemoteKey, M: RemoteMessage> Ingress<K, M> {
+    fn new(exposure: &Arc<Exposure<K, M>>, range: Range) -> Arc<Self> {
+        Arc::new_cyclic(|myself| Self {
+            myself: myself.clone(),
+            exposure: exposure.clone(),
+            range,
+            inbox: Mutex::new(Inbox {
+                queue: VecDeque::new(),
+                has_task: false,
+                // An earlier ingress of this range may have parked messages.
+                has_parked: true,
+                is_closed: false,
+            }),
+            capacity: Notify::new(),
+        })
+    }
+
+    #[inline(never)]
+    fn start_task(&self) {
+        let ingress = self.myself.upgrade().expect("the caller has a reference");
+        self.exposure.runtime.spawn(async move {
+            let mut withdrawn = ingress.exposure.is_withdrawn.subscribe();
+            tokio::select! {
+                biased;
+                () = ingress.handle_queue() => {}
+                _ = withdrawn.wait_for(|is_withdrawn| *is_withdrawn) => {}
+            }
+        });
+    }
+
+    async fn handle_queue(&self) {
+        let mut has_parked = self.inbox.locked().has_parked;
+        loop {
+            let (message, context) = {
+                let mut inbox = self.inbox.locked();
+                let Some(next) = inbox.queue.pop_front() else {
+                    (inbox.has_task, inbox.has_parked) = (false, has_parked);
+                    inbox.queue = VecDeque::new();
+                    return;
+                };
+                // Channels that wait are woken when many of their messages fit.
+                if inbox.queue.len() == QUEUE_MAX / 2 {
+                    self.capacity.notify_waiters();
+                }
+                next
+            };
+            let handling = self.handle(message, context, &mut has_parked);
+            // Keys and messages have user code, whose panic must not block the range.
+            if AssertUnwindSafe(handling).catch_unwind().await.is_err() {
+                let kind = &self.exposure.kind;
+                kind.counts.refused.fetch_add(1, Ordering::Relaxed);
+                tracing::error!(kind = kind.name(), range = %self.range, "receiving a message from another node panicked");
+            }
+        }
+    }
 
     async fn handle(
-        &mut self,
+        &self,
         message: IngressMsg<K, M>,
-        cx: &mut Context<Self>,
-    ) -> Result<(), Infallible> {
-        let kind = &self.kind;
-        match message {
-            IngressMsg::Envelope {
-                seen,
-                key,
-                message,
-                guard,
-            } => {
-                let mut envelope = Envelope::new(key, message, None).guarded(guard);
-                envelope.travelling = Travelling::take(cx);
-                kind.receive(self.range, envelope, seen, &mut self.has_parked)
-                    .await;
+        context: Option<MessageContext>,
+        has_parked: &mut bool,
+    ) {
+        let (kind, range) = (&self.exposure.kind, self.range);
+        match message.into_envelope() {
+            Ok((mut envelope, seen)) => {
+                envelope.travelling = context.into();
+                kind.receive(range, envelope, seen, has_parked).await;
             }
             // The commands are boxed, because this future is moved for each message.
-            IngressMsg::Command(Command::Flush { asker, reply }) => {
+            Err(Command::Flush { asker, reply }) => {
                 // If the reply is dropped, the asker repeats the command.
-                if Box::pin(kind.flush_range(self.range, &[], &asker)).await {
+                if Box::pin(kind.flush_range(range, &[], &asker)).await {
                     reply.send(());
                 }
             }
-            IngressMsg::Command(Command::HandOver {
+            Err(Command::HandOver {
                 token,
                 asker,
                 reply,
             }) => {
-                // A range that has begun to close must finish even if this actor is killed, because
-                // the next run of the sharding child waits for it.
-                let (kind, range) = (kind.clone(), self.range);
-                let handoff = async move { kind.hand_over(range, token, &asker).await };
+                // A range that has begun to close must finish even if this task is cancelled,
+                // because the next run of the sharding child waits for it.
+                let exposure = self.exposure.clone();
+                let handoff = async move {
+                    let others = exposure.others.iter();
+                    let others =
+                        others.map(|other| other.hand_over_if_missing(range, token, &asker));
+                    let own = exposure.kind.hand_over(range, token, &asker);
+                    join(own, join_all(others)).await.0
+                };
                 if let Ok(handed_over) = tokio::spawn(handoff).await {
                     reply.send(handed_over);
                 }
             }
         }
-        Ok(())
     }
 
-    fn label(message: &IngressMsg<K, M>) -> &'static str {
-        match message {
-            IngressMsg::Envelope { .. } => "Letter",
-            IngressMsg::Command(Command::Flush { .. }) => "Settle",
-            IngressMsg::Command(Command::HandOver { .. }) => "HandOver",
+    /// Refuses further messages, and turns the queued ones into dead letters.
+    fn close(&self) {
+        let queued = {
+            let mut inbox = self.inbox.locked();
+            inbox.is_closed = true;
+            std::mem::take(&mut inbox.queue)
+        };
+        self.capacity.notify_waiters();
+        let kind = &self.exposure.kind;
+        for (message, context) in queued {
+            match message.into_envelope() {
+                Ok((Envelope { key, message, .. }, _)) => {
+                    kind.counts.refused.fetch_add(1, Ordering::Relaxed);
+                    let path = || kind.attached().0.path_of(&key);
+                    let (system, reason) = (kind.state.node.system(), DeadLetterReason::Gone);
+                    guest::discard(system, path, message, context.into(), reason);
+                }
+                Err(command) => guest::refuse(AskError::Dead, command),
+            }
         }
     }
 }
 
 /// Receives the messages that were queued at previous owners. It never waits.
-struct HandoffReceiver<K, M>(Arc<ShardedKind<K, M>>);
-
-impl<K: RemoteKey, M: RemoteMessage> Actor for HandoffReceiver<K, M> {
-    type Msg = HandoffMsg<K, M>;
-    type Error = Infallible;
-
-    async fn handle(
-        &mut self,
+impl<K: RemoteKey, M: RemoteMessage> Endpoint<HandoffMsg<K, M>> for Exposure<K, M> {
+    fn offer(
+        &self,
         handoff: HandoffMsg<K, M>,
-        cx: &mut Context<Self>,
-    ) -> Result<(), Infallible> {
-        let (kind, range, token) = (&self.0, handoff.range, handoff.token);
-        let IngressMsg::Envelope {
-            key,
-            message,
-            guard,
-            ..
-        } = handoff.envelope
-        else {
-            return Ok(());
+        context: Option<&MessageContext>,
+    ) -> Offered<HandoffMsg<K, M>> {
+        if *self.is_withdrawn.borrow() {
+            return Offered::Gone(handoff);
+        }
+        let (kind, range, token) = (&self.kind, handoff.range, handoff.token);
+        let Ok((mut envelope, _)) = handoff.envelope.into_envelope() else {
+            return Offered::Taken;
         };
         // The sender has another key type. Such a message would block the range's queue.
-        if Range::of(ShardId::of(&key)) != range {
+        if Range::of(ShardId::of(&envelope.key)) != range {
             kind.counts.refused.fetch_add(1, Ordering::Relaxed);
-            return Ok(());
+            kind.skip_handed_over(range, token);
+            return Offered::Taken;
         }
-        let context = Travelling::take(cx).into_context();
-        let envelope = Envelope::new(key, message, context).guarded(guard);
+        envelope.travelling = context.map(MessageContext::once_more).into();
         if kind.stage(range) == Stage::Taken(token) {
             let mut received = kind.received.locked();
-            received.entry((range, token)).or_default().push(envelope);
+            let received = received.entry((range, token)).or_default();
+            received.push(Some(envelope));
         } else {
             // It has arrived too late, or the range is moving on to another node.
-            kind.queue(range).pending.locked().push_back(envelope);
+            kind.queue(range).pending().messages.push_back(envelope);
+            let _runtime = self.runtime.enter();
             kind.forward_pending(range);
         }
         kind.changed();
-        Ok(())
+        Offered::Taken
+    }
+
+    fn capacity(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async {})
+    }
+
+    fn undecodable(&self, sender: &NodeId, payload: &[u8]) {
+        self.kind.note_undecodable(&sender.name);
+        if let Ok((range, token, _)) = handoff_of(payload) {
+            self.kind.skip_handed_over(range, token);
+        }
     }
 }

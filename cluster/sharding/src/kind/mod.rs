@@ -10,11 +10,15 @@ mod flush;
 mod handoff;
 mod ingress;
 mod parking;
+mod queue;
 mod receive;
 mod send;
+mod shape;
+mod versions;
 mod wire;
 
 pub(crate) use self::send::Router;
+pub(crate) use self::versions::expose_types;
 
 use std::collections::HashMap;
 use std::sync::atomic::AtomicU64;
@@ -26,28 +30,32 @@ use serde::de::DeserializeOwned;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use treewarden_base::sync::MutexExt;
-use treewarden_cluster::membership::NodeId;
 use treewarden_cluster::remote::RemoteMessage;
 use treewarden_entities::internal::{Envelope, OpenShardError, Shards};
 use treewarden_entities::{Entities, Key, ShardId};
 use treewarden_runtime::Failure;
 
+use self::queue::Outbound;
 use self::receive::Parked;
-use self::send::SendQueue;
+use self::versions::{MessageType, Relations};
 use self::wire::HandoffSummary;
 use crate::control::Exposed;
 use crate::holdings::{Holdings, Stage};
 use crate::state::NodeState;
 use crate::stores::Stores;
-use crate::table::{RANGES, Range};
+use crate::table::{Owner, RANGES, Range};
+
+/// The last segment of the name under which the receiver of handed-off messages is exposed.
+const HANDOFF_SEGMENT: &str = "parcels";
 
 /// An entity [`Key`] that can be sent to other nodes. Every key with `serde` support implements it.
 pub trait RemoteKey: Key + Serialize + DeserializeOwned {}
 
 impl<K: Key + Serialize + DeserializeOwned> RemoteKey for K {}
 
-/// Messages from previous owners, by their range and the fencing token of the move.
-type Received<K, M> = HashMap<(Range, u64), Vec<Envelope<K, M>>>;
+/// Messages from previous owners, by their range and the fencing token of the move. `None` stands
+/// for a message that this node has refused.
+type Received<K, M> = HashMap<(Range, u64), Vec<Option<Envelope<K, M>>>>;
 
 /// The state of one entity type on this node.
 pub(crate) struct ShardedKind<K, M> {
@@ -65,12 +73,12 @@ pub(crate) struct ShardedKind<K, M> {
     /// The latest handoff of each range from this node, with its fencing token.
     handed_over: Mutex<HashMap<Range, (u64, HandoffSummary)>>,
     received: Mutex<Received<K, M>>,
-    queues: Vec<SendQueue<K, M>>,
+    outbound: Arc<Outbound<K, M>>,
+    relations: Relations,
     parked: Vec<Parked<K, M>>,
-    /// Signals the changes that a waiting message may depend on. `changes` counts them.
+    /// Signals the changes that a waiting message may depend on.
     news: watch::Sender<()>,
-    changes: AtomicU64,
-    counts: Counts,
+    counts: Arc<Counts>,
     myself: Weak<Self>,
 }
 
@@ -96,6 +104,8 @@ pub(crate) struct Counts {
     pub(crate) unowned: AtomicU64,
     /// Accepted on this node, and not delivered to the next owner.
     pub(crate) lost: AtomicU64,
+    /// Not sent or not decoded, because the two nodes run different versions of the program.
+    pub(crate) incompatible: AtomicU64,
 }
 
 /// A [`ShardedKind`] without its key and message types.
@@ -104,7 +114,8 @@ pub(crate) trait AnyKind: Send + Sync {
     /// Returns the shard of the key with this text form, or `None` if the text is not a key.
     fn shard_of(&self, key: &str) -> Option<ShardId>;
     /// Accepts messages from other nodes until the result is dropped.
-    fn expose(&self) -> Result<Vec<Exposed>, Failure>;
+    fn expose(&self, all: &[Arc<dyn AnyKind>]) -> Result<Exposed, Failure>;
+    fn message_type(&self) -> MessageType;
     /// Applies a change of the assignment or the session.
     fn follow(&self);
     /// Returns the open ranges with their fencing tokens.
@@ -116,8 +127,17 @@ pub(crate) trait AnyKind: Send + Sync {
     fn open_error(&self) -> Option<OpenShardError>;
     /// Reopens the shards that a restart of the entities' hosts has closed.
     fn reopen_all(&self) -> BoxFuture<'_, ()>;
-    /// Returns why `node` rejects the messages of this entity type, if it does.
-    fn rejection<'a>(&'a self, node: &'a NodeId) -> BoxFuture<'a, Option<String>>;
+    /// Returns an owner that has recently been unable to take a message, with the reason.
+    fn rejection(&self) -> Option<String>;
+    /// Asks `owner` for its version of this entity type. Returns whether that is known now.
+    fn learn_version<'a>(&'a self, owner: &'a Owner) -> BoxFuture<'a, bool>;
+    /// Closes a range if its next owner lacks this entity type, and so will not request it.
+    fn hand_over_if_missing<'a>(
+        &'a self,
+        range: Range,
+        token: u64,
+        next: &'a Owner,
+    ) -> BoxFuture<'a, ()>;
     fn stores(&self) -> Option<&Stores>;
     /// Returns its stores, unless it shares them with a type that reports their health.
     fn reported_stores(&self) -> Option<&Stores> {
@@ -135,6 +155,7 @@ pub(crate) trait AnyKind: Send + Sync {
 
 impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     pub(crate) fn new(state: Arc<NodeState>, stores: Option<Stores>) -> Arc<Self> {
+        let counts: Arc<Counts> = Arc::default();
         Arc::new_cyclic(|myself| Self {
             parked: (0..RANGES).map(|_| Parked::new(&state.config)).collect(),
             state,
@@ -146,10 +167,10 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             open_error: Mutex::default(),
             handed_over: Mutex::default(),
             received: Mutex::default(),
-            queues: (0..RANGES).map(|_| SendQueue::default()).collect(),
+            outbound: Arc::new(Outbound::new(counts.clone())),
+            relations: Relations::default(),
             news: watch::Sender::new(()),
-            changes: AtomicU64::new(0),
-            counts: Counts::default(),
+            counts,
             myself: myself.clone(),
         })
     }
@@ -179,22 +200,14 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         self.myself.upgrade().expect("the caller has a reference")
     }
 
-    /// Returns the name under which the ingress actor of a range is exposed.
-    fn ingress_name(&self, range: Range) -> String {
-        format!(
-            "sharding/{}/{}/{range}",
-            self.state.config.name,
-            self.name()
-        )
+    /// Returns the common start of the names of its endpoints.
+    fn endpoint_prefix(&self) -> String {
+        format!("sharding/{}/{}", self.state.config.name, self.name())
     }
 
     /// Returns the name under which the receiver of handed-off messages is exposed.
     fn handoff_name(&self) -> String {
-        format!(
-            "sharding/{}/{}/parcels",
-            self.state.config.name,
-            self.name()
-        )
+        format!("{}/{HANDOFF_SEGMENT}", self.endpoint_prefix())
     }
 }
 
@@ -207,8 +220,12 @@ impl<K: RemoteKey, M: RemoteMessage> AnyKind for ShardedKind<K, M> {
         K::parse(key).map(|key| ShardId::of(&key))
     }
 
-    fn expose(&self) -> Result<Vec<Exposed>, Failure> {
-        ingress::expose(&self.myself())
+    fn expose(&self, all: &[Arc<dyn AnyKind>]) -> Result<Exposed, Failure> {
+        ingress::expose(&self.myself(), all)
+    }
+
+    fn message_type(&self) -> MessageType {
+        MessageType::of::<M>()
     }
 
     fn follow(&self) {
@@ -242,8 +259,21 @@ impl<K: RemoteKey, M: RemoteMessage> AnyKind for ShardedKind<K, M> {
         })
     }
 
-    fn rejection<'a>(&'a self, node: &'a NodeId) -> BoxFuture<'a, Option<String>> {
-        Box::pin(ingress::rejection(self, node))
+    fn rejection(&self) -> Option<String> {
+        self.recent_rejection()
+    }
+
+    fn learn_version<'a>(&'a self, owner: &'a Owner) -> BoxFuture<'a, bool> {
+        Box::pin(async { self.relation(owner).await.is_ok() })
+    }
+
+    fn hand_over_if_missing<'a>(
+        &'a self,
+        range: Range,
+        token: u64,
+        next: &'a Owner,
+    ) -> BoxFuture<'a, ()> {
+        Box::pin(self.hand_over_if_missing(range, token, next))
     }
 
     fn stores(&self) -> Option<&Stores> {

@@ -5,7 +5,7 @@
 //! |---|---|
 //! | has capacity | parked |
 //! | is full, and the range is moving | parked, up to a higher bound |
-//! | is full, and the entity makes progress | held by the ingress actor (backpressure) |
+//! | is full, and the entity makes progress | held by the ingress (backpressure) |
 //! | is full, and the entity has stalled | refused |
 //! | has timed out | refused, like those in the queue |
 //!

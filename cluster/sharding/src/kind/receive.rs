@@ -1,11 +1,11 @@
-//! Delivers the messages of an ingress actor to their entities, directly or through the range's
+//! Delivers the messages of an ingress to their entities, directly or through the range's
 //! [parking](super::parking).
 //!
 //! Invariants:
 //!
-//! - Only the ingress actor parks messages. Each key's queue has a task that delivers them, taking
+//! - Only the ingress parks messages. Each key's queue has a task that delivers them, taking
 //!   turns with the senders on this node.
-//! - Messages that arrive early for a redirected range are parked too, so that the actor does not
+//! - Messages that arrive early for a redirected range are parked too, so that the ingress does not
 //!   block.
 //! - A parked message is either in the parking or held by the task that has [`Parked::passing`].
 //!   The task that closes a range therefore finds all of them.
@@ -42,7 +42,7 @@ pub(super) struct Parked<K, M> {
     parking: Mutex<Parking<KeyHash, Envelope<K, M>>>,
     /// Held while a message is taken out and delivered. Its holder never waits for an entity.
     pub(super) passing: tokio::sync::Mutex<()>,
-    /// Wakes the ingress actor when a waiting message may be admitted.
+    /// Wakes the ingress when a waiting message may be admitted.
     changed: Notify,
 }
 
@@ -62,7 +62,7 @@ impl<K, M> Parked<K, M> {
 }
 
 impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
-    /// Delivers, parks or forwards a message. `has_parked` belongs to the ingress actor, and saves
+    /// Delivers, parks or forwards a message. `has_parked` belongs to the ingress, and saves
     /// a lock while nothing is parked.
     ///
     /// The rare paths are boxed, because this future is moved for each message.
@@ -228,25 +228,25 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     pub(super) fn unpark(&self, range: Range) {
         let parked = self.parked(range);
         {
-            // Both locks are held, so that the ingress actor always finds the messages in one
+            // Both locks are held, so that the ingress always finds the messages in one
             // place.
             let mut parking = parked.parking.locked();
             self.queue(range)
-                .pending
-                .locked()
+                .pending()
+                .messages
                 .extend(parking.take_all());
         }
         parked.changed.notify_one();
     }
 
-    /// Does the same for a queue that the ingress actor created just as the range closed.
+    /// Does the same for a queue that the ingress created just as the range closed.
     fn unpark_late(&self, range: Range, hash: KeyHash) {
         let parked = self.parked(range);
         {
             let mut parking = parked.parking.locked();
             self.queue(range)
-                .pending
-                .locked()
+                .pending()
+                .messages
                 .extend(parking.take(&hash));
         }
         parked.changed.notify_one();

@@ -4,19 +4,21 @@
 //! messages, which an entity of this node accepted but did not handle, and then its own message. No
 //! task holds the lock while the range has no owner, or while it waits for an entity of this node.
 
-use std::collections::VecDeque;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use tokio::sync::{MutexGuard, watch};
+use tokio::sync::watch;
+use tokio::task::coop::consume_budget;
 use tokio::time::{Instant, timeout_at};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::{RemoteMessage, RemoteRef, RemoteTellError};
 use treewarden_entities::ShardId;
-use treewarden_entities::internal::{RemoteShards, ReplyGuard, Session, Telling, Undelivered};
+use treewarden_entities::internal::{RemoteShards, Session, Telling, Undelivered};
 use treewarden_runtime::{MessageContext, TellError};
 
+use super::queue::{Outbound, RouteState, SendQueue, Target, returned};
+use super::versions::Relation;
 use super::wire::IngressMsg;
 use super::{Envelope, RemoteKey, ShardedKind};
 use crate::holdings::Stage;
@@ -26,84 +28,6 @@ use crate::table::{Owner, Range};
 
 /// The longest pause between two attempts to send. A new assignment ends the pause early.
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
-
-/// The outgoing messages of one range.
-pub(super) struct SendQueue<K, M> {
-    route: tokio::sync::Mutex<RouteState<K, M>>,
-    /// Set when the range has been opened here, which proves that all messages sent for it have
-    /// arrived. The next holder of the route lock applies it, so opening never waits for the lock.
-    is_flushed: AtomicBool,
-    /// Whether a background task is flushing the range.
-    pub(super) is_flushing: AtomicBool,
-    /// Messages that were accepted on this node. They are sent before any other message.
-    pub(super) pending: Mutex<VecDeque<Envelope<K, M>>>,
-}
-
-impl<K, M> Default for SendQueue<K, M> {
-    fn default() -> Self {
-        Self {
-            route: tokio::sync::Mutex::new(RouteState {
-                history: Route::default(),
-                target: None,
-            }),
-            is_flushed: AtomicBool::new(false),
-            is_flushing: AtomicBool::new(false),
-            pending: Mutex::default(),
-        }
-    }
-}
-
-impl<K, M> SendQueue<K, M> {
-    pub(super) async fn lock(&self) -> MutexGuard<'_, RouteState<K, M>> {
-        self.refresh(self.route.lock().await)
-    }
-
-    /// Returns the route lock if no message is ahead of a new one.
-    fn try_lock_idle(&self) -> Option<MutexGuard<'_, RouteState<K, M>>> {
-        let route = self.route.try_lock().ok()?;
-        let is_idle = self.pending.locked().is_empty();
-        is_idle.then(|| self.refresh(route))
-    }
-
-    pub(super) fn mark_flushed(&self) {
-        self.is_flushed.store(true, Ordering::Release);
-    }
-
-    fn refresh<'g>(
-        &self,
-        mut route: MutexGuard<'g, RouteState<K, M>>,
-    ) -> MutexGuard<'g, RouteState<K, M>> {
-        if self.is_flushed.load(Ordering::Acquire) {
-            self.is_flushed.store(false, Ordering::Relaxed);
-            route.flushed();
-        }
-        route
-    }
-}
-
-/// The destination of a range's messages.
-pub(super) struct RouteState<K, M> {
-    pub(super) history: Route,
-    target: Option<Target<K, M>>,
-}
-
-impl<K, M> RouteState<K, M> {
-    /// Records that all messages sent so far have arrived or are lost.
-    pub(super) fn flushed(&mut self) {
-        self.history.flushed();
-        self.target = None;
-    }
-}
-
-/// A cached routing decision.
-struct Target<K, M> {
-    owner: Owner,
-    ingress: RemoteRef<IngressMsg<K, M>>,
-    /// The version of the assignment that it is based on.
-    version: u64,
-    /// It is valid while the [change counter](ShardedKind::changed) has this value.
-    changes: u64,
-}
 
 /// The result of one attempt to send a message.
 enum Attempt<K, M> {
@@ -119,7 +43,7 @@ enum Attempt<K, M> {
 pub(super) enum Sender {
     /// A caller on this node.
     Local,
-    /// The ingress actor of the range. The sending node knew the assignment of version `seen`.
+    /// The ingress of the range. The sending node knew the assignment of version `seen`.
     Ingress { seen: u64 },
 }
 
@@ -128,17 +52,29 @@ pub(super) enum Forwarded<K, M> {
     Sent,
     /// The range is open on this node.
     Here(Envelope<K, M>),
-    /// The range is not open yet, and the ingress actor [must not wait](ShardedKind::must_not_wait).
+    /// The range is not open yet, and the ingress [must not wait](ShardedKind::must_not_wait).
     Early(Envelope<K, M>),
 }
 
 /// Takes the messages for shards that are not on this node.
 ///
 /// The reference is weak because the [`ShardedKind`] owns the entities, which own the router.
-pub(crate) struct Router<K, M>(pub(crate) Weak<ShardedKind<K, M>>);
+pub(crate) struct Router<K, M>(Weak<ShardedKind<K, M>>, Arc<Outbound<K, M>>);
+
+impl<K, M> Router<K, M> {
+    pub(crate) fn new(kind: &Arc<ShardedKind<K, M>>) -> Self {
+        Self(Arc::downgrade(kind), kind.outbound.clone())
+    }
+}
 
 impl<K: RemoteKey, M: RemoteMessage> RemoteShards<K, M> for Router<K, M> {
     fn tell(&self, envelope: Envelope<K, M>) -> Telling<'_, M> {
+        let Err(envelope) = self.tell_at_once(ShardId::of(&envelope.key), envelope) else {
+            return Box::pin(async {
+                consume_budget().await;
+                Ok(())
+            });
+        };
         Box::pin(async move {
             match self.0.upgrade() {
                 Some(kind) => kind.send(envelope).await,
@@ -147,11 +83,9 @@ impl<K: RemoteKey, M: RemoteMessage> RemoteShards<K, M> for Router<K, M> {
         })
     }
 
+    #[inline]
     fn tell_at_once(&self, shard: ShardId, envelope: Envelope<K, M>) -> Result<(), Envelope<K, M>> {
-        match self.0.upgrade() {
-            Some(kind) => kind.send_at_once(Range::of(shard), envelope),
-            None => Err(envelope),
-        }
+        self.1.send_at_once(Range::of(shard), envelope)
     }
 
     fn try_tell(&self, envelope: Envelope<K, M>) -> Result<(), TellError<M>> {
@@ -184,7 +118,7 @@ impl<K: RemoteKey, M: RemoteMessage> RemoteShards<K, M> for Router<K, M> {
 impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     /// Invalidates the cached routes, and wakes the tasks that wait for a change.
     pub(super) fn changed(&self) {
-        self.changes.fetch_add(1, Ordering::Release);
+        self.outbound.changes.fetch_add(1, Ordering::Release);
         self.news.send_replace(());
     }
 
@@ -193,11 +127,12 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         let range = Range::of(ShardId::of(&envelope.key));
         while let Forwarded::Here(local) = self.forward(range, envelope, Sender::Local).await? {
             match self.shards().deliver(local).await {
-                Ok(()) => break,
+                Ok(()) => return Ok(()),
                 Err(Undelivered::Refused(error)) => return Err(error),
                 Err(Undelivered::NotHere(back)) => envelope = back,
             }
         }
+        self.queue(range).arm();
         Ok(())
     }
 
@@ -245,10 +180,10 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         }
     }
 
-    /// Returns whether an ingress actor would deadlock if it waited for this range to open.
+    /// Returns whether an ingress would deadlock if it waited for this range to open.
     ///
     /// After a redirected move, this node's handoff request is queued behind messages that the
-    /// previous owner forwards to this very actor.
+    /// previous owner forwards to this very ingress.
     pub(super) fn must_not_wait(&self, range: Range) -> bool {
         matches!(self.stage(range), Stage::Taken(_))
             && self.state.table().place(range).is_rerouted()
@@ -256,13 +191,13 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
 
     /// Sends the pending messages. Returns `false` if no node can take them now.
     pub(super) async fn send_pending(&self, range: Range, route: &mut RouteState<K, M>) -> bool {
-        let pending = &self.queue(range).pending;
-        while !pending.locked().is_empty() {
+        let queue = self.queue(range);
+        while !queue.pending().messages.is_empty() {
             // A range that is closing or opening can still add messages.
             if matches!(self.stage(range), Stage::Closing(_) | Stage::Taken(_)) {
                 return false;
             }
-            let Some(envelope) = pending.locked().pop_front() else {
+            let Some(envelope) = queue.pending().messages.pop_front() else {
                 break;
             };
             let sent = match self.attempt(range, route, envelope, 0).await {
@@ -276,7 +211,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                     self.counts.lost.fetch_add(1, Ordering::Relaxed);
                 }
                 Err(Undelivered::NotHere(envelope)) => {
-                    pending.locked().push_front(envelope);
+                    queue.pending().messages.push_front(envelope);
                     return false;
                 }
             }
@@ -308,9 +243,9 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         seen: u64,
     ) -> Attempt<K, M> {
         loop {
-            let changes = self.changes.load(Ordering::Acquire);
+            let changes = self.outbound.changes.load(Ordering::Acquire);
             let is_valid =
-                |target: &Target<K, M>| target.changes == changes && target.version >= seen;
+                |target: &Arc<Target<K, M>>| target.changes == changes && target.version >= seen;
             if route.target.as_ref().is_some_and(is_valid) {
                 return self.tell(range, route, envelope).await;
             }
@@ -330,8 +265,18 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                     }
                 }
                 Next::To(owner) => {
-                    self.set_target(range, route, owner, version, changes);
-                    return self.tell(range, route, envelope).await;
+                    if let Some(relation) = self.known_relation(&owner) {
+                        self.set_target(range, route, (owner, relation), version, changes);
+                        return self.tell(range, route, envelope).await;
+                    }
+                    let is_learned = tokio::select! {
+                        relation = self.relation(&owner) => relation.is_ok(),
+                        () = self.state.until_elsewhere(range, &owner) => false,
+                    };
+                    // The route may have changed during the wait.
+                    if !is_learned || self.known_relation(&owner).is_none() {
+                        return Attempt::Later(envelope);
+                    }
                 }
             }
         }
@@ -341,50 +286,22 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         &self,
         range: Range,
         route: &mut RouteState<K, M>,
-        owner: Owner,
+        (owner, relation): (Owner, Relation),
         version: u64,
         changes: u64,
     ) {
         let before = route.target.take().filter(|target| target.owner == owner);
         let ingress = match before {
-            Some(target) => target.ingress,
+            Some(target) => target.ingress.clone(),
             None => self.ingress(&owner, range),
         };
-        route.target = Some(Target {
+        route.target = Some(Arc::new(Target {
             owner,
+            relation,
             ingress,
             version,
             changes,
-        });
-    }
-
-    /// The fast path: sends a message to the cached target if that needs no waiting.
-    fn send_at_once(&self, range: Range, envelope: Envelope<K, M>) -> Result<(), Envelope<K, M>> {
-        // A full connection would not return the message's context.
-        if envelope.travelling.get().is_some() {
-            return Err(envelope);
-        }
-        let Some(mut route) = self.queue(range).try_lock_idle() else {
-            return Err(envelope);
-        };
-        let RouteState { history, target } = &mut *route;
-        let changes = self.changes.load(Ordering::Acquire);
-        let Some(target) = target.as_ref().filter(|target| target.changes == changes) else {
-            return Err(envelope);
-        };
-        match target.ingress.try_tell(IngressMsg::Envelope {
-            seen: target.version,
-            key: envelope.key,
-            message: envelope.message,
-            guard: envelope.guard,
-        }) {
-            Ok(()) => {
-                history.sent(&target.owner);
-                self.counts.sent.fetch_add(1, Ordering::Relaxed);
-                Ok(())
-            }
-            Err(error) => Err(returned(error)),
-        }
+        }));
     }
 
     async fn tell(
@@ -395,12 +312,10 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     ) -> Attempt<K, M> {
         let RouteState { history, target } = route;
         let target = target.as_ref().expect("the caller has set the target");
-        let context = envelope.travelling.into_context();
-        let message = IngressMsg::Envelope {
-            seen: target.version,
-            key: envelope.key,
-            message: envelope.message,
-            guard: envelope.guard,
+        let to = (&target.owner, target.relation);
+        let (message, context) = match self.wrap(to, target.version, envelope) {
+            Ok(wrapped) => wrapped,
+            Err(result) => return Attempt::Done(result),
         };
         // Record it first, because the message may be in flight when this future is dropped.
         history.sent(&target.owner);
@@ -435,12 +350,16 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         let Some(mut route) = self.queue(range).try_lock_idle() else {
             return Err(TellError::Full(envelope.message));
         };
-        let changes = self.changes.load(Ordering::Acquire);
-        let is_stale = |target: &Target<K, M>| target.changes != changes;
+        let changes = self.outbound.changes.load(Ordering::Acquire);
+        let is_stale = |target: &Arc<Target<K, M>>| target.changes != changes;
         if route.target.as_ref().is_none_or(is_stale) {
             match self.next(range, &mut route.history, 0) {
                 (Next::To(owner), version) => {
-                    self.set_target(range, &mut route, owner, version, changes);
+                    // The service task asks each new owner.
+                    let Some(relation) = self.known_relation(&owner) else {
+                        return Err(TellError::Full(envelope.message));
+                    };
+                    self.set_target(range, &mut route, (owner, relation), version, changes);
                 }
                 (Next::Here, _) => {
                     let delivered = self.shards().try_deliver(envelope);
@@ -459,12 +378,10 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         }
         let RouteState { history, target } = &mut *route;
         let target = target.as_ref().expect("the target was set above");
-        let (key, message, context) = envelope.into_parts();
-        let message = IngressMsg::Envelope {
-            seen: target.version,
-            key,
-            message,
-            guard: ReplyGuard::default(),
+        let to = (&target.owner, target.relation);
+        let (message, context) = match self.wrap(to, target.version, envelope) {
+            Ok(wrapped) => wrapped,
+            Err(result) => return result,
         };
         let result = match context {
             Some(context) => target.ingress.try_tell_with(message, context),
@@ -504,7 +421,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         if envelopes.is_empty() {
             return;
         }
-        self.queue(range).pending.locked().extend(envelopes);
+        self.queue(range).pending().messages.extend(envelopes);
         if !matches!(self.stage(range), Stage::Closing(_)) {
             self.forward_pending(range);
         }
@@ -512,7 +429,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
 
     /// Sends the pending messages in the background, as soon as a node can take them.
     pub(super) fn forward_pending(&self, range: Range) {
-        if self.queue(range).pending.locked().is_empty() {
+        if self.queue(range).pending().messages.is_empty() {
             return;
         }
         let kind: Arc<Self> = self.myself();
@@ -527,14 +444,14 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 drop(route);
                 let _ = tokio::time::timeout(RETRY_PAUSE, news.changed()).await;
             }
-            let lost = std::mem::take(&mut *kind.queue(range).pending.locked()).len() as u64;
+            let lost = std::mem::take(&mut kind.queue(range).pending().messages).len() as u64;
             kind.counts.lost.fetch_add(lost, Ordering::Relaxed);
             tracing::warn!(kind = kind.name(), %range, lost, "dropped accepted messages, because no node took over their range in time");
         });
     }
 
     pub(super) fn queue(&self, range: Range) -> &SendQueue<K, M> {
-        &self.queues[range.index()]
+        self.outbound.queue(range)
     }
 
     pub(super) fn stage(&self, range: Range) -> Stage {
@@ -542,20 +459,6 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     }
 
     pub(super) fn ingress(&self, owner: &Owner, range: Range) -> RemoteRef<IngressMsg<K, M>> {
-        let name = self.ingress_name(range);
-        self.state.node.remote(&owner.node, &name)
+        self.endpoint(owner, &format!("{}/{range}", self.endpoint_prefix()))
     }
-}
-
-fn returned<K, M>(error: RemoteTellError<IngressMsg<K, M>>) -> Envelope<K, M> {
-    let IngressMsg::Envelope {
-        key,
-        message,
-        guard,
-        ..
-    } = error.into_message()
-    else {
-        unreachable!("the error returns the message that was sent");
-    };
-    Envelope::new(key, message, None).guarded(guard)
 }

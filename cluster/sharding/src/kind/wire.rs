@@ -1,7 +1,7 @@
 //! The wire format of the messages for an entity type. The order of variants and fields is fixed.
 //!
-//! Each range has its own ingress actor on each node. Ranges therefore do not delay each other, and
-//! a full mailbox applies backpressure only to the senders of its range.
+//! Each range has its own ingress and channel on each node. Ranges therefore do not delay each
+//! other, and a full ingress applies backpressure only to the senders of its range.
 
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -9,14 +9,15 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::membership::NodeName;
-use treewarden_cluster::remote::{CodecError, OpenRefusal, Payload, RemoteMessage};
+use treewarden_cluster::remote::{CodecError, Payload, RemoteMessage};
 use treewarden_entities::internal::ReplyGuard;
 use treewarden_runtime::Reply;
 use treewarden_runtime::plumbing::wire::{self, ReplySource};
 
+use super::{Envelope, shape};
 use crate::table::{Owner, Range};
 
-/// A message for an ingress actor. Commands share the channel, so they arrive after all earlier
+/// A message for an ingress. Commands share the channel, so they arrive after all earlier
 /// messages of the sending node.
 #[derive(Serialize, Deserialize)]
 pub(crate) enum IngressMsg<K, M> {
@@ -26,11 +27,42 @@ pub(crate) enum IngressMsg<K, M> {
         seen: u64,
         key: K,
         message: M,
+        /// The [shape] of the message, if the receiver has another version of its type.
+        shape: Option<u64>,
         /// Armed by the decoder if the message contains a reply. It is not sent.
         #[serde(skip)]
         guard: ReplyGuard,
     },
     Command(Command),
+}
+
+impl<K, M> IngressMsg<K, M> {
+    /// Wraps a message without its context, for a node with the same message version.
+    #[inline]
+    pub(super) fn envelope(envelope: Envelope<K, M>, seen: u64) -> Self {
+        Self::Envelope {
+            seen,
+            key: envelope.key,
+            message: envelope.message,
+            shape: None,
+            guard: envelope.guard,
+        }
+    }
+
+    /// Returns the message for an entity, and the version of the assignment by which it was routed.
+    #[inline]
+    pub(super) fn into_envelope(self) -> Result<(Envelope<K, M>, u64), Command> {
+        match self {
+            Self::Envelope {
+                seen,
+                key,
+                message,
+                guard,
+                ..
+            } => Ok((Envelope::new(key, message, None).guarded(guard), seen)),
+            Self::Command(command) => Err(command),
+        }
+    }
 }
 
 #[derive(Serialize, Deserialize)]
@@ -74,28 +106,22 @@ pub(crate) struct HandoffSummary {
 /// The start of an encoded [`IngressMsg`]. An entity's message follows in its own encoding.
 #[derive(Serialize, Deserialize)]
 enum Head<K> {
-    Envelope { seen: u64, key: K },
+    Envelope {
+        seen: u64,
+        key: K,
+    },
     Command,
+    /// Earlier releases do not have this variant.
+    Shaped {
+        seen: u64,
+        key: K,
+        shape: u64,
+    },
 }
 
 /// Set in the message version, so that a plain reference to the message type cannot reach an
-/// ingress actor.
-const INGRESS_FLAG: u32 = 1 << 31;
-
-/// Explains why a node rejects the messages of an entity type, as a predicate of that node.
-pub(super) fn describe<M: RemoteMessage>(refusal: OpenRefusal) -> String {
-    match refusal {
-        OpenRefusal::UnknownTarget => "does not run this entity type".into(),
-        OpenRefusal::WrongType => format!("expects another message type than {:?}", M::NAME),
-        OpenRefusal::WrongVersion { takes } => format!(
-            "expects version {} of {:?}, and this node sends version {}",
-            takes & !INGRESS_FLAG,
-            M::NAME,
-            M::VERSION
-        ),
-        other => format!("refuses the channel: {other:?}"),
-    }
-}
+/// ingress.
+pub(super) const INGRESS_FLAG: u32 = 1 << 31;
 
 impl<K, M> RemoteMessage for IngressMsg<K, M>
 where
@@ -108,11 +134,19 @@ where
     fn encode(&self, out: &mut Payload) -> Result<(), CodecError> {
         match self {
             Self::Envelope {
-                seen, key, message, ..
+                seen,
+                key,
+                message,
+                shape,
+                ..
             } => {
-                // Ingress actors encode messages too, and must survive a panic in user code.
+                let head = match (*seen, *shape) {
+                    (seen, None) => HeadRef::Envelope { seen, key },
+                    (seen, Some(shape)) => HeadRef::Shaped { seen, key, shape },
+                };
+                // Internal tasks encode messages too, and must survive a panic in user code.
                 let encoded = catch_unwind(AssertUnwindSafe(|| {
-                    out.postcard(&HeadRef::Envelope { seen: *seen, key })?;
+                    out.postcard(&head)?;
                     message.encode(out)
                 }));
                 encoded.unwrap_or_else(|_| Err(CodecError::Failed("its encoder panicked".into())))
@@ -124,22 +158,73 @@ where
         }
     }
 
+    #[inline]
     fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
+        Self::decode_from(bytes, false)
+    }
+}
+
+/// A message that can be decoded from a sender with another message type or version.
+pub(super) trait Versioned: RemoteMessage {
+    fn decode_from(bytes: &[u8], is_foreign: bool) -> Result<Self, CodecError>;
+}
+
+impl<K, M> Versioned for IngressMsg<K, M>
+where
+    K: Serialize + DeserializeOwned + Send + 'static,
+    M: RemoteMessage,
+{
+    #[inline]
+    fn decode_from(bytes: &[u8], is_foreign: bool) -> Result<Self, CodecError> {
         let failed = |error: wire::codec::Error| CodecError::Failed(error.to_string());
+        let other_version = || CodecError::Failed("it is of another version".into());
         let (head, rest) = wire::codec::take_from_bytes::<Head<K>>(bytes).map_err(failed)?;
-        match head {
-            Head::Envelope { seen, key } => {
-                let message = wire::intercept(guard_reply, || M::decode(rest));
-                let guard = DECODING.take();
-                Ok(Self::Envelope {
-                    seen,
-                    key,
-                    message: message?,
-                    guard,
-                })
+        let (seen, key, shape) = match head {
+            Head::Envelope { .. } if is_foreign => return Err(other_version()),
+            Head::Envelope { seen, key } => (seen, key, None),
+            Head::Shaped { seen, key, shape } => (seen, key, Some(shape)),
+            Head::Command => {
+                return treewarden_cluster::remote::from_postcard(rest).map(Self::Command);
             }
-            Head::Command => treewarden_cluster::remote::from_postcard(rest).map(Self::Command),
+        };
+        let message = wire::intercept(guard_reply, || M::decode(rest));
+        let (guard, message) = (DECODING.take(), message?);
+        if shape.is_some_and(|shape| shape != shape::of(&message)) {
+            return Err(other_version());
         }
+        Ok(Self::Envelope {
+            seen,
+            key,
+            message,
+            shape,
+            guard,
+        })
+    }
+}
+
+/// A message on a channel that was opened with another message type or version. It is a command, or
+/// it has a [shape].
+#[derive(Serialize, Deserialize)]
+pub(super) struct Foreign<T>(T);
+
+impl<T: Versioned> RemoteMessage for Foreign<T> {
+    const NAME: &'static str = T::NAME;
+    const VERSION: u32 = T::VERSION;
+
+    fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
+        T::decode_from(bytes, true).map(Self)
+    }
+}
+
+impl<K, M> From<Foreign<Self>> for IngressMsg<K, M> {
+    fn from(foreign: Foreign<Self>) -> Self {
+        foreign.0
+    }
+}
+
+impl<K, M> From<Foreign<Self>> for HandoffMsg<K, M> {
+    fn from(foreign: Foreign<Self>) -> Self {
+        foreign.0
     }
 }
 
@@ -161,6 +246,7 @@ fn guard_reply(send: ReplySource) -> ReplySource {
 enum HeadRef<'k, K> {
     Envelope { seen: u64, key: &'k K },
     Command,
+    Shaped { seen: u64, key: &'k K, shape: u64 },
 }
 
 /// A message that the previous owner had accepted, on its way to the next owner.
@@ -185,17 +271,33 @@ where
     }
 
     fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        let read = wire::codec::take_from_bytes::<(Range, u64)>(bytes);
-        let ((range, token), rest) = read.map_err(|error| CodecError::Failed(error.to_string()))?;
-        if range.index() >= crate::table::RANGES {
-            return Err(CodecError::Failed(format!("range {range} does not exist")));
-        }
+        Self::decode_from(bytes, false)
+    }
+}
+
+impl<K, M> Versioned for HandoffMsg<K, M>
+where
+    K: Serialize + DeserializeOwned + Send + 'static,
+    M: RemoteMessage,
+{
+    fn decode_from(bytes: &[u8], is_foreign: bool) -> Result<Self, CodecError> {
+        let (range, token, rest) = handoff_of(bytes)?;
         Ok(Self {
             range,
             token,
-            envelope: IngressMsg::decode(rest)?,
+            envelope: IngressMsg::decode_from(rest, is_foreign)?,
         })
     }
+}
+
+/// Splits an encoded [`HandoffMsg`] into its range, its token and its envelope.
+pub(super) fn handoff_of(bytes: &[u8]) -> Result<(Range, u64, &[u8]), CodecError> {
+    let read = wire::codec::take_from_bytes::<(Range, u64)>(bytes);
+    let ((range, token), rest) = read.map_err(|error| CodecError::Failed(error.to_string()))?;
+    if range.index() >= crate::table::RANGES {
+        return Err(CodecError::Failed(format!("range {range} does not exist")));
+    }
+    Ok((range, token, rest))
 }
 
 #[cfg(test)]
@@ -224,6 +326,19 @@ mod tests {
             ]
         };
         assert_eq!((decode(10), decode(1_000_000)), ([true; 2], [false; 2]));
+    }
+
+    #[test]
+    fn another_version_is_decoded_only_with_a_matching_shape() {
+        let decodes = |head: HeadRef<'_, u64>| {
+            let bytes = postcard::to_allocvec(&(head, "text")).unwrap();
+            Foreign::<IngressMsg<u64, Text>>::decode(&bytes).is_ok()
+        };
+        let (seen, key) = (0, &7);
+        let shaped = |shape| HeadRef::Shaped { seen, key, shape };
+        assert!(decodes(shaped(shape::of(&"text"))));
+        assert!(!decodes(shaped(shape::of(&b"text".to_vec()))));
+        assert!(!decodes(HeadRef::Envelope { seen, key }));
     }
 
     #[test]

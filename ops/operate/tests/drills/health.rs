@@ -21,7 +21,10 @@ use treewarden_persistence::{
 };
 use treewarden_runtime::{Actor, Context, Failure, System};
 use treewarden_supervisor::{Child, Supervisor};
-use treewarden_test_support::{lease_server::Server, temp_dir, until_async, until_some};
+use treewarden_test_support::{
+    lease_server::{Fault, Server},
+    temp_dir, until_async, until_some,
+};
 
 use super::watch::{Watch, figures, figures_when, system};
 use crate::common::{
@@ -87,23 +90,18 @@ async fn failing_read_model_is_reported_until_its_database_is_back() {
 }
 
 #[tokio::test]
-async fn stuck_ranges_are_reported_until_the_mismatched_node_leaves() {
+async fn stuck_ranges_are_reported_until_they_have_an_owner() {
     let (system, leases) = (system("a"), Server::new());
-    let start = async |system: &System, config, kind: &str| {
-        let node = Arc::new(Node::start(system, config).await.unwrap());
-        let config = ShardingConfig::by_leases("shop", leases.clone())
-            .hand_over_within(Duration::from_millis(100));
-        let sharding = Sharding::new(node.clone(), config).unwrap();
-        sharding.kind(Kind::new(kind, |_: &u64| Recipient)).unwrap();
-        let app = Supervisor::one_for_one("app").child(sharding.child());
-        (node, app.start(system).await.unwrap())
-    };
-    let (a, _tree) = start(&system, node_config("a"), "counters").await;
-    let owned = "treewarden_sharding_ranges{sharding=\"shop\",owner=\"a\"}";
-    figures_when(&system, owned, |count| count == 256.0).await;
-    // Ranges cannot move to a node that runs another entity type.
-    let b = node_config("b").seeds([a.local_addr()]);
-    let (_b, mismatched) = start(&System::new("b"), b, "others").await;
+    // Without a session, no node can take the ranges.
+    leases.set(Some(Fault::Unavailable));
+    let node = Arc::new(Node::start(&system, node_config("a")).await.unwrap());
+    let config = ShardingConfig::by_leases("shop", leases.clone())
+        .hand_over_within(Duration::from_millis(100));
+    let sharding = Sharding::new(node, config).unwrap();
+    let kind = Kind::new("counters", |_: &u64| Recipient);
+    sharding.kind(kind).unwrap();
+    let app = Supervisor::one_for_one("app").child(sharding.child());
+    let _tree = app.start(&system).await.unwrap();
 
     let stuck = "treewarden_sharding_ranges_stuck{sharding=\"shop\"}";
     let mut watch = Watch::new();
@@ -114,7 +112,7 @@ async fn stuck_ranges_are_reported_until_the_mismatched_node_leaves() {
     })
     .await;
 
-    mismatched.shutdown().await;
+    leases.set(None);
     watch.pass(1, &figures_when(&system, stuck, |count| count == 0.0).await);
     assert!(!watch.fires("RangesStuck"));
     assert!(!verdict(&system).await.iter().any(|it| it.contains("stuck")));
