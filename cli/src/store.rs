@@ -1,12 +1,14 @@
 //! `treewarden store`: inspects, verifies, backs up and restores stores.
 //!
-//! The commands only read an existing store, so it may be damaged or in use by a running service.
+//! Except for `migrate`, the commands only read an existing store, so it may be damaged or in use
+//! by a running service.
 
 mod args;
 mod dump;
 mod place;
 mod progress;
 mod report;
+mod schemas;
 mod text;
 
 use std::ffi::OsStr;
@@ -23,7 +25,8 @@ use crate::command::{self, Command};
 
 /// The notes at the end of `treewarden store --help`.
 pub const HELP: &str = "\
-The commands only read an existing store, so its service may be running.
+Except for migrate, the commands only read an existing store, so its service may
+be running.
 
 A store is a directory, or a URL such as postgres://user@host/database. Put the
 password in PGPASSWORD, because other users can read a command's arguments. A backup
@@ -34,6 +37,7 @@ Examples:
   treewarden store backup data /mnt/backup/orders
   treewarden store restore /mnt/backup/orders restored --to 2026-12-21T03:15:00Z
   treewarden store drill /mnt/backup/orders --live data
+  treewarden store info postgres://app@db/shop --schema shop --name ranges/17
 
 Exit codes:
   0  Success
@@ -125,9 +129,24 @@ pub fn run(args: lexopt::Parser, out: &mut dyn Write) -> Result<Ended, StoreErro
 }
 
 pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, StoreError> {
-    let Args { verb, json, schema } = args;
-    let locate = |store| StoreLocation::new(store, schema.as_deref());
+    let Args {
+        verb,
+        json,
+        schema,
+        name,
+    } = args;
+    let locate = |store| StoreLocation::new(store, schema.as_deref(), name.as_deref());
     let answer = match verb {
+        Verb::List { .. } | Verb::Schema { .. } | Verb::Migrate { .. } if name.is_some() => {
+            let what = "this command applies to a whole schema, so it takes no --name";
+            return Err(StoreError::Usage(what.into()));
+        }
+        Verb::List { url } => schemas::list(&locate(url)?)?,
+        Verb::Schema { role } => schemas::sql(schema.as_deref(), role.as_deref())?,
+        Verb::Migrate { all: true, .. } if schema.is_some() => {
+            return Err(StoreError::Usage("give either --all or --schema".into()));
+        }
+        Verb::Migrate { url, all } => return schemas::migrate(&locate(url)?, all, json, out),
         Verb::Info { store } => info(&locate(store)?)?,
         Verb::Check { store } => check(&locate(store)?)?,
         Verb::Dump { store, wanted } => {
@@ -138,8 +157,8 @@ pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, StoreErr
         }
         Verb::Backup { store, backup } => back_up(&locate(store)?, &backup)?,
         Verb::Restore { backup, store, to } => restore(&backup, &locate(store)?, to)?,
-        Verb::Drill { live: None, .. } if schema.is_some() => {
-            let what = "--schema applies to the store of --live, but there is no --live";
+        Verb::Drill { live: None, .. } if schema.is_some() || name.is_some() => {
+            let what = "--schema and --name apply to the store of --live, but there is no --live";
             return Err(StoreError::Usage(what.into()));
         }
         Verb::Drill {

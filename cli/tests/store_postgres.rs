@@ -1,6 +1,7 @@
 //! `treewarden store` with a store in a real PostgreSQL server.
 #![cfg(unix)]
 
+use treewarden_persistence::storage::Postgres;
 use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions};
 use treewarden_test_support::postgres::{PASSWORD, Server};
 use treewarden_test_support::temp_dir;
@@ -22,7 +23,7 @@ fn store(args: &[&str]) -> (i32, String) {
 }
 
 fn open(server: &Server, schema: &str) -> Store {
-    let storage = treewarden_persistence::storage::Postgres::at(server.url())
+    let storage = Postgres::at(server.url())
         .schema(schema)
         .file_length(64 << 10);
     StoreOptions::new()
@@ -78,6 +79,44 @@ fn a_store_in_postgresql_is_looked_at_backed_up_drilled_and_restored() {
 }
 
 #[test]
+fn named_stores_in_a_printed_schema_are_listed_and_addressed() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let run = |args: &[&str]| {
+        let (code, said) = store(&[args, &["--schema", "printed"]].concat());
+        assert_eq!(code, 0, "{args:?}: {said}");
+        said
+    };
+    server.sql("CREATE ROLE service LOGIN");
+    server.sql(&run(&["schema", "--role", "service"]));
+    let url = server.url().replace("app@", "service@");
+    let storage = Postgres::at(&url).schema("printed").store("ranges/17");
+    let live = StoreOptions::new()
+        .open_blocking(storage)
+        .expect("it opens");
+    let event = [NewEvent::new("added", 1, b"apples")];
+    let appending = live.journal("cart").append(Expected::Any, &event);
+    appending.wait().expect("an append");
+
+    let directory = temp_dir();
+    let backup = path_in(&directory, "backup");
+    run(&["backup", &url, "--name", "ranges/17", &backup]);
+    run(&["restore", &backup, &url, "--name", "copy"]);
+    assert!(run(&["dump", &url, "--name", "copy"]).contains("apples"));
+    assert_eq!(run(&["list", &url]), "copy\nranges/17\n");
+    assert!(run(&["migrate", &url]).contains("already has format 2"));
+    for args in [
+        &["info", &url, "--schema", "printed", "--name", "other"][..],
+        &["list", &url, "--schema", "nowhere"],
+        &["migrate", &url, "--schema", "nowhere"],
+    ] {
+        let (code, said) = store(args);
+        assert!(code == 2 && said.contains("no store"), "{args:?}: {said}");
+    }
+}
+
+#[test]
 fn a_place_in_postgresql_without_a_store_is_named() {
     let Some(server) = Server::shared() else {
         return;
@@ -120,6 +159,9 @@ fn no_mistake_in_the_arguments_shows_a_password() {
         (&["restore", "data", "new", "--to", url], "invalid value"),
         (&["backup", "data", url], "always a directory"),
         (&["drill", "data", "--scratch", url], "always a directory"),
+        (&["info", url, "--name", url], "--name is an address"),
+        (&["list", "data"], "needs a PostgreSQL URL"),
+        (&["migrate", url, "--all", "--schema", "a"], "either"),
         (&["drill", "data", "--schema", "orders"], "--live"),
     ] {
         let (code, said) = store(args);

@@ -22,6 +22,9 @@ pub(crate) struct Args {
     /// The PostgreSQL schema of the store [default: treewarden]
     #[arg(long, global = true, value_name = "NAME", display_order = 100)]
     pub(super) schema: Option<String>,
+    /// The name of the store in that schema [default: its default store]
+    #[arg(long, global = true, value_name = "NAME", display_order = 101)]
+    pub(super) name: Option<String>,
 }
 
 #[derive(Subcommand)]
@@ -73,6 +76,25 @@ pub(super) enum Verb {
         /// Restore into this new directory [default: a temporary directory]
         #[arg(long, value_name = "DIR", value_parser = directory())]
         scratch: Option<PathBuf>,
+    },
+    /// List the stores of a PostgreSQL schema; an empty line is the default store
+    List {
+        /// A PostgreSQL URL
+        url: OsString,
+    },
+    /// Print the SQL that creates the tables of a PostgreSQL schema
+    Schema {
+        /// Also grant this role the privileges that a service needs
+        #[arg(long, value_name = "ROLE")]
+        role: Option<String>,
+    },
+    /// Convert PostgreSQL tables to format 2, which older releases cannot open
+    Migrate {
+        /// A PostgreSQL URL
+        url: OsString,
+        /// Convert all schemas of the database that the role can write to
+        #[arg(long)]
+        all: bool,
     },
 }
 

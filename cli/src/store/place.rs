@@ -23,42 +23,83 @@ pub(super) enum StoreLocation {
         /// With the password, if there is one.
         url: String,
         schema: String,
-        /// Without it.
+        name: String,
+        /// The server and the database, without credentials.
+        server: String,
         shown: PathBuf,
     },
 }
 
 impl StoreLocation {
     /// Parses an argument.
-    pub(super) fn new(place: OsString, schema: Option<&str>) -> Result<Self, StoreError> {
+    pub(super) fn new(
+        place: OsString,
+        schema: Option<&str>,
+        name: Option<&str>,
+    ) -> Result<Self, StoreError> {
         if !is_address(&place) {
-            return match schema {
+            return match schema.map(|_| "--schema").or(name.map(|_| "--name")) {
                 None => Ok(Self::Directory(place.into())),
-                Some(_) => Err(StoreError::Usage(format!(
-                    "--schema is for a store in PostgreSQL, and {} is a directory",
+                Some(option) => Err(StoreError::Usage(format!(
+                    "{option} is for a store in PostgreSQL, and {} is a directory",
                     named(&place)
                 ))),
             };
         }
-        // Messages show a store as `URL, schema NAME`.
-        let printed = place.to_str().and_then(|url| url.rsplit_once(", schema "));
+        // Messages show a store as `URL, schema SCHEMA` or `URL, schema SCHEMA, name NAME`.
+        let printed = place.to_str().and_then(|url| url.split_once(", schema "));
         if let (Some((url, printed)), None) = (printed, schema) {
-            return Self::new(url.into(), Some(printed));
+            return match printed.split_once(", name ") {
+                Some((schema, printed)) => {
+                    Self::new(url.into(), Some(schema), name.or(Some(printed)))
+                }
+                None => Self::new(url.into(), Some(printed), name),
+            };
         }
-        let schema = schema.unwrap_or(SCHEMA).to_owned();
-        if !is_schema(&schema) {
-            return Err(StoreError::Usage(format!(
-                "--schema is {}; it has to have 1 to {SCHEMA_LENGTH_MAX} of the characters a to z, 0 to 9 and _, and must not start with a digit or pg_",
-                named(schema.as_ref())
-            )));
+        let (schema, name) = (checked_schema(schema)?, name.unwrap_or_default());
+        if is_address(name.as_ref()) {
+            return Err(StoreError::Usage("--name is an address".into()));
         }
         let wrong = |what: String| StoreError::Usage(format!("the address of the store: {what}"));
         let url = place
             .into_string()
             .map_err(|_| wrong("what is not ASCII in it has to be written as %C3%A4".into()))?;
         let address = Address::parse(&url).map_err(|error| StoreError::Usage(error.to_string()))?;
-        let shown = format!("{}, schema {schema}", address.place()).into();
-        Ok(Self::Postgres { url, schema, shown })
+        Ok(Self::in_postgres(&url, address.place(), schema, name))
+    }
+
+    fn in_postgres(url: &str, server: &str, schema: &str, name: &str) -> Self {
+        let shown = match name {
+            "" => format!("{server}, schema {schema}"),
+            _ => format!("{server}, schema {schema}, name {}", name.escape_debug()),
+        };
+        Self::Postgres {
+            url: url.into(),
+            schema: schema.into(),
+            name: name.into(),
+            server: server.into(),
+            shown: shown.into(),
+        }
+    }
+
+    /// Returns the default store of another schema in the same database.
+    pub(super) fn with_schema(&self, schema: &str) -> Self {
+        match self {
+            Self::Directory(_) => self.clone(),
+            Self::Postgres { url, server, .. } => Self::in_postgres(url, server, schema, ""),
+        }
+    }
+
+    pub(super) fn postgres(&self) -> Result<Postgres, StoreError> {
+        match self {
+            Self::Directory(directory) => Err(StoreError::Usage(format!(
+                "this command needs a PostgreSQL URL, and {} is a directory",
+                named(directory.as_ref())
+            ))),
+            Self::Postgres {
+                url, schema, name, ..
+            } => Ok(Postgres::at(url).schema(schema).store(name)),
+        }
     }
 
     /// For messages.
@@ -76,7 +117,7 @@ impl StoreLocation {
                 must_exist(directory)?;
                 Ok(StoreFiles::at(directory))
             }
-            Self::Postgres { url, schema, .. } => Ok(StoreFiles::on(postgres(url, schema))),
+            Self::Postgres { .. } => Ok(StoreFiles::on(self.postgres()?)),
         }
     }
 
@@ -99,7 +140,7 @@ impl StoreLocation {
                 must_be_directory_or_new(directory)?;
                 from.restore(directory, moment)
             }
-            Self::Postgres { url, schema, .. } => from.restore_to(postgres(url, schema), moment),
+            Self::Postgres { .. } => from.restore_to(self.postgres()?, moment),
         })
     }
 }
@@ -138,8 +179,15 @@ fn is_schema(name: &str) -> bool {
         && !name.starts_with("pg_")
 }
 
-fn postgres(url: &str, schema: &str) -> Postgres {
-    Postgres::at(url).schema(schema)
+/// Validates the value of `--schema`, or returns its default.
+pub(super) fn checked_schema(schema: Option<&str>) -> Result<&str, StoreError> {
+    match schema.unwrap_or(SCHEMA) {
+        schema if is_schema(schema) => Ok(schema),
+        schema => Err(StoreError::Usage(format!(
+            "--schema is {}; it has to have 1 to {SCHEMA_LENGTH_MAX} of the characters a to z, 0 to 9 and _, and must not start with a digit or pg_",
+            named(schema.as_ref())
+        ))),
+    }
 }
 
 #[cfg(test)]
@@ -147,7 +195,7 @@ mod tests {
     use super::*;
 
     fn place(place: &str, schema: Option<&str>) -> Result<StoreLocation, StoreError> {
-        StoreLocation::new(place.into(), schema)
+        StoreLocation::new(place.into(), schema, None)
     }
 
     #[test]
@@ -161,11 +209,13 @@ mod tests {
 
     #[test]
     fn a_location_is_accepted_as_it_is_printed() {
-        let printed = "postgres://db:5432/shop, schema carts";
-        assert_eq!(
-            place(printed, None).expect(printed).shown(),
-            Path::new(printed)
-        );
+        for printed in [
+            "postgres://db:5432/shop, schema carts",
+            "postgres://db:5432/shop, schema carts, name ranges/17",
+        ] {
+            let found = place(printed, None).expect(printed);
+            assert_eq!(found.shown(), Path::new(printed));
+        }
     }
 
     #[test]

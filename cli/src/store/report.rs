@@ -20,7 +20,7 @@ pub(super) struct Answer {
 }
 
 impl Answer {
-    fn fine(text: String, json: Value) -> Self {
+    pub(super) fn fine(text: String, json: Value) -> Self {
         Self {
             text,
             json,

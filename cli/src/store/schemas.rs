@@ -1,0 +1,63 @@
+//! The commands for whole PostgreSQL schemas: `list`, `schema` and `migrate`.
+
+use std::io::Write;
+
+use serde_json::json;
+use treewarden_persistence::backup::BackupError;
+use treewarden_persistence::storage::{Postgres, StorageError};
+
+use super::place::{StoreLocation, checked_schema};
+use super::report::Answer;
+use super::{Ended, StoreError, about, text};
+
+pub(super) fn list(place: &StoreLocation) -> Result<Answer, StoreError> {
+    let names = place.postgres()?.store_names_blocking();
+    let names = names.map_err(failed(place))?;
+    let text = names.iter().map(|name| format!("{name}\n")).collect();
+    Ok(Answer::fine(text, json!({ "stores": names })))
+}
+
+pub(super) fn sql(schema: Option<&str>, role: Option<&str>) -> Result<Answer, StoreError> {
+    let sql = Postgres::schema_sql(checked_schema(schema)?, role);
+    let sql = sql.map_err(|error| StoreError::Usage(error.to_string()))?;
+    Ok(Answer::fine(sql.clone(), json!({ "sql": sql })))
+}
+
+/// Reports each schema when it is done, so that a failure shows how far the command got.
+pub(super) fn migrate(
+    place: &StoreLocation,
+    all: bool,
+    json: bool,
+    out: &mut dyn Write,
+) -> Result<Ended, StoreError> {
+    // This storage keeps the connection open between the schemas.
+    let database = place.postgres()?;
+    let places = match all {
+        false => vec![place.clone()],
+        true => {
+            let schemas = database.unmigrated_schemas_blocking();
+            let schemas = schemas.map_err(failed(place))?;
+            schemas.iter().map(|it| place.with_schema(it)).collect()
+        }
+    };
+    if places.is_empty() && !json {
+        writeln!(out, "no schema that this role can write to has format 1")?;
+    }
+    for place in places {
+        let migrated = place.postgres()?.migrate_blocking();
+        let (migrated, shown) = (migrated.map_err(failed(&place))?, place.shown().display());
+        let line = match (json, migrated) {
+            (true, _) => text::json(&json!({ "store": shown.to_string(), "migrated": migrated })),
+            (false, true) => format!("{shown}: migrated to format 2"),
+            (false, false) => format!("{shown}: already has format 2"),
+        };
+        writeln!(out, "{line}")?;
+        out.flush()?;
+    }
+    Ok(Ended::Fine)
+}
+
+fn failed(place: &StoreLocation) -> impl FnOnce(StorageError) -> StoreError {
+    let about = about(place.shown());
+    |error| about(BackupError::Store(error))
+}
