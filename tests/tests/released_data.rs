@@ -8,7 +8,7 @@ use std::path::Path;
 
 use flate2::read::GzDecoder;
 use treewarden::persistence::backup::{Backup, Moment};
-use treewarden::persistence::storage::{Files, Storage};
+use treewarden::persistence::storage::{Files, Postgres, Storage};
 use treewarden::persistence::{Expected, NewEvent, Store};
 use treewarden_tests::samples::{cluster, regions, store};
 
@@ -81,6 +81,15 @@ async fn a_released_backup_can_be_continued() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn released_postgresql_tables_open() {
+    verify_postgresql_dump(false).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn released_postgresql_tables_open_after_a_migration() {
+    verify_postgresql_dump(true).await;
+}
+
+async fn verify_postgresql_dump(migrates: bool) {
     for dir in unpack(&["postgres"]) {
         let Some(server) = server::Server::start() else {
             return;
@@ -95,12 +104,13 @@ async fn released_postgresql_tables_open() {
         psql.args(["-X", "-q", "-v", "ON_ERROR_STOP=1", "--file"]);
         let loaded = psql.arg(dump).output().unwrap();
         assert!(loaded.status.success(), "{loaded:?}");
-        verify(
-            treewarden::persistence::storage::Postgres::at(server.url())
-                .schema("sample")
-                .file_length(64 << 10),
-        )
-        .await;
+        let storage = Postgres::at(server.url()).schema("sample");
+        if migrates {
+            assert!(storage.migrate_blocking().unwrap());
+        }
+        verify(storage.file_length(64 << 10)).await;
+        let format = server.sql("SELECT format FROM sample.store");
+        assert_eq!(format, if migrates { "2" } else { "1" });
     }
 }
 
