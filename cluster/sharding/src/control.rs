@@ -53,6 +53,9 @@ pub(crate) struct Status {
     pub(crate) refused: Option<BTreeSet<Range>>,
     #[serde(deserialize_with = "if_present")]
     pub(crate) progress: Option<Progress>,
+    /// See [`Member::primary`].
+    #[serde(deserialize_with = "if_present")]
+    pub(crate) primary: Option<BTreeSet<Range>>,
 }
 
 /// The other nodes that hold a node up.
@@ -69,6 +72,7 @@ impl Status {
         Some(Member {
             refused: self.refused,
             awaited: self.progress.unwrap_or_default().awaited,
+            primary: self.primary.unwrap_or_default(),
             ..self.member?
         })
     }
@@ -167,6 +171,7 @@ mod tests {
         let (mut status, _) = take_from_bytes::<Status>(&bytes).unwrap();
         assert_eq!(status.version, 7);
         assert!(status.refused.is_none() && status.progress.is_none());
+        assert_eq!(status.primary.replace(BTreeSet::from([Range(5)])), None);
 
         status.refused = Some(BTreeSet::from([Range(3)]));
         status.progress = Some(Progress {
@@ -177,8 +182,8 @@ mod tests {
         assert_eq!(postcard::from_bytes::<Released>(&bytes).unwrap(), released);
         let (read, _) = take_from_bytes::<Status>(&bytes).unwrap();
         assert_eq!(
-            (read.refused, read.progress),
-            (status.refused, status.progress)
+            (read.refused, read.progress, read.primary),
+            (status.refused, status.progress, status.primary)
         );
     }
 }

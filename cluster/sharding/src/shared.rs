@@ -9,6 +9,7 @@ use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::membership::NodeId;
 use treewarden_cluster::remote::RemoteAskError;
+use treewarden_persistence::storage::Storage;
 use treewarden_runtime::MessageContext;
 
 use crate::allocator::{Availability, Member};
@@ -134,6 +135,7 @@ impl Shared {
                 version,
                 refused: None,
                 progress: Some(self.progress()),
+                primary: None,
             };
         };
         let metadata = state.node.agent().metadata();
@@ -154,7 +156,7 @@ impl Shared {
             health_percent: metadata.health_percent,
             busy,
             open,
-            near: self.near(),
+            near: self.ranges_where(Storage::is_near, |all| all.div_ceil(2)),
             ..Member::active(owner)
         };
         let stores = self.catalog.registry.all();
@@ -164,6 +166,7 @@ impl Shared {
             version,
             refused: Some(refusals.map(|(range, _)| range).collect()),
             progress: Some(self.progress()),
+            primary: Some(self.ranges_where(Storage::is_primary, |all| all / 2 + 1)),
         }
     }
 
@@ -176,17 +179,21 @@ impl Shared {
         }
     }
 
-    /// Returns the ranges for which at least half of the stores have their data on this node.
-    fn near(&self) -> BTreeSet<Range> {
-        let of = |kind: &Arc<dyn AnyKind>| Some(kind.reported_stores()?.near());
+    /// Returns the ranges for which enough storages pass a test. `needed` gets their total number.
+    fn ranges_where(
+        &self,
+        test: fn(&dyn Storage) -> bool,
+        needed: fn(usize) -> usize,
+    ) -> BTreeSet<Range> {
+        let of = |kind: &Arc<dyn AnyKind>| Some(kind.reported_stores()?.ranges_where(test));
         let kinds: Vec<_> = self.kinds().iter().filter_map(of).collect();
         let mut counts = [0; RANGES];
         for range in kinds.iter().flatten() {
             counts[range.index()] += 1;
         }
-        let needed = kinds.len().div_ceil(2).max(1);
-        let near = Range::all().filter(|range| counts[range.index()] >= needed);
-        near.collect()
+        let needed = needed(kinds.len()).max(1);
+        let passing = Range::all().filter(|range| counts[range.index()] >= needed);
+        passing.collect()
     }
 
     fn busy(&self, open: &HashMap<Range, u64>) -> HashMap<Range, f32> {

@@ -4,7 +4,8 @@
 //! therefore spread by number in an idle cluster, and also by traffic in a busy one. A node's load
 //! is relative to its health, so a node at 50% gets half the weight.
 //!
-//! A node that has the data of a range on its own disk is preferred, within the limit of [`NEAR`].
+//! The [primary](View::primary) of a range is preferred, and then any node that has the range's data
+//! on its own disk, within the limit of [`NEAR`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -21,6 +22,8 @@ const START_AT: f32 = 0.2;
 const STOP_AT: f32 = 0.1;
 /// A node with a range's data gets the range even if it is fuller by this share of the average.
 const NEAR: f32 = 0.15;
+/// The same for a node with a range's data if another node is the range's primary.
+const NEAR_BESIDE_PRIMARY: f32 = 0.05;
 const SMOOTHED_OVER: Duration = Duration::from_secs(30);
 
 pub(super) struct Loads<'v> {
@@ -168,10 +171,16 @@ impl<'v> Loads<'v> {
             .nodes
             .iter()
             .filter(|(owner, node)| Some(**owner) != not && is_wanted(node.member));
-        let bonus = NEAR * self.weights.iter().sum::<f32>() / self.nodes.len() as f32;
+        let average = self.weights.iter().sum::<f32>() / self.nodes.len() as f32;
+        let primary = self.view.primary(range).filter(|owner| Some(*owner) != not);
         let key = |node: &NodeLoad<'_>| {
-            let is_near = node.member.near.contains(&range);
-            let more = if is_near { weight - bonus } else { weight };
+            let share = match (primary, node.member.near.contains(&range)) {
+                (Some(primary), _) if *primary == node.member.owner => NEAR,
+                (None, true) => NEAR,
+                (Some(_), true) => NEAR_BESIDE_PRIMARY,
+                (_, false) => 0.0,
+            };
+            let more = weight - share * average;
             (node.fullness(more), zones[&*node.member.zone])
         };
         let best = others.min_by(|(_, one), (_, other)| {
@@ -215,11 +224,41 @@ impl<'v> Loads<'v> {
                 Some((range, from.clone(), empty.member.owner.clone()))
             })
         })?;
-        let weight = self.weights[range.index()];
-        self.nodes.get_mut(&from)?.remove(weight);
-        self.nodes.get_mut(&to)?.add(weight);
-        self.given.insert(range);
+        self.reassign(range, &from, &to)?;
         Some((range, from, to))
+    }
+
+    /// Assigns a range to `to` if the nodes stay balanced, and returns whether it did.
+    ///
+    /// The gap between the fullest and the emptiest node may grow only to where rebalancing stops,
+    /// so rebalancing does not undo the move.
+    pub(super) fn give_if_balanced(&mut self, range: Range, from: &Owner, to: &Owner) -> bool {
+        let can_move = self.nodes.contains_key(from)
+            && !self.given.contains(&range)
+            && (self.nodes.get(to)).is_some_and(|to| self.view.finds_store(to.member, range));
+        if !can_move {
+            return false;
+        }
+        let gap_after = |weight: f32| {
+            let loads = self.nodes.iter().map(|(owner, node)| match *owner {
+                owner if owner == from => node.fullness(-weight),
+                owner if owner == to => node.fullness(weight),
+                _ => node.fullness(0.0),
+            });
+            loads.clone().fold(0.0, f32::max) - loads.fold(f32::MAX, f32::min)
+        };
+        let total: f32 = self.nodes.values().map(|node| node.fullness(0.0)).sum();
+        let gap_max = STOP_AT * total / self.nodes.len() as f32;
+        gap_after(self.weights[range.index()]) <= gap_max.max(gap_after(0.0))
+            && self.reassign(range, from, to).is_some()
+    }
+
+    fn reassign(&mut self, range: Range, from: &Owner, to: &Owner) -> Option<()> {
+        let weight = self.weights[range.index()];
+        self.nodes.get_mut(from)?.remove(weight);
+        self.nodes.get_mut(to)?.add(weight);
+        self.given.insert(range);
+        Some(())
     }
 
     /// Chooses one of the `ranges` of `full` for `empty`, such that `empty` does not become the
@@ -239,10 +278,11 @@ impl<'v> Loads<'v> {
                 && self.view.finds_store(empty.member, *range)
         };
         let merit = |range: &Range| {
-            let bonus = if empty.member.near.contains(range) {
-                2.0
-            } else {
-                1.0
+            let bonus = match self.view.primary(*range) {
+                Some(primary) if *primary == empty.member.owner => 4.0,
+                Some(primary) if *primary == full.member.owner => 0.5,
+                _ if empty.member.near.contains(range) => 2.0,
+                _ => 1.0,
             };
             let traffic = weight(range) - 1.0;
             match empty.scaled(empty.traffic + traffic) <= full.scaled(full.traffic - traffic) {

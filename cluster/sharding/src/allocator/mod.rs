@@ -11,13 +11,15 @@
 //!    that does not refuse it.
 //! 4. The ranges of a draining node go to other nodes.
 //! 5. If the load of two nodes differs too much, ranges move until it is nearly equal.
+//! 6. A range moves to its [primary](primaries) if the load stays nearly equal.
 //!
-//! The last three are *planned moves*, of which few run at a time. While nodes run different
+//! The last four are *planned moves*, of which few run at a time. While nodes run different
 //! versions of the application, ranges move to the newest version, and nothing is rebalanced.
 //! Otherwise a range could move again with each node that is updated.
 
 mod links;
 mod loads;
+mod primaries;
 #[cfg(test)]
 mod tests;
 mod view;
@@ -27,6 +29,7 @@ use std::time::Duration;
 
 pub(crate) use self::links::{BrokenLinks, Reports};
 use self::loads::{Loads, Weights};
+use self::primaries::Primaries;
 pub(crate) use self::view::{Availability, Member, View};
 use crate::table::{Change, Owner, Ownership, Range, Table, To, Why};
 
@@ -70,6 +73,7 @@ pub(crate) struct Allocator {
     members: (Vec<Owner>, Duration),
     is_balancing: bool,
     weights: Weights,
+    primaries: Primaries,
     /// The start of the current series of planned moves.
     moving_since: Option<Duration>,
 }
@@ -83,6 +87,7 @@ impl Allocator {
             members: (Vec::new(), Duration::ZERO),
             is_balancing: false,
             weights: Weights::default(),
+            primaries: Primaries::default(),
             moving_since: None,
         }
     }
@@ -91,6 +96,7 @@ impl Allocator {
     pub(crate) fn decide(&mut self, now: Duration, table: &Table, view: &View) -> Vec<Change> {
         self.note_members(now, view);
         self.weights.update(now, table, view);
+        self.primaries.update(now, view);
         let mut loads = Loads::new(table, view, &self.weights);
         let mut changes = Vec::new();
         let mut moving = 0;
@@ -246,6 +252,16 @@ impl Allocator {
                 break;
             };
             changes.push(give(range, to, vec![from], Why::Balance));
+        }
+        for range in Range::all() {
+            if changes.len() < room
+                && let Some(to) = self.primaries.due(now, range, self.limits.calm)
+                && let Some(from) = settled(range).filter(|from| *from != to)
+                && loads.give_if_balanced(range, from, to)
+            {
+                changes.push(give(range, to.clone(), vec![from.clone()], Why::Balance));
+                self.primaries.moved(now, range);
+            }
         }
         changes
     }

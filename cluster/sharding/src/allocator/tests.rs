@@ -357,6 +357,93 @@ fn a_range_goes_to_a_node_that_has_its_state_on_disk_and_the_nodes_stay_level() 
     check(&mut cluster, "a drain");
 }
 
+impl Cluster {
+    /// Spreads 16 volumes of equal size over these leaders in turn. All nodes have all data.
+    fn lead(&mut self, leaders: &[&str]) {
+        for (name, member) in &mut self.members {
+            let leads = |range: &Range| leaders[range.index() / 16 % leaders.len()] == *name;
+            member.near = Range::all().collect();
+            member.primary = Range::all().filter(leads).collect();
+        }
+    }
+
+    /// Returns how many ranges are not on their primary.
+    fn away(&self) -> usize {
+        let away = |member: &Member| {
+            let ranges = member.open.keys();
+            ranges.filter(|at| !member.primary.contains(at)).count()
+        };
+        self.members.values().map(away).sum()
+    }
+
+    /// Returns the difference between the most and the fewest ranges on a node.
+    fn gap(&self) -> usize {
+        let counts = self.counts();
+        counts.values().max().unwrap() - counts.values().min().unwrap()
+    }
+
+    fn of(names: &[&'static str]) -> Self {
+        let mut cluster = Self::new();
+        names.iter().for_each(|name| cluster.join(name, "1"));
+        cluster.rest();
+        cluster
+    }
+}
+
+#[test]
+fn ranges_gather_on_their_primaries_and_stay_there() {
+    let mut cluster = Cluster::of(&["a", "b", "c"]);
+    cluster.lead(&["a", "b", "c"]);
+    let away = cluster.away();
+    cluster.rest();
+    // The primaries have 96, 80 and 80 ranges, which is too uneven.
+    assert!(cluster.away() <= 8, "{}", cluster.away());
+    assert!(cluster.gap() <= 8, "{:?}", cluster.counts());
+    assert_eq!(cluster.moves, away - cluster.away(), "no range moves twice");
+    assert!(cluster.moving_max <= LIMITS.moves_max);
+
+    cluster.moves = 0;
+    cluster.now += Duration::from_secs(3600);
+    cluster.rest();
+    assert_eq!(cluster.moves, 0);
+}
+
+#[test]
+fn a_node_that_joins_gets_the_ranges_of_which_it_is_the_primary() {
+    let mut cluster = Cluster::of(&["a"]);
+    cluster.join("b", "1");
+    cluster.lead(&["a", "b"]);
+    cluster.rest();
+    assert_eq!((cluster.away(), cluster.moves), (0, RANGES / 2));
+}
+
+#[test]
+fn balance_takes_precedence_over_primaries() {
+    let mut cluster = Cluster::of(&["a", "b", "c"]);
+    cluster.lead(&["a"]);
+    for _ in 0..3 {
+        cluster.rest();
+        cluster.now += Duration::from_secs(3600);
+    }
+    assert!(cluster.gap() <= 8, "{:?}", cluster.counts());
+    assert!(cluster.moves <= 8, "{}", cluster.moves);
+}
+
+#[test]
+fn an_unstable_primary_causes_few_moves() {
+    // The number of steps of 100 ms between two changes, and the most moves in a minute.
+    for (period, moves_max) in [(10, 0), (100, RANGES)] {
+        let mut cluster = Cluster::of(&["a", "b"]);
+        for step in 0..600 {
+            cluster.lead(&[["a", "b"], ["b", "a"]][step / period % 2]);
+            cluster.step();
+            cluster.obey();
+            cluster.now += Duration::from_millis(100);
+        }
+        assert!(cluster.moves <= moves_max, "{period}: {}", cluster.moves);
+    }
+}
+
 #[test]
 fn a_node_with_all_state_on_its_disk_gets_little_more_than_others() {
     let mut cluster = Cluster::new();

@@ -39,6 +39,10 @@ pub(crate) struct Member {
     /// Ranges for which it waits for a previous owner. It is sent in a trailing field of the status.
     #[serde(skip)]
     pub(crate) awaited: BTreeSet<Range>,
+    /// The ranges whose writes pass through this node, regardless of their owner. It is sent in a
+    /// trailing field of the status.
+    #[serde(skip)]
+    pub(crate) primary: BTreeSet<Range>,
     /// Set by the coordinator for a node that it drains because of a [broken link](super::links).
     #[serde(skip)]
     pub(crate) has_broken_link: bool,
@@ -58,6 +62,7 @@ impl Member {
             near: BTreeSet::new(),
             refused: Some(BTreeSet::new()),
             awaited: BTreeSet::new(),
+            primary: BTreeSet::new(),
             has_broken_link: false,
         }
     }
@@ -111,6 +116,15 @@ impl View {
             Some(_) => !member.refuses(range),
             None => !self.members().any(|other| other.refuses(range)),
         }
+    }
+
+    /// Returns the node through which the writes of a range pass, if exactly one claims that.
+    pub(crate) fn primary(&self, range: Range) -> Option<&Owner> {
+        let mut claimants = self
+            .members()
+            .filter(|member| member.primary.contains(&range));
+        let first = claimants.next()?;
+        claimants.next().is_none().then_some(&first.owner)
     }
 
     /// Returns whether a session is known to have ended, or its node has a later one.

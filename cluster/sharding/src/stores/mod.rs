@@ -313,14 +313,14 @@ impl Stores {
         health
     }
 
-    /// Returns the ranges whose data is on this node.
-    pub(crate) fn near(&self) -> Vec<Range> {
+    /// Returns the ranges whose storage passes a test that needs no claim and does not block.
+    pub(crate) fn ranges_where(&self, test: fn(&dyn Storage) -> bool) -> Vec<Range> {
         let mut probes = self.0.probes.locked();
         if probes.is_empty() {
             probes.extend(Range::all().map(|range| (self.0.probe)(range.0)));
         }
-        let near = Range::all().filter(|range| probes[range.index()].is_near());
-        near.collect()
+        let passing = Range::all().filter(|range| test(&*probes[range.index()]));
+        passing.collect()
     }
 
     /// Returns [`store`](Self::store) as a function, for `Kind::persistent_in` and
