@@ -139,6 +139,7 @@ async fn run_replicas(stop: &Stop, shared: &Arc<Shared>) -> Result<(), Stopped> 
         replicas: Default::default(),
         unopened: Default::default(),
         is_current: Default::default(),
+        preferred: Default::default(),
         pool: Pool::bounded(),
         origin: TokioInstant::now(),
     });
@@ -315,7 +316,7 @@ async fn adjust(shared: &Arc<Shared>, local: &LocalReplicas) -> Result<(), Stopp
             pool: local.pool.clone(),
             origin: local.origin,
         };
-        let files = Files::at(folder(&shared.config.dir, volume, group)).unreserved();
+        let files = Files::at(folder(&shared.config.dir, volume, group)).uncached();
         let log = local.store.journal(journal(volume, group));
         match Replica::open(environment, log, Box::new(files)).await {
             Ok(replica) => drop(

@@ -1,6 +1,6 @@
 //! The state that the handle, the child and the storages of a node share.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
@@ -54,6 +54,8 @@ pub(crate) struct LocalReplicas {
     pub(crate) unopened: Mutex<BTreeMap<u16, String>>,
     /// Whether the node has read the assignment table. Until then, it is no candidate for replicas.
     pub(crate) is_current: AtomicBool,
+    /// The volumes of which this node is the preferred leader.
+    pub(crate) preferred: Mutex<BTreeSet<u16>>,
     pub(crate) pool: Pool,
     /// The origin of the replicas' periodic work.
     pub(crate) origin: TokioInstant,

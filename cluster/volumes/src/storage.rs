@@ -488,6 +488,12 @@ impl Storage for VolumeStorage {
         node.is_some_and(|node| node.hosted(self.shared.volume).is_some())
     }
 
+    /// The preferred leader counts, and not the current one, because it changes less often.
+    fn is_primary(&self) -> bool {
+        let local = self.shared.node().and_then(|node| node.local());
+        local.is_some_and(|local| local.preferred.locked().contains(&self.shared.volume))
+    }
+
     fn settle(&mut self) -> Result<(), StorageError> {
         if let Some(node) = self.shared.node() {
             let shared = Arc::downgrade(&self.shared);

@@ -25,6 +25,14 @@ fn files_without_reserved_room_conform() {
 }
 
 #[test]
+fn files_that_are_not_kept_open_conform() {
+    conformance::run(|_case| {
+        let directory = temp_dir();
+        move || Files::at(directory.path()).file_length(64 << 10).uncached()
+    });
+}
+
+#[test]
 fn the_simulated_disk_conforms() {
     for seed in 0..4 {
         conformance::run(|case| {

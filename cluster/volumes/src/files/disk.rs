@@ -47,6 +47,8 @@ pub(crate) struct Disk {
     files: BTreeMap<u64, LocalFile>,
     /// The files of a snapshot that is being received.
     incoming: BTreeMap<u64, LocalFile>,
+    /// The files of that snapshot that this replica has already.
+    unchanged: BTreeSet<u64>,
     /// The edition of the latest snapshot.
     edition: u64,
     removed: Vec<FileName>,
@@ -101,6 +103,7 @@ impl Disk {
             storage: Writer(Some(storage)),
             files: BTreeMap::new(),
             incoming: BTreeMap::new(),
+            unchanged: BTreeSet::new(),
             edition: editions.values().copied().max().unwrap_or_default(),
             removed: Vec::new(),
             suspects: Suspects::default(),
@@ -456,7 +459,9 @@ impl Disk {
 
     /// Starts to receive the files of a snapshot, and returns from which offset each is needed.
     ///
-    /// Bytes that this replica already has are copied locally, as far as they pass verification.
+    /// A file that has not changed stays in place with its checksums, so the work does not grow
+    /// with the size of the volume. Of other files, bytes that this replica already has are copied
+    /// locally, as far as they pass verification.
     pub(crate) fn begin_incoming(
         &mut self,
         theirs: &State,
@@ -465,6 +470,10 @@ impl Disk {
         self.edition += 1;
         let mut needed = Vec::new();
         for file in theirs.files() {
+            if self.is_unchanged(file) {
+                self.unchanged.insert(file.id);
+                continue;
+            }
             let coming = LocalFile::new(file, self.edition);
             self.storage.get()?.create(&coming.name)?;
             let coming = self.incoming.entry(file.id).or_insert(coming);
@@ -488,6 +497,13 @@ impl Disk {
         Ok(needed)
     }
 
+    /// Returns whether this replica has exactly this file, and knows of no problem with it.
+    fn is_unchanged(&self, theirs: FileState) -> bool {
+        let own = self.files.get(&theirs.id);
+        own.is_some_and(|own| (own.cuts, own.checksums.length()) == (theirs.cuts, theirs.length))
+            && !self.suspects.has_any(theirs.id)
+    }
+
     pub(crate) fn take_incoming(
         &mut self,
         id: u64,
@@ -503,12 +519,17 @@ impl Disk {
     pub(crate) fn install_incoming(&mut self) {
         let old = std::mem::replace(&mut self.files, std::mem::take(&mut self.incoming));
         for (id, file) in old {
-            self.suspects.forget(id, 0);
-            self.removed.push(file.name);
+            if self.unchanged.remove(&id) {
+                self.files.insert(id, file);
+            } else {
+                self.suspects.forget(id, 0);
+                self.removed.push(file.name);
+            }
         }
     }
 
     fn drop_incoming(&mut self) -> Result<(), StorageError> {
+        self.unchanged.clear();
         for file in std::mem::take(&mut self.incoming).into_values() {
             remove(self.storage.get()?, &file.name)?;
         }

@@ -241,6 +241,14 @@ impl State {
         self.files().map(|file| file.length).sum()
     }
 
+    /// Returns how many log entries make up for the cost of a checkpoint, which syncs about one
+    /// file in each folder, and lists all files with their checksums.
+    pub(crate) fn checkpoint_cost(&self) -> u64 {
+        const PER_SYNC: u64 = 128;
+        let listing: u64 = self.files().map(|file| 1 + (file.length >> 20)).sum();
+        PER_SYNC * self.folders.len() as u64 + listing
+    }
+
     pub(crate) fn folders(&self) -> usize {
         self.folders.len()
     }

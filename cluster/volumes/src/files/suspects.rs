@@ -76,6 +76,11 @@ impl Suspects {
         self.publish();
     }
 
+    /// Returns whether a block of this file is a suspect.
+    pub(super) fn has_any(&self, id: u64) -> bool {
+        self.next((id, 0)).is_some_and(|(found, _)| found == id)
+    }
+
     /// Returns the first suspect at `from` or after it, wrapping around at the end.
     pub(super) fn next(&self, from: BlockId) -> Option<BlockId> {
         let first = |from: BlockId| {

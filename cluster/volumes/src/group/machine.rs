@@ -184,6 +184,18 @@ impl Machine {
         }
     }
 
+    /// Returns how many entries were applied since the last checkpoint.
+    pub(crate) fn grown(&self) -> u64 {
+        let covered = self.0.latest.locked().as_ref().map(|latest| latest.last);
+        let applied = *self.0.applied.borrow();
+        applied.saturating_sub(next(covered.flatten()))
+    }
+
+    /// Returns whether a snapshot is being sent.
+    pub(crate) fn is_sending(&self) -> bool {
+        self.0.sending.load(Ordering::Relaxed) > 0
+    }
+
     /// Writes a checkpoint of the current state.
     pub(crate) async fn checkpoint<R: AsyncRuntime>(&self) -> io::Result<Snapshot> {
         let _only = self.0.checkpointing.lock().await;
@@ -261,7 +273,7 @@ impl Machine {
         record.map_err(io::Error::other)?;
         *self.0.latest.locked() = Some(checkpoint.clone());
         let snapshot = snapshot(checkpoint);
-        if self.0.sending.load(Ordering::Relaxed) == 0 {
+        if !self.is_sending() {
             let swept = self.lock().await.disk.sweep(removed);
             if let Err(error) = swept {
                 tracing::warn!(%error, "failed to delete old files of a volume replica");

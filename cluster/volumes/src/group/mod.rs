@@ -60,8 +60,14 @@ const CLOSE_MAX: Duration = Duration::from_secs(2);
 /// each of many volumes has few writes, so a shorter delay would double the number of requests.
 const COMMIT_DELAY: Duration = Duration::from_millis(100);
 
+/// A replica that has not responded for this long may need old entries when it returns.
+const AWAY: Duration = Duration::from_secs(1);
+/// By this factor a checkpoint can be postponed, if it is expensive or a replica is behind.
+const CHECKPOINT_STRETCH: u64 = 20;
+
+/// The log is also in memory, so it is kept as short as the cost of checkpoints allows.
 pub(crate) const LOG_BOUNDS: LogBounds = LogBounds {
-    snapshot_every: 20_000,
+    snapshot_every: 1_000,
     kept_behind: 1_000,
     bytes: 16 << 20,
 };
@@ -315,6 +321,25 @@ impl<R: AsyncRuntime> Replica<R> {
             || others.any(|(_, heard)| heard.as_ref().is_none_or(|at| at.elapsed() > silent_max))
     }
 
+    /// Returns whether it is time to shorten the log.
+    async fn is_log_long(&self) -> bool {
+        let Parts {
+            group,
+            machine,
+            bounds,
+            ..
+        } = &*self.0;
+        let (grown, least) = (machine.grown(), bounds.snapshot_every);
+        if group.log.bytes() > bounds.bytes || grown >= CHECKPOINT_STRETCH * least {
+            return true;
+        }
+        // A replica that misses purged entries needs a snapshot, or yet another one.
+        grown >= least
+            && !machine.is_sending()
+            && !self.is_degraded(AWAY)
+            && grown >= machine.lock().await.state.checkpoint_cost()
+    }
+
     /// Moves the membership towards `wanted`, if this replica leads. New replicas vote only after
     /// they have received all data.
     ///
@@ -522,7 +547,9 @@ async fn compact<R: AsyncRuntime>(parts: Weak<Parts<R>>, ticker: Ticker<R>) {
             tracing::error!(%error, "a volume replica has stopped; fix the cause and restart");
             return;
         }
-        parts.group.compact(&mut compaction, now).await;
+        if Replica(parts.clone()).is_log_long().await {
+            parts.group.compact(&mut compaction, now).await;
+        }
         if now + ticker.period > flushed + FLUSH_EVERY {
             parts.machine.flush().await;
             flushed = now;

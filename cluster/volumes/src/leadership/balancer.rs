@@ -71,6 +71,12 @@ impl Balancer {
         Some((*volume, *to))
     }
 
+    /// Returns the volumes that this node should lead, as of the last poll.
+    pub(super) fn own(&self) -> impl Iterator<Item = u16> {
+        let own = self.preferred.iter().filter(|(_, id)| **id == self.me);
+        own.map(|(volume, _)| *volume)
+    }
+
     /// Records a transfer. A preferred leader that keeps losing the volume gets it ever less often.
     pub(super) fn transferred(&mut self, now: Duration, volume: u16) {
         let (count, at) = self.transfers.entry(volume).or_default();

@@ -36,7 +36,9 @@ pub(crate) async fn run(shared: &Shared, local: &LocalReplicas) -> Infallible {
             let led = replicas.iter().filter(|(_, hosted)| hosted.replica.leads());
             led.map(|(volume, _)| *volume).collect()
         };
-        match balancer.poll(started.elapsed(), view(shared), &led) {
+        let due = balancer.poll(started.elapsed(), view(shared), &led);
+        *local.preferred.locked() = balancer.own().collect();
+        match due {
             None => sleep(POLL).await,
             Some((volume, to)) => {
                 if transfer(shared, volume, to).await.is_some() {

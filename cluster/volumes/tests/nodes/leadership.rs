@@ -13,17 +13,25 @@ fn one_node_that_leads_every_volume_shares_them_while_writes_continue() {
             .map(|part| part.metric("volumes_led"))
             .collect()
     };
+    let primaries = || -> Vec<f64> {
+        let count = |part: &Part| {
+            let storages = FOLDERS.iter().map(|folder| part.volumes.storage(*folder));
+            storages.filter(Storage::is_primary).count() as f64
+        };
+        parts.iter().map(count).collect()
+    };
     let stores = FOLDERS.map(|folder| open(&parts[1], folder));
     let written = std::thread::scope(|scope| {
         let balancing = scope.spawn(|| {
             for part in &parts[1..] {
                 part.run(part.node.cordon("test")).unwrap();
             }
-            parts[0].sees(|_| led() == [4.0, 0.0, 0.0]);
+            parts[0].sees(|_| led() == [4.0, 0.0, 0.0] && primaries() == led());
             for part in &parts[1..] {
                 part.run(part.node.uncordon()).unwrap();
             }
-            parts[0].sees(|_| led().iter().all(|led| (1.0..=2.0).contains(led)));
+            let is_even = || led().iter().all(|led| (1.0..=2.0).contains(led));
+            parts[0].sees(|_| is_even() && primaries() == led());
         });
         let mut written = 0;
         while !balancing.is_finished() {

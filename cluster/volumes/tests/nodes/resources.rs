@@ -79,6 +79,25 @@ fn unrelated_files_are_kept_and_a_replica_opens_once_its_problem_is_gone() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
+fn a_replica_keeps_only_its_lock_file_open() {
+    let scratch = temp_dir();
+    let parts = filled_cluster(&scratch);
+    let stores = Vec::from_iter((0..20).map(|number| open(&parts[0], &format!("many/{number}"))));
+    stores.iter().for_each(|store| append(store, 0, 1));
+    let dir = scratch
+        .path()
+        .canonicalize()
+        .unwrap()
+        .join("a/volumes/files");
+    parts[0].sees(|_| {
+        let open = fs::read_dir("/proc/self/fd").unwrap().flatten();
+        let open = open.filter_map(|entry| fs::read_link(entry.path()).ok());
+        open.filter(|path| path.starts_with(&dir)).count() == usize::from(VOLUMES)
+    });
+}
+
+#[test]
 fn each_set_of_volumes_has_its_own_metrics_and_a_private_directory() {
     let scratch = temp_dir();
     let parts = start_with(&scratch, &["a", "b", "c"], PATIENT);

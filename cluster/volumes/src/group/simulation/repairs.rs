@@ -283,6 +283,28 @@ fn a_replica_that_installs_a_snapshot_does_not_keep_its_own_damage() {
 }
 
 #[test]
+fn a_snapshot_does_not_rewrite_files_that_have_not_changed() {
+    simulate(async {
+        let mut case = Case::with_checkpoint(LENGTH).await;
+        let [late, _] = case.followers();
+        case.world.stop(late, false);
+        case.damage(late, Damage::FlippedBit, BLOCK);
+        case.write(vec![create(SIDE), append(SIDE, 0, vec![2; LENGTH])])
+            .await;
+        SimRuntime::sleep(Duration::from_secs(2)).await;
+        case.world.start(late).await;
+        SimRuntime::sleep(Duration::from_secs(5)).await;
+        let files = case.files(late).contents();
+        let editions = files.iter().map(|(name, _)| name.as_str().chars().last());
+        assert_eq!(editions.collect::<Vec<_>>(), [Some('0'), Some('1')]);
+        // The old file still has its checksums, which find the damage.
+        case.restart(&[late]).await;
+        case.assert_all_have(FILE, CONTENT).await;
+        case.assert_all_have(SIDE, &[2; LENGTH]).await;
+    });
+}
+
+#[test]
 fn a_majority_overrules_damage_in_data_without_checksums() {
     simulate(async {
         let case = Case::with_checkpoint(LENGTH).await;
