@@ -4,3 +4,4 @@ mod by_hand;
 mod configuration;
 mod deployments;
 mod macros;
+mod messaging;

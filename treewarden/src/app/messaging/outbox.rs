@@ -18,18 +18,30 @@ use crate::app::{App, AppError};
 /// An async function or closure that makes one attempt to deliver a message of an
 /// [outbox](App::outbox). It is cloned for each attempt, like an axum handler.
 pub trait OutboxHandler<T>:
-    FnOnce(Delivery<T>) -> <Self as OutboxHandler<T>>::Future + Clone + Send + Sync + 'static
+    AsyncFnOnce(Delivery<T>) -> Result<(), NotDelivered> + Clone + Send + Sync + 'static
 {
-    /// The future of an attempt.
-    type Future: Future<Output = Result<(), NotDelivered>> + Send + 'static;
+    /// Calls the function. Unlike a direct call, this returns a future that is known to be `Send`.
+    fn attempt(
+        self,
+        delivery: Delivery<T>,
+    ) -> impl Future<Output = Result<(), NotDelivered>> + Send;
 }
 
 impl<T, F, Fut> OutboxHandler<T> for F
 where
-    F: FnOnce(Delivery<T>) -> Fut + Clone + Send + Sync + 'static,
-    Fut: Future<Output = Result<(), NotDelivered>> + Send + 'static,
+    F: AsyncFnOnce(Delivery<T>) -> Result<(), NotDelivered> + Clone + Send + Sync + 'static,
+    F: FnOnce(Delivery<T>) -> Fut,
+    Fut: Future<Output = Result<(), NotDelivered>> + Send,
 {
-    type Future = Fut;
+    fn attempt(
+        self,
+        delivery: Delivery<T>,
+    ) -> impl Future<Output = Result<(), NotDelivered>> + Send {
+        fn call<A, R>(function: impl FnOnce(A) -> R, argument: A) -> R {
+            function(argument)
+        }
+        call(self, delivery)
+    }
 }
 
 /// Makes an attempt, given the payload of a `queued` event and the number of the attempt.
@@ -128,7 +140,7 @@ impl App {
                 if let Err(error) = check::<T>(&queued) {
                     return Outcome::Failed(error);
                 }
-                attempt(&queued, number, options, &|it| handler.clone()(it)).await
+                attempt(&queued, number, options, &|it| handler.clone().attempt(it)).await
             })
         });
         outboxes.names.insert(TypeId::of::<T>(), full_name.clone());

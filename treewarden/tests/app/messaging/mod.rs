@@ -1,0 +1,223 @@
+//! Durable messages, idempotency keys, timers and outboxes.
+
+mod idempotency;
+mod messages;
+mod outbox;
+mod timers;
+
+use std::collections::{BTreeSet, HashMap};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use treewarden::app::{App, AppConfig, Context, Entities, EntityOptions, Stored};
+use treewarden::persistence::Store;
+use treewarden::persistence::storage::Files;
+use treewarden::runtime::{ActionOrder, Failure, System};
+use treewarden::testkit::{TestCluster, TestClusterBuilder};
+use treewarden_test_support::until;
+
+type Cluster = TestCluster<Entities<Probe>>;
+
+/// Lets a test see and steer the handlers. It outlives the nodes.
+#[derive(Clone, Default)]
+struct Script(Arc<Mutex<Scripted>>);
+
+#[derive(Default)]
+struct Scripted {
+    /// Each run of a handler, also one without an effect.
+    runs: Vec<String>,
+    failing: BTreeSet<String>,
+    held: BTreeSet<String>,
+}
+
+impl Script {
+    fn with<R>(&self, change: impl FnOnce(&mut Scripted) -> R) -> R {
+        change(&mut self.0.lock().unwrap())
+    }
+
+    fn runs(&self, text: &str) -> usize {
+        self.with(|it| it.runs.iter().filter(|run| *run == text).count())
+    }
+
+    async fn run(&self, text: &str) {
+        self.with(|it| it.runs.push(text.into()));
+        while self.with(|it| it.held.contains(text)) {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+        let fails = self.with(|it| it.failing.contains(text));
+        assert!(!fails, "{text} is scripted to fail");
+    }
+}
+
+/// One effect of [`Probe::act`].
+#[derive(Clone, Serialize, Deserialize)]
+enum Step {
+    Run(String),
+    Note(String),
+    Send(String, Vec<Step>),
+    SendToLater(String),
+    SendBytes(usize),
+    Timer(String, u64, Vec<Step>),
+    Periodic(String, u64, Vec<Step>),
+    TimerForAnother,
+    Cancel(String),
+    Deliver(String),
+    DeliverInOrder(String),
+}
+
+fn run(text: &str) -> Step {
+    Step::Run(text.into())
+}
+
+fn note(text: impl ToString) -> Step {
+    Step::Note(text.to_string())
+}
+
+fn send(to: &str, steps: impl Into<Vec<Step>>) -> Step {
+    Step::Send(to.into(), steps.into())
+}
+
+#[derive(Serialize, Deserialize, Stored)]
+#[stored(name = "text", version = 1)]
+struct Text(String);
+
+#[derive(Default)]
+struct Probe {
+    notes: Vec<String>,
+}
+
+#[treewarden::entity(name = "probes", key = String, event = Text)]
+impl Probe {
+    pub async fn act(&self, steps: Vec<Step>, cx: &mut Context<Self>) {
+        let ms = Duration::from_millis;
+        for step in steps {
+            match step {
+                Step::Run(text) => cx.resource::<Script>().clone().run(&text).await,
+                Step::Note(text) => cx.persist(Text(text)),
+                Step::Send(to, steps) => cx.send(cx.of::<Self>(to).act(steps)),
+                Step::SendToLater(to) => cx.send(cx.of::<Later>(to).count()),
+                Step::SendBytes(count) => cx.send(cx.myself().act(vec![run(&"x".repeat(count))])),
+                Step::Timer(name, delay, steps) => {
+                    cx.timer(name, ms(delay), cx.myself().act(steps))
+                }
+                Step::Periodic(name, period, steps) => {
+                    cx.periodic_timer(name, ms(period), cx.myself().act(steps));
+                }
+                Step::TimerForAnother => cx.timer("t", ms(1), cx.of::<Self>("other").act(vec![])),
+                Step::Cancel(name) => cx.cancel_timer(name),
+                Step::Deliver(text) => cx.deliver(Text(text)),
+                Step::DeliverInOrder(text) => cx.deliver_in_order(Text(text)),
+            }
+        }
+    }
+
+    /// Adds a note, and returns their number.
+    pub fn append(&self, fields: HashMap<u32, u32>, cx: &mut Context<Self>) -> usize {
+        cx.persist(Text(fields.len().to_string()));
+        self.notes.len() + 1
+    }
+
+    pub fn notes(&self) -> Vec<String> {
+        self.notes.clone()
+    }
+
+    fn apply(&mut self, event: &Text) {
+        self.notes.push(event.0.clone());
+    }
+}
+
+/// An entity type that only a later version of the program has.
+#[derive(Clone, Default, Serialize, Deserialize, Stored)]
+#[stored(name = "later", version = 1)]
+struct Later(u32);
+
+#[treewarden::entity(name = "later", key = String)]
+impl Later {
+    pub fn count(&mut self, cx: &mut Context<Self>) {
+        self.0 += 1;
+        cx.send(cx.of::<Probe>(cx.key()).act(vec![note(self.0)]));
+    }
+}
+
+/// Adds probes that are passivated almost at once.
+fn probes(app: &mut App, script: &Script) -> Result<Entities<Probe>, Failure> {
+    app.provide(script.clone());
+    Ok(app.entities_with(EntityOptions::new().idle_after(Duration::from_millis(50)))?)
+}
+
+async fn start() -> (Cluster, Script) {
+    start_with(|config| config).await
+}
+
+async fn start_with(configure: fn(AppConfig) -> AppConfig) -> (Cluster, Script) {
+    let script = Script::default();
+    let (builder, provided) = (TestClusterBuilder::new(1), script.clone());
+    let starting = builder
+        .configure(configure)
+        .start(move |app| probes(app, &provided));
+    (starting.await.unwrap(), script)
+}
+
+async fn act(app: &Cluster, key: &str, steps: impl Into<Vec<Step>>) {
+    app.node(0).of(key).act(steps.into()).await.unwrap();
+}
+
+async fn notes(app: &Cluster, key: &str) -> Vec<String> {
+    app.node(0).of(key).notes().await.unwrap()
+}
+
+async fn crash(app: &mut Cluster) {
+    app.kill(0);
+    app.restart(0).await.unwrap();
+}
+
+/// Returns the sum of a metric's samples for one queue, or of all samples if `queue` is empty.
+fn metric(system: &System, name: &str, queue: &str) -> f64 {
+    let families = system.metrics().read();
+    let family = families.iter().find(|family| family.name == name).unwrap();
+    let samples = family.samples.iter();
+    let samples = samples.filter(|it| queue.is_empty() || it.labels.iter().any(|it| it.1 == queue));
+    samples.map(|sample| sample.value).sum()
+}
+
+async fn until_metric(app: &Cluster, name: &str, queue: &str, value: u32) {
+    let what = format!("{name} of {queue} is {value}");
+    until(&what, || {
+        metric(app.system(0), name, queue) == f64::from(value)
+    })
+    .await;
+}
+
+async fn until_notes(app: &Cluster, key: &str, count: usize) -> Vec<String> {
+    treewarden_test_support::until_some("the notes", async || {
+        Some(notes(app, key).await).filter(|notes| notes.len() >= count)
+    })
+    .await
+}
+
+async fn operate(app: &Cluster, queue: &str, verb: &str, value: &str) -> Result<String, Failure> {
+    let (actions, path) = (app.system(0).actions().all(), format!("app/test/{queue}"));
+    let action = actions
+        .iter()
+        .find(|it| *it.path == path && it.verb == verb);
+    let order = ActionOrder::by("test").value(value);
+    action.expect("the action is offered").act(order).await
+}
+
+/// Stops the process, and counts the events in the journals of all ranges with this name.
+async fn stored_events(app: &mut Cluster, name: &str) -> u64 {
+    app.stop(0).await;
+    let files = Files::at(app.data_dir(0).join("store"));
+    let store = Store::open(files).await.unwrap();
+    let journals = store.journals("$range/").into_iter();
+    let journals = journals.filter(|journal| journal.ends_with(name));
+    let journals: Vec<_> = journals.map(|name| store.journal(name)).collect();
+    assert!(!journals.is_empty(), "no journal is named {name}");
+    let events = journals.iter();
+    let events = events.map(|it| it.last_sequence() + 1 - it.first_sequence());
+    let events = events.sum();
+    store.close().await.unwrap();
+    app.restart(0).await.unwrap();
+    events
+}
