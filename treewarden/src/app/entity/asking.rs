@@ -103,7 +103,7 @@ pub(super) async fn ask_with_retries(
         let may_pass = match error {
             AskError::CrashedWhileHandling => crashes <= CRASHES_MAX,
             AskError::Timeout | AskError::Disconnected | AskError::NoReply => true,
-            AskError::Shed | AskError::SelfAsk => false,
+            AskError::Shed | AskError::SelfAsk | AskError::Incompatible => false,
             _ => error.is_safe_to_retry(),
         };
         let pause = grown(BACKOFF.0, BACKOFF.1, 2.0, failures);

@@ -15,7 +15,7 @@ use treewarden_persistence::outbox::plumbing::{
 use treewarden_persistence::outbox::{NotDelivered, Outbox};
 use treewarden_persistence::{AppendError, Expected, Journal, NewEvent};
 use treewarden_resilience::Dice;
-use treewarden_runtime::{Failure, Panic};
+use treewarden_runtime::{AskError, Failure, Panic};
 
 use super::ledger::{Kind, Ledger};
 use super::range::RangeState;
@@ -25,7 +25,7 @@ use super::session::Origin;
 use super::table::Followed;
 use super::upkeep::delete_to;
 use crate::app::CallError;
-use crate::app::entity::ask_once;
+use crate::app::entity::{ask_once, deadline};
 use crate::app::ranges::Range;
 use crate::app::shared::Shared;
 
@@ -351,11 +351,14 @@ async fn attempt(
         Err(error) => return failure(error, true),
     };
     let (entity_type, key) = entity.split_once('/').unwrap_or_default();
-    let deadline = crate::app::entity::deadline(shared.call_timeout);
+    let deadline = deadline(shared.call_timeout);
     let response = ask_once(shared, entity_type, &key.into(), command, &origin, deadline).await;
     match response {
         Ok(Ok(_)) => (Outcome::Delivered, false),
         Ok(Err(refusal)) => failure(&refusal.cause, !refusal.is_overload()),
-        Err(error) => failure(&error, matches!(error, CallError::Rejected(_))),
+        Err(error @ (CallError::Rejected(_) | CallError::Ask(AskError::Incompatible))) => {
+            failure(error, true)
+        }
+        Err(error) => failure(error, false),
     }
 }

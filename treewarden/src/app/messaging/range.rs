@@ -192,8 +192,8 @@ pub(super) async fn serve(
     let messaging = shared.messaging();
     let mut outboxes: Vec<Arc<str>> = messaging.outboxes.names().cloned().collect();
     // Messages in an outbox that this version does not have are reported as stuck.
-    for journal in store.journals("$range/") {
-        if let Some(name) = journal.splitn(3, '/').nth(2)
+    for journal in store.journals(Range::JOURNAL_PREFIX) {
+        if let Some((_, name)) = Range::of_journal(&journal)
             && name.starts_with(records::OUTBOX)
             && !outboxes.iter().any(|known| **known == *name)
         {
