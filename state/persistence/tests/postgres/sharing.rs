@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use futures_util::poll;
 use treewarden_persistence::storage::{AsyncStorage, Epoch, FileName, Postgres, StorageErrorKind};
 use treewarden_persistence::{Expected, NewEvent, Store, conformance};
-use treewarden_test_support::{soon, until, until_blocking};
+use treewarden_test_support::{soak, soon, until, until_blocking};
 
 use super::proxy::{Cut, Proxy};
 use super::server::Server;
@@ -75,6 +75,50 @@ async fn all_ranges_share_ten_connections_and_three_tables() {
         }
     }
     assert!((1..=10).contains(&proxy.connections.load(Relaxed)));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_schema_for_each_range_shares_the_pool_and_keeps_its_tables() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let proxy = Proxy::to(server.port);
+    let url = server.trusted_url_at(proxy.port);
+    // Even the smaller number is more than one batch can address.
+    let ranges = soak(36, 256);
+    let tables = "SELECT count(*), max(c.oid) FROM pg_class c \
+                  WHERE relkind = 'r' AND relnamespace::regnamespace::text ~ '^accounts_'";
+    let (mut open, mut seen) = (Vec::new(), Vec::new());
+    for start in 0..2 {
+        let run = async |range: u32| {
+            let storage = Postgres::at(&url).schema(&format!("accounts_{range}"));
+            let store = Store::open(storage).await.expect("it opens");
+            let event = [NewEvent::new("started", 1, b"")];
+            let appending = store.journal("a").append(Expected::At(start), &event);
+            appending.await.expect("an append");
+            store
+        };
+        open.extend(join_all((0..ranges).map(run)).await);
+        seen.push(server.sql(tables));
+    }
+    assert!(seen[0].starts_with(&format!("{}|", 3 * ranges)), "{seen:?}");
+    assert_eq!(seen[0], seen[1]);
+    assert!(proxy.connections.load(Relaxed) <= 10);
+}
+
+#[tokio::test]
+async fn a_writer_ignores_file_ids_from_before_its_claim() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let storage = || super::in_schema(server, "replaced");
+    let (mut first, mut second) = (prepared([storage()].into_iter()).await.remove(0), storage());
+    assert_eq!(length(&mut second).await, 0);
+    first.remove(&file()).await.expect("a removal");
+    first.create(&file()).await.expect("a new file");
+    second.claim(Epoch(0)).await.expect("a claim");
+    second.append(&file(), 0, b"x").await.expect("an append");
+    assert_eq!(length(&mut first).await, 1);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

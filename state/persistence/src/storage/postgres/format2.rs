@@ -131,9 +131,6 @@ pub(super) async fn change(
         Change::Check => Action::new("check", "", 0),
     };
     done(link.call(action.call(link, right, next)).await?, right)?;
-    if let Change::Create(file) = change {
-        link.cache.set_id(file, next);
-    }
     Ok(())
 }
 

@@ -137,14 +137,10 @@ impl Link {
     }
 
     pub(super) async fn file_id(self: &Arc<Self>, file: &FileName) -> Result<i64, Failure> {
-        if let Some(id) = self.cache.id(file) {
-            return Ok(id);
-        }
         let mut files = self.list().await?.into_iter();
         let (_, id) = files
             .find(|(found, _)| found.name == *file)
             .ok_or_else(Failure::no_file)?;
-        self.cache.set_id(file, id);
         Ok(id)
     }
 

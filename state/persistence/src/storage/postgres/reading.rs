@@ -55,6 +55,7 @@ async fn read(
         }
     }
     let id = link.file_id(name).await?;
+    link.cache.set_id(name, id);
     File { link, name, id }.read(offset, into).await
 }
 

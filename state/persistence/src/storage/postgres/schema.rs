@@ -27,11 +27,10 @@ pub(super) enum Format {
 #[derive(Default)]
 pub(super) struct Layout(Mutex<Option<Seen>>);
 
-#[derive(Clone, Copy)]
 struct Seen {
     /// `None` if the schema has no tables.
-    format: Option<Format>,
-    /// When the query started.
+    format: Result<Option<Format>, Failure>,
+    /// The result also answers the callers that were waiting at this time.
     at: Instant,
 }
 
@@ -41,48 +40,60 @@ impl Layout {
     /// Concurrent callers share a query. Format 2 is remembered until a statement finds that the
     /// tables have changed.
     pub(super) async fn current(&self, link: &Link) -> Result<Option<Format>, Failure> {
-        let now = Instant::now();
-        let is_valid = |seen: &Seen| seen.format == Some(Format::Two) || seen.at > now;
-        Self::refresh(&mut *self.0.lock().await, link, is_valid).await
+        let arrived = Instant::now();
+        Self::refresh(&mut *self.0.lock().await, link, arrived, &[Format::Two]).await
     }
 
     /// Like [`current`](Self::current), but also remembers format 1.
     pub(super) async fn last_seen(&self, link: &Link) -> Result<Option<Format>, Failure> {
-        let is_valid = |seen: &Seen| seen.format.is_some();
-        Self::refresh(&mut *self.0.lock().await, link, is_valid).await
+        let (arrived, all) = (Instant::now(), [Format::One, Format::Two]);
+        Self::refresh(&mut *self.0.lock().await, link, arrived, &all).await
     }
 
     /// Returns the format, and creates the tables unless they exist.
     pub(super) async fn prepare(&self, link: &Link) -> Result<Format, Failure> {
-        let is_valid = |seen: &Seen| seen.format == Some(Format::Two);
+        let arrived = Instant::now();
         let mut seen = self.0.lock().await;
-        if let Some(format) = Self::refresh(&mut seen, link, is_valid).await? {
+        if let Some(format) = Self::refresh(&mut seen, link, arrived, &[Format::Two]).await? {
             return Ok(format);
         }
-        let (client, at) = (link.server.pool.get().await?, Instant::now());
-        let creating = link.schema.create(&client, !link.store.is_empty());
-        let created = client.watch(creating).await?;
-        let format = Some(created);
+        let created = async {
+            let client = link.server.pool.get().await?;
+            let is_named = !link.store.is_empty();
+            client.watch(link.schema.create(&client, is_named)).await
+        };
+        let created = created.await;
+        let (format, at) = (created.clone().map(Some), Instant::now());
         *seen = Some(Seen { format, at });
-        Ok(created)
+        created
     }
 
     pub(super) async fn forget(&self) {
         *self.0.lock().await = None;
     }
 
+    /// Queries the format, unless it is one of `remembered` or was seen after the caller arrived.
     async fn refresh(
         seen: &mut Option<Seen>,
         link: &Link,
-        is_valid: impl Fn(&Seen) -> bool,
+        arrived: Instant,
+        remembered: &[Format],
     ) -> Result<Option<Format>, Failure> {
-        if let Some(seen) = seen.filter(is_valid) {
-            return Ok(seen.format);
+        if let Some(Seen { format, at }) = seen
+            && (*at > arrived || matches!(format, Ok(Some(it)) if remembered.contains(it)))
+        {
+            return format.clone();
         }
-        let (client, at) = (link.server.pool.get().await?, Instant::now());
-        let format = client.watch(link.schema.format(&client)).await?;
-        *seen = Some(Seen { format, at });
-        Ok(format)
+        let started = Instant::now();
+        let format = async {
+            let client = link.server.pool.get().await?;
+            client.watch(link.schema.format(&client)).await
+        };
+        let format = format.await;
+        // Waiting callers share a failure, so that they do not wait for a timeout one by one.
+        let at = format.as_ref().map_or_else(|_| Instant::now(), |_| started);
+        let seen = seen.insert(Seen { format, at });
+        seen.format.clone()
     }
 }
 

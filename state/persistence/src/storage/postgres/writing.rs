@@ -4,6 +4,7 @@ use std::collections::HashMap;
 
 use super::failure::Failure;
 use super::operations::{Change, Claim};
+use super::schema::Format;
 use super::{Postgres, block_on};
 use crate::storage::{
     AsyncStorage, DurableEnd, Epoch, FileInfo, FileName, Reader, Storage, StorageError,
@@ -20,6 +21,9 @@ pub(super) struct Writer {
     has_changed: bool,
     /// The lengths of the files that this writer has listed, created or changed.
     lengths: HashMap<FileName, u64>,
+    /// The ids of files. The readers' cache can be stale, and an append to a removed file's id
+    /// would be lost.
+    ids: HashMap<FileName, i64>,
     /// The file that the last recorded mark names.
     marked: Option<FileName>,
 }
@@ -63,9 +67,19 @@ impl Postgres {
         }
     }
 
-    async fn file_id(&self, file: &FileName, attempt: Describe<'_>) -> Result<i64, StorageError> {
+    async fn file_id(
+        &mut self,
+        file: &FileName,
+        attempt: Describe<'_>,
+    ) -> Result<i64, StorageError> {
+        self.claimed(attempt)?;
+        if let Some(id) = self.writer.ids.get(file) {
+            return Ok(*id);
+        }
         let id = async { self.link()?.file_id(file).await }.await;
-        id.map_err(|failure| self.error(failure, &attempt()))
+        let id = id.map_err(|failure| self.error(failure, &attempt()))?;
+        self.writer.ids.insert(file.clone(), id);
+        Ok(id)
     }
 }
 
@@ -85,32 +99,30 @@ impl AsyncStorage for Postgres {
 
     fn list(&mut self) -> StorageFuture<'_, Vec<FileInfo>> {
         Box::pin(async move {
-            let files = async {
-                let link = self.link()?;
-                let files = link.list().await?;
-                let ids = files.iter().map(|(file, id)| (file.name.clone(), *id));
-                link.cache.set_ids(ids);
-                Ok(files.into_iter().map(|(file, _)| file).collect())
-            };
-            let files = files.await;
-            let files: Vec<FileInfo> =
-                files.map_err(|failure| self.error(failure, "list the files"))?;
-            if self.writer.claim.is_some() {
-                let lengths = files.iter().map(|file| (file.name.clone(), file.length));
-                self.writer.lengths = lengths.collect();
+            let files = async { self.link()?.list().await }.await;
+            let files = files.map_err(|failure| self.error(failure, "list the files"))?;
+            let ids = files.iter().map(|(file, id)| (file.name.clone(), *id));
+            if let Ok(link) = self.link() {
+                link.cache.set_ids(ids.clone());
             }
-            Ok(files)
+            if self.writer.claim.is_some() {
+                let lengths = files.iter().map(|(it, _)| (it.name.clone(), it.length));
+                (self.writer.ids, self.writer.lengths) = (ids.collect(), lengths.collect());
+            }
+            Ok(files.into_iter().map(|(file, _)| file).collect())
         })
     }
 
     fn create<'a>(&'a mut self, file: &'a FileName) -> StorageFuture<'a, u64> {
         Box::pin(async move {
-            if let Ok(link) = self.link() {
-                link.cache.forget_id(file);
-            }
             let attempt = || format!("create {file}");
             self.change(&attempt, Change::Create(file.clone())).await?;
             self.writer.lengths.insert(file.clone(), 0);
+            let Claim { format, right, .. } = *self.claimed(&attempt)?;
+            if let (Format::Two, Ok(link)) = (format, self.link()) {
+                link.cache.set_id(file, right.stamp);
+                self.writer.ids.insert(file.clone(), right.stamp);
+            }
             Ok(self.length)
         })
     }
@@ -123,7 +135,6 @@ impl AsyncStorage for Postgres {
     ) -> StorageFuture<'a, ()> {
         Box::pin(async move {
             let attempt = || format!("append {} bytes at offset {offset} of {file}", bytes.len());
-            self.claimed(&attempt)?;
             let id = self.file_id(file, &attempt).await?;
             if bytes.is_empty() {
                 return Ok(());
@@ -182,6 +193,7 @@ impl AsyncStorage for Postgres {
 
     fn remove<'a>(&'a mut self, file: &'a FileName) -> StorageFuture<'a, ()> {
         Box::pin(async move {
+            self.writer.ids.remove(file);
             let remove = Change::Remove {
                 file: file.clone(),
                 length: self.writer.lengths.remove(file).unwrap_or(self.length),
