@@ -42,7 +42,7 @@ impl Server {
                  'host all all 127.0.0.1/32 scram-sha-256' >$folder/data/pg_hba.conf"
         );
         let server = format!(
-            "{programs}/postgres -D $folder/data -h 127.0.0.1 -p {port} -k $folder -N 60 -B 16MB"
+            "{programs}/postgres -D $folder/data -h 127.0.0.1 -p {port} -k $folder -N 100 -B 16MB"
         );
         // After SIGKILL, the server's children would keep its shared memory and block a restart.
         let process = Process::start(&prepare, &server, "QUIT");
