@@ -19,6 +19,7 @@ pages! {
     consensus: "concepts/consensus.md",
     deployment: "operations/deployment.md",
     durable_entities: "guides/durable-entities.md",
+    durable_messages: "concepts/durable-messages.md",
     embedding: "guides/embedding.md",
     http_and_grpc: "guides/http-and-grpc.md",
     entities: "concepts/entities.md",

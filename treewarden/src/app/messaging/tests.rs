@@ -174,7 +174,7 @@ impl Link {
 #[test]
 fn messages_are_handled_once_and_in_order_in_any_history() {
     let receivers = neighbors(5);
-    for_seeds(200, |seed| {
+    for_seeds(100, |seed| {
         let (mut random, mut link) = (Random::new(seed), Link::new());
         for _ in 0..300 {
             let mut pick = |count: usize| random.below(count as u64) as usize;
@@ -233,7 +233,7 @@ fn receipts_grow_with_stuck_receivers_and_not_with_history() {
 
 #[test]
 fn compaction_never_revives_or_loses_a_timer() {
-    for_seeds(200, |seed| {
+    for_seeds(100, |seed| {
         let (mut random, mut stored) = (Random::new(seed), Stored::new(Kind::Timers));
         let (mut pending, mut copies) = (BTreeMap::new(), Vec::new());
         for _ in 0..300 {

@@ -260,7 +260,7 @@ async fn money_in_flight_adds_up_after_kills_and_moves() {
                 balances[from as usize] -= cents;
                 balances[to as usize] += cents;
                 done.fetch_add(1, Ordering::Relaxed);
-                tokio::time::sleep(Duration::from_millis(25)).await;
+                tokio::time::sleep(Duration::from_millis(100)).await;
             }
             balances
         })
@@ -270,17 +270,16 @@ async fn money_in_flight_adds_up_after_kills_and_moves() {
         let target = done.load(Ordering::Relaxed) + 2 * ACCOUNTS;
         until("more transfers", || done.load(Ordering::Relaxed) >= target).await;
     };
-    for _ in 0..soak(1, 5) {
+    for round in 0..soak(1, 10) {
         progress().await;
-        cluster.kill(1);
-        cluster.ready().await;
+        let node = 1 + round % 2;
+        match round % 3 {
+            2 => cluster.stop(node).await,
+            _ => cluster.kill(node),
+        }
         progress().await;
-        cluster.restart(1).await.unwrap();
-        cluster.ready().await;
-        progress().await;
-        cluster.stop(2).await;
-        progress().await;
-        cluster.restart(2).await.unwrap();
+        // Ranges move back to the node while the transfers continue.
+        cluster.restart(node).await.unwrap();
         cluster.ready().await;
     }
     stop.store(1, Ordering::Relaxed);
