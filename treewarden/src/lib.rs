@@ -225,6 +225,7 @@
 //! | `actor` | `macros` | The macro shown above |
 //! | `http` | `http`, `axum`, `tonic` | Status codes for actor errors, and deadline propagation |
 //! | `config` | `config` | Typed configuration from TOML and the environment |
+//! | `app` | `app` | Durable entities that run unchanged in one process or on a cluster |
 //! | `persistence` | `persistence` | Event sourcing, an outbox, durable timers, read models and backups |
 //! | `Stored` | `serde`, `macros` | A trait and its derive that give a serde type a versioned format |
 //! | `entities` | `entities` | Virtual actors that are addressed by key and passivated when idle |

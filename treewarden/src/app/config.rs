@@ -28,6 +28,7 @@ const NAME_BYTES_MAX: usize = 48;
 /// | `database_schema` | the app's name | the schema for the app's tables |
 /// | `node_file` | | the [node's configuration](NodeConfig::from_file), which selects a cluster |
 /// | `replicas` | 3, or 1 with a single voter | the number of replicas of each volume |
+/// | `session` | `"2.8s"` | how long a silent node keeps its ranges |
 /// | `call_timeout` | `"30s"` | how long a call waits unless it has its own timeout |
 /// | `idempotency_retention` | `"24h"` | how long an idempotency key is kept |
 /// | `idempotency_keys_max` | 10,000,000 | the most idempotency keys in one process |
@@ -55,6 +56,7 @@ pub(super) struct Settings {
     pub(super) database_schema: Option<String>,
     pub(super) node_file: Option<PathBuf>,
     pub(super) replicas: Option<usize>,
+    pub(super) session: Option<Time>,
     #[serde(with = "config::time")]
     pub(super) call_timeout: Duration,
     #[serde(with = "config::time")]
@@ -63,13 +65,13 @@ pub(super) struct Settings {
     pub(super) backlog_max: usize,
     pub(super) listen: SocketAddr,
     pub(super) operate: SocketAddr,
-    pub(super) notice: Option<Notice>,
+    pub(super) notice: Option<Time>,
     pub(super) log: String,
 }
 
 #[derive(Clone, Copy, Serialize, Deserialize)]
 #[serde(transparent)]
-pub(super) struct Notice(#[serde(with = "config::time")] pub(super) Duration);
+pub(super) struct Time(#[serde(with = "config::time")] pub(super) Duration);
 
 impl Default for Settings {
     fn default() -> Self {
@@ -79,6 +81,7 @@ impl Default for Settings {
             database_schema: None,
             node_file: None,
             replicas: None,
+            session: None,
             call_timeout: Duration::from_secs(30),
             idempotency_retention: Duration::from_secs(24 * 3600),
             idempotency_keys_max: 10_000_000,
@@ -181,6 +184,13 @@ impl AppConfig {
     /// Sets the number of replicas of each volume. Use the same number on all nodes.
     pub fn replicas(mut self, replicas: usize) -> Self {
         self.settings.replicas = Some(replicas);
+        self
+    }
+
+    /// Sets how long a silent node keeps its ranges. See
+    /// [`ShardingConfig::session`](treewarden_sharding::ShardingConfig::session).
+    pub fn session(mut self, ttl: Duration) -> Self {
+        self.settings.session = Some(Time(ttl));
         self
     }
 

@@ -30,7 +30,17 @@ pub(super) enum Mode {
 }
 
 impl Mode {
-    pub(super) fn describe(self) -> &'static str {
+    /// Describes the problem with data that another deployment has written.
+    pub(super) fn conflict_with(self, found: Self) -> String {
+        format!(
+            "was written by {}, but the settings select {}; correct the settings, or move the data \
+             with a backup and a restore",
+            found.describe(),
+            self.describe()
+        )
+    }
+
+    fn describe(self) -> &'static str {
         match self {
             Self::Directory => "one process with a directory (no database_url and no node_file)",
             Self::Postgres => "one process on PostgreSQL (database_url and no node_file)",
@@ -77,8 +87,12 @@ impl DataDir {
         Ok(dir)
     }
 
+    pub(super) fn record_file(&self) -> PathBuf {
+        self.path.join(FILE)
+    }
+
     fn read(&self) -> Result<Option<Record>, AppError> {
-        let path = self.path.join(FILE);
+        let path = self.record_file();
         let text = match text::read(&path) {
             Ok(text) => text,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
@@ -153,12 +167,7 @@ impl DataDir {
     }
 
     fn other_mode(&self, found: Mode) -> AppError {
-        self.refuse(format_args!(
-            "was written by {}, but the settings select {}; correct the settings, or move the data \
-             with a backup and a restore",
-            found.describe(),
-            self.record.mode.describe()
-        ))
+        self.refuse(format_args!("{}", self.record.mode.conflict_with(found)))
     }
 
     fn refuse(&self, problem: std::fmt::Arguments<'_>) -> AppError {
@@ -168,7 +177,7 @@ impl DataDir {
 
     /// Writes the record durably, unless it exists.
     pub(super) async fn record(&self) -> Result<(), AppError> {
-        let (dir, path) = (self.clone(), self.path.join(FILE));
+        let (dir, path) = (self.clone(), self.record_file());
         if path.exists() {
             return Ok(());
         }

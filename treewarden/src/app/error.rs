@@ -4,6 +4,7 @@ use std::io;
 use std::path::PathBuf;
 
 use treewarden_cluster::node::{NodeError, NodeFileError};
+use treewarden_persistence::storage::StorageError;
 use treewarden_supervisor::config::ConfigError;
 
 /// The reason why an [`App`](super::App) cannot be set up. No stored data was changed.
@@ -19,6 +20,9 @@ pub enum AppError {
     /// The node has failed to start.
     #[error(transparent)]
     Node(#[from] NodeError),
+    /// The PostgreSQL server cannot be used.
+    #[error(transparent)]
+    Database(#[from] StorageError),
     /// A setting or a name is invalid, or the settings contradict each other.
     #[error("{0}")]
     Invalid(String),

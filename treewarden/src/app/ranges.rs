@@ -4,8 +4,6 @@
 //! and a single process has one store for all of them. Data of the app that is not an entity is kept
 //! in [journals of a range](Range::journal), so a backup can be restored into any deployment.
 
-#![allow(dead_code, reason = "messaging and read models are about to use this")]
-
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, LazyLock};
@@ -15,7 +13,7 @@ use futures_util::future::BoxFuture;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::remote::RemoteMessage;
-use treewarden_entities::{Entities, Entity, EntityContext, Kind, SHARDS, ShardId};
+use treewarden_entities::{Entities, Entity, EntityContext, Kind, ShardId};
 use treewarden_persistence::Store;
 use treewarden_persistence::actor::cbor;
 use treewarden_runtime::{Failure, Reply};
@@ -23,7 +21,7 @@ use treewarden_runtime::{Failure, Reply};
 use super::deployment::StoreOf;
 use super::shared::Shared;
 
-pub(super) const RANGES: u16 = 256;
+pub(super) const RANGES: u16 = treewarden_sharding::RANGES as u16;
 
 /// One of the [`RANGES`] groups of keys that are stored and moved together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -37,9 +35,8 @@ impl Range {
     }
 
     /// Returns the range of the entities with this key, whatever their type.
-    #[expect(clippy::ptr_arg, reason = "`str` does not implement `Key`")]
     pub(super) fn of(key: &String) -> Self {
-        Self(ShardId::of(key).get() / (SHARDS as u16 / RANGES))
+        Self(treewarden_sharding::range_of(key))
     }
 
     /// Returns the name of one of this range's own journals.

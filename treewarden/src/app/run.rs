@@ -91,7 +91,7 @@ fn notice(settings: &Settings) -> Duration {
 /// Marks the errors that another start cannot fix.
 fn start_failure(error: AppError) -> Failure {
     match error {
-        AppError::Node(_) | AppError::Io { .. } => error.into(),
+        AppError::Node(_) | AppError::Database(_) | AppError::Io { .. } => error.into(),
         _ => Failure::permanent(error),
     }
 }

@@ -6,12 +6,12 @@ use std::time::Duration;
 use treewarden_cluster::node::ConsensusSettings;
 use treewarden_cluster::{Node, NodeConfig};
 use treewarden_consensus::{Consensus, ConsensusConfig};
-use treewarden_persistence::storage::Postgres;
 use treewarden_runtime::System;
 use treewarden_sharding::{Sharding, ShardingConfig, Stores};
 use treewarden_supervisor::Supervisor;
 use treewarden_volumes::{Volumes, VolumesConfig};
 
+use super::database::{Database, store_name};
 use crate::app::config::AppConfig;
 use crate::app::data_dir::{self, DataDir, Mode};
 use crate::app::error::AppError;
@@ -60,36 +60,37 @@ impl Cluster {
                  the same voters = [\"a\", \"b\", \"c\"]",
             ));
         };
-        let (name, database) = (&*config.name, config.settings.database_url.clone());
+        let (name, database) = (&*config.name, Database::of(config));
         let mode = match database {
             Some(_) => Mode::ClusterOnPostgres,
             None => Mode::Cluster,
         };
         let dir = DataDir::check(config.dir(), name, mode, Some(node.name()))?;
+        if let Some(database) = &database {
+            database.check(mode, &dir).await?;
+        }
         let node = Arc::new(Node::start(system, node).await?);
         dir.record().await?;
 
         let raft = ConsensusConfig::of(&node).map_err(AppError::invalid)?;
         let consensus = Consensus::new(node.clone(), raft).map_err(AppError::invalid)?;
         let (volumes, stores) = match database {
-            Some(url) => {
-                let schema = config.schema();
-                let stores = Stores::new(move |range| {
-                    Postgres::at(&*url).schema(&format!("{schema}_{range}"))
-                });
-                (None, stores)
-            }
+            Some(database) => (None, Stores::new(move |range| database.of_range(range))),
             None => {
                 let replicas = config.settings.replicas.unwrap_or(voters.min(REPLICAS));
                 let volumes =
                     VolumesConfig::new(name, &consensus, dir.path.join(data_dir::VOLUMES));
                 let volumes = Volumes::new(node.clone(), volumes.replicas(replicas));
                 let folders = volumes.clone();
-                let stores = Stores::new(move |range| folders.storage(format!("ranges/{range}")));
+                let stores = Stores::new(move |range| folders.storage(store_name(range)));
                 (Some(volumes), stores)
             }
         };
-        let sharding = Sharding::new(node.clone(), ShardingConfig::new(name, &consensus));
+        let mut sharding = ShardingConfig::new(name, &consensus);
+        if let Some(session) = config.settings.session {
+            sharding = sharding.session(session.0);
+        }
+        let sharding = Sharding::new(node.clone(), sharding);
         Ok(Self {
             node,
             consensus,

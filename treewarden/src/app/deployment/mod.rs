@@ -1,6 +1,7 @@
 //! [`Deployment`]: the only part of an app that differs between one process and a cluster.
 
 mod cluster;
+mod database;
 mod single;
 
 use std::sync::Arc;
@@ -34,7 +35,7 @@ impl Deployment {
     pub(super) async fn open(system: &System, config: &mut AppConfig) -> Result<Self, AppError> {
         Ok(match cluster::node_config(config)? {
             Some(node) => Self::Cluster(Cluster::open(system, config, node).await?),
-            None => Self::Single(Single::new(system, config)?),
+            None => Self::Single(Single::open(system, config).await?),
         })
     }
 
@@ -75,7 +76,6 @@ impl Deployment {
     ///
     /// The future is dropped before the store is closed. After an error or a panic, or if the store
     /// was opened again, the work restarts with backoff. `what` names it in the log.
-    #[allow(dead_code, reason = "messaging and read models are about to use this")]
     pub(super) fn for_each_store<F>(
         &mut self,
         what: impl Into<String>,

@@ -12,11 +12,12 @@ use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::backoff::grown;
 use treewarden_base::sync::MutexExt;
-use treewarden_persistence::storage::{Files, Postgres};
+use treewarden_persistence::storage::Files;
 use treewarden_persistence::{AppendError, Store};
 use treewarden_runtime::{Failure, HealthProblem, System};
 use treewarden_supervisor::{Child, Shutdown, Supervisor, TaskContext};
 
+use super::database::Database;
 use super::{StoreOf, Work};
 use crate::app::config::AppConfig;
 use crate::app::data_dir::{self, DataDir, Mode};
@@ -37,8 +38,7 @@ pub(in crate::app) struct Single {
 
 struct SingleStore {
     dir: DataDir,
-    /// The URL and the schema.
-    database: Option<(String, String)>,
+    database: Option<Database>,
     open: watch::Sender<Option<Store>>,
     failure_seen: Notify,
     /// Why the store cannot be written.
@@ -46,15 +46,19 @@ struct SingleStore {
 }
 
 impl Single {
-    pub(super) fn new(system: &System, config: &AppConfig) -> Result<Self, AppError> {
-        let database = config.settings.database_url.clone();
+    pub(super) async fn open(system: &System, config: &mut AppConfig) -> Result<Self, AppError> {
+        let database = Database::of(config);
         let mode = match database {
             Some(_) => Mode::Postgres,
             None => Mode::Directory,
         };
+        let dir = DataDir::check(config.dir(), &config.name, mode, None)?;
+        if let Some(database) = &database {
+            database.check(mode, &dir).await?;
+        }
         let store = Arc::new(SingleStore {
-            dir: DataDir::check(config.dir(), &config.name, mode, None)?,
-            database: database.map(|url| (url, config.schema())),
+            dir,
+            database,
             open: watch::Sender::default(),
             failure_seen: Notify::new(),
             problem: Mutex::default(),
@@ -124,12 +128,12 @@ impl SingleStore {
     }
 
     async fn open(&self) -> Result<Store, Failure> {
-        let Some((url, schema)) = &self.database else {
+        let Some(database) = &self.database else {
             let store = Store::open(Files::at(self.dir.path.join(data_dir::STORE))).await?;
             self.dir.record().await?;
             return Ok(store);
         };
-        let store = Store::open(Postgres::at(url).schema(schema)).await?;
+        let store = Store::open(database.single()).await?;
         // The record only guards against a later start without the URL. The file system of a
         // process on PostgreSQL may be read-only.
         if let Err(error) = self.dir.record().await {

@@ -1,0 +1,68 @@
+//! [`Database`]: the PostgreSQL schema of an app, and the names of its stores.
+
+use treewarden_persistence::storage::{Postgres, StorageErrorKind};
+
+use crate::app::config::AppConfig;
+use crate::app::data_dir::{DataDir, Mode};
+use crate::app::error::AppError;
+
+const RANGES: &str = "ranges/";
+
+/// Returns the name of a range's store, in PostgreSQL and in volumes.
+pub(super) fn store_name(range: u16) -> String {
+    format!("{RANGES}{range}")
+}
+
+#[derive(Clone)]
+pub(super) struct Database {
+    url: String,
+    schema: String,
+}
+
+impl Database {
+    pub(super) fn of(config: &AppConfig) -> Option<Self> {
+        let url = config.settings.database_url.clone()?;
+        let schema = config.schema();
+        Some(Self { url, schema })
+    }
+
+    /// Returns the storage of a single process, which is the schema's default store.
+    pub(super) fn single(&self) -> Postgres {
+        Postgres::at(&*self.url).schema(&self.schema)
+    }
+
+    pub(super) fn of_range(&self, range: u16) -> Postgres {
+        self.single().store(store_name(range))
+    }
+
+    /// Refuses a schema that has the stores of the other deployment. The data directory cannot
+    /// reveal that, because a process on PostgreSQL may start with an empty one.
+    ///
+    /// Also refuses a schema without the store that a single process has opened before.
+    pub(super) async fn check(&self, mode: Mode, dir: &DataDir) -> Result<(), AppError> {
+        let names = match self.single().store_names().await {
+            Err(error) if error.kind == StorageErrorKind::NotFound => Vec::new(),
+            names => names?,
+        };
+        if mode == Mode::Postgres && names.is_empty() && dir.record_file().exists() {
+            return Err(AppError::OtherData(format!(
+                "the PostgreSQL schema {} has no store, but this app has had one; correct \
+                 database_url, restore a backup, or delete {} to start with no entities",
+                self.schema,
+                dir.record_file().display()
+            )));
+        }
+        let found = names.iter().filter_map(|name| match &**name {
+            "" => Some(Mode::Postgres),
+            name => name.starts_with(RANGES).then_some(Mode::ClusterOnPostgres),
+        });
+        match found.into_iter().find(|found| *found != mode) {
+            Some(found) => Err(AppError::OtherData(format!(
+                "the PostgreSQL schema {} {}",
+                self.schema,
+                mode.conflict_with(found)
+            ))),
+            None => Ok(()),
+        }
+    }
+}
