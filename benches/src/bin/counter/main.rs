@@ -1,0 +1,132 @@
+//! `counter`: a durable counter behind HTTP, in one process and on three nodes.
+//!
+//! The servers are processes of `counter_server`, on loopback. The setups and the builds take
+//! turns, and each measurement starts with empty stores.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use lexopt::prelude::*;
+
+use self::measure::{Load, Measurement, ROWS};
+use self::servers::Setup;
+
+mod http;
+mod measure;
+mod servers;
+
+const HELP: &str = "\
+counter: a durable counter behind HTTP, in one process and on three nodes
+
+Usage: counter [OPTIONS]      (build the program `counter_server` first)
+
+  --rounds N        the median of this many rounds counts (default 3)
+  --seconds N       how long each round applies load (default 5)
+  --keys N          the number of counters (default 1000)
+  --preload N       requests before the measurement, which lengthen the logs (default 20000)
+  --types N         entity types on each node; several types also get reminders (default 1)
+  --only SETUP      single, cluster, postgres or postgres-cluster; may be repeated
+  --postgres URL    a scratch database, in which the last two setups create schemas
+  --previous FILE   also measure this build of `counter_server`, by turns
+  --port N          the first of 13 free ports on loopback (default 24000)
+";
+
+struct Plan {
+    rounds: usize,
+    load: Load,
+    setups: Vec<Setup>,
+    previous: Option<PathBuf>,
+}
+
+fn parse() -> Result<Option<Plan>, lexopt::Error> {
+    let mut plan = Plan {
+        rounds: 3,
+        load: Load::default(),
+        setups: Vec::new(),
+        previous: None,
+    };
+    let mut parser = lexopt::Parser::from_env();
+    while let Some(arg) = parser.next()? {
+        match arg {
+            Short('h') | Long("help") => return Ok(None),
+            Long("rounds") => plan.rounds = parser.value()?.parse()?,
+            Long("seconds") => plan.load.seconds = parser.value()?.parse()?,
+            Long("keys") => plan.load.keys = parser.value()?.parse()?,
+            Long("preload") => plan.load.preload = parser.value()?.parse()?,
+            Long("types") => plan.load.types = parser.value()?.parse()?,
+            Long("port") => plan.load.port = parser.value()?.parse()?,
+            Long("postgres") => plan.load.postgres = Some(parser.value()?.string()?),
+            Long("previous") => plan.previous = Some(parser.value()?.into()),
+            Long("only") => {
+                let name = parser.value()?.string()?;
+                let setup = Setup::ALL.into_iter().find(|setup| setup.name() == name);
+                plan.setups.push(setup.ok_or("--only: unknown setup")?);
+            }
+            _ => return Err(arg.unexpected()),
+        }
+    }
+    let load = &plan.load;
+    if [plan.rounds as u64, load.seconds, load.keys, load.types].contains(&0) {
+        return Err("--rounds, --seconds, --keys and --types must be at least 1".into());
+    }
+    let is_possible = |setup: &Setup| !setup.is_on_postgres() || load.postgres.is_some();
+    if !plan.setups.iter().all(is_possible) {
+        return Err("this setup needs --postgres".into());
+    }
+    if plan.setups.is_empty() {
+        plan.setups = Setup::ALL.into_iter().filter(is_possible).collect();
+    }
+    Ok(Some(plan))
+}
+
+async fn compare(plan: &Plan) -> io::Result<()> {
+    let own = std::env::current_exe()?.with_file_name("counter_server");
+    let previous = plan.previous.iter().map(|path| ("previous ", path));
+    let builds: Vec<_> = previous.chain([("", &own)]).collect();
+    let mut columns: BTreeMap<(Setup, &str), Vec<Measurement>> = BTreeMap::new();
+    for round in 1..=plan.rounds {
+        for &setup in &plan.setups {
+            for &(build, program) in &builds {
+                let measured = measure::run(program, setup, &plan.load).await?;
+                eprintln!("round {round}, {build}{}: {measured:.1?}", setup.name());
+                columns.entry((setup, build)).or_default().push(measured);
+            }
+        }
+    }
+    let names = columns.keys();
+    let names = names.map(|(setup, build)| format!(" {build}{} |", setup.name()));
+    println!("| |{}", names.collect::<String>());
+    println!("|---|{}", "---|".repeat(columns.len()));
+    for (row, name) in ROWS.iter().enumerate() {
+        let cells = columns.values().map(|rounds| {
+            let mut values: Vec<f64> = rounds.iter().filter_map(|round| round[row]).collect();
+            values.sort_by(f64::total_cmp);
+            let median = values.get(values.len() / 2);
+            median.map_or(" |".into(), |median| format!(" {median:.1} |"))
+        });
+        println!("| {name} |{}", cells.collect::<String>());
+    }
+    Ok(())
+}
+
+#[tokio::main(flavor = "current_thread")]
+async fn main() -> ExitCode {
+    let result = match parse() {
+        Ok(Some(plan)) => compare(&plan).await,
+        Ok(None) => {
+            print!("{HELP}");
+            Ok(())
+        }
+        Err(error) => {
+            eprintln!("counter: {error}");
+            return ExitCode::from(2);
+        }
+    };
+    if let Err(error) = result {
+        eprintln!("counter: {error}");
+        return ExitCode::FAILURE;
+    }
+    ExitCode::SUCCESS
+}
