@@ -13,8 +13,8 @@ entities: what a small actor costs that is found by its key
 Usage: entities [--quick] [--system NAME]... [--only WORKLOAD]... [--alive COUNT]
 
   --quick          one round with a tenth of the keys; else five rounds, of which the median counts
-  --system NAME    entities, persistent, actors, ractor, kameo, actix, file; default: all
-  --only WORKLOAD  bytes, first, tell, alive, remote, durable, regions; default: all
+  --system NAME    entities, persistent, app, actors, ractor, kameo, actix, file; default: all
+  --only WORKLOAD  bytes, first, tell, alive, remote, durable, counter, regions; default: all
   --alive COUNT    so many entities are awake at once (default 10000000, which takes about 1 GB)
 
   bytes  what an idle actor takes beside its state of 8 bytes, with its place in the map
@@ -23,6 +23,7 @@ Usage: entities [--quick] [--system NAME]... [--only WORKLOAD]... [--alive COUNT
   alive  what each takes when so many are awake, of entities alone
   remote   a tell to entities on another node, beside one to a single actor there
   durable  commands of 1000 callers that are answered when 2 of 3 nodes have them, beside one file that is synced for all of them at once
+  counter  commands of 1000 callers to state-stored entities on three nodes, under App and assembled by hand
   regions  changes of 1000 callers, until another region has them all on its disk
 
 Exit codes: 0 done, 1 a gate was missed or something could not be measured, 2 the flags make no sense

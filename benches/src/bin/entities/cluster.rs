@@ -103,12 +103,18 @@ async fn start<E: Entity<Key = u64, Msg: RemoteMessage>>(
             _tree,
         });
     }
+    until_settled(&members[0].sharding, names.len()).await?;
+    Ok(members)
+}
+
+/// Waits until all nodes own ranges, and the assignment has stopped changing.
+pub(crate) async fn until_settled(sharding: &Sharding, nodes: usize) -> Result<(), Failure> {
     let (begun, mut version) = (Instant::now(), 0);
     while begun.elapsed() < PATIENCE {
         tokio::time::sleep(Duration::from_millis(500)).await;
-        let report = members[0].sharding.report();
-        if report.nodes.len() == names.len() && report.version == version {
-            return Ok(members);
+        let report = sharding.report();
+        if report.nodes.len() == nodes && report.version == version {
+            return Ok(());
         }
         version = report.version;
     }

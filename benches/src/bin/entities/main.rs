@@ -13,6 +13,7 @@
 use std::process::ExitCode;
 
 mod account;
+mod app;
 mod cli;
 mod cluster;
 mod measure;

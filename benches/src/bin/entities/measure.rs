@@ -19,17 +19,19 @@ pub(crate) enum Workload {
     Alive,
     Remote,
     Durable,
+    Counter,
     Regions,
 }
 
 impl Workload {
-    pub(crate) const ALL: [Self; 7] = [
+    pub(crate) const ALL: [Self; 8] = [
         Self::Bytes,
         Self::First,
         Self::Tell,
         Self::Alive,
         Self::Remote,
         Self::Durable,
+        Self::Counter,
         Self::Regions,
     ];
 
@@ -41,6 +43,7 @@ impl Workload {
             Self::Alive => "alive",
             Self::Remote => "remote",
             Self::Durable => "durable",
+            Self::Counter => "counter",
             Self::Regions => "regions",
         }
     }
@@ -49,7 +52,7 @@ impl Workload {
         match self {
             Self::Bytes | Self::Alive => "bytes",
             Self::First | Self::Tell | Self::Remote => "ns",
-            Self::Durable | Self::Regions => "a second",
+            Self::Durable | Self::Counter | Self::Regions => "a second",
         }
     }
 
@@ -84,7 +87,9 @@ pub(crate) async fn measure(mut accounts: impl Accounts, workload: Workload, key
             start(&mut accounts, 0..keys).await;
             begun.elapsed().as_nanos() as f64 / keys as f64
         }
-        Workload::Durable | Workload::Regions => unreachable!("these accounts write nothing"),
+        Workload::Durable | Workload::Counter | Workload::Regions => {
+            unreachable!("these accounts write nothing")
+        }
         Workload::Tell | Workload::Remote => {
             start(&mut accounts, 0..RUNNING).await;
             let messages = 10 * keys;

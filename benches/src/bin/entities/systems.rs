@@ -10,13 +10,15 @@ use treewarden_supervisor::{Supervisor, Tree};
 use crate::account::{Account, Msg};
 use crate::measure::{Accounts, Workload, measure};
 use crate::persistent::PersistentAccounts;
-use crate::{cluster, regions};
+use crate::{app, cluster, regions};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum System {
     Entities,
     /// Entities of `Kind::persistent`.
     Persistent,
+    /// Entities of an `App`.
+    App,
     /// Treewarden's own.
     Actors,
     Ractor,
@@ -27,9 +29,10 @@ pub(crate) enum System {
 }
 
 impl System {
-    pub(crate) const ALL: [Self; 7] = [
+    pub(crate) const ALL: [Self; 8] = [
         Self::Entities,
         Self::Persistent,
+        Self::App,
         Self::Actors,
         Self::Ractor,
         Self::Kameo,
@@ -41,6 +44,7 @@ impl System {
         match self {
             Self::Entities => "entities",
             Self::Persistent => "persistent",
+            Self::App => "app",
             Self::Actors => "actors",
             Self::Ractor => "ractor",
             Self::Kameo => "kameo",
@@ -55,7 +59,10 @@ impl System {
 
     pub(crate) fn has(self, workload: Workload) -> bool {
         match workload {
-            Workload::Bytes | Workload::First | Workload::Tell => self != Self::File,
+            Workload::Bytes | Workload::First | Workload::Tell => {
+                !matches!(self, Self::File | Self::App)
+            }
+            Workload::Counter => matches!(self, Self::Persistent | Self::App),
             Workload::Alive | Workload::Regions => self == Self::Entities,
             Workload::Remote => matches!(self, Self::Entities | Self::Actors),
             Workload::Durable => matches!(self, Self::Entities | Self::File),
@@ -66,6 +73,12 @@ impl System {
     pub(crate) fn measure(self, workload: Workload, keys: u64) -> f64 {
         match self {
             Self::File => cluster::file(keys).expect("the file is written"),
+            Self::App => {
+                on_workers(async move { app::with_app(keys).await.expect("the nodes work") })
+            }
+            _ if workload == Workload::Counter => {
+                on_workers(async move { app::by_hand(keys).await.expect("the nodes work") })
+            }
             _ if workload == Workload::Remote => {
                 on_workers(
                     async move { cluster::remote(self, keys).await.expect("the nodes work") },
