@@ -46,6 +46,26 @@ const FILES: [(&str, &str); 12] = [
     ),
 ];
 
+/// The same for a durable service.
+#[rustfmt::skip]
+const DURABLE_FILES: [(&str, &str); 12] = [
+    ("Cargo.toml", include_str!("../template/durable/manifest.toml")),
+    ("README.md", include_str!("../template/durable/README.md")),
+    ("src/lib.rs", include_str!("../template/durable/src/lib.rs")),
+    ("src/order.rs", include_str!("../template/durable/src/order.rs")),
+    ("src/stock.rs", include_str!("../template/durable/src/stock.rs")),
+    ("src/http.rs", include_str!("../template/durable/src/http.rs")),
+    ("src/main.rs", include_str!("../template/durable/src/main.rs")),
+    ("tests/service.rs", include_str!("../template/durable/tests/service.rs")),
+    ("Dockerfile", include_str!("../template/durable/Dockerfile")),
+    (".dockerignore", include_str!("../template/durable/dockerignore")),
+    (".gitignore", include_str!("../template/durable/gitignore")),
+    ("my-service.service", include_str!("../template/service.unit")),
+];
+
+/// The longest name of an app.
+const DURABLE_NAME_MAX: usize = 48;
+
 /// The source of the new service's dependency on Treewarden.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -241,6 +261,32 @@ fn is_in_workspace(folder: &Path) -> bool {
 /// Fails if the name or the source is invalid, or if the directory exists or cannot be written.
 /// Nothing is left behind.
 pub fn write(folder: &Path, source: &Source) -> Result<String, NewError> {
+    generate(folder, source, false)
+}
+
+/// Like [`write()`], for a service with durable entities that runs alone or as a cluster.
+///
+/// # Errors
+///
+/// See [`write()`]. The name has at most 48 characters.
+pub fn write_durable(folder: &Path, source: &Source) -> Result<String, NewError> {
+    generate(folder, source, true)
+}
+
+/// Returns the names and texts of a template's files.
+fn template(is_durable: bool) -> [(&'static str, String); 12] {
+    match is_durable {
+        false => FILES.map(|(file, text)| (file, text.to_owned())),
+        // The two templates need different crate names to be built in one workspace. They share
+        // the systemd unit, but an app takes no settings file as its argument.
+        true => DURABLE_FILES.map(|(file, text)| {
+            let text = text.replace("my_durable_service", "my_service");
+            (file, text.replace(" /etc/my-service.toml", ""))
+        }),
+    }
+}
+
+fn generate(folder: &Path, source: &Source, is_durable: bool) -> Result<String, NewError> {
     // `.` has a name as well.
     let whole = std::path::absolute(folder).unwrap_or_default();
     let name = whole.file_name().unwrap_or_default().to_string_lossy();
@@ -248,16 +294,20 @@ pub fn write(folder: &Path, source: &Source) -> Result<String, NewError> {
     if fs::symlink_metadata(folder).is_ok() {
         return Err(NewError::Exists(folder.to_owned()));
     }
-    check_name(&name).map_err(|wrong| NewError::Name {
+    let checked = match is_durable && name.len() > DURABLE_NAME_MAX {
+        true => Err("the name of a durable service has at most 48 characters"),
+        false => check_name(&name),
+    };
+    checked.map_err(|wrong| NewError::Name {
         name: name.clone().into_owned(),
         wrong,
-        better: better_name(&name),
+        better: better_name(&name).filter(|better| *better != name),
     })?;
     let mut files: Vec<(String, String)> = {
         let words = Words::of(&name, source)?;
-        let files = FILES.iter();
+        let files = template(is_durable).into_iter();
         files
-            .map(|(file, text)| (words.put_into(file), words.put_into(text)))
+            .map(|(file, text)| (words.put_into(file), words.put_into(&text)))
             .collect()
     };
     if is_in_workspace(&whole) {

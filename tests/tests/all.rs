@@ -14,6 +14,9 @@ mod membership_semantics;
 mod membership_simulation;
 mod membership_versions;
 mod namespaces;
+#[path = "../../cli/template/durable/tests/service.rs"]
+mod new_durable_service;
+mod orders;
 mod otp_differential;
 mod otp_suite;
 mod partition_simulation;
@@ -24,5 +27,6 @@ mod service;
 mod singleton_simulation;
 mod supervisor_shell;
 mod support;
+mod transfers;
 mod two_coordinators;
 mod wordcount_cli;

@@ -17,6 +17,9 @@ use crate::new::{self, Source};
 pub(crate) struct New {
     /// The directory to create
     dir: PathBuf,
+    /// Generate durable entities that run alone, on PostgreSQL or as a cluster
+    #[arg(long)]
+    durable: bool,
     /// Depend on this Git repository [default: Treewarden's repository]
     #[arg(long, value_name = "URL")]
     git: Option<String>,
@@ -41,7 +44,10 @@ impl New {
                 rev: self.rev,
             },
         };
-        let written = new::write(&self.dir, &source);
+        let written = match self.durable {
+            true => new::write_durable(&self.dir, &source),
+            false => new::write(&self.dir, &source),
+        };
         print(written.map_err(|error| Failure::of(error.is_of_input(), error))?)
     }
 }

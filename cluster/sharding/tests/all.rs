@@ -1,7 +1,6 @@
 //! The guarantees of sharding, with real nodes on loopback.
 
 #[cfg(unix)]
-mod cluster_processes;
 mod cycles;
 mod durable;
 mod failures;

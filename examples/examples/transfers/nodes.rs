@@ -166,7 +166,7 @@ impl Nodes {
         }
         self.running[paused].signal("STOP")?;
         self.kill(lost)?;
-        std::fs::remove_dir_all(self.directory.join(format!("{lost}-volumes")))?;
+        std::fs::remove_dir_all(self.directory.join(lost).join("volumes"))?;
         std::thread::sleep(lasts);
         let mut voters = NAMES[..3].iter().filter(|name| !struck.contains(name));
         if let (Some(voter), Some(_)) = (voters.next(), voters.next()) {
@@ -213,9 +213,7 @@ impl Nodes {
                 .or_default()
                 .insert(number.parse()?)
             {
-                return Err(
-                    format!("account {account} balance made transfer {number} twice").into(),
-                );
+                return Err(format!("account {account} has made transfer {number} twice").into());
             }
         }
         let running = self
@@ -226,7 +224,7 @@ impl Nodes {
         for (account, numbers) in given {
             let paid: u64 = running.ask(&format!("paid {account}"), "paid")?.parse()?;
             if let Some(lost) = numbers.last().filter(|last| **last > paid) {
-                return Err(format!("account {account} balance lost transfer {lost}").into());
+                return Err(format!("account {account} has lost transfer {lost}").into());
             }
         }
         Ok(receipts.len())
@@ -263,13 +261,13 @@ impl Nodes {
         let (begun, mut before) = (Instant::now(), None);
         loop {
             let sums = self.count()?;
-            let [balance, in_flight, paid] = sums;
+            let [balance, credits, paid] = sums;
             // Two equal counts show that no transfer arrived while the accounts were read.
-            if in_flight == 0 && (paid == 0 || before == Some(sums)) {
+            if credits >= paid && (paid == 0 || before == Some(sums)) {
                 return Ok((balance, paid));
             }
             if begun.elapsed() > TIMEOUT {
-                return self.give_up(&format!("{in_flight} is still in flight"));
+                return self.give_up(&format!("only {credits} of {paid} transfers have arrived"));
             }
             before = Some(sums);
             std::thread::sleep(PAUSE);
@@ -303,7 +301,7 @@ impl Running {
         let kill = format!("kill -{signal} {}", self.child.id());
         match Command::new("sh").args(["-c", &kill]).status()?.success() {
             true => Ok(()),
-            false => Err(format!("{kill} balance failed").into()),
+            false => Err(format!("{kill} has failed").into()),
         }
     }
 

@@ -2,7 +2,7 @@
 //! that the total stays exact.
 //!
 //! ```text
-//! cargo run --release -p treewarden-sharding --example transfers -- --help
+//! cargo run --release --example transfers -- --help
 //! ```
 //!
 //! It starts five processes on loopback with the default configuration. Three of them are voters of
@@ -12,7 +12,7 @@
 //! the program prints the longest time that a caller has waited for a reply.
 //!
 //! All accounts are activated before the first round, and read at the end. An account without
-//! transfers has no events. `--accounts 10000000` takes 3 GB of memory and two minutes.
+//! transfers stores nothing.
 //!
 //! With `--storms`, one node is paused, one is partitioned and one loses its replicas, all at once
 //! and for longer than a session. Then all nodes are killed and restarted.

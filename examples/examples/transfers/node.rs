@@ -14,19 +14,17 @@ use tokio::time::Instant;
 use tracing::Level;
 use tracing_subscriber::filter::Targets;
 use tracing_subscriber::prelude::*;
+use treewarden::app::{App, AppConfig, Entities};
+use treewarden::cluster::node::{ConsensusSettings, Key};
+use treewarden::cluster::transport::Gate;
+use treewarden::cluster::{Node, NodeConfig};
+use treewarden::entities::{SHARDS, ShardId};
+use treewarden::prelude::*;
+use treewarden::sharding::Sharding;
 use treewarden_base::random::{Random, fresh_seed};
-use treewarden_cluster::node::Key;
-use treewarden_cluster::transport::Gate;
-use treewarden_cluster::{Node, NodeConfig};
-use treewarden_consensus::{Consensus, ConsensusConfig};
-use treewarden_entities::{Entities, Kind, SHARDS, ShardId};
-use treewarden_runtime::System;
-use treewarden_sharding::{Sharding, ShardingConfig, Stores};
-use treewarden_supervisor::Supervisor;
-use treewarden_volumes::{Volumes, VolumesConfig};
 
 use super::Outcome;
-use super::account::{Account, AccountMsg, Balance};
+use super::account::{Account, balance};
 
 /// The most concurrent requests of one node.
 const WAITING_MAX: usize = 256;
@@ -66,32 +64,32 @@ async fn serve(
     let seeds: Result<Vec<std::net::SocketAddr>, _> =
         seeds.iter().map(|seed| seed.parse()).collect();
     let gate = Gate::new();
-    let config = NodeConfig::new("bank", name)
+    let directory = directory.join(name);
+    let node = NodeConfig::new("bank", name)
         .gate(gate.clone())
         .key(Key::from_bytes([7; 32]))
         .plaintext_links_on_loopback()
-        .seeds(seeds?);
-    let node = Arc::new(Node::start(&system, config).await?);
-    println!("at {}", node.local_addr());
-
-    let voters = ConsensusConfig::new(["a", "b", "c"], directory.join(name));
-    let consensus = Consensus::new(node.clone(), voters)?;
-    let mut config = ShardingConfig::new("bank", &consensus);
+        .seeds(seeds?)
+        .consensus(ConsensusSettings::new(
+            ["a", "b", "c"],
+            directory.join("consensus"),
+        )?);
+    let mut config = AppConfig::new("bank").data_dir(directory).node(node);
     if let Some(session) = session {
         config = config.session(session);
     }
-    let sharding = Sharding::new(node.clone(), config)?;
-    let kept = directory.join(format!("{name}-volumes"));
-    let volumes = Volumes::new(node.clone(), VolumesConfig::new("bank", &consensus, kept));
-    let of_ranges = volumes.clone();
-    let stores = Stores::new(move |range| of_ranges.storage(format!("accounts/{range}")));
-    let of_accounts = stores.clone();
-    let kind = Kind::new("accounts", move |_: &u64| Account::new(of_accounts.clone()));
-    let handle = sharding.kind_with_stores(kind, &stores)?;
-    let tree = Supervisor::one_for_one("bank")
-        .child(consensus.child())
-        .child(volumes.child())
-        .child(sharding.child());
+    let mut app = App::open(&system, config.call_timeout(TIMEOUT)).await?;
+    let handle = app.entities::<Account>()?;
+    let parts = (
+        app.node().cloned(),
+        app.sharding().cloned(),
+        app.volumes().cloned(),
+    );
+    let (Some(node), Some(sharding), Some(volumes)) = parts else {
+        unreachable!("the configuration selects a cluster with volumes");
+    };
+    println!("at {}", node.local_addr());
+    let tree = Supervisor::one_for_one("node").child(app.child());
     let tree = tree.start(&system).await?;
 
     let slowest = Arc::new(AtomicU64::new(0));
@@ -113,7 +111,7 @@ async fn serve(
             }
             "cut" => gate.cut(rest.parse()?),
             "heal" => gate.heal_all(),
-            "paid" => println!("paid {}", read_balance(&handle, rest.parse()?).await.paid),
+            "paid" => println!("paid {}", read(&handle, rest.parse()?).await.payments),
             "degraded" => {
                 let report = volumes.report().await;
                 let whole = report
@@ -146,7 +144,7 @@ async fn serve(
             "total" => {
                 let is_mine: Vec<_> = rest.split(' ').map(|owner| owner == name).collect();
                 let range = |account: &u64| {
-                    usize::from(ShardId::of(account).get()) * is_mine.len() / SHARDS
+                    usize::from(ShardId::of(&account.to_string()).get()) * is_mine.len() / SHARDS
                 };
                 let mine = (0..accounts).filter(|account| is_mine[range(account)]);
                 println!("total {}", total(&handle, mine).await);
@@ -186,7 +184,7 @@ fn state(node: &Node, sharding: &Sharding) -> String {
 
 /// Starts transfers at a fixed rate, whether or not earlier ones have finished.
 async fn serve_customers(
-    handle: Entities<u64, AccountMsg>,
+    handle: Entities<Account>,
     accounts: u64,
     rate: u32,
     slowest: Arc<AtomicU64>,
@@ -208,11 +206,10 @@ async fn serve_customers(
         waiting.spawn(async move {
             // After an error, the outcome of the payment is unknown. The customer only waits until
             // the account replies again.
-            let pay = |reply| AccountMsg::Pay { to, amount, reply };
-            match handle.ask(&from, pay).timeout(TIMEOUT).await {
+            match handle.of(from).pay(to, amount).await {
                 Ok(Some(number)) => println!("receipt {from} {number}"),
                 Ok(None) => {}
-                Err(_) => drop(read_balance(&handle, from).await),
+                Err(_) => drop(read(&handle, from).await),
             }
             slowest.fetch_max(began.elapsed().as_millis() as u64, Ordering::Relaxed);
         });
@@ -220,30 +217,26 @@ async fn serve_customers(
     waiting.join_all().await;
 }
 
-async fn read_balance(handle: &Entities<u64, AccountMsg>, account: u64) -> Balance {
+async fn read(handle: &Entities<Account>, account: u64) -> Account {
     loop {
-        match handle
-            .ask(&account, AccountMsg::GetBalance)
-            .timeout(TIMEOUT)
-            .await
-        {
-            Ok(balance) => return balance,
+        match handle.of(account).get().await {
+            Ok(account) => return account,
             Err(_) => tokio::time::sleep(Duration::from_millis(20)).await,
         }
     }
 }
 
-/// Returns the total balance, the amount in flight and the number of transfers.
-async fn total(handle: &Entities<u64, AccountMsg>, accounts: impl Iterator<Item = u64>) -> String {
-    let (mut sum, mut in_flight, mut paid) = (0, 0, 0);
-    let reads = stream::iter(accounts).map(|account| read_balance(handle, account));
-    let mut balances = reads.buffer_unordered(WAITING_MAX);
-    while let Some(balance) = balances.next().await {
-        sum += balance.balance;
-        in_flight += balance.in_flight;
-        paid += balance.paid;
+/// Returns the total balance, and the numbers of the credits and of the payments.
+async fn total(handle: &Entities<Account>, accounts: impl Iterator<Item = u64>) -> String {
+    let (mut sum, mut credits, mut payments) = (0, 0, 0);
+    let reads = stream::iter(accounts).map(|account| read(handle, account));
+    let mut accounts = reads.buffer_unordered(WAITING_MAX);
+    while let Some(account) = accounts.next().await {
+        sum += balance(&account);
+        credits += account.credits;
+        payments += account.payments;
     }
-    format!("{sum} {in_flight} {paid}")
+    format!("{sum} {credits} {payments}")
 }
 
 fn commands() -> mpsc::UnboundedReceiver<String> {

@@ -1,19 +1,18 @@
 //! Nodes as real processes with durable state, using the accounts of the example `transfers`.
 
-#[path = "../examples/transfers/account.rs"]
+#[path = "../../examples/examples/transfers/account.rs"]
 mod account;
-#[path = "../examples/transfers/node.rs"]
+#[path = "../../examples/examples/transfers/node.rs"]
 mod node;
-#[path = "../examples/transfers/nodes.rs"]
+#[path = "../../examples/examples/transfers/nodes.rs"]
 mod nodes;
 
 use std::process::Command;
 use std::time::Duration;
 
-use treewarden_test_support::{TempDir, temp_dir, until_blocking};
+use treewarden_test_support::{TempDir, soak, temp_dir, until_blocking};
 
 use self::nodes::Nodes;
-use crate::lab::is_soak;
 
 pub(crate) type Outcome<T = ()> = Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
@@ -27,7 +26,7 @@ fn program(args: &[String]) -> Outcome<Command> {
     let mut program = Command::new(std::env::current_exe()?);
     program.args([
         "--exact",
-        "cluster_processes::a_node_of_another_test",
+        "transfers::a_node_of_another_test",
         "--nocapture",
     ]);
     program.env(NODE, args.join("\n"));
@@ -64,7 +63,7 @@ fn start(dir: &TempDir, count: usize) -> Nodes {
 fn no_confirmed_transfer_is_lost_and_no_money_made_whatever_fails_at_once() {
     let dir = temp_dir();
     let mut nodes = start(&dir, 5);
-    if is_soak() {
+    if soak(false, true) {
         // The node `a` is a voter, and may be the leader.
         nodes.kill("a").unwrap();
         nodes.drain("d").unwrap();

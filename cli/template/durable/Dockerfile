@@ -1,0 +1,17 @@
+__dockerhead__FROM rust:1.95-slim-trixie AS build
+WORKDIR /src
+__dockercopy__COPY . .
+RUN --mount=type=cache,target=/usr/local/cargo/registry --mount=type=cache,target=/usr/local/cargo/git \
+    --mount=type=cache,target=/src/target \
+    cargo build --release && cp target/release/my-service /usr/local/bin/
+
+FROM debian:trixie-slim
+COPY --from=build /usr/local/bin/my-service /usr/local/bin/
+# Kubernetes needs a numeric user to verify runAsNonRoot.
+USER 65532:65532
+# Mount a volume at /data that this user can write, or set TREEWARDEN__DATABASE_URL. The image has no
+# such directory on purpose: files in a container are lost when it is replaced.
+ENV TREEWARDEN__DATA_DIR=/data TREEWARDEN__LISTEN=0.0.0.0:8080 TREEWARDEN__OPERATE=0.0.0.0:9464
+EXPOSE 8080 9464
+# The list form lets the service itself get SIGTERM. Give it time to stop: docker stop -t 60
+ENTRYPOINT ["my-service"]

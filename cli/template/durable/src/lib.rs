@@ -1,0 +1,34 @@
+//! A durable service that sells items. It runs alone, on PostgreSQL or as a cluster.
+
+pub mod http;
+pub mod order;
+pub mod stock;
+
+use treewarden::app::{App, Entities, View};
+use treewarden::prelude::Failure;
+
+use self::order::Order;
+use self::stock::Stock;
+
+/// The handles of the service's entities and read models. They work on every node.
+#[derive(Clone)]
+pub struct Shop {
+    pub stock: Entities<Stock>,
+    pub orders: Entities<Order>,
+    pub all_orders: View<Order, Order>,
+}
+
+impl Shop {
+    /// Adds the service to an app.
+    pub fn new(app: &mut App) -> Result<Self, Failure> {
+        let orders = app.entities()?;
+        let all_orders = app.view(&orders, "all-orders", |row, _, order: &Order| {
+            *row = Some(order.clone());
+        })?;
+        Ok(Self {
+            stock: app.entities()?,
+            orders,
+            all_orders,
+        })
+    }
+}

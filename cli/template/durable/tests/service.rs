@@ -1,0 +1,54 @@
+//! The service in one process, and on three nodes of which one is killed.
+
+use std::time::Duration;
+
+use treewarden::prelude::Failure;
+use treewarden::testkit::TestCluster;
+
+use my_durable_service::Shop;
+use my_durable_service::order::Order;
+
+/// Waits until the stock has decided on an order.
+async fn settled(shop: &Shop, order: u64) -> Result<Order, Failure> {
+    let settling = async {
+        loop {
+            match shop.orders.of(order).get().await {
+                Ok(Order::Pending) | Err(_) => tokio::time::sleep(Duration::from_millis(10)).await,
+                Ok(order) => return order,
+            }
+        }
+    };
+    Ok(tokio::time::timeout(Duration::from_secs(120), settling).await?)
+}
+
+#[tokio::test]
+async fn orders_are_accepted_while_there_is_stock() -> Result<(), Failure> {
+    let app = TestCluster::start(1, Shop::new).await?;
+    let shop = app.node(0);
+    shop.stock.of("tea").add(3).await?;
+
+    shop.orders.of(1).place("tea".into(), 2).await?;
+    assert_eq!(settled(shop, 1).await?, Order::Accepted);
+    shop.orders.of(2).place("tea".into(), 2).await?;
+    assert_eq!(settled(shop, 2).await?, Order::OutOfStock);
+
+    shop.all_orders.caught_up().await?;
+    let page = shop.all_orders.list(None, 10).await?;
+    assert_eq!(page.rows, [(1, Order::Accepted), (2, Order::OutOfStock)]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn restocking_takes_effect_once_although_its_node_dies() -> Result<(), Failure> {
+    let mut cluster = TestCluster::start(3, Shop::new).await?;
+    let owner = cluster.owner("tea").expect("the cluster is ready");
+    let shop = cluster.node((owner + 1) % 3).clone();
+    let restock = || shop.stock.of("tea").add(5).idempotency_key("delivery-1");
+    assert_eq!(restock().await?, 5);
+
+    cluster.kill(owner);
+    cluster.ready().await;
+
+    assert_eq!(restock().await?, 5);
+    Ok(())
+}

@@ -1,0 +1,40 @@
+//! An order service: durable orders, a saga with compensation, an expiry timer and a read model.
+//!
+//! The same program runs alone, on PostgreSQL, and under `treewarden dev`.
+//! `docs/guides/sagas.md` explains it. Start reading at `order.rs`.
+
+mod http;
+mod order;
+mod stock;
+mod wallet;
+
+use std::process::ExitCode;
+
+use treewarden::app::{App, Delivery};
+
+use self::order::{Order, Receipt};
+
+#[tokio::main]
+async fn main() -> ExitCode {
+    App::run("orders", async |app| {
+        let orders = app.entities::<Order>()?;
+        let all_orders = app.view(&orders, "all-orders", |row, _, event| {
+            Order::apply(row.get_or_insert_default(), event);
+        })?;
+        app.outbox("receipts", async |receipt: Delivery<Receipt>| {
+            // A real service would pass the key to its mail provider, which drops duplicates.
+            println!(
+                "receipt {} for order {}",
+                receipt.key, receipt.message.order
+            );
+            Ok(())
+        })?;
+        Ok(http::routes(http::Shop {
+            orders,
+            all_orders,
+            stock: app.entities()?,
+            wallets: app.entities()?,
+        }))
+    })
+    .await
+}

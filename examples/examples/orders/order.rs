@@ -1,0 +1,127 @@
+//! An order, which coordinates the saga: reserve the items, then charge the customer.
+//!
+//! Each step commits an event together with the message that starts the next step. If the payment
+//! is declined or never comes, the order compensates by releasing the items.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use treewarden::app::{Context, Stored};
+
+use crate::stock::Stock;
+use crate::wallet::Wallet;
+
+const CENTS_PER_ITEM: u64 = 500;
+
+/// What a customer asks for.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Purchase {
+    customer: String,
+    item: String,
+    quantity: u32,
+    /// How long the items stay reserved without a payment.
+    pay_within_seconds: u32,
+}
+
+#[derive(Clone, Default, Serialize, Deserialize, Stored)]
+#[stored(name = "order", version = 1)]
+pub(crate) struct Order {
+    purchase: Purchase,
+    status: Status,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Status {
+    #[default]
+    NotPlaced,
+    Reserving,
+    OutOfStock,
+    AwaitingPayment,
+    Expired,
+    Charging,
+    Declined,
+    Paid,
+}
+
+#[derive(Serialize, Deserialize, Stored)]
+#[stored(name = "order-event", version = 1)]
+pub(crate) enum OrderEvent {
+    Placed(Purchase),
+    Became(Status),
+}
+
+/// The message for the mail provider.
+#[derive(Serialize, Deserialize, Stored)]
+#[stored(name = "receipt", version = 1)]
+pub(crate) struct Receipt {
+    pub(crate) order: u64,
+}
+
+#[treewarden::entity(name = "orders", key = u64, event = OrderEvent)]
+impl Order {
+    pub(crate) fn apply(&mut self, event: &OrderEvent) {
+        match event {
+            OrderEvent::Placed(purchase) => {
+                self.purchase = purchase.clone();
+                self.status = Status::Reserving;
+            }
+            OrderEvent::Became(status) => self.status = *status,
+        }
+    }
+
+    pub(crate) fn get(&self) -> Option<Order> {
+        (self.status != Status::NotPlaced).then(|| self.clone())
+    }
+
+    /// Returns `false` if this order is another purchase. Placing the same one again is harmless.
+    pub(crate) fn place(&self, cx: &mut Context<Self>, purchase: Purchase) -> bool {
+        if self.status != Status::NotPlaced {
+            return self.purchase == purchase;
+        }
+        let stock = cx.of::<Stock>(&purchase.item);
+        cx.send(stock.reserve(*cx.key(), purchase.quantity));
+        cx.persist(OrderEvent::Placed(purchase));
+        true
+    }
+
+    pub(crate) fn reserved(&self, cx: &mut Context<Self>, is_reserved: bool) {
+        if !is_reserved {
+            return cx.persist(OrderEvent::Became(Status::OutOfStock));
+        }
+        cx.persist(OrderEvent::Became(Status::AwaitingPayment));
+        let delay = Duration::from_secs(self.purchase.pay_within_seconds.into());
+        cx.timer("expiry", delay, cx.myself().expire());
+    }
+
+    /// Starts the payment, or returns the status that prevents it.
+    pub(crate) fn pay(&self, cx: &mut Context<Self>) -> Result<(), Status> {
+        if self.status != Status::AwaitingPayment {
+            return Err(self.status);
+        }
+        cx.persist(OrderEvent::Became(Status::Charging));
+        cx.cancel_timer("expiry");
+        let cents = CENTS_PER_ITEM * u64::from(self.purchase.quantity);
+        let wallet = cx.of::<Wallet>(&self.purchase.customer);
+        cx.send(wallet.charge(*cx.key(), cents));
+        Ok(())
+    }
+
+    pub(crate) fn charged(&self, cx: &mut Context<Self>, is_charged: bool) {
+        if !is_charged {
+            return self.cancel(cx, Status::Declined);
+        }
+        cx.persist(OrderEvent::Became(Status::Paid));
+        cx.deliver(Receipt { order: *cx.key() });
+    }
+
+    pub(crate) fn expire(&self, cx: &mut Context<Self>) {
+        self.cancel(cx, Status::Expired);
+    }
+
+    fn cancel(&self, cx: &mut Context<Self>, status: Status) {
+        cx.persist(OrderEvent::Became(status));
+        let stock = cx.of::<Stock>(&self.purchase.item);
+        cx.send(stock.add(self.purchase.quantity));
+    }
+}
