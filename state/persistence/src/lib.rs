@@ -69,8 +69,8 @@ pub use log::{AppendError, Damage, DamageKind, History, Hold, OpenError, ReadErr
 #[doc(hidden)]
 pub use store::gathering::Gathering;
 pub use store::{
-    Appended, Appending, Event, Events, Expected, FollowerRetention, Journal, NewEvent, Replay,
-    Snapshot, SnapshotError, Stats, Store, StoreOptions, Transaction,
+    Appended, Appending, Event, Events, Expected, FollowerRetention, Journal, NewEvent, PurgeError,
+    Replay, Snapshot, SnapshotError, Stats, Store, StoreOptions, Transaction,
 };
 
 /// The earlier name of [`FollowerRetention`].

@@ -21,6 +21,8 @@ enum Msg {
     /// Persists, then fails.
     Fail(u64, Reply<u64>),
     Total(Reply<u64>),
+    /// Persists, then deletes the journal.
+    Delete(u64, Reply<u64>),
 }
 
 #[derive(Debug)]
@@ -93,6 +95,11 @@ impl EventSourced for Numbers {
                 return Err(Failure::msg("after all, no"));
             }
             Msg::Total(reply) => cx.reply(reply, state.0),
+            Msg::Delete(n, reply) => {
+                cx.persist(Added(n));
+                cx.delete();
+                cx.reply_with(reply, |total| total.0);
+            }
         }
         Ok(())
     }
@@ -481,4 +488,27 @@ async fn a_long_recovery_says_how_far_it_is() {
     let fields = &progress.expect("it says something").fields;
     assert!(fields.starts_with("journal=numbers event="), "{fields}");
     assert!(fields.ends_with(" of=30000"), "{fields}");
+}
+
+#[tokio::test]
+async fn a_deleted_actor_starts_again_and_no_snapshot_brings_its_state_back() {
+    let store = Store::open(SimulatedDisk::seeded(1).storage()).await;
+    let journal = store.unwrap().journal("numbers");
+    let child = || {
+        let options = PersistentOptions::new().snapshots(Snapshots::every(2).delete_events());
+        options.child("numbers", &journal, |_init| async { Ok(Numbers) })
+    };
+    for round in 1..20 {
+        let tree = start(vec![child()]).await;
+        let actor = find(&tree);
+        assert_eq!(actor.ask(Msg::Total).await, Ok(2 * (round - 1)));
+        // The messages are pipelined, so a snapshot is in progress at the deletion.
+        let add = |n| actor.ask(move |reply| Msg::Add(n, reply)).into_future();
+        let delete = actor.ask(|reply| Msg::Delete(1, reply)).into_future();
+        let replies = tokio::join!(biased; add(100), add(100), delete, add(round), add(round));
+        assert_eq!(replies.2, Ok(2 * (round - 1) + 201));
+        assert_eq!(replies.4, Ok(2 * round));
+        assert_eq!((actor.incarnation(), journal.last_sequence()), (1, 2));
+        tree.shutdown().await;
+    }
 }

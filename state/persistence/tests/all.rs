@@ -6,6 +6,7 @@ mod backup_files;
 mod common;
 mod conformance;
 mod crashes;
+mod deletion;
 mod directories;
 mod failing_projections;
 mod files;

@@ -122,7 +122,7 @@ fn files_of_a_later_format_are_refused_and_not_changed() {
     drop(options().open_blocking(disk.storage()).expect("it opens"));
     let (file, mut bytes) = disk.contents().pop().expect("a file");
     for copy in bytes[..4096].chunks_mut(2048) {
-        copy[12] = 2; // the format that a reader has to understand
+        copy[12] = 3; // the format that a reader has to understand
         let checksum = crc32c::crc32c(&copy[..2044]);
         copy[2044..].copy_from_slice(&checksum.to_le_bytes());
     }
@@ -133,8 +133,8 @@ fn files_of_a_later_format_are_refused_and_not_changed() {
         matches!(
             &error,
             OpenError::Newer {
-                needs: 2,
-                understands: 1,
+                needs: 3,
+                understands: 2,
                 ..
             }
         ),

@@ -25,6 +25,10 @@ pub struct Effects<'c, A: EventSourced> {
 pub(super) struct Wanted<A: EventSourced> {
     pub(super) events: Vec<A::Event>,
     pub(super) beside: Vec<Beside>,
+    /// Whether the actor's journal is deleted after the events.
+    pub(super) deletes: bool,
+    /// Other journals that are deleted, before the events in `beside` are written.
+    pub(super) deleted_beside: Vec<Journal>,
     pub(super) effects: Vec<Later<A::State>>,
     /// Reverts changes in memory, the last one first, if the message is rejected.
     pub(super) undo: Vec<Box<dyn FnOnce() + Send>>,
@@ -53,6 +57,8 @@ impl<'c, A: EventSourced> Effects<'c, A> {
             wanted: Wanted {
                 events: Vec::new(),
                 beside: Vec::new(),
+                deletes: false,
+                deleted_beside: Vec::new(),
                 effects: Vec::new(),
                 undo: Vec::new(),
             },
@@ -85,6 +91,25 @@ impl<'c, A: EventSourced> Effects<'c, A> {
             version: event.version,
             payload: event.payload.into(),
         });
+    }
+
+    /// [Deletes](Journal::delete) this actor's events, state and snapshots, atomically with the
+    /// other writes of this message.
+    ///
+    /// The deletion comes after all events of this message, so followers still receive them. The
+    /// next message finds the default state, and its first event has the sequence number 1.
+    ///
+    /// Queued outbox messages are still delivered. If the actor has durable timers, also call
+    /// [`delete_timers`](Self::delete_timers).
+    pub fn delete(&mut self) {
+        self.wanted.deletes = true;
+    }
+
+    /// Deletes another journal, atomically with the actor's own events. Events that this message
+    /// has [added to it](Self::persist_beside) so far are discarded, and later ones start it again.
+    pub fn delete_beside(&mut self, journal: &Journal) {
+        self.forget_beside(journal);
+        self.wanted.deleted_beside.push(journal.clone());
     }
 
     /// Removes the events that this message has added to `journal` so far.

@@ -8,7 +8,7 @@ use treewarden_runtime::{Actor, Context, ExitReason, Failure, FailureHandle};
 
 use super::child::PersistentOptions;
 use super::claim::Claim;
-use super::effects::{Beside, Effects, Later, Wanted};
+use super::effects::{Effects, Later, Wanted};
 use super::event_sourced::EventSourced;
 use super::held::{Effect, Held, HeldBack, happen};
 use super::host::Host;
@@ -73,15 +73,21 @@ impl<A: EventSourced> Persistent<A> {
 
     /// Encodes the writes of one message, if it has any, and checks them against the limits.
     fn prepare(&self, wanted: &Wanted<A>) -> Result<Option<Prepared>, Rejection> {
-        if wanted.events.is_empty() && wanted.beside.is_empty() {
+        let writes_beside = !wanted.beside.is_empty() || !wanted.deleted_beside.is_empty();
+        if wanted.events.is_empty() && !writes_beside && !self.deletes(wanted) {
             return Ok(None);
         }
-        let encoded = self.encode(&wanted.events, &wanted.beside);
+        let encoded = self.encode(wanted);
         let prepared = encoded.map_err(Rejection::not_encoded)?;
         match prepared.transaction.over_limit() {
             Some((bytes, bytes_max)) => Err(Rejection::too_large(bytes, bytes_max)),
             None => Ok(Some(prepared)),
         }
+    }
+
+    /// Returns whether a message deletes a journal that exists.
+    fn deletes(&self, wanted: &Wanted<A>) -> bool {
+        wanted.deletes && (self.last > 0 || !wanted.events.is_empty())
     }
 
     /// Discards everything that a handler has requested, and returns the reason to its caller.
@@ -105,6 +111,7 @@ impl<A: EventSourced> Persistent<A> {
         prepared: Option<Prepared>,
         host: &mut dyn Host<A>,
     ) {
+        let deletes = self.deletes(&wanted);
         let Wanted {
             events, effects, ..
         } = wanted;
@@ -127,10 +134,16 @@ impl<A: EventSourced> Persistent<A> {
             Later::WithState(with_state) => with_state(&self.state),
         });
         let mut effects: Vec<Effect> = effects.collect();
-        let now = (&self.state, self.last, &*self.journal);
-        let snapshots = &self.options.snapshots;
-        let snapshot = self.since_snapshot.note(snapshots, count, bytes, now);
-        effects.extend(snapshot.map(Effect::then));
+        if deletes {
+            // A snapshot of the deleted state must not be written to the next journal.
+            Box::pin(self.since_snapshot.restart()).await;
+            (self.state, self.last) = (A::State::default(), 0);
+        } else {
+            let now = (&self.state, self.last, &*self.journal);
+            let snapshots = &self.options.snapshots;
+            let snapshot = self.since_snapshot.note(snapshots, count, bytes, now);
+            effects.extend(snapshot.map(Effect::then));
+        }
         let is_clear = |pipeline: &Pipeline| matches!(pipeline.held.is_clear(), Ok(true));
         if !is_writing && self.pipeline.as_ref().is_none_or(is_clear) {
             return happen(effects).await;
@@ -153,7 +166,8 @@ impl<A: EventSourced> Persistent<A> {
         })
     }
 
-    fn encode(&self, events: &[A::Event], beside: &[Beside]) -> Result<Prepared, CodecError> {
+    fn encode(&self, wanted: &Wanted<A>) -> Result<Prepared, CodecError> {
+        let Wanted { events, beside, .. } = wanted;
         // Most events fit, so the buffer rarely grows.
         let mut payloads = Vec::with_capacity(128 * events.len().min(8));
         let mut ends = Vec::with_capacity(events.len());
@@ -177,6 +191,12 @@ impl<A: EventSourced> Persistent<A> {
             }
             Some(_) => transaction.append(&self.journal, expected, &encoded),
         };
+        if self.deletes(wanted) {
+            transaction = transaction.delete(&self.journal, expected);
+        }
+        for other in &wanted.deleted_beside {
+            transaction = transaction.delete(other, Expected::Any);
+        }
         for other in beside {
             let event = NewEvent::new(&other.name, other.version, &other.payload);
             transaction = transaction.append(&other.journal, other.expected, &[event]);

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use super::stored::{CodecError, Stored};
@@ -145,7 +146,13 @@ pub(super) struct Since {
     bytes: u64,
     begun: Instant,
     /// Whether one is being saved. It is allocated for the first snapshot.
-    is_saving: Option<Arc<AtomicBool>>,
+    is_saving: Option<Arc<Flag>>,
+}
+
+#[derive(Default)]
+struct Flag {
+    is_set: AtomicBool,
+    cleared: Notify,
 }
 
 impl Since {
@@ -157,6 +164,16 @@ impl Since {
             begun: Instant::now(),
             is_saving: None,
         }
+    }
+
+    /// Waits until no snapshot is being saved, and then counts from zero.
+    pub(super) async fn restart(&mut self) {
+        while let Some(flag) = &self.is_saving
+            && flag.is_set.load(Ordering::Acquire)
+        {
+            flag.cleared.notified().await;
+        }
+        (self.events, self.bytes, self.begun) = (0, 0, Instant::now());
     }
 
     /// Counts events that are in `state` now. If a snapshot is due: what begins it, to be called when they are durable.
@@ -177,18 +194,20 @@ impl Since {
             return None;
         }
         let is_saving = self.is_saving.get_or_insert_default();
-        if is_saving.swap(true, Ordering::AcqRel) {
+        if is_saving.is_set.swap(true, Ordering::AcqRel) {
             return None;
         }
         (self.events, self.bytes, self.begun) = (0, 0, Instant::now());
         let encode = (codec.encode)(state);
         let saving = Saving {
-            journal: journal.clone(),
+            journal: journal.store().journal(journal.name().clone()),
             sequence,
             deletes_events: snapshots.deletes_events,
             is_saving: IsSaving(is_saving.clone()),
         };
         Some(Box::new(move || {
+            // This ties the handle to the current journal, in case a later incarnation deletes it.
+            let _ = saving.journal.last_sequence();
             tokio::spawn(saving.run(encode));
         }))
     }
@@ -198,7 +217,7 @@ impl Drop for Since {
     /// A snapshot that is being saved keeps the store open after its actor has stopped.
     fn drop(&mut self) {
         if let Some(is_saving) = self.is_saving.take() {
-            closing::wait_for(move || is_saving.load(Ordering::Acquire));
+            closing::wait_for(move || is_saving.is_set.load(Ordering::Acquire));
         }
     }
 }
@@ -212,11 +231,12 @@ struct Saving {
 }
 
 /// The next one may begin when this is dropped.
-struct IsSaving(Arc<AtomicBool>);
+struct IsSaving(Arc<Flag>);
 
 impl Drop for IsSaving {
     fn drop(&mut self) {
-        self.0.store(false, Ordering::Release);
+        self.0.is_set.store(false, Ordering::Release);
+        self.0.cleared.notify_one();
     }
 }
 

@@ -259,9 +259,15 @@ fn compare_journal(copy: &Shared, live: &Shared, journal: &JournalInfo) -> Resul
         let what = format!("journal {:?} {what}", journal.name);
         Err(BackupError::Different { what })
     };
+    // A restore keeps the numbers of the journals.
+    let restored = copy.index().find(&journal.name);
     let (last, deleted) = {
         let index = live.index();
         let number = index.find(&journal.name);
+        if index.has_erased() && number != restored && restored < Some(index.next_number) {
+            // The store has deleted it since the backup.
+            return Ok(());
+        }
         let theirs = number.and_then(|number| index.journal(number));
         theirs.map_or((0, 0), |theirs| (theirs.last, theirs.deleted))
     };

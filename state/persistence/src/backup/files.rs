@@ -316,7 +316,7 @@ impl StoreView {
 pub(super) fn journals_of(shared: &Shared) -> Vec<JournalInfo> {
     let index = shared.index();
     // 0: it was named, and never written to.
-    let written = index.journals().iter().filter(|journal| journal.last > 0);
+    let written = index.journals().filter(|journal| journal.last > 0);
     let mut journals: Vec<JournalInfo> = written.map(JournalInfo::of).collect();
     journals.sort_unstable_by(|a, b| a.name.cmp(&b.name));
     journals

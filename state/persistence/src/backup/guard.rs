@@ -98,7 +98,7 @@ pub(super) fn check_files(
 /// Refuses a store that is an internal part of one cluster node.
 pub(super) fn refuse_internal(store: &Shared) -> Result<(), BackupError> {
     let index = store.index();
-    let mut names = index.journals().iter().map(|journal| &*journal.name);
+    let mut names = index.journals().map(|journal| &*journal.name);
     match store.is_internal || names.any(is_volume_journal) {
         true => Err(BackupError::Internal),
         false => Ok(()),

@@ -113,6 +113,7 @@ mod tests {
 
     fn header(segment: u64, position: u64, histories: &[History]) -> Header {
         Header {
+            format: 1,
             store: StoreId(1),
             segment,
             previous: segment - 1,

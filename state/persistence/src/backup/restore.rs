@@ -142,6 +142,7 @@ impl Writing<'_> {
             store: self.shared.store,
             ..header.clone()
         };
+        self.shared.index().format = new.format;
         let (place, limit) = (new.place(), self.end.position);
         let (shared, frame) = (&self.shared, &mut self.frame);
         let mut out = Out::new(self.storage, &file, 0, &mut self.buffer);

@@ -76,7 +76,7 @@ impl Batch {
             Stage::Existing { history, begun, .. } => Stage::Existing {
                 history,
                 begun,
-                journal: next.place as u32,
+                journal: next.place,
                 sequence: next.sequence,
             },
             _ if index > 0 && self.events[index - 1].place == next.place => return None,
@@ -124,6 +124,19 @@ impl Batch {
     /// How many bytes the payloads have.
     pub(super) fn size(&self) -> usize {
         self.bytes.len()
+    }
+
+    /// Adds the event that stands for the deletion of a journal.
+    pub(super) fn add_deletion(&mut self, journal: &str, (place, sequence): (u64, u64)) {
+        self.events.push(Span {
+            journal: journal.into(),
+            name: super::DELETED.into(),
+            sequence,
+            version: 0,
+            place,
+            start: 0,
+            end: 0,
+        });
     }
 
     /// Adds an event, if it is one of those that are followed.

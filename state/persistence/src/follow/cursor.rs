@@ -34,7 +34,7 @@ pub(super) enum Stage {
         /// The position in the log at which it began.
         begun: u64,
         /// The journal that is being read.
-        journal: u32,
+        journal: u64,
         /// Its next event.
         sequence: u64,
     },
@@ -125,7 +125,7 @@ impl FromStr for Cursor {
                 [begun, journal, sequence] => Stage::Existing {
                     history,
                     begun,
-                    journal: journal.try_into().ok()?,
+                    journal,
                     sequence,
                 },
                 _ => return None,
@@ -162,7 +162,15 @@ mod tests {
         for cursor in [Cursor::start(), log, Cursor { stage: existing }] {
             assert_eq!(cursor.to_string().parse(), Ok(cursor));
         }
-        for text in ["", "end", "-", "5-", "xy-1", "5-1-2", "5-1-99999999999-3"] {
+        for text in [
+            "",
+            "end",
+            "-",
+            "5-",
+            "xy-1",
+            "5-1-2",
+            "5-1-99999999999999999999-3",
+        ] {
             let error = text.parse::<Cursor>().expect_err(text);
             assert!(error.to_string().contains(&format!("{text:?}")), "{error}");
         }

@@ -6,15 +6,13 @@ use std::collections::HashMap;
 
 use super::batch::Batch;
 use super::selection::{Filter, is_state};
-use super::tail::Tail;
+use super::tail::{Tail, Visit};
 use super::{BATCH_BYTES, BATCH_EVENTS, Follow, FollowError};
 use crate::ReadError;
 use crate::log::Shared;
 use crate::log::format::entry::{Kind, Record};
 use crate::log::read::{self, Cursor};
 
-/// So many journals are looked at while the index is locked.
-const SLICE: usize = 4096;
 /// A state counts as this many events in a batch, because each state takes a separate read.
 const STATE_WEIGHT: usize = 8;
 
@@ -32,7 +30,7 @@ pub(super) struct Existing {
 
 #[derive(Clone, Copy, Debug)]
 struct Rest {
-    journal: u32,
+    journal: u64,
     /// The next event.
     next: u64,
     /// Behind the last.
@@ -47,7 +45,7 @@ impl Existing {
         shared: &Shared,
         filter: &mut Filter,
         begun: u64,
-        (journal, sequence): (u32, u64),
+        (journal, sequence): (u64, u64),
     ) -> Result<Self, FollowError> {
         let mut rest = journals(shared, filter, journal);
         if rest.iter().any(|journal| journal.is_state) && !filter.has_states(shared) {
@@ -58,6 +56,12 @@ impl Existing {
         }
         // What was appended since then comes later, from the log.
         let appended = first_appended(shared, begun).await?;
+        for (&number, &first) in &appended {
+            // The earlier events of a deleted journal cannot be read, so its later ones are skipped.
+            if number >= journal && first > 1 && shared.index().journal(number).is_none() {
+                filter.names.skip(number);
+            }
+        }
         for journal in &mut rest {
             if let Some(&first) = appended.get(&journal.journal) {
                 journal.end = journal.end.min(first);
@@ -74,7 +78,7 @@ impl Existing {
     }
 
     /// The journal and event at which it goes on; `None` at the end.
-    pub(super) fn next(&self) -> Option<(u32, u64)> {
+    pub(super) fn next(&self) -> Option<(u64, u64)> {
         self.rest.last().map(|rest| (rest.journal, rest.next))
     }
 
@@ -90,7 +94,10 @@ impl Existing {
             && batch.size() < BATCH_BYTES
             && let Some(rest) = self.rest.last_mut()
         {
-            let name = filter.journal(shared, rest.journal).unwrap_or_default();
+            let Ok(Some(name)) = filter.journal(shared, rest.journal) else {
+                self.skip_deleted(filter);
+                continue;
+            };
             if rest.is_state {
                 if let Some((kind, version, payload)) = read_state(shared, rest).await? {
                     let record = Record {
@@ -98,7 +105,7 @@ impl Existing {
                         version,
                         payload: &payload,
                     };
-                    let place = (rest.journal.into(), rest.next);
+                    let place = (rest.journal, rest.next);
                     batch.add(shared, filter, &name, place, &record);
                 }
                 seen += STATE_WEIGHT;
@@ -124,17 +131,15 @@ impl Existing {
                     let journal = name;
                     return Err(FollowError::Deleted { journal, first });
                 }
+                Err(ReadError::JournalDeleted) => {
+                    self.skip_deleted(filter);
+                    continue;
+                }
                 Err(error) => return Err(error.into()),
             };
             self.memory.truncate_at(rest.end);
             for (sequence, record) in self.memory.events() {
-                batch.add(
-                    shared,
-                    filter,
-                    &name,
-                    (rest.journal.into(), sequence),
-                    &record,
-                );
+                batch.add(shared, filter, &name, (rest.journal, sequence), &record);
             }
             seen += self.memory.len().max(1);
             self.left -= next.min(rest.end) - rest.next;
@@ -145,6 +150,15 @@ impl Existing {
             }
         }
         Ok(())
+    }
+
+    /// Skips the rest of the next journal, which has been deleted.
+    fn skip_deleted(&mut self, filter: &mut Filter) {
+        if let Some(rest) = self.rest.pop() {
+            filter.names.skip(rest.journal);
+            self.left -= rest.end - rest.next;
+        }
+        self.cursor = None;
     }
 }
 
@@ -169,28 +183,21 @@ async fn read_state(
 }
 
 /// All events of the journals that are followed, from a journal on.
-fn journals(shared: &Shared, filter: &Filter, first: u32) -> Vec<Rest> {
+fn journals(shared: &Shared, filter: &Filter, first: u64) -> Vec<Rest> {
     let mut rest = Vec::new();
-    let mut numbers = first..;
-    loop {
-        let index = shared.index();
-        let slice = index.journals().iter().skip(numbers.start as usize);
-        let slice = slice.take(SLICE);
-        if slice.len() == 0 {
-            return rest;
+    shared.for_each_journal(first, |number, journal| {
+        if journal.last > 0 && filter.follow.has_journal(&journal.name) {
+            let is_state = is_state(journal);
+            rest.push(Rest {
+                journal: number,
+                next: if is_state { journal.last } else { 1 },
+                end: journal.last + 1,
+                is_state,
+            });
         }
-        for (journal, number) in slice.zip(&mut numbers) {
-            if journal.last > 0 && filter.follow.has_journal(&journal.name) {
-                let is_state = is_state(journal);
-                rest.push(Rest {
-                    journal: number,
-                    next: if is_state { journal.last } else { 1 },
-                    end: journal.last + 1,
-                    is_state,
-                });
-            }
-        }
-    }
+        true
+    });
+    rest
 }
 
 /// Returns the error at which a reader of `follow` would fail if it began with the first event.
@@ -198,25 +205,19 @@ pub(super) fn find_deleted(shared: &Shared, follow: &Follow) -> Option<FollowErr
     if follow.without_deleted {
         return None;
     }
-    for first in (0..).step_by(SLICE) {
-        let index = shared.index();
-        let mut slice = index.journals().iter().skip(first).take(SLICE);
-        if slice.len() == 0 {
-            break;
-        }
-        let found = slice.find(|journal| {
-            !is_state(journal) && journal.deleted > 0 && follow.has_journal(&journal.name)
-        });
-        if let Some(journal) = found {
+    let mut error = None;
+    shared.for_each_journal(0, |_, journal| {
+        if !is_state(journal) && journal.deleted > 0 && follow.has_journal(&journal.name) {
             let (journal, first) = (journal.name.clone(), journal.deleted + 1);
-            return Some(FollowError::Deleted { journal, first });
+            error = Some(FollowError::Deleted { journal, first });
         }
-    }
-    None
+        error.is_none()
+    });
+    error
 }
 
 /// The first event of each journal that was appended from a position on.
-async fn first_appended(shared: &Shared, begun: u64) -> Result<HashMap<u32, u64>, FollowError> {
+async fn first_appended(shared: &Shared, begun: u64) -> Result<HashMap<u64, u64>, FollowError> {
     let mut appended = HashMap::new();
     // Read after the journals, so that nothing is missing here that they have.
     let end = shared.index().position;
@@ -228,7 +229,7 @@ async fn first_appended(shared: &Shared, begun: u64) -> Result<HashMap<u32, u64>
                 appended.entry(entry.subject).or_insert(entry.sequence);
             }
         }
-        true
+        Visit::Continue
     })
     .await?;
     Ok(appended)

@@ -49,6 +49,7 @@ mod error;
 mod existing;
 mod follower;
 mod lag;
+mod names;
 #[cfg(feature = "actors")]
 mod projection;
 mod reading;
@@ -69,11 +70,15 @@ pub use self::projection::{
 };
 pub use self::selection::Follow;
 #[cfg(feature = "actors")]
-pub use self::typed::Followed;
+pub use self::typed::{Change, Followed};
 
 /// The earlier name of [`ParseCursorError`].
 #[deprecated(since = "0.1.0", note = "renamed to `ParseCursorError`")]
 pub type NoCursor = ParseCursorError;
+
+/// The name of the event that stands for the deletion of a journal. Its version is 0. See
+/// [`Follow::with_deletions`].
+pub const DELETED: &str = "$deleted";
 
 /// A batch is handed out when it has so many bytes or events.
 const BATCH_BYTES: usize = 512 << 10;

@@ -4,10 +4,10 @@ use super::batch::Batch;
 use super::cursor::{Cursor, Stage};
 use super::existing::Existing;
 use super::selection::{Filter, Follow};
-use super::tail::Tail;
+use super::tail::{Frame, Tail, Visit};
 use super::{BATCH_BYTES, BATCH_EVENTS, FollowError};
 use crate::log::Shared;
-use crate::log::format::entry::{Kind, Record};
+use crate::log::format::entry::{Entry, Kind, Record};
 
 /// So much of the log is read for one batch, if it has few events that are followed.
 const READ_MAX: usize = 4 << 20;
@@ -93,43 +93,32 @@ impl Reading {
             tail,
             ..
         } = self;
-        let mut nonsense = None;
-        tail.read(shared, end, &mut |frame| {
-            let new = frame.entries().filter(|(position, _)| *position >= *next);
-            let mut open_transaction = None;
-            for (position, entry) in new {
-                let transaction = open_transaction.unwrap_or(position);
-                open_transaction = entry.is_more.then_some(transaction);
-                if !matches!(entry.kind, Kind::Events | Kind::State) || entry.is_copy {
-                    continue;
+        loop {
+            let mut problem = None;
+            tail.read(shared, end, &mut |frame| {
+                problem = add_frame(shared, filter, frame, *next, batch).err();
+                if problem.is_some() {
+                    return Visit::Repeat;
                 }
-                let Some(journal) = filter.journal(shared, entry.subject) else {
-                    continue;
-                };
-                if entry.kind == Kind::State && !filter.has_states(shared) {
-                    continue;
+                *next = frame.end().max(*next);
+                read += frame.head.length;
+                // Always whole frames: a transaction is in one of them.
+                match batch.size() < BATCH_BYTES && batch.len() < BATCH_EVENTS && read < READ_MAX {
+                    true => Visit::Continue,
+                    false => Visit::Stop,
                 }
-                let mut records = entry.records;
-                for sequence in entry.sequence..entry.sequence + u64::from(entry.count) {
-                    let Some(record) = Record::take(&mut records) else {
-                        nonsense = Some(position);
-                        return false;
-                    };
-                    batch.add(shared, filter, &journal, (transaction, sequence), &record);
+            })
+            .await?;
+            match problem {
+                None => return Ok(()),
+                Some(Problem::Unnamed(number)) => {
+                    let Filter { names, follow, .. } = filter;
+                    names.look_ahead(shared, follow, tail, number).await?;
                 }
-                if batch.written_ms == 0 {
-                    batch.written_ms = frame.head.time_ms;
+                Some(Problem::Malformed(position)) => {
+                    return Err(tail.damaged(position, "an event is malformed").into());
                 }
             }
-            *next = frame.end().max(*next);
-            read += frame.head.length;
-            // Always whole frames: a transaction is in one of them.
-            batch.size() < BATCH_BYTES && batch.len() < BATCH_EVENTS && read < READ_MAX
-        })
-        .await?;
-        match nonsense {
-            None => Ok(()),
-            Some(position) => Err(tail.damaged(position, "an event is malformed").into()),
         }
     }
 
@@ -153,4 +142,63 @@ impl Reading {
     pub(super) fn position(&self) -> (u64, u32) {
         (self.position, self.tail.segment)
     }
+}
+
+/// The reason why a frame was not added to a batch.
+enum Problem {
+    /// The journal with this number has been deleted, so the index lacks its name.
+    Unnamed(u64),
+    /// The entry at this position cannot be parsed.
+    Malformed(u64),
+}
+
+/// Adds the followed events of a frame to a batch, from the position `next` on.
+fn add_frame(
+    shared: &Shared,
+    filter: &mut Filter,
+    frame: &Frame<'_>,
+    next: u64,
+    batch: &mut Batch,
+) -> Result<(), Problem> {
+    let new = || frame.entries().filter(|(position, _)| *position >= next);
+    let is_change =
+        |entry: &Entry<'_>| matches!(entry.kind, Kind::Events | Kind::State) && !entry.is_copy;
+    // The names come first, so that a frame is added as a whole or not at all.
+    let journals = new()
+        .filter(|(_, entry)| is_change(entry))
+        .map(|(_, entry)| {
+            let name = filter.journal(shared, entry.subject);
+            name.map_err(|_| Problem::Unnamed(entry.subject))
+        });
+    let mut journals = journals.collect::<Result<Vec<_>, _>>()?.into_iter();
+    let (mut open_transaction, before) = (None, batch.len());
+    for (position, entry) in new() {
+        let transaction = open_transaction.unwrap_or(position);
+        open_transaction = entry.is_more.then_some(transaction);
+        if entry.kind == Kind::Erased {
+            filter.names.forget(entry.subject);
+            let name = str::from_utf8(entry.records).map_err(|_| Problem::Malformed(position))?;
+            if filter.follow.with_deletions && filter.follow.has_journal(name) {
+                batch.add_deletion(name, (transaction, entry.sequence + 1));
+            }
+        }
+        if !is_change(entry) {
+            continue;
+        }
+        let Some(journal) = journals.next().flatten() else {
+            continue;
+        };
+        if entry.kind == Kind::State && !filter.has_states(shared) {
+            continue;
+        }
+        let mut records = entry.records;
+        for sequence in entry.sequence..entry.sequence + u64::from(entry.count) {
+            let record = Record::take(&mut records).ok_or(Problem::Malformed(position))?;
+            batch.add(shared, filter, &journal, (transaction, sequence), &record);
+        }
+    }
+    if batch.written_ms == 0 && batch.len() > before {
+        batch.written_ms = frame.head.time_ms;
+    }
+    Ok(())
 }

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use super::names::{Names, Unknown};
 use super::{Cursor, FollowError, Follower};
 use crate::Store;
 use crate::log::{Shared, index};
@@ -21,6 +22,7 @@ pub struct Follow {
     pub(super) keep: u64,
     pub(super) without_deleted: bool,
     with_states: bool,
+    pub(super) with_deletions: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,6 +58,7 @@ impl Follow {
             keep: 1 << 30,
             without_deleted: false,
             with_states: false,
+            with_deletions: false,
         }
     }
 
@@ -76,6 +79,18 @@ impl Follow {
     /// type such as `Follow::journals("profiles/")`.
     pub fn with_states(mut self) -> Self {
         self.with_states = true;
+        self
+    }
+
+    /// Also reports the [deletion](crate::Journal::delete) of a selected journal, as an event named
+    /// [`DELETED`](super::DELETED) that follows its last event. With the feature `actors`,
+    /// `Change` decodes it.
+    ///
+    /// A reader that is behind still receives all events of a deleted journal first. The exception
+    /// is a journal that is deleted before the reader has read the events that existed when it
+    /// began. The reader may receive only some of its events, or none, before the deletion.
+    pub fn with_deletions(mut self) -> Self {
+        self.with_deletions = true;
         self
     }
 
@@ -136,7 +151,7 @@ impl Follow {
 #[derive(Debug)]
 pub(super) struct Filter {
     pub(super) follow: Follow,
-    journals: HashMap<u32, Option<Arc<str>>>,
+    pub(super) names: Names,
     events: HashMap<u32, Option<Arc<str>>>,
     /// Whether states are followed, once that is certain.
     has_states: Option<bool>,
@@ -150,7 +165,7 @@ impl Filter {
             has_states: (follow.with_states || is_one).then_some(true),
             has_warned: false,
             follow,
-            journals: HashMap::new(),
+            names: Names::default(),
             events: HashMap::new(),
         }
     }
@@ -174,7 +189,7 @@ impl Filter {
         if self.has_warned && !is_entity_type {
             return false;
         }
-        let has_events = index.journals().iter().any(|journal| {
+        let has_events = index.journals().any(|journal| {
             journal.last > 0 && !is_state(journal) && follow.has_journal(&journal.name)
         });
         drop(index);
@@ -191,13 +206,12 @@ impl Filter {
     }
 
     /// The name of a journal, if it is followed.
-    pub(super) fn journal(&mut self, shared: &Shared, number: u32) -> Option<Arc<str>> {
-        let find = || {
-            let index = shared.index();
-            let name = index.journal(number)?.name.clone();
-            self.follow.has_journal(&name).then_some(name)
-        };
-        self.journals.entry(number).or_insert_with(find).clone()
+    pub(super) fn journal(
+        &mut self,
+        shared: &Shared,
+        number: u64,
+    ) -> Result<Option<Arc<str>>, Unknown> {
+        Ok(self.names.get(shared, &self.follow, number)?.cloned())
     }
 
     /// The name of a type of events, if it is followed.

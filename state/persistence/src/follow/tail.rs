@@ -40,6 +40,15 @@ impl<'a> Frame<'a> {
     }
 }
 
+/// What to do after a frame.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Visit {
+    Continue,
+    Stop,
+    /// Stop, and start the next read with the same frame.
+    Repeat,
+}
+
 /// The segment that has this position, or will have it.
 pub(super) fn segment_at(shared: &Shared, position: u64) -> Option<(u32, u64)> {
     let index = shared.index();
@@ -60,12 +69,16 @@ impl Tail {
         })
     }
 
-    /// Hands the frames before `end` to `visit`, until it returns `false`. `end` is the position behind a durable frame.
+    pub(super) fn position(&self) -> u64 {
+        self.position
+    }
+
+    /// Hands the frames before `end` to `visit`, until it stops. `end` is the position behind a durable frame.
     pub(super) async fn read(
         &mut self,
         shared: &Shared,
         end: u64,
-        visit: &mut (dyn FnMut(&Frame<'_>) -> bool + Send),
+        visit: &mut (dyn FnMut(&Frame<'_>) -> Visit + Send),
     ) -> Result<(), FollowError> {
         let mut piece = Vec::new();
         let mut wanted = PIECE_MIN;
@@ -96,12 +109,15 @@ impl Tail {
                     let what = "a frame that was already durable is invalid";
                     self.damaged(self.position, what)
                 })?;
+                let next = visit(&frame);
+                if next == Visit::Repeat {
+                    return Ok(());
+                }
                 let padded = frame.head.end(self.offset) - self.offset;
                 self.offset += padded;
                 self.position = frame.end();
-                let goes_on = visit(&frame);
                 rest = rest.get(padded as usize..).unwrap_or_default();
-                if !goes_on {
+                if next == Visit::Stop {
                     return Ok(());
                 }
             }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use treewarden_runtime::Panic;
 
-use super::{Batch, FollowError};
-use crate::actor::Stored;
+use super::{Batch, DELETED, FollowError};
+use crate::actor::{CodecError, Stored};
 
 /// A decoded event, with its journal and sequence number.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,6 +18,41 @@ pub struct Followed<E> {
     pub sequence: u64,
     /// The event.
     pub event: E,
+}
+
+/// An event of a journal, or the deletion of that journal.
+///
+/// Use it as the event type of a reader that is created
+/// [`with_deletions`](super::Follow::with_deletions).
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Change<E> {
+    /// An event, or a new state.
+    Event(E),
+    /// The journal was deleted. Later events with its name belong to a new journal.
+    Deleted,
+}
+
+impl<E: Stored> Stored for Change<E> {
+    fn format(&self) -> (&'static str, u32) {
+        match self {
+            Self::Event(event) => event.format(),
+            Self::Deleted => (DELETED, 0),
+        }
+    }
+
+    fn encode(&self, into: &mut Vec<u8>) -> Result<(), CodecError> {
+        match self {
+            Self::Event(event) => event.encode(into),
+            Self::Deleted => Ok(()),
+        }
+    }
+
+    fn decode(name: &str, version: u32, bytes: &[u8]) -> Result<Self, CodecError> {
+        match (name, version) {
+            (DELETED, 0) => Ok(Self::Deleted),
+            _ => E::decode(name, version, bytes).map(Self::Event),
+        }
+    }
 }
 
 impl Batch {

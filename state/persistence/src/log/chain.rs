@@ -68,6 +68,7 @@ mod tests {
 
     fn segment(number: u64, previous: u64, is_used: bool) -> (u64, Candidate) {
         let header = Header {
+            format: 1,
             store: StoreId(1),
             segment: number,
             previous,

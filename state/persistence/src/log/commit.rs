@@ -3,11 +3,12 @@
 use std::borrow::Borrow;
 use std::sync::{Arc, OnceLock};
 
+use super::compose::Composer;
+use super::format::ERASING_VERSION;
 use super::format::entry::{Entry, HEAD_MAX, Kind};
-use super::format::frame::{FrameBuilder, FrameHead, HEADER, Holds};
-use super::format::varint;
-use super::index::{Index, Journal, Mark};
-use super::{AppendError, Ended, Log};
+use super::format::frame::{FrameHead, HEADER, Holds};
+use super::index::Mark;
+use super::{AppendError, Binding, Ended, Log};
 use crate::storage::{StorageError, StorageErrorKind};
 
 /// More bytes than this in one transaction are refused.
@@ -24,6 +25,8 @@ pub(crate) enum Transaction {
         expect(dead_code, reason = "only actors write series")
     )]
     InSeries(Vec<Write>, Series),
+    /// Written to a new segment.
+    InNewSegment(Write),
 }
 
 /// Transactions of which each builds on the one before, and does not wait for it. Once one is refused, all later ones are, with the same error.
@@ -38,16 +41,24 @@ impl Series {
     }
 }
 
+/// What a write refers to.
+#[derive(Debug)]
+pub(crate) enum Target {
+    /// The journal that has this name when the write takes effect.
+    Named(Arc<Binding>),
+    /// The journal with this number, which has the same data in a segment that is being retired.
+    Copy { journal: u64, segment: u32 },
+    /// The log itself.
+    Log,
+}
+
 /// What one transaction writes to one journal.
 #[derive(Debug)]
 pub(crate) struct Write {
-    /// The number of the journal.
-    pub(crate) journal: u32,
+    pub(crate) target: Target,
     pub(crate) kind: Kind,
     /// The last sequence that the writer knows of; `None` if it does not matter.
     pub(crate) expected: Option<u64>,
-    /// It is there already, in this segment, which will go.
-    pub(crate) copy_of: Option<u32>,
     /// For snapshots and deletions: up to where. For copies: where. For others it follows from the journal.
     pub(crate) sequence: u64,
     pub(crate) count: u32,
@@ -60,12 +71,12 @@ impl Write {
         self.records.len() + HEAD_MAX
     }
 
-    fn entry(&self, sequence: u64, is_more: bool) -> Entry<'_> {
+    pub(super) fn entry(&self, subject: u64, sequence: u64, is_more: bool) -> Entry<'_> {
         Entry {
             kind: self.kind,
-            is_copy: self.copy_of.is_some(),
+            is_copy: matches!(self.target, Target::Copy { .. }),
             is_more,
-            subject: self.journal,
+            subject,
             sequence,
             count: self.count,
             records: &self.records,
@@ -75,10 +86,9 @@ impl Write {
     /// About the log itself, not about a journal.
     pub(crate) fn of_log(kind: Kind, sequence: u64) -> Self {
         Self {
-            journal: 0,
+            target: Target::Log,
             kind,
             expected: None,
-            copy_of: None,
             sequence,
             count: 0,
             records: Vec::new(),
@@ -97,7 +107,7 @@ pub(crate) struct Committed {
 
 impl Committed {
     /// Of a transaction without writes.
-    const NOTHING: Self = Self {
+    pub(super) const NOTHING: Self = Self {
         position: 0,
         sequence: 0,
     };
@@ -106,15 +116,21 @@ impl Committed {
 pub(crate) type Outcome = Result<Committed, AppendError>;
 
 impl Transaction {
+    /// Finishes the current segment. The next one gets an entry without effect, because followers
+    /// and replicas move on only when there is something to read.
+    pub(crate) fn new_segment() -> Self {
+        Self::InNewSegment(Write::of_log(Kind::Retired, 0))
+    }
+
     pub(crate) fn writes(&self) -> &[Write] {
         match self {
-            Self::One(write) => std::slice::from_ref(write),
+            Self::One(write) | Self::InNewSegment(write) => std::slice::from_ref(write),
             Self::Several(writes) | Self::InSeries(writes, _) => writes,
         }
     }
 
     /// Why one before it in its series was not written.
-    fn refusal(&self) -> Option<&AppendError> {
+    pub(super) fn refusal(&self) -> Option<&AppendError> {
         match self {
             Self::InSeries(_, series) => series.0.get(),
             _ => None,
@@ -155,8 +171,13 @@ impl Log {
             // They only wait for those before them, and need no room.
             return vec![Ok(Committed::NOTHING); transactions.len()];
         }
-        if !self.segment.has_room((size + HEADER) as u64)
-            && let Err(error) = self.roll().await
+        let next_segment = self.next_segment_for(transactions, size);
+        let unremoved = match next_segment {
+            Some(_) => self.remove_retired(Vec::new()).await.err(),
+            None => None,
+        };
+        if let Some(format) = next_segment
+            && let Err(error) = self.roll(format).await
         {
             if error.kind == StorageErrorKind::Full {
                 let error = AppendError::Full(error);
@@ -193,7 +214,33 @@ impl Log {
         }
         marks.clear();
         self.marks = marks;
+        if let Some(error) = unremoved {
+            // A purge must not report success while an obsolete file exists.
+            for (outcome, transaction) in outcomes.iter_mut().zip(transactions) {
+                if matches!(transaction.borrow(), Transaction::InNewSegment(_)) {
+                    *outcome = Err(AppendError::Failed(error.clone()));
+                }
+            }
+        }
         outcomes
+    }
+
+    /// Returns the format of a new segment, if these transactions need one.
+    fn next_segment_for<T: Borrow<Transaction>>(&self, all: &[T], size: usize) -> Option<u32> {
+        let (mut erases, mut is_requested) = (false, false);
+        for transaction in all.iter().map(T::borrow) {
+            is_requested |= matches!(transaction, Transaction::InNewSegment(_));
+            erases |= (transaction.writes().iter()).any(|write| write.kind == Kind::Erased);
+        }
+        let is_due = is_requested || !self.segment.has_room((size + HEADER) as u64);
+        if !is_due && !erases {
+            return None;
+        }
+        let format = self.shared.index().format;
+        match erases && format < ERASING_VERSION {
+            true => Some(ERASING_VERSION),
+            false => is_due.then_some(format),
+        }
     }
 
     /// Proves the last events, if nothing else has done so: writes an empty frame.
@@ -232,21 +279,16 @@ impl Log {
     ) -> Vec<Outcome> {
         let shared = &self.shared;
         let mut index = shared.index();
-        let mut composer = Composer {
-            segment: self.segment.number as u32,
-            position: self.position,
-            frame: &mut self.frame,
-            marks,
-            snapshots: Vec::new(),
-        };
-        composer.frame.begin(self.segment.place, self.segment.end);
+        self.frame.begin(self.segment.place, self.segment.end);
+        let segment = self.segment.number as u32;
+        let mut composer = Composer::new(segment, self.position, &mut self.frame, marks);
         // Whoever numbers a type does so before it hands over the first event of it.
         for (number, name) in shared.types().unwritten() {
             composer.push(&Entry {
                 kind: Kind::Type,
                 is_copy: false,
                 is_more: false,
-                subject: number,
+                subject: number.into(),
                 sequence: 0,
                 count: 0,
                 records: name.as_bytes(),
@@ -314,14 +356,21 @@ impl Log {
                 index.apply(*mark);
             }
             index.position = self.position;
+            if index.erased_bytes >= self.segment.length {
+                (index.erased_bytes, self.has_finished) = (0, true);
+            }
             index.take_retired()
         };
-        if let Err(error) = self.remove(retired).await {
-            tracing::warn!(%error, "failed to delete an obsolete log file; the next open deletes it");
+        if !retired.is_empty()
+            && let Err(error) = self.remove_retired(retired).await
+        {
+            tracing::warn!(%error, "failed to delete an obsolete log file; it will be retried");
         }
         // They come before all others.
         for mark in marks.iter().take_while(|mark| mark.kind == Kind::Type) {
-            self.shared.types_mut().wrote(mark.subject, mark.segment);
+            self.shared
+                .types_mut()
+                .wrote(mark.subject as u32, mark.segment);
         }
     }
 
@@ -329,10 +378,17 @@ impl Log {
     fn forget(&mut self, marks: &[Mark]) {
         let mut index = self.shared.index();
         for mark in marks.iter().filter(|mark| mark.kind.is_of_a_journal()) {
-            let journal = index.journal_mut(mark.subject);
-            journal.tail = journal.last;
+            let Some(journal) = index.journal_mut(mark.subject) else {
+                continue;
+            };
+            (journal.tail, journal.is_erasing) = (journal.last, false);
             if mark.kind == Kind::Journal {
                 journal.home = 0;
+                let name = journal.name.clone();
+                if index.find(&name) != Some(mark.subject) {
+                    // The frame has created it.
+                    index.remove(mark.subject);
+                }
             }
         }
     }
@@ -343,138 +399,5 @@ impl Log {
         let fenced = self.storage.io().sync().await.err();
         let fenced = fenced.filter(|other| other.kind == StorageErrorKind::Fenced);
         self.ended.insert(Ended::new(fenced.unwrap_or(error)))
-    }
-}
-
-/// Puts entries into a frame.
-struct Composer<'l> {
-    segment: u32,
-    /// Of the first entry of the frame.
-    position: u64,
-    frame: &'l mut FrameBuilder,
-    marks: &'l mut Vec<Mark>,
-    /// The journal and sequence of each new snapshot in the frame. The index does not have them yet.
-    snapshots: Vec<(u32, u64)>,
-}
-
-impl Composer<'_> {
-    fn add(&mut self, index: &mut Index, transaction: &Transaction) -> Outcome {
-        if let Some(error) = transaction.refusal() {
-            return Err(error.clone());
-        }
-        let bytes = transaction.size();
-        if bytes > TRANSACTION_MAX {
-            return Err(AppendError::TooLarge {
-                bytes,
-                bytes_max: TRANSACTION_MAX,
-            });
-        }
-        // All of them before anything is changed.
-        let own = transaction.writes().iter();
-        for write in own.filter(|write| write.copy_of.is_none() && write.kind.is_of_a_journal()) {
-            let journal = index.journal_mut(write.journal);
-            let is_as_expected = match write.kind {
-                // It cannot contain or delete what was never written.
-                Kind::Snapshot | Kind::Deleted => write.sequence <= journal.tail,
-                _ => write
-                    .expected
-                    .is_none_or(|expected| expected == journal.tail),
-            };
-            if !is_as_expected {
-                return Err(AppendError::Conflict {
-                    journal: journal.name.clone(),
-                    expected: write.expected.unwrap_or(write.sequence),
-                    found: journal.tail,
-                });
-            }
-        }
-        let writes = transaction.writes().iter();
-        for write in writes.filter(|write| write.kind == Kind::Retired) {
-            // Once for each segment, and nothing could bring back what goes with it.
-            let mut journals = index.journals().iter();
-            if let Some(journal) = journals.find(|journal| journal.needs_before(write.sequence)) {
-                return Err(AppendError::Conflict {
-                    journal: journal.name.clone(),
-                    expected: journal.deleted,
-                    found: journal.tail,
-                });
-            }
-        }
-        let mut committed = Committed::NOTHING;
-        let last = transaction.writes().len().saturating_sub(1);
-        for (at, write) in transaction.writes().iter().enumerate() {
-            if !write.kind.is_of_a_journal() {
-                self.push(&write.entry(write.sequence, at < last));
-                continue;
-            }
-            let journal = index.journal_mut(write.journal);
-            if let Some(segment) = write.copy_of {
-                self.copy(journal, write, segment);
-                continue;
-            }
-            if journal.home == 0 {
-                self.name(write.journal, journal, true);
-            }
-            let (sequence, tail) = match write.kind {
-                Kind::Events => (journal.tail + 1, journal.tail + u64::from(write.count)),
-                Kind::State => (journal.tail + 1, journal.tail + 1),
-                _ => (write.sequence, journal.tail),
-            };
-            journal.tail = tail;
-            if write.kind == Kind::Snapshot {
-                self.snapshots.push((write.journal, sequence));
-            }
-            if at == 0 {
-                committed.position = self.position + u64::from(self.frame.count());
-            }
-            committed.sequence = tail;
-            self.push(&write.entry(sequence, at < last));
-        }
-        Ok(committed)
-    }
-
-    /// Writes something again, unless it was deleted or replaced in the meantime.
-    fn copy(&mut self, journal: &mut Journal, write: &Write, segment: u32) {
-        let is_needed = match write.kind {
-            Kind::Journal if [segment, 0].contains(&journal.home) => {
-                return self.name(write.journal, journal, false);
-            }
-            Kind::Events => journal.runs.iter().any(|run| {
-                run.segment == segment && (run.first..run.end).contains(&write.sequence)
-            }),
-            Kind::Snapshot if self.snapshots.contains(&(write.journal, write.sequence)) => false,
-            Kind::State | Kind::Snapshot => {
-                let mut snapshots = journal.snapshots.iter().flatten();
-                snapshots.any(|snapshot| {
-                    snapshot.segment == segment && snapshot.sequence == write.sequence
-                })
-            }
-            _ => false,
-        };
-        if is_needed {
-            // What was left out cannot follow it.
-            self.push(&write.entry(write.sequence, false));
-        }
-    }
-
-    fn name(&mut self, number: u32, journal: &mut Journal, is_more: bool) {
-        journal.home = self.segment;
-        let mut records = Vec::with_capacity(journal.name.len() + 1);
-        varint::put(&mut records, journal.deleted);
-        records.extend_from_slice(journal.name.as_bytes());
-        self.push(&Entry {
-            kind: Kind::Journal,
-            is_copy: false,
-            is_more,
-            subject: number,
-            sequence: journal.last,
-            count: 0,
-            records: &records,
-        });
-    }
-
-    fn push(&mut self, entry: &Entry<'_>) {
-        let offset = self.frame.push(entry);
-        self.marks.push(Mark::new(entry, self.segment, offset));
     }
 }

@@ -16,10 +16,10 @@ use crate::store::NAME_MAX;
 #[non_exhaustive]
 pub enum AppendError {
     /// The journal does not end at the expected sequence number, because another writer has
-    /// appended to it. Nothing was written. Read the journal again before you retry.
+    /// appended to it or deleted it. Nothing was written. Read the journal again before you retry.
     #[error(
-        "journal {:?} ends at sequence {found}, not {expected}: another writer has appended to it; \
-         nothing was written",
+        "journal {:?} ends at sequence {found}, not {expected}: another writer has appended to it \
+         or deleted it; nothing was written",
         Abbreviated(.journal)
     )]
     Conflict {
@@ -27,7 +27,7 @@ pub enum AppendError {
         journal: Arc<str>,
         /// The last sequence number that the caller expected.
         expected: u64,
-        /// The actual last sequence number.
+        /// The actual last sequence number, or 0 if the journal that the handle knew was deleted.
         found: u64,
     },
     /// The append exceeds 16 MiB, or the name of a journal or an event exceeds 1024 bytes. Nothing
@@ -299,6 +299,10 @@ pub enum ReadError {
         /// The sequence number of the first remaining event.
         first: u64,
     },
+    /// The journal was [deleted](crate::Journal::delete) during the replay. Its name may already
+    /// belong to a new journal, which a new replay reads.
+    #[error("the journal was deleted while it was being read")]
+    JournalDeleted,
 }
 
 impl From<StorageError> for ReadError {

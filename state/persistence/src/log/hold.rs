@@ -50,7 +50,7 @@ impl Shared {
     }
 
     /// The first segment that somebody holds, if somebody does. Cuts the holds that are beyond their limit.
-    pub(super) fn first_held(&self, finished: &[(u32, u64)]) -> Option<u32> {
+    pub(crate) fn first_held(&self, finished: &[(u32, u64)]) -> Option<u32> {
         let mut holds = self.holds.locked();
         holds.retain(|held| held.strong_count() > 0);
         let living = holds.iter().filter_map(Weak::upgrade);

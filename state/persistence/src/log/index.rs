@@ -2,20 +2,34 @@
 //!
 //! For each journal there are a few numbers, and for each segment with events of it one *run*. The offsets of the single entries are
 //! in memory only for the segment that is being written; afterwards its table has them.
+//!
+//! A deleted journal leaves nothing behind. Segments are retired oldest first, so the entry that
+//! deletes a journal outlives all its other entries.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
+use std::ops::Bound;
 use std::sync::Arc;
 
 use super::format::entry::{Entry, Kind};
-use super::format::varint;
+use super::format::{ERASING_VERSION, varint};
+use super::sparse::Sparse;
 
 /// All journals of a store, by number.
 #[derive(Debug, Default)]
 pub(crate) struct Index {
-    journals: Vec<Journal>,
-    numbers: HashMap<Arc<str>, u32>,
-    /// The journals with entries in the segment that is being written or scanned.
-    touched: Vec<u32>,
+    journals: Sparse<Journal>,
+    /// The journals whose names are durable.
+    numbers: BTreeMap<Arc<str>, u64>,
+    /// The number of the next new journal.
+    pub(crate) next_number: u64,
+    /// The format version of the newest segment.
+    pub(crate) format: u32,
+    /// What the segment that is being written or scanned has changed.
+    touched: Touched,
+    /// How many journals in `touched` have been deleted.
+    touched_erased: usize,
+    /// The size of the journals that were deleted since this was last reset.
+    pub(crate) erased_bytes: u64,
     /// Segments before this one are no longer needed.
     pub(crate) oldest: u64,
     /// The finished segments, and how many bytes their frames have.
@@ -24,6 +38,15 @@ pub(crate) struct Index {
     pub(crate) position: u64,
     /// The first position of each segment, also of the one that is being written.
     begun: BTreeMap<u32, u64>,
+}
+
+/// The journals that one segment has changed.
+#[derive(Debug, Default)]
+pub(crate) struct Touched {
+    /// Those with entries in it.
+    pub(crate) journals: Vec<u64>,
+    /// Those that it deletes, if an earlier segment mentions them.
+    pub(crate) erased: Vec<u64>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -38,6 +61,10 @@ pub(crate) struct Journal {
     /// The segment with the newest entry that names it, 0 if there is none.
     pub(crate) home: u32,
     touched_in: u32,
+    /// The first segment that has mentioned it.
+    since: u32,
+    /// Whether the frame that is being written deletes it.
+    pub(crate) is_erasing: bool,
     /// The newest snapshot or state, and the snapshot before it.
     pub(crate) snapshots: [Option<Located>; 2],
     /// In the order of their events.
@@ -81,7 +108,7 @@ pub(crate) enum Entries {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Mark {
     pub(crate) kind: Kind,
-    pub(crate) subject: u32,
+    pub(crate) subject: u64,
     pub(crate) sequence: u64,
     pub(crate) count: u32,
     pub(crate) segment: u32,
@@ -107,42 +134,74 @@ impl Mark {
 
 impl Index {
     /// The number of a journal, if it has one.
-    pub(crate) fn find(&self, name: &str) -> Option<u32> {
+    pub(crate) fn find(&self, name: &str) -> Option<u64> {
         self.numbers.get(name).copied()
     }
 
-    /// The number of a journal, a new one if it has none.
-    pub(crate) fn number(&mut self, name: &Arc<str>) -> u32 {
-        if let Some(&number) = self.numbers.get(name) {
-            return number;
-        }
-        let number = self.journals.len() as u32;
-        self.name(number, name.clone());
+    /// Adds a journal to the frame that is being written. Readers find it once that is durable.
+    pub(crate) fn create(&mut self, name: Arc<str>, segment: u32) -> u64 {
+        let number = self.next_number;
+        self.mention(number, segment).name = name;
         number
     }
 
     /// A table says that this journal has this number.
-    pub(crate) fn define(&mut self, number: u32, name: Arc<str>, home: u32) {
-        self.name(number, name);
-        self.journal_mut(number).home = home;
-    }
-
-    fn name(&mut self, number: u32, name: Arc<str>) {
-        let journal = self.journal_mut(number);
-        journal.name = name.clone();
+    pub(crate) fn define(&mut self, number: u64, name: Arc<str>, home: u32) {
+        let journal = self.mention(number, home);
+        (journal.name, journal.home) = (name.clone(), home);
         self.numbers.insert(name, number);
     }
 
-    pub(crate) fn journal(&self, number: u32) -> Option<&Journal> {
-        self.journals.get(number as usize)
+    pub(crate) fn journal(&self, number: u64) -> Option<&Journal> {
+        self.journals.get(number)
     }
 
-    pub(crate) fn journal_mut(&mut self, number: u32) -> &mut Journal {
-        let at = number as usize;
-        if self.journals.len() <= at {
-            self.journals.resize_with(at + 1, Journal::default);
+    pub(crate) fn journal_mut(&mut self, number: u64) -> Option<&mut Journal> {
+        self.journals.get_mut(number)
+    }
+
+    /// Returns a journal that `segment` refers to, and adds it if it is new. Its name may be in a
+    /// later segment.
+    pub(crate) fn mention(&mut self, number: u64, segment: u32) -> &mut Journal {
+        self.next_number = self.next_number.max(number.saturating_add(1));
+        self.journals.get_or_insert_with(number, || Journal {
+            since: segment,
+            ..Journal::default()
+        })
+    }
+
+    /// Removes a journal. Its name may already belong to a successor.
+    pub(crate) fn remove(&mut self, number: u64) -> Option<Journal> {
+        let journal = self.journals.remove(number)?;
+        if self.find(&journal.name) == Some(number) {
+            self.numbers.remove(&journal.name);
         }
-        &mut self.journals[at]
+        Some(journal)
+    }
+
+    /// Returns whether a journal of this log may ever have been deleted.
+    pub(crate) fn has_erased(&self) -> bool {
+        self.format >= ERASING_VERSION
+    }
+
+    /// Returns the number of journals.
+    pub(crate) fn len(&self) -> usize {
+        self.numbers.len()
+    }
+
+    /// Returns the journals whose names start with `prefix` and sort after `after`, in the order
+    /// of their names.
+    pub(crate) fn named<'i>(
+        &'i self,
+        prefix: &'i str,
+        after: Option<&str>,
+    ) -> impl Iterator<Item = (u64, &'i Journal)> + use<'i> {
+        let after = after.filter(|after| *after >= prefix);
+        let start = after.map_or(Bound::Included(prefix), Bound::Excluded);
+        let names = self.numbers.range::<str, _>((start, Bound::Unbounded));
+        names
+            .take_while(move |(name, _)| name.starts_with(prefix))
+            .filter_map(|(_, &number)| Some((number, self.journal(number)?)))
     }
 
     /// The finished segments that are still there, with the lengths of their frames in bytes, the oldest first.
@@ -183,8 +242,14 @@ impl Index {
         retired.into_keys().map(u64::from).collect()
     }
 
-    pub(crate) fn journals(&self) -> &[Journal] {
-        &self.journals
+    /// Returns the journals in the order of their creation.
+    pub(crate) fn journals(&self) -> impl Iterator<Item = &Journal> {
+        self.journals_from(0).map(|(_, journal)| journal)
+    }
+
+    /// Returns the journals from the number `first` on, with their numbers.
+    pub(crate) fn journals_from(&self, first: u64) -> impl Iterator<Item = (u64, &Journal)> {
+        self.journals.iter_from(first)
     }
 
     /// Takes over an entry that was read from a segment.
@@ -193,13 +258,15 @@ impl Index {
             let mut records = entry.records;
             let deleted = varint::take(&mut records)?;
             let name = std::str::from_utf8(records).ok()?;
-            self.name(entry.subject, name.into());
-            let journal = self.journal_mut(entry.subject);
+            let journal = self.mention(entry.subject, segment);
+            if *journal.name != *name {
+                journal.name = name.into();
+            }
             journal.last = journal.last.max(entry.sequence);
             journal.deleted = journal.deleted.max(deleted);
         }
         self.apply(Mark::new(entry, segment, offset));
-        let journal = self.journals.get_mut(entry.subject as usize);
+        let journal = self.journals.get_mut(entry.subject);
         if let Some(journal) = journal.filter(|_| entry.kind != Kind::Type) {
             journal.tail = journal.last;
         }
@@ -215,14 +282,11 @@ impl Index {
                 self.oldest = self.oldest.max(mark.sequence);
                 return;
             }
+            Kind::Erased => return self.erase(mark),
             _ => {}
         }
-        let journal = self.journal_mut(mark.subject);
-        if journal.touched_in != mark.segment {
-            journal.touched_in = mark.segment;
-            self.touched.push(mark.subject);
-        }
-        let journal = &mut self.journals[mark.subject as usize];
+        let journal = self.mention(mark.subject, mark.segment);
+        let is_new_here = std::mem::replace(&mut journal.touched_in, mark.segment) != mark.segment;
         match mark.kind {
             Kind::Events => journal.add_events(mark),
             Kind::State | Kind::Snapshot => journal.add_snapshot(Located {
@@ -232,16 +296,52 @@ impl Index {
                 length: mark.length,
                 is_state: mark.kind == Kind::State,
             }),
-            Kind::Journal => journal.home = mark.segment,
+            Kind::Journal => {
+                journal.home = mark.segment;
+                let name = journal.name.clone();
+                self.numbers.insert(name, mark.subject);
+            }
             Kind::Deleted => journal.delete(mark.sequence),
-            Kind::Type | Kind::Retired => {}
+            Kind::Type | Kind::Retired | Kind::Erased => {}
+        }
+        if is_new_here {
+            self.touched.journals.push(mark.subject);
         }
     }
 
+    fn erase(&mut self, mark: Mark) {
+        self.next_number = self.next_number.max(mark.subject.saturating_add(1));
+        let Some(journal) = self.remove(mark.subject) else {
+            return;
+        };
+        let runs = journal.runs.iter().map(|run| run.bytes);
+        let snapshots = journal.snapshots.iter().flatten().map(|at| at.length);
+        self.erased_bytes += runs.chain(snapshots).map(u64::from).sum::<u64>();
+        if journal.since != mark.segment {
+            self.touched.erased.push(mark.subject);
+        }
+        self.touched_erased += usize::from(journal.touched_in == mark.segment);
+        let touched = &mut self.touched.journals;
+        if self.touched_erased > touched.len() / 2 {
+            touched.retain(|number| self.journals.get(*number).is_some());
+            touched.shrink_to_fit();
+            self.touched_erased = 0;
+        }
+    }
+
+    /// Returns the number of journals and journal numbers for which memory is allocated.
+    #[cfg(test)]
+    pub(crate) fn footprint(&self) -> usize {
+        let Touched { journals, erased } = &self.touched;
+        self.journals.capacity() + self.numbers.len() + journals.capacity() + erased.capacity()
+    }
+
     /// The journals with entries in the segment that ends now.
-    pub(crate) fn take_touched(&mut self) -> Vec<u32> {
+    pub(crate) fn take_touched(&mut self) -> Touched {
         let mut touched = std::mem::take(&mut self.touched);
-        touched.sort_unstable();
+        self.touched_erased = 0;
+        touched.journals.sort_unstable();
+        touched.erased.sort_unstable();
         touched
     }
 }

@@ -12,8 +12,11 @@
 //! | `gap` | which files of a copy count while it lacks retired segments |
 //! | `token` | who may open it: nobody with a lower token than the last |
 //! | `commit` | writes a group of appends as one frame |
+//! | `compose` | checks appends, and turns them into entries |
 //! | `segment` | begins and finishes segments |
 //! | `index` | where the entries of each journal are |
+//! | `sparse` | the map that holds the journals of the index |
+//! | `binding` | the number that the name of a handle stands for |
 //! | `read` | the events of one journal |
 //! | `retention` | which segment goes next (pure) |
 //! | `tidy` | writes again what is still needed of it |
@@ -30,8 +33,10 @@
 //! - Opening never changes an old segment before the new one, which says where the old one ends, is durable.
 
 pub(crate) mod batch;
+mod binding;
 mod chain;
 mod commit;
+mod compose;
 mod damages;
 pub(crate) mod end;
 mod error;
@@ -46,6 +51,7 @@ pub(crate) mod scan;
 pub(crate) mod scrub;
 pub(crate) mod segment;
 pub(crate) mod source;
+mod sparse;
 pub(crate) mod survey;
 #[cfg(test)]
 mod tests;
@@ -60,9 +66,10 @@ use std::sync::{
     Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard, Weak,
 };
 
+pub(crate) use self::binding::Binding;
 #[cfg(any(test, feature = "actors"))]
 pub(crate) use self::commit::Series;
-pub(crate) use self::commit::{Outcome, TRANSACTION_MAX, Transaction, Write};
+pub(crate) use self::commit::{Committed, Outcome, TRANSACTION_MAX, Target, Transaction, Write};
 pub use self::error::{AppendError, Damage, DamageKind, OpenError, ReadError};
 pub use self::format::StoreId;
 use self::format::frame::FrameBuilder;
@@ -88,6 +95,8 @@ pub(crate) struct Shared {
     /// Those who read the files of the log.
     holds: Mutex<Vec<Weak<hold::Held>>>,
     damaged: Mutex<BTreeMap<FileName, Damage>>,
+    /// Held while segments are being retired.
+    pub(crate) compacting: tokio::sync::Mutex<()>,
     /// Oldest first; the last one is the current.
     pub(crate) histories: Vec<History>,
     /// See [`Storage::is_replicated`].
@@ -106,6 +115,7 @@ impl Shared {
             types: RwLock::default(),
             holds: Mutex::default(),
             damaged: Mutex::default(),
+            compacting: tokio::sync::Mutex::default(),
             histories: Vec::new(),
             is_replicated: false,
             is_internal: false,
@@ -126,6 +136,28 @@ impl Shared {
     /// Never held while something is read or written.
     pub(crate) fn index(&self) -> MutexGuard<'_, Index> {
         self.index.locked()
+    }
+
+    /// Calls `visit` for each journal from the number `first` on, until it returns `false`. The
+    /// index is unlocked now and then, so that appends can continue.
+    pub(crate) fn for_each_journal(
+        &self,
+        mut first: u64,
+        mut visit: impl FnMut(u64, &index::Journal) -> bool,
+    ) {
+        const SLICE: usize = 4096;
+        loop {
+            let (index, from) = (self.index(), first);
+            for (number, journal) in index.journals_from(from).take(SLICE) {
+                if !visit(number, journal) {
+                    return;
+                }
+                first = number + 1;
+            }
+            if first == from {
+                return;
+            }
+        }
     }
 
     pub(crate) fn types(&self) -> RwLockReadGuard<'_, Types> {
@@ -150,8 +182,10 @@ pub(crate) struct Log {
     marks: Vec<index::Mark>,
     /// Whether the last frame has entries that no other frame proves.
     is_unproven: bool,
-    /// Whether a segment was finished of late.
+    /// Whether a segment was finished, or as much data was deleted, since the last compaction.
     has_finished: bool,
+    /// Retired segments whose files could not be removed.
+    unremoved: Vec<u64>,
     ended: Option<Ended>,
     recorder: end::Recorder,
     /// Unix time in milliseconds, for the frames.

@@ -14,10 +14,10 @@ use std::sync::{Arc, Mutex, RwLock};
 use treewarden_base::lease::Token;
 
 use super::end::Recorder;
-use super::format::StoreId;
 use super::format::entry::Entry;
 use super::format::frame::FrameBuilder;
 use super::format::header::{Header, History};
+use super::format::{FIRST_VERSION, StoreId};
 use super::scan::Found;
 use super::segment::Finished;
 use super::survey::{OnDamage, Opened, Survey, Untabled, take_over};
@@ -160,6 +160,7 @@ impl Log {
         let last = headers.last();
         let replaced = last.filter(|last| last.position == position && headers.len() > 1);
         let mut header = Header {
+            format: survey.index.format.max(FIRST_VERSION),
             store: match last {
                 Some(last) => last.store,
                 None => new_store_id()?,
@@ -198,13 +199,14 @@ impl Log {
         storage.io().barrier().await?;
         let Survey {
             reader,
-            index,
+            mut index,
             types,
             untabled,
             opened,
             is_replicated,
             ..
         } = survey;
+        index.format = header.format;
         let mut log = Self {
             storage,
             shared: Arc::new(Shared {
@@ -214,6 +216,7 @@ impl Log {
                 types: RwLock::new(types),
                 holds: Mutex::default(),
                 damaged: Mutex::default(),
+                compacting: tokio::sync::Mutex::default(),
                 histories: header.histories.clone(),
                 is_replicated,
                 is_internal: opening.is_internal || is_labeled,
@@ -225,6 +228,7 @@ impl Log {
             position,
             is_unproven: false,
             has_finished: true,
+            unremoved: Vec::new(),
             ended: None,
             recorder: Recorder::default(),
             now_ms,

@@ -15,7 +15,7 @@ const PIECE: u32 = 256 << 10;
 /// A place in a journal from which it goes on.
 #[derive(Debug)]
 pub(crate) struct Cursor {
-    journal: u32,
+    journal: u64,
     /// The next sequence.
     next: u64,
     /// Where the index last said that it is.
@@ -111,7 +111,7 @@ impl Batch {
 
 impl Cursor {
     /// Begins at the event `next`, or at the first if that is 0.
-    pub(crate) fn new(journal: u32, next: u64) -> Self {
+    pub(crate) fn new(journal: u64, next: u64) -> Self {
         Self {
             journal,
             next: next.max(1),
@@ -174,9 +174,8 @@ impl Cursor {
     /// Looks up the run with the next event in the index. `None`: there is none yet.
     fn look_up(&self, shared: &Shared) -> Result<Option<FoundRun>, ReadError> {
         let index = shared.index();
-        let Some(journal) = index.journal(self.journal) else {
-            return Ok(None);
-        };
+        let journal = index.journal(self.journal);
+        let journal = journal.ok_or(ReadError::JournalDeleted)?;
         if self.next <= journal.deleted {
             return Err(ReadError::Gone {
                 first: journal.deleted + 1,

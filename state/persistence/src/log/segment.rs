@@ -4,7 +4,7 @@ use super::format::ChecksumSeed;
 use super::format::frame::{FrameBuilder, FrameHead, Holds};
 use super::format::header::{self, Header};
 use super::format::table::{self, TabledRun};
-use super::index::Entries;
+use super::index::{Entries, Touched};
 use super::scan::Expected;
 use super::{Log, Shared, file_of};
 use crate::storage::{FileName, Storage, StorageError, StorageErrorKind};
@@ -68,7 +68,7 @@ pub(crate) struct Finished<'s> {
     pub(crate) place: ChecksumSeed,
     pub(crate) end: Expected,
     /// The journals with entries in it.
-    pub(crate) touched: &'s [u32],
+    pub(crate) touched: &'s Touched,
 }
 
 /// Writes the table of a segment behind its last frame, and cuts what was reserved. Returns where the runs of the segment are in it.
@@ -124,20 +124,24 @@ pub(crate) async fn write_table(
 pub(crate) fn use_table(shared: &Shared, runs: Vec<TabledRun>) {
     let mut index = shared.index();
     for TabledRun { journal, run, at } in runs {
-        if let Some(run) = index.journal_mut(journal).runs.get_mut(run) {
+        if let Some(run) = index
+            .journal_mut(journal)
+            .and_then(|journal| journal.runs.get_mut(run))
+        {
             run.entries = Entries::InTable(at);
         }
     }
 }
 
 impl Log {
-    /// Goes on in another segment.
+    /// Goes on in another segment, which has this format version.
     ///
     /// # Errors
     ///
     /// [`Full`](crate::storage::StorageErrorKind::Full): the log goes on in this one when there is room.
-    pub(super) async fn roll(&mut self) -> Result<(), StorageError> {
+    pub(super) async fn roll(&mut self, format: u32) -> Result<(), StorageError> {
         let header = Header {
+            format,
             store: self.shared.store,
             segment: self.segment.number + 1,
             previous: self.segment.number,
@@ -153,6 +157,7 @@ impl Log {
         let finished = std::mem::replace(&mut self.segment, next);
         let mut index = self.shared.index();
         index.finish(finished.number as u32, finished.end - header::LENGTH);
+        index.format = format;
         index.begin(self.segment.number as u32, self.position);
         self.has_finished = true;
         Ok(())
@@ -162,6 +167,18 @@ impl Log {
     pub(super) async fn remove(&mut self, segments: Vec<u64>) -> Result<(), StorageError> {
         for segment in segments {
             self.storage.io().remove(&file_of(segment)).await?;
+        }
+        Ok(())
+    }
+
+    /// Removes the files of retired segments, including those whose removal has failed before.
+    pub(super) async fn remove_retired(&mut self, retired: Vec<u64>) -> Result<(), StorageError> {
+        self.unremoved.extend(retired);
+        while let Some(&segment) = self.unremoved.first() {
+            match self.storage.io().remove(&file_of(segment)).await {
+                Err(error) if error.kind != StorageErrorKind::NotFound => return Err(error),
+                _ => self.unremoved.remove(0),
+            };
         }
         Ok(())
     }

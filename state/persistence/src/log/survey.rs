@@ -10,7 +10,7 @@ use super::format::entry::{Entry, Kind};
 use super::format::frame::{HEADER, Holds};
 use super::format::header::{self, Header, Unreadable};
 use super::format::{ChecksumSeed, VERSION, table};
-use super::index::Index;
+use super::index::{Index, Touched};
 use super::scan::{End, Expected, Found, ScanError, frame_at, scan, scan_untorn};
 use super::source::{Buffered, Source};
 use super::types::Types;
@@ -39,7 +39,7 @@ pub(crate) struct Untabled {
     pub(crate) number: u64,
     pub(crate) place: ChecksumSeed,
     pub(crate) end: Expected,
-    pub(crate) touched: Vec<u32>,
+    pub(crate) touched: Touched,
 }
 
 /// What to do about damage.
@@ -319,6 +319,7 @@ impl Survey {
         for (at, header) in headers.iter().enumerate() {
             self.cancellation.check()?;
             self.index.oldest = self.index.oldest.max(header.oldest);
+            self.index.format = header.format;
             self.index.begin(header.segment as u32, header.position);
             let bound = headers.get(at + 1).map(|next| next.position);
             let length = self.length(header.segment);
@@ -531,7 +532,7 @@ pub(crate) fn take_over(
 ) -> Option<()> {
     if entry.kind == Kind::Type {
         let name = std::str::from_utf8(entry.records).ok()?;
-        types.define(entry.subject, name.into(), segment);
+        types.define(entry.subject.try_into().ok()?, name.into(), segment);
         return Some(());
     }
     index.read(entry, segment, offset)

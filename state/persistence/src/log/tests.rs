@@ -6,9 +6,11 @@ use self::seeds::{Random, for_seeds};
 use super::format::entry::{Kind, Record};
 use super::read::{Batch, Cursor, read_snapshot};
 use super::tidy::tidy_in_pieces;
-use super::{AppendError, Log, OnDamage, Opening, Outcome, Series, Transaction, Write};
+use super::{
+    AppendError, Binding, Log, OnDamage, Opening, Outcome, Series, Target, Transaction, Write,
+};
 use crate::pool::block_on;
-use crate::storage::SimulatedDisk;
+use crate::storage::{Fault, Operation, SimulatedDisk};
 
 /// A log, and what its journals should have.
 struct Written {
@@ -37,12 +39,14 @@ fn open(disk: &SimulatedDisk) -> Log {
     Log::open(Box::new(disk.storage()), opening).unwrap().0
 }
 
+const NAMES: [&str; 4] = ["a", "b", "c", "d"];
+
 fn write(journal: u32, kind: Kind, sequence: u64, payload: &[u8]) -> Write {
     let mut write = Write {
-        journal,
+        target: Target::Named(Binding::new(NAMES[journal as usize].into())),
         ..Write::of_log(kind, sequence)
     };
-    if kind != Kind::Deleted {
+    if !matches!(kind, Kind::Deleted | Kind::Erased) {
         let record = Record {
             kind: 0,
             version: 1,
@@ -58,9 +62,6 @@ impl Written {
     fn new(seed: u64) -> Self {
         let disk = SimulatedDisk::seeded(seed).file_length(16 << 10);
         let log = open(&disk);
-        for name in ["a", "b", "c", "d"] {
-            log.shared.index().number(&name.into());
-        }
         Self {
             disk,
             log,
@@ -79,6 +80,11 @@ impl Written {
         let known = &mut self.journals[journal as usize];
         known.deleted = known.deleted.max(up_to);
         Transaction::One(write(journal, Kind::Deleted, up_to, &[]))
+    }
+
+    fn erasure(&mut self, journal: u32) -> Transaction {
+        self.journals[journal as usize] = Known::default();
+        Transaction::One(write(journal, Kind::Erased, 0, &[]))
     }
 
     fn snapshot(&mut self, journal: u32, byte: u8) -> Transaction {
@@ -127,7 +133,13 @@ impl Written {
     fn check(mut self) {
         for _ in 0..2 {
             let shared = &self.log.shared;
-            for (known, journal) in self.journals.iter().zip(0..) {
+            let named = shared.index().len();
+            assert_eq!(shared.index().journals().count(), named);
+            for (known, name) in self.journals.iter().zip(NAMES) {
+                let Some(journal) = shared.index().find(name) else {
+                    assert_eq!(known.last, 0, "journal {name}");
+                    continue;
+                };
                 let mut batch = Batch::default();
                 let mut cursor = Cursor::new(journal, known.deleted + 1);
                 let read = block_on(cursor.read(shared, &mut batch, usize::MAX, usize::MAX));
@@ -191,9 +203,10 @@ fn nothing_is_lost_whatever_is_written_between_the_steps_of_the_tidier() {
         let mut any = |written: &mut Written| {
             let journal = random.below(3) as u32;
             let Known { deleted, last, .. } = written.journals[journal as usize];
-            match random.below(6) {
+            match random.below(7) {
                 0 if last > deleted => written.deletion(journal, last.min(deleted + 2)),
                 1 if last > 0 => written.snapshot(journal, random.below(256) as u8),
+                2 if random.below(3) == 0 => written.erasure(journal),
                 _ => written.event(journal, 1 + random.below(300) as usize),
             }
         };
@@ -238,4 +251,37 @@ fn a_refusal_ends_its_series_within_the_frame_and_no_other() {
         are_written.eq([true, false, false, false, true]),
         "{outcomes:?}"
     );
+}
+
+#[test]
+fn a_frame_that_is_not_written_deletes_and_creates_nothing() {
+    let mut written = Written::new(1);
+    let upgrade = written.erasure(2);
+    written.commit(&upgrade).unwrap();
+    written.append(0, 3, 10);
+    let again = [Kind::Erased, Kind::Events].map(|kind| write(0, kind, 0, b"lost"));
+    written.disk.inject(Operation::Append, 0, Fault::IsFull);
+    let refused = written.commit(&Transaction::Several(again.into()));
+    assert!(matches!(refused, Err(AppendError::Full(_))), "{refused:?}");
+    written.append(0, 1, 10);
+    written.check();
+}
+
+#[test]
+fn deleted_journals_leave_nothing_in_the_index() {
+    let mut written = Written::new(1);
+    for kind in [Kind::Events, Kind::Erased] {
+        for key in 0..2000 {
+            let target = Target::Named(Binding::new(format!("key/{key}").into()));
+            let write = Write {
+                target,
+                ..write(0, kind, 0, b"event")
+            };
+            written.commit(&Transaction::One(write)).unwrap();
+        }
+    }
+    written.commit(&Transaction::new_segment()).unwrap();
+    assert_eq!(written.log.shared.index().footprint(), 0);
+    written.disk.cut_power();
+    assert_eq!(open(&written.disk).shared.index().footprint(), 0);
 }

@@ -9,12 +9,10 @@ use super::format::entry::{Kind, Record};
 use super::index::{Journal, Located};
 use super::read::{Batch, Cursor, read_snapshot};
 use super::retention::{Census, next_to_go};
-use super::{AppendError, Outcome, ReadError, Shared, Transaction, Write};
+use super::{AppendError, Outcome, ReadError, Shared, Target, Transaction, Write};
 
-/// So many journals are looked at while the index is locked.
-const SLICE: usize = 4096;
 /// So many bytes are written again at a time.
-const PIECE: usize = 256 << 10;
+pub(crate) const PIECE: usize = 256 << 10;
 
 /// Why tidying up stopped. It is tried again with the next segment.
 #[derive(Debug)]
@@ -52,9 +50,9 @@ impl<F: FnMut(Transaction) -> Outcome + Send> Submit for F {
 #[derive(Debug)]
 enum Need {
     /// Events from the first to before the second sequence.
-    Events(u32, u64, u64),
-    Snapshot(u32, Located),
-    Name(u32),
+    Events(u64, u64, u64),
+    Snapshot(u64, Located),
+    Name(u64),
 }
 
 /// Retires segments as long as that is worth it.
@@ -76,15 +74,25 @@ pub(super) async fn tidy_in_pieces(
         let Some(segment) = next_to_go(&census, shared.first_held(&lengths)) else {
             break;
         };
-        tracing::debug!(segment, "retiring a segment");
-        write_again(shared, segment, piece, submit).await?;
-        let retire = Write::of_log(Kind::Retired, u64::from(segment) + 1);
-        match submit.submit(Transaction::One(retire)).await {
-            Err(AppendError::Conflict { journal, .. }) => return Err(Stopped::Needed(journal)),
-            retired => retired?,
-        };
+        retire(shared, segment, piece, submit).await?;
     }
     Ok(())
+}
+
+/// Copies the live data of the oldest segment to the end of the log, and retires the segment.
+pub(crate) async fn retire(
+    shared: &Shared,
+    segment: u32,
+    piece: usize,
+    submit: &mut impl Submit,
+) -> Result<(), Stopped> {
+    tracing::debug!(segment, "retiring a segment");
+    write_again(shared, segment, piece, submit).await?;
+    let retire = Write::of_log(Kind::Retired, u64::from(segment) + 1);
+    match submit.submit(Transaction::One(retire)).await {
+        Err(AppendError::Conflict { journal, .. }) => Err(Stopped::Needed(journal)),
+        retired => Ok(retired.map(drop)?),
+    }
 }
 
 /// The finished segments, and how much of them is needed.
@@ -114,18 +122,11 @@ fn census(shared: &Shared) -> Vec<Census> {
     finished
 }
 
-fn for_each_journal(shared: &Shared, mut visit: impl FnMut(u32, &Journal)) {
-    let mut from = 0;
-    loop {
-        let index = shared.index();
-        let Some(rest) = index.journals().get(from..).filter(|rest| !rest.is_empty()) else {
-            return;
-        };
-        for (journal, number) in rest.iter().take(SLICE).zip(from..) {
-            visit(number as u32, journal);
-        }
-        from += SLICE;
-    }
+fn for_each_journal(shared: &Shared, mut visit: impl FnMut(u64, &Journal)) {
+    shared.for_each_journal(0, |number, journal| {
+        visit(number, journal);
+        true
+    });
 }
 
 async fn write_again(
@@ -197,7 +198,7 @@ impl<S: Submit> Copies<'_, S> {
     async fn events(
         &mut self,
         shared: &Shared,
-        journal: u32,
+        journal: u64,
         first: u64,
         end: u64,
     ) -> Result<(), Stopped> {
@@ -212,6 +213,7 @@ impl<S: Submit> Copies<'_, S> {
                     cursor = Cursor::new(journal, first);
                     continue;
                 }
+                Err(ReadError::JournalDeleted) => return Ok(()),
                 read => read?,
             }
             batch.truncate_at(end);
@@ -231,7 +233,7 @@ impl<S: Submit> Copies<'_, S> {
 
     async fn add(
         &mut self,
-        journal: u32,
+        journal: u64,
         kind: Kind,
         sequence: u64,
         count: u32,
@@ -239,10 +241,12 @@ impl<S: Submit> Copies<'_, S> {
     ) -> Result<(), Stopped> {
         self.size += records.len() + 64;
         self.writes.push(Write {
-            journal,
+            target: Target::Copy {
+                journal,
+                segment: self.segment,
+            },
             kind,
             expected: None,
-            copy_of: Some(self.segment),
             sequence,
             count,
             records,

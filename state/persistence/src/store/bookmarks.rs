@@ -71,6 +71,15 @@ impl Store {
         kept
     }
 
+    /// Returns the names of the followers for which `segment` is retained.
+    pub(super) fn followers_that_need(&self, segment: u32) -> Vec<Arc<str>> {
+        let named = self.inner.bookmarks.named();
+        let behind = named.iter().filter(|(_, it)| it.kept().segment <= segment);
+        let mut names: Vec<_> = behind.map(|(name, _)| name.clone()).collect();
+        names.sort_unstable();
+        names
+    }
+
     /// Stops retaining the log for a follower that will not return.
     ///
     /// # Errors
@@ -128,11 +137,8 @@ impl Store {
     pub(super) async fn load_bookmarks(&self) {
         let names: Vec<Arc<str>> = {
             let index = self.inner.shared.index();
-            let names = index.journals().iter().map(|journal| &journal.name);
-            names
-                .filter(|name| name.starts_with(PREFIX))
-                .cloned()
-                .collect()
+            let journals = index.named(PREFIX, None);
+            journals.map(|(_, journal)| journal.name.clone()).collect()
         };
         for name in names {
             let found = match self.journal(name.clone()).load_snapshot(u64::MAX).await {

@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::ops::{Bound, RangeBounds};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use super::appending::Appending;
 use super::replay::Replay;
@@ -12,18 +12,18 @@ use crate::abbreviated::Abbreviated;
 use crate::log::format::entry::Kind;
 use crate::log::index::Located;
 use crate::log::read::{may_have_moved, read_snapshot};
-use crate::log::{self, AppendError, ReadError, Write};
+use crate::log::{self, AppendError, Binding, ReadError, Target, Write};
 use crate::pool::block_on;
 
 /// The events and snapshots, or the state, that are stored under one name. Clones refer to the same
 /// journal.
 ///
-/// Each event has a *sequence number*. The numbers start at 1, have no gaps and are never reused.
+/// Each event has a *sequence number*. The numbers start at 1 and have no gaps. They start again only
+/// after the whole journal is [deleted](Self::delete).
 #[derive(Clone)]
 pub struct Journal {
     store: Store,
-    name: Arc<str>,
-    number: OnceLock<u32>,
+    binding: Arc<Binding>,
 }
 
 /// A snapshot, or the state of a journal that has no events.
@@ -44,15 +44,14 @@ impl Journal {
     pub(super) fn new(store: Store, name: Arc<str>) -> Self {
         Self {
             store,
-            name,
-            number: OnceLock::new(),
+            binding: Binding::new(name),
         }
     }
 
     /// Returns the journal's name.
     #[must_use]
     pub fn name(&self) -> &Arc<str> {
-        &self.name
+        &self.binding.name
     }
 
     /// Returns the store that the journal belongs to.
@@ -61,14 +60,14 @@ impl Journal {
         &self.store
     }
 
-    /// Returns the sequence number of the last durable event, or 0 if there has never been one.
-    /// Deleting events does not change it.
+    /// Returns the sequence number of the last durable event, or 0 if the journal has never had
+    /// one. [`delete_to`](Self::delete_to) does not change it.
     #[must_use]
     pub fn last_sequence(&self) -> u64 {
         let index = self.store.inner.shared.index();
-        let journal = index
-            .find(&self.name)
-            .and_then(|number| index.journal(number));
+        let number = index.find(self.name());
+        let number = number.inspect(|number| self.binding.see(*number));
+        let journal = number.and_then(|number| index.journal(number));
         journal.map_or(0, |journal| journal.last)
     }
 
@@ -78,7 +77,7 @@ impl Journal {
     pub fn first_sequence(&self) -> u64 {
         let index = self.store.inner.shared.index();
         let journal = index
-            .find(&self.name)
+            .find(self.name())
             .and_then(|number| index.journal(number));
         journal.map_or(1, |journal| journal.deleted + 1)
     }
@@ -112,17 +111,45 @@ impl Journal {
     /// Deletes the events up to and including `sequence`.
     ///
     /// They can no longer be replayed. Their disk space is freed once their log files hold no other
-    /// live data.
+    /// live data. The journal keeps its name, its snapshots and its last sequence number. To remove
+    /// those too, use [`delete`](Self::delete).
     pub fn delete_to(&self, sequence: u64) -> Appending {
-        self.submit(self.number().map(|journal| Write {
-            journal,
+        self.submit(self.target().map(|target| Write {
+            target,
             kind: Kind::Deleted,
             expected: None,
-            copy_of: None,
             sequence,
             count: 0,
             records: Vec::new(),
         }))
+    }
+
+    /// Deletes the journal: its events, its state, its snapshots and its name.
+    ///
+    /// The next write to the name, through any handle, creates a new journal that starts at
+    /// sequence number 1. A handle that has written to the deleted journal or read its last
+    /// sequence number gets a [`Conflict`](AppendError::Conflict) for its next [`Expected::At`]
+    /// above 0, even if the new journal has reached that number. Deleting a journal that does not
+    /// exist succeeds.
+    ///
+    /// The journal's memory is freed at once. Its bytes leave the disk with compaction, or with
+    /// [`Store::purge`].
+    ///
+    /// The first deletion upgrades the store to file format 2, which earlier releases refuse to
+    /// open.
+    pub fn delete(&self, expected: Expected) -> Appending {
+        self.submit(self.deletion(expected))
+    }
+
+    pub(super) fn deletion(&self, expected: Expected) -> Result<Write, AppendError> {
+        Ok(Write {
+            target: self.target()?,
+            kind: Kind::Erased,
+            expected: expected.sequence(),
+            sequence: 0,
+            count: 0,
+            records: self.name().as_bytes().to_vec(),
+        })
     }
 
     /// Reads the newest snapshot or state whose sequence number is at most `sequence`. Pass
@@ -145,7 +172,7 @@ impl Journal {
     #[must_use]
     pub fn older_snapshot(&self) -> Option<u64> {
         let index = self.store.inner.shared.index();
-        let journal = index.journal(index.find(&self.name)?)?;
+        let journal = index.journal(index.find(self.name())?)?;
         journal.snapshots[1].map(|older| older.sequence)
     }
 
@@ -186,7 +213,7 @@ impl Journal {
     /// Where the newest snapshot up to this sequence is now.
     fn locate_snapshot(&self, sequence: u64) -> Option<Located> {
         let index = self.store.inner.shared.index();
-        let journal = index.journal(index.find(&self.name)?)?;
+        let journal = index.journal(index.find(self.name())?)?;
         let mut snapshots = journal.snapshots.iter().flatten();
         snapshots
             .find(|snapshot| snapshot.sequence <= sequence)
@@ -197,7 +224,7 @@ impl Journal {
     pub(super) fn has_event(&self, sequence: u64) -> bool {
         let index = self.store.inner.shared.index();
         let journal = index
-            .find(&self.name)
+            .find(self.name())
             .and_then(|number| index.journal(number));
         journal.is_some_and(|journal| {
             let is_state = journal.snapshots[0].is_some_and(|newest| newest.is_state);
@@ -206,23 +233,21 @@ impl Journal {
     }
 
     /// The number that stands for it in the log, if it has one.
-    pub(super) fn find(&self) -> Option<u32> {
-        self.store.inner.shared.index().find(&self.name)
+    pub(super) fn find(&self) -> Option<u64> {
+        self.store.inner.shared.index().find(self.name())
     }
 
     /// Fails if the name is too long for the journal to be written.
     pub(crate) fn check_name(&self) -> Result<(), AppendError> {
-        match self.name.len() > NAME_MAX {
-            true => Err(transaction::name_too_long(&self.name)),
+        match self.name().len() > NAME_MAX {
+            true => Err(transaction::name_too_long(self.name())),
             false => Ok(()),
         }
     }
 
-    /// The number that stands for it in the log.
-    pub(super) fn number(&self) -> Result<u32, AppendError> {
+    pub(super) fn target(&self) -> Result<Target, AppendError> {
         self.check_name()?;
-        let number = || self.store.inner.shared.index().number(&self.name);
-        Ok(*self.number.get_or_init(number))
+        Ok(Target::Named(self.binding.clone()))
     }
 
     pub(super) fn state_of(
@@ -230,11 +255,7 @@ impl Journal {
         expected: Expected,
         state: NewEvent<'_>,
     ) -> Result<Write, AppendError> {
-        let expected = match expected {
-            Expected::At(revision) => Some(revision),
-            Expected::Any => None,
-        };
-        self.whole(Kind::State, expected, 0, state)
+        self.whole(Kind::State, expected.sequence(), 0, state)
     }
 
     fn whole(
@@ -245,10 +266,9 @@ impl Journal {
         whole: NewEvent<'_>,
     ) -> Result<Write, AppendError> {
         Ok(Write {
-            journal: self.number()?,
+            target: self.target()?,
             kind,
             expected,
-            copy_of: None,
             sequence,
             count: 1,
             records: transaction::records_of(&self.store, &[whole])?,
@@ -265,7 +285,7 @@ impl Journal {
 
 impl fmt::Debug for Journal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Journal({})", Abbreviated(&self.name))
+        write!(f, "Journal({})", Abbreviated(self.name()))
     }
 }
 

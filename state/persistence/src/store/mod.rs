@@ -10,6 +10,7 @@
 //! | `reads` | where reads run |
 //! | `bookmarks` | what is kept for those who follow the log |
 //! | `copies` | answers that wait for a copy on another machine |
+//! | `purge` | removes deleted data from the files at once |
 //! | `figures` | its metrics |
 //! | `queue` | what waits to be written |
 //! | `gathering` | whether a group waits a moment for more (pure) |
@@ -24,6 +25,7 @@ mod figures;
 pub(crate) mod gathering;
 mod journal;
 mod options;
+mod purge;
 mod queue;
 mod reads;
 mod replay;
@@ -44,6 +46,7 @@ pub use self::bookmarks::FollowerRetention;
 use self::copies::Copies;
 pub use self::journal::{Journal, Snapshot, SnapshotError};
 pub use self::options::StoreOptions;
+pub use self::purge::PurgeError;
 use self::queue::{Queue, Request};
 use self::reads::Reads;
 pub(crate) use self::reads::{blocking, blocking_long};
@@ -145,7 +148,7 @@ pub struct Stats {
     pub commit_time: Duration,
     /// The size of the pending writes, in bytes.
     pub queued_bytes: usize,
-    /// The number of journals that have ever been written to.
+    /// The number of journals that have been written to and not deleted.
     pub journals: usize,
     /// The size of the finished log files, in bytes.
     pub log_bytes: u64,
@@ -192,13 +195,24 @@ impl Store {
     #[must_use]
     pub fn journals(&self, prefix: &str) -> Vec<Arc<str>> {
         let index = self.inner.shared.index();
-        let written = index.journals().iter().filter(|journal| journal.last > 0);
-        let names = written.map(|journal| &journal.name);
-        names
-            .filter(|name| name.starts_with(prefix))
-            .filter(|name| !prefix.is_empty() || !name.starts_with("$entity-type/"))
-            .cloned()
-            .collect()
+        let listed = index.named(prefix, None);
+        let listed = listed.filter(|(_, journal)| is_listed(journal, prefix));
+        let mut listed: Vec<_> = listed.map(|(at, found)| (at, found.name.clone())).collect();
+        drop(index);
+        listed.sort_unstable_by_key(|(number, _)| *number);
+        listed.into_iter().map(|(_, name)| name).collect()
+    }
+
+    /// Returns one page of the names that [`journals`](Self::journals) returns, in byte order.
+    ///
+    /// The page has the first `limit` names that sort after `after`. Its cost grows with `limit`,
+    /// and with the logarithm of the number of journals.
+    #[must_use]
+    pub fn journals_after(&self, prefix: &str, after: Option<&str>, limit: usize) -> Vec<Arc<str>> {
+        let index = self.inner.shared.index();
+        let journals = index.named(prefix, after).map(|(_, journal)| journal);
+        let listed = journals.filter(|journal| is_listed(journal, prefix));
+        listed.take(limit).map(|found| found.name.clone()).collect()
     }
 
     /// Starts a transaction, which writes to several journals atomically.
@@ -333,7 +347,7 @@ impl Store {
             bytes: counters.bytes.load(Ordering::Relaxed),
             commit_time: Duration::from_nanos(counters.commit_ns.load(Ordering::Relaxed)),
             queued_bytes: self.inner.queue.used(),
-            journals: index.journals().len(),
+            journals: index.len(),
             log_bytes: index.finished().map(|(_, bytes)| bytes).sum(),
             scrubbed_bytes: self.inner.scrubbed.bytes.load(Ordering::Relaxed),
             damaged_files,
@@ -422,6 +436,10 @@ impl Drop for Inner {
             }
         }
     }
+}
+
+fn is_listed(journal: &crate::log::index::Journal, prefix: &str) -> bool {
+    journal.last > 0 && (!prefix.is_empty() || !journal.name.starts_with("$entity-type/"))
 }
 
 fn lock(writer: &Mutex<Writer>) -> std::sync::MutexGuard<'_, Writer> {

@@ -71,6 +71,8 @@ impl Events {
 /// ```
 pub struct Replay {
     journal: Journal,
+    /// The number of the journal, once it is known. A deletion gives its name to another journal.
+    number: Option<u64>,
     /// The next sequence.
     next: u64,
     end: u64,
@@ -83,6 +85,7 @@ impl Replay {
     pub(super) fn new(journal: Journal, first: u64, end: u64) -> Self {
         Self {
             journal,
+            number: None,
             next: first,
             end,
             cursor: None,
@@ -98,6 +101,8 @@ impl Replay {
 
     /// Waits until there are events to read. Returns `false` if there will be none, because the
     /// whole range was read or the store was closed.
+    ///
+    /// It also returns `true` if the journal was deleted, which [`next`](Self::next) then reports.
     pub async fn wait(&self) -> bool {
         let mut durable = self.journal.store().durable();
         loop {
@@ -105,7 +110,7 @@ impl Replay {
             if self.next >= self.end {
                 return false;
             }
-            if self.journal.has_event(self.next) {
+            if self.journal.has_event(self.next) || self.is_deleted() {
                 return true;
             }
             if durable.changed().await.is_err() {
@@ -158,7 +163,12 @@ impl Replay {
 
     fn take_cursor(&mut self) -> Option<Cursor> {
         let cursor = self.cursor.take();
-        cursor.or_else(|| Some(Cursor::new(self.journal.find()?, self.next)))
+        self.number = self.number.or_else(|| self.journal.find());
+        cursor.or_else(|| Some(Cursor::new(self.number?, self.next)))
+    }
+
+    fn is_deleted(&self) -> bool {
+        self.number.is_some() && self.number != self.journal.find()
     }
 
     fn end_read(

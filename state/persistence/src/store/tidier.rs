@@ -16,6 +16,7 @@ pub(super) fn start(shared: Arc<Shared>, queue: Arc<Queue>) -> watch::Sender<()>
     Task::spawn(Lane::Background, async move {
         let mut queue = Queued(queue);
         while notified.changed().await.is_ok() {
+            let _compacting = shared.compacting.lock().await;
             // Boxed, so that the task is small while it waits.
             Box::pin(tidy_up(&shared, &mut queue)).await;
         }

@@ -42,6 +42,15 @@ pub enum Expected {
     Any,
 }
 
+impl Expected {
+    pub(super) fn sequence(self) -> Option<u64> {
+        match self {
+            Self::At(sequence) => Some(sequence),
+            Self::Any => None,
+        }
+    }
+}
+
 /// An atomic write to several journals.
 ///
 /// Each [`Expected`] refers to its journal as it was before the transaction. All journals must
@@ -74,6 +83,13 @@ impl Transaction {
     /// Replaces the state of a journal that has no events. See [`Journal::put`].
     pub fn put(self, journal: &Journal, expected: Expected, state: NewEvent<'_>) -> Self {
         self.add(journal, || journal.state_of(expected, state))
+    }
+
+    /// Deletes a journal. See [`Journal::delete`].
+    ///
+    /// A later write of this transaction to the same name creates a new journal.
+    pub fn delete(self, journal: &Journal, expected: Expected) -> Self {
+        self.add(journal, || journal.deletion(expected))
     }
 
     #[cfg(feature = "actors")]
@@ -133,13 +149,9 @@ pub(super) fn events_of(
     events: &[NewEvent<'_>],
 ) -> Result<Write, AppendError> {
     Ok(Write {
-        journal: journal.number()?,
+        target: journal.target()?,
         kind: Kind::Events,
-        expected: match expected {
-            Expected::At(sequence) => Some(sequence),
-            Expected::Any => None,
-        },
-        copy_of: None,
+        expected: expected.sequence(),
         sequence: 0,
         count: events.len() as u32,
         records: records_of(journal.store(), events)?,

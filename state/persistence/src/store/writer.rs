@@ -192,6 +192,10 @@ impl Writer {
             Tidier::Background(Some(tidier)) => tidier.send_replace(()),
             Tidier::Background(tidier) => *tidier = Some(tidier::start(shared, queue.clone())),
             Tidier::Inline => {
+                // Otherwise a purge is at work, and this commit may be one of its own.
+                let Ok(_compacting) = shared.compacting.try_lock() else {
+                    return;
+                };
                 block_on(tidier::tidy_up(&shared, &mut |transaction: Transaction| {
                     let mut outcomes = block_on(self.log.commit(&[transaction]));
                     outcomes.pop().expect("one outcome for one transaction")

@@ -59,6 +59,19 @@ impl<A: EventSourced> Effects<'_, A> {
         is_cancelled
     }
 
+    /// Cancels all of these timers and deletes their journal, atomically with the events of this
+    /// message. Timers can be set again afterwards.
+    pub fn delete_timers(&mut self, timers: &mut Timers<A::Msg>) {
+        for (name, _) in timers.pending() {
+            self.undo_on_rejection(timers, name.clone());
+            timers.shared.schedule().cancel(&name);
+        }
+        self.delete_beside(&timers.journal);
+        timers.changed();
+        let shared = timers.shared.clone();
+        self.then(move || shared.deleted.store(0, Ordering::Relaxed));
+    }
+
     /// Returns the timer that `due` refers to, and records that it has fired, atomically with the
     /// events of this message. Returns `None` if the timer was cancelled or replaced, or has
     /// already fired.

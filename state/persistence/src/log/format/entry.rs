@@ -11,7 +11,8 @@ use super::{ChecksumSeed, u32_at, varint};
 
 /// Bytes before the body.
 pub(crate) const PREFIX: usize = 8;
-/// More than any head takes, checksum and length included.
+/// More than any head takes, checksum and length included, while the subject and the sequence have
+/// at most 15 bytes together.
 pub(crate) const HEAD_MAX: usize = PREFIX + 1 + 5 + 10 + 5;
 
 const IS_COPY: u8 = 0x80;
@@ -35,6 +36,9 @@ pub(crate) enum Kind {
     Deleted = 6,
     /// The segments before this number are no longer needed.
     Retired = 7,
+    /// A journal is deleted as a whole, and its number is not used again. The sequence is its last
+    /// one, and the records are its name. This needs format 2.
+    Erased = 8,
 }
 
 impl Kind {
@@ -52,6 +56,7 @@ impl Kind {
             5 => Self::Type,
             6 => Self::Deleted,
             7 => Self::Retired,
+            8 => Self::Erased,
             _ => return None,
         })
     }
@@ -66,7 +71,7 @@ pub(crate) struct Entry<'a> {
     /// The next entry belongs to the same transaction: who cuts a frame cuts it elsewhere.
     pub(crate) is_more: bool,
     /// The number of the journal or of the type.
-    pub(crate) subject: u32,
+    pub(crate) subject: u64,
     pub(crate) sequence: u64,
     pub(crate) count: u32,
     pub(crate) records: &'a [u8],
@@ -79,7 +84,7 @@ impl<'a> Entry<'a> {
         into.extend_from_slice(&[0; PREFIX]);
         let flag = |is_set, flag| if is_set { flag } else { 0 };
         into.push(self.kind as u8 | flag(self.is_copy, IS_COPY) | flag(self.is_more, IS_MORE));
-        varint::put(into, self.subject.into());
+        varint::put(into, self.subject);
         varint::put(into, self.sequence);
         varint::put(into, self.count.into());
         into.extend_from_slice(self.records);
@@ -109,7 +114,7 @@ impl<'a> Entry<'a> {
             kind: Kind::from_bits(kind & !(IS_COPY | IS_MORE))?,
             is_copy: kind & IS_COPY != 0,
             is_more: kind & IS_MORE != 0,
-            subject: varint::take_u32(&mut body)?,
+            subject: varint::take(&mut body)?,
             sequence: varint::take(&mut body)?,
             count: varint::take_u32(&mut body)?,
             records: body,

@@ -29,6 +29,8 @@ pub struct History {
 /// What a segment says of itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Header {
+    /// The format version, which a reader must understand.
+    pub(crate) format: u32,
     pub(crate) store: StoreId,
     pub(crate) segment: u64,
     /// The segment before this one, 0 if there was none. Numbers may be left out.
@@ -55,9 +57,9 @@ impl Header {
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut copy = Vec::with_capacity(LENGTH as usize);
         copy.extend_from_slice(&MAGIC.to_le_bytes());
-        copy.extend_from_slice(&VERSION.to_le_bytes());
+        copy.extend_from_slice(&self.format.to_le_bytes());
         // The minimum reader version.
-        copy.extend_from_slice(&VERSION.to_le_bytes());
+        copy.extend_from_slice(&self.format.to_le_bytes());
         copy.extend_from_slice(&self.store.0.to_le_bytes());
         let numbers = [
             self.segment,
@@ -104,6 +106,7 @@ impl Header {
             first: u64_at(copy, HISTORIES + index * 16 + 8),
         };
         Ok(Self {
+            format: needs,
             store: StoreId(u128_at(copy, 16)),
             segment: u64_at(copy, 32),
             previous: u64_at(copy, 40),
@@ -125,6 +128,7 @@ mod tests {
 
     fn header() -> Header {
         Header {
+            format: VERSION,
             store: StoreId(u128::MAX - 5),
             segment: 7,
             previous: 5,

@@ -1,4 +1,4 @@
-//! Format 1 of the files of a log. Everything in them is little-endian.
+//! The format of the files of a log. Everything in them is little-endian.
 //!
 //! | piece | where | file |
 //! |---|---|---|
@@ -11,6 +11,9 @@
 //! them. So an event that contains a copy of a frame, and a disk that returns the wrong sector, are both found out.
 //!
 //! Version 1 is read by all later versions. A change that older versions would misread raises the minimum reader version.
+//!
+//! Version 2 adds the deletion of journals. A store writes version 1 until its first deletion. It then
+//! starts a segment of version 2, and all later segments have that version too.
 
 pub(crate) mod entry;
 pub(crate) mod frame;
@@ -20,8 +23,12 @@ pub(crate) mod varint;
 
 use std::fmt;
 
-/// The format that this version writes, and the newest that it reads.
-pub(crate) const VERSION: u32 = 1;
+/// The format of a new store.
+pub(crate) const FIRST_VERSION: u32 = 1;
+/// The format of a store in which a journal has been deleted.
+pub(crate) const ERASING_VERSION: u32 = 2;
+/// The newest format that this release reads.
+pub(crate) const VERSION: u32 = ERASING_VERSION;
 
 /// The identity of a store: 128 random bits. A restored backup has a new identity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

@@ -1,11 +1,14 @@
 //! The table: the last frame of a finished segment. It says what the segment adds to the index, so that opening a store reads no
 //! events. It is a help: a segment without it is scanned.
 //!
+//! An optional last section has the next free journal number, and the journals of earlier segments
+//! that this segment deletes.
+//!
 //! The last 16 bytes of the file are the trailer, by which the table is found: offset of its frame u64, magic u32, checksum u32.
 
 use super::varint::{put, put_bytes, take, take_bytes, take_u32};
 use super::{ChecksumSeed, u32_at, u64_at};
-use crate::log::index::{Entries, Index, Located, Run};
+use crate::log::index::{Entries, Index, Located, Run, Touched};
 use crate::log::types::Types;
 
 pub(crate) const TRAILER: usize = 16;
@@ -31,7 +34,7 @@ pub(crate) fn find(place: ChecksumSeed, bytes: &[u8], at: u64) -> Option<u64> {
 /// Where the entries of a run are listed.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct TabledRun {
-    pub(crate) journal: u32,
+    pub(crate) journal: u64,
     /// Which of the journal's runs.
     pub(crate) run: usize,
     /// Offset in the segment.
@@ -43,7 +46,7 @@ pub(crate) fn encode(
     index: &Index,
     types: &Types,
     segment: u32,
-    touched: &[u32],
+    touched: &Touched,
     start: u64,
     into: &mut Vec<u8>,
 ) -> Vec<TabledRun> {
@@ -55,10 +58,12 @@ pub(crate) fn encode(
         put(into, number.into());
         put_bytes(into, name.as_bytes());
     }
-    put(into, touched.len() as u64);
-    for &number in touched {
-        let journal = index.journal(number).expect("it was touched");
-        put(into, number.into());
+    // A table that is written on opening omits the journals that a later segment has deleted.
+    let journals = touched.journals.iter();
+    let journals = journals.filter_map(|&number| Some((number, index.journal(number)?)));
+    put(into, journals.clone().count() as u64);
+    for (number, journal) in journals {
+        put(into, number);
         let is_home = journal.home == segment;
         put(into, is_home.into());
         if is_home {
@@ -94,6 +99,15 @@ pub(crate) fn encode(
             put_offsets(into, offsets);
         }
     }
+    if index.has_erased() {
+        put(into, index.next_number);
+        put(into, touched.erased.len() as u64);
+        let mut before = 0;
+        for &number in &touched.erased {
+            put(into, number - before);
+            before = number;
+        }
+    }
     tabled
 }
 
@@ -113,12 +127,12 @@ pub(crate) fn decode(
         types.define(number, name.into(), segment);
     }
     for _ in 0..take(bytes)? {
-        let number = take_u32(bytes)?;
+        let number = take(bytes)?;
         if take(bytes)? == 1 {
             let name = std::str::from_utf8(take_bytes(bytes)?).ok()?;
             index.define(number, name.into(), segment);
         }
-        let journal = index.journal_mut(number);
+        let journal = index.mention(number, segment);
         journal.last = journal.last.max(take(bytes)?);
         journal.tail = journal.last;
         let deleted = take(bytes)?;
@@ -149,6 +163,14 @@ pub(crate) fn decode(
             });
         }
         journal.delete(deleted);
+    }
+    if !bytes.is_empty() {
+        index.next_number = index.next_number.max(take(bytes)?);
+        let mut number = 0u64;
+        for _ in 0..take(bytes)? {
+            number = number.checked_add(take(bytes)?)?;
+            index.remove(number);
+        }
     }
     Some(())
 }

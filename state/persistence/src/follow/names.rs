@@ -1,0 +1,94 @@
+//! [`Names`]: finds the name of a journal from its number in the log.
+//!
+//! The index forgets a journal when it is deleted, but a reader that is behind still has to return
+//! its events. The entry that deletes a journal repeats the name, so the reader looks ahead for it.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::tail::{Tail, Visit};
+use super::{Follow, FollowError};
+use crate::log::Shared;
+use crate::log::format::entry::Kind;
+
+#[derive(Debug, Default)]
+pub(super) struct Names {
+    /// The name is `None` if the journal is not followed.
+    known: BTreeMap<u64, Option<Arc<str>>>,
+    /// The place up to which the log was searched for deletions.
+    ahead: Option<Tail>,
+}
+
+/// The journal has been deleted, and its name is further ahead in the log.
+pub(super) struct Unknown;
+
+impl Names {
+    /// Returns the name of a journal, if it is followed.
+    pub(super) fn get(
+        &mut self,
+        shared: &Shared,
+        follow: &Follow,
+        number: u64,
+    ) -> Result<Option<&Arc<str>>, Unknown> {
+        use std::collections::btree_map::Entry::{Occupied, Vacant};
+        let name = match self.known.entry(number) {
+            Occupied(known) => known.into_mut(),
+            Vacant(vacant) => {
+                let name = shared.index().journal(number).ok_or(Unknown)?.name.clone();
+                vacant.insert(follow.has_journal(&name).then_some(name))
+            }
+        };
+        Ok(name.as_ref())
+    }
+
+    /// Skips the remaining events of a deleted journal whose earlier events the reader has missed.
+    pub(super) fn skip(&mut self, number: u64) {
+        self.known.insert(number, None);
+    }
+
+    /// Forgets a journal, because the reader has passed its deletion.
+    pub(super) fn forget(&mut self, number: u64) {
+        self.known.remove(&number);
+    }
+
+    /// Reads ahead of `reader` up to the deletion of the journal `number`, and remembers the names
+    /// of all journals that are deleted on the way.
+    pub(super) async fn look_ahead(
+        &mut self,
+        shared: &Shared,
+        follow: &Follow,
+        reader: &Tail,
+        number: u64,
+    ) -> Result<(), FollowError> {
+        let ahead = self.ahead.take();
+        let ahead = ahead.filter(|ahead| ahead.position() > reader.position());
+        let (mut ahead, known) = (ahead.unwrap_or(*reader), &mut self.known);
+        let (end, mut bytes) = (shared.index().position, 0);
+        let search = ahead
+            .read(shared, end, &mut |frame| {
+                for (_, entry) in frame.entries() {
+                    if entry.kind == Kind::Erased {
+                        let name = str::from_utf8(entry.records).ok();
+                        let name = name.filter(|name| follow.has_journal(name));
+                        known.entry(entry.subject).or_insert(name.map(Arc::from));
+                    }
+                }
+                bytes += frame.head.length;
+                match known.contains_key(&number) && bytes >= AHEAD_MIN {
+                    true => Visit::Stop,
+                    false => Visit::Continue,
+                }
+            })
+            .await;
+        search?;
+        self.ahead = Some(ahead);
+        if !self.known.contains_key(&number) {
+            let what = "an entry belongs to a journal that has no name";
+            return Err(reader.damaged(reader.position(), what).into());
+        }
+        Ok(())
+    }
+}
+
+/// A search reads at least this many bytes, so that a run of deletions does not take one each.
+const AHEAD_MIN: usize = 256 << 10;

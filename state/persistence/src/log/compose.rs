@@ -1,0 +1,221 @@
+//! [`Composer`]: checks transactions against the index, and puts their entries into a frame.
+//!
+//! Readers see a frame only when it is durable. Until then, its effects are in `Journal::tail`,
+//! `Journal::is_erasing` and the composer itself.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use super::format::entry::{Entry, Kind};
+use super::format::frame::FrameBuilder;
+use super::format::varint;
+use super::index::{Index, Journal, Mark};
+use super::{
+    AppendError, Binding, Committed, Outcome, TRANSACTION_MAX, Target, Transaction, Write,
+};
+
+pub(super) struct Composer<'l> {
+    segment: u32,
+    /// Of the first entry of the frame.
+    position: u64,
+    frame: &'l mut FrameBuilder,
+    marks: &'l mut Vec<Mark>,
+    /// The journal and sequence of each new snapshot in the frame. The index does not have them yet.
+    snapshots: Vec<(u64, u64)>,
+    /// The journals that the frame creates. The index does not find their names yet.
+    created: HashMap<Arc<str>, u64>,
+}
+
+impl<'l> Composer<'l> {
+    pub(super) fn new(
+        segment: u32,
+        position: u64,
+        frame: &'l mut FrameBuilder,
+        marks: &'l mut Vec<Mark>,
+    ) -> Self {
+        Self {
+            segment,
+            position,
+            frame,
+            marks,
+            snapshots: Vec::new(),
+            created: HashMap::new(),
+        }
+    }
+
+    pub(super) fn add(&mut self, index: &mut Index, transaction: &Transaction) -> Outcome {
+        if let Some(error) = transaction.refusal() {
+            return Err(error.clone());
+        }
+        let bytes = transaction.size();
+        if bytes > TRANSACTION_MAX {
+            return Err(AppendError::TooLarge {
+                bytes,
+                bytes_max: TRANSACTION_MAX,
+            });
+        }
+        // All of them before anything is changed.
+        for write in transaction.writes() {
+            match &write.target {
+                Target::Named(binding) => self.check(index, binding, write)?,
+                Target::Log => check_retirement(index, write.sequence)?,
+                Target::Copy { .. } => {}
+            }
+        }
+        let mut committed = Committed::NOTHING;
+        let last = transaction.writes().len().saturating_sub(1);
+        for (at, write) in transaction.writes().iter().enumerate() {
+            match write.target {
+                Target::Log => self.push(&write.entry(0, write.sequence, at < last)),
+                Target::Copy { journal, segment } => self.copy(index, journal, write, segment),
+                Target::Named(ref binding) => {
+                    committed.sequence = self.write(index, binding, write, at < last);
+                    if at == 0 {
+                        committed.position = self.position + u64::from(self.frame.count()) - 1;
+                    }
+                }
+            }
+        }
+        Ok(committed)
+    }
+
+    /// Returns the number and the last sequence of the journal that has a name at this point of
+    /// the frame.
+    fn find(&self, index: &Index, binding: &Binding) -> Option<(u64, u64)> {
+        let live = |number| {
+            let journal = index.journal(number).filter(|found| !found.is_erasing)?;
+            Some((number, journal.tail))
+        };
+        (binding.seen().and_then(live))
+            .or_else(|| live(*self.created.get(&binding.name)?))
+            .or_else(|| live(index.find(&binding.name)?))
+    }
+
+    fn check(&self, index: &Index, binding: &Binding, write: &Write) -> Result<(), AppendError> {
+        let found = self.find(index, binding);
+        let is_relative = matches!(write.kind, Kind::Snapshot | Kind::Deleted);
+        let expected = write.expected.unwrap_or(write.sequence);
+        let mut tail = found.map_or(0, |(_, tail)| tail);
+        if let Some((number, _)) = found {
+            // The sequence refers to a deleted journal, even if its successor has the same one.
+            if expected > 0 && binding.seen().is_some_and(|seen| seen < number) {
+                tail = 0;
+            }
+            // A caller that ignores a rejected snapshot must still get the conflict of its append.
+            if !is_relative {
+                binding.see(number);
+            }
+        }
+        let is_as_expected = match is_relative {
+            // It cannot contain or delete what was never written.
+            true => write.sequence <= tail,
+            false => write.expected.is_none_or(|expected| expected == tail),
+        };
+        match is_as_expected {
+            true => Ok(()),
+            false => Err(AppendError::Conflict {
+                journal: binding.name.clone(),
+                expected,
+                found: tail,
+            }),
+        }
+    }
+
+    /// Adds a write that has passed its check. Returns the last sequence of its journal.
+    fn write(&mut self, index: &mut Index, binding: &Binding, write: &Write, is_more: bool) -> u64 {
+        let number = match self.find(index, binding) {
+            Some((number, _)) => number,
+            None => {
+                let number = index.create(binding.name.clone(), self.segment);
+                self.created.insert(binding.name.clone(), number);
+                binding.see(number);
+                number
+            }
+        };
+        let journal = index.mention(number, self.segment);
+        if journal.home == 0 {
+            self.name(number, journal, true);
+        }
+        let (sequence, tail) = match write.kind {
+            Kind::Events => (journal.tail + 1, journal.tail + u64::from(write.count)),
+            Kind::State => (journal.tail + 1, journal.tail + 1),
+            Kind::Erased => (journal.tail, 0),
+            _ => (write.sequence, journal.tail),
+        };
+        journal.tail = tail;
+        journal.is_erasing = write.kind == Kind::Erased;
+        if write.kind == Kind::Snapshot {
+            self.snapshots.push((number, sequence));
+        }
+        self.push(&write.entry(number, sequence, is_more));
+        tail
+    }
+
+    /// Writes something again, unless it was deleted or replaced in the meantime.
+    fn copy(&mut self, index: &mut Index, number: u64, write: &Write, segment: u32) {
+        let journal = index.journal_mut(number);
+        let Some(journal) = journal.filter(|journal| !journal.is_erasing) else {
+            return;
+        };
+        let is_needed = match write.kind {
+            Kind::Journal if [segment, 0].contains(&journal.home) => {
+                return self.name(number, journal, false);
+            }
+            Kind::Events => journal.runs.iter().any(|run| {
+                run.segment == segment && (run.first..run.end).contains(&write.sequence)
+            }),
+            Kind::Snapshot if self.snapshots.contains(&(number, write.sequence)) => false,
+            Kind::State | Kind::Snapshot => {
+                let mut snapshots = journal.snapshots.iter().flatten();
+                snapshots.any(|snapshot| {
+                    snapshot.segment == segment && snapshot.sequence == write.sequence
+                })
+            }
+            _ => false,
+        };
+        if is_needed {
+            // What was left out cannot follow it.
+            self.push(&write.entry(number, write.sequence, false));
+        }
+    }
+
+    fn name(&mut self, number: u64, journal: &mut Journal, is_more: bool) {
+        journal.home = self.segment;
+        let mut records = Vec::with_capacity(journal.name.len() + 1);
+        varint::put(&mut records, journal.deleted);
+        records.extend_from_slice(journal.name.as_bytes());
+        self.push(&Entry {
+            kind: Kind::Journal,
+            is_copy: false,
+            is_more,
+            subject: number,
+            sequence: journal.last,
+            count: 0,
+            records: &records,
+        });
+    }
+
+    pub(super) fn push(&mut self, entry: &Entry<'_>) {
+        let offset = self.frame.push(entry);
+        self.marks.push(Mark::new(entry, self.segment, offset));
+    }
+}
+
+/// Fails if a journal needs a segment before `oldest`. Nothing could bring that data back, and the
+/// check runs only once for each segment.
+fn check_retirement(index: &Index, oldest: u64) -> Result<(), AppendError> {
+    if oldest == 0 {
+        return Ok(());
+    }
+    match index
+        .journals()
+        .find(|journal| journal.needs_before(oldest))
+    {
+        None => Ok(()),
+        Some(journal) => Err(AppendError::Conflict {
+            journal: journal.name.clone(),
+            expected: journal.deleted,
+            found: journal.tail,
+        }),
+    }
+}
