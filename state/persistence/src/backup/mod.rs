@@ -12,8 +12,8 @@
 //! # }
 //! ```
 //!
-//! The command `treewarden store` offers the same operations. See `docs/operations/backup.md` for
-//! schedules and procedures.
+//! The command `treewarden store` offers the same operations. See `docs/operations/store-backup.md` for
+//! schedules and procedures. The module `service` backs up all stores of an app or a sharding.
 //!
 //! All functions in this module block, except [`Store::backup`]. In an async program, call them in
 //! `spawn_blocking`. New files and directories are [owner-only](Files::mode) by default.
@@ -31,6 +31,8 @@ mod place;
 mod plan;
 mod reading;
 mod restore;
+#[cfg(feature = "service-backup")]
+pub mod service;
 #[cfg(feature = "actors")]
 mod shown;
 

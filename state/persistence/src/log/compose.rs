@@ -133,6 +133,15 @@ impl<'l> Composer<'l> {
             }
         };
         let journal = index.mention(number, self.segment);
+        // See `Journal::skip_to`. The entry that names a journal has both of these numbers.
+        if write.kind == Kind::Journal {
+            (journal.last, journal.tail) = (write.sequence, write.sequence);
+            if write.count > 0 {
+                journal.deleted = write.sequence;
+            }
+            self.name(number, journal, is_more);
+            return write.sequence;
+        }
         if journal.home == 0 {
             self.name(number, journal, true);
         }

@@ -15,7 +15,7 @@ use super::format::{ERASING_VERSION, varint};
 use super::sparse::Sparse;
 
 /// All journals of a store, by number.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Index {
     journals: Sparse<Journal>,
     /// The journals whose names are durable.
@@ -41,7 +41,7 @@ pub(crate) struct Index {
 }
 
 /// The journals that one segment has changed.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Touched {
     /// Those with entries in it.
     pub(crate) journals: Vec<u64>,

@@ -7,13 +7,13 @@ use std::collections::BTreeMap;
 
 const PAGE: u64 = u64::BITS as u64;
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Sparse<T> {
     pages: BTreeMap<u64, Page<T>>,
 }
 
 /// The values of 64 consecutive keys. A page is never empty.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Page<T> {
     /// One bit for each key that has a value.
     present: u64,

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 /// Names and numbers. A name is written to the log once, before or with its first use.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Types {
     names: Vec<Type>,
     numbers: HashMap<Arc<str>, u32>,

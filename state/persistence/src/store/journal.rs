@@ -152,6 +152,20 @@ impl Journal {
         })
     }
 
+    /// Raises the last sequence number to `last`, for a restore. With `is_deleted`, the events up to
+    /// there count as deleted. The store must be opened again if the write fails.
+    #[cfg(feature = "service-backup")]
+    pub(crate) fn skip_to(&self, last: u64, is_deleted: bool) -> Appending {
+        self.submit(self.target().map(|target| Write {
+            target,
+            kind: Kind::Journal,
+            expected: Some(self.last_sequence()),
+            sequence: last,
+            count: is_deleted.into(),
+            records: Vec::new(),
+        }))
+    }
+
     /// Reads the newest snapshot or state whose sequence number is at most `sequence`. Pass
     /// `u64::MAX` for the newest of all.
     ///

@@ -2,7 +2,7 @@
 
 use std::borrow::Borrow;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll, Waker};
 
 use tokio::sync::{Semaphore, oneshot};
@@ -33,6 +33,8 @@ pub(crate) struct Queue {
     /// Free bytes. Whoever finds none waits here, in order.
     room: Semaphore,
     bytes_max: u32,
+    /// The writer holds this during a commit. A backup holds it to pause the writer.
+    pub(crate) committing: Arc<tokio::sync::Mutex<()>>,
 }
 
 #[derive(Debug, Default)]
@@ -59,6 +61,7 @@ impl Queue {
             length: AtomicUsize::new(0),
             room: Semaphore::new(bytes_max as usize),
             bytes_max,
+            committing: Arc::default(),
         }
     }
 

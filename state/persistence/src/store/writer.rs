@@ -86,8 +86,10 @@ impl Writer {
             });
             match taken.await {
                 Taken::Requests => {
+                    let committing = queue.committing.lock().await;
                     let begun = Instant::now();
                     let expected = self.write(&mut requests, queue).await;
+                    drop(committing);
                     (wrote_at, is_released) = (Instant::now(), false);
                     if let Some(lane) = gathers_on
                         && let Some(limit) = gathering.wait_limit(wrote_at - begun)

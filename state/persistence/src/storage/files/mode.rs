@@ -26,7 +26,7 @@ impl Mode {
     }
 
     /// Creates a directory that the readers of its files can enter.
-    pub(super) fn create_directory(self, path: &Path) -> io::Result<()> {
+    pub(crate) fn create_directory(self, path: &Path) -> io::Result<()> {
         let builder = &mut DirBuilder::new();
         #[cfg(unix)]
         std::os::unix::fs::DirBuilderExt::mode(builder, self.0 | ((self.0 & 0o444) >> 2));

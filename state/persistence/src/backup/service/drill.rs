@@ -1,0 +1,120 @@
+//! A drill restores each range into a temporary store, opens that again, and reads it.
+
+use std::fs;
+use std::path::Path;
+
+use super::archive::blocking;
+use super::chain::ServiceBackup;
+use super::error::{Result, ServiceBackupError};
+use super::format::Value;
+use crate::storage::Files;
+use crate::{Journal, Store};
+
+const FILE_LENGTH: u64 = 1 << 20;
+
+impl ServiceBackup {
+    /// Tests the backup: restores one range after the other into `scratch`, reads it, and compares
+    /// it with the backup. It sends no messages and fires no timers.
+    ///
+    /// `scratch` must not exist. It needs the space of the largest range, and is removed
+    /// afterwards. `progress` gets the number of ranges that are done and that of all ranges. A
+    /// successful drill is [recorded](super::Archive::drilled_at) if the archive is writable.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the backup is damaged, or if `scratch` exists or cannot be written.
+    pub async fn drill(
+        &self,
+        scratch: &Path,
+        mut progress: impl FnMut(usize, usize),
+    ) -> Result<()> {
+        let parts = &self.newest().1.parts;
+        for (index, part) in parts.iter().enumerate() {
+            if part.journals > 0 {
+                let create = |dir: &Path| crate::storage::Mode::OWNER_ONLY.create_directory(dir);
+                blocking(scratch.to_owned(), create).await?;
+                let drilled = self.drill_part(index, scratch).await;
+                let removed = blocking(scratch.to_owned(), |dir| fs::remove_dir_all(dir)).await;
+                drilled.and(removed)?;
+            }
+            progress(index + 1, parts.len());
+        }
+        if let Err(error) = self.archive.note_drill().await {
+            tracing::warn!(%error, "failed to record the time of the drill");
+        }
+        Ok(())
+    }
+
+    async fn drill_part(&self, index: usize, scratch: &Path) -> Result<()> {
+        let (name, manifest) = self.newest();
+        let id = &manifest.parts[index].id;
+        let open = async || {
+            let opened = Store::open(Files::at(scratch).file_length(FILE_LENGTH)).await;
+            opened.map_err(ServiceBackupError::unavailable)
+        };
+        let store = open().await?;
+        let select = |stores: &str, range| stores == id.stores && range == id.range;
+        let restored = self.restore_into(&store, select).await;
+        let closed = store.close().await;
+        restored?;
+        closed.map_err(ServiceBackupError::unavailable)?;
+
+        let store = open().await?;
+        let compared = async {
+            for (journal, folded) in self.fold(index).await? {
+                let (events, checksum, snapshots) = digest(&store.journal(&*journal)).await?;
+                let summary = folded.summary;
+                if events != summary.last - summary.deleted
+                    || summary
+                        .checksum
+                        .is_some_and(|expected| expected != checksum)
+                    || snapshots != summary.snapshots
+                {
+                    let problem = format!("differs from the restored journal {journal:?}");
+                    return Err(ServiceBackupError::damaged(
+                        self.archive.path(*name),
+                        problem,
+                    ));
+                }
+            }
+            Ok(())
+        };
+        let compared = compared.await;
+        let closed = store.close().await;
+        compared.and(closed.map_err(ServiceBackupError::unavailable))
+    }
+}
+
+/// Returns the number and the checksum of a journal's events, and the checksums of its snapshots.
+async fn digest(journal: &Journal) -> Result<(u64, u32, Vec<(u64, u32)>)> {
+    let value = |name: &str, version, payload: &[u8]| Value {
+        name: name.to_owned(),
+        version,
+        payload: payload.to_vec().into(),
+    };
+    let (mut count, mut checksum, mut snapshots) = (0, 0, Vec::new());
+    let mut replay = journal.replay(journal.first_sequence()..);
+    while let Some(events) = replay
+        .next()
+        .await
+        .map_err(ServiceBackupError::unavailable)?
+    {
+        for event in events.iter() {
+            count += 1;
+            checksum = value(event.name, event.version, event.payload).add_to(checksum);
+        }
+    }
+    for at_most in [Some(u64::MAX), journal.older_snapshot()]
+        .into_iter()
+        .flatten()
+    {
+        let read = journal.snapshot(at_most).await;
+        if let Some(it) = read.map_err(ServiceBackupError::unavailable)? {
+            snapshots.push((
+                it.sequence,
+                value(&it.name, it.version, &it.payload).add_to(0),
+            ));
+        }
+    }
+    Ok((count, checksum, snapshots))
+}

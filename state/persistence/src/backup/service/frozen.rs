@@ -1,0 +1,329 @@
+//! [`Frozen`]: reads the journals of a running store as they were at one moment.
+//!
+//! It has a copy of the store's index, and holds the log files to which that copy refers.
+//!
+//! A journal can be deleted and written again under the same name, so equal sequence numbers do
+//! not prove equal events. A journal is known to continue an earlier backup if some of its data is
+//! in a segment that was finished before that backup. Otherwise its checksum decides.
+
+use std::collections::HashMap;
+use std::sync::{Arc, OnceLock};
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+use super::cut::Placement;
+use super::format::{self, Body, Change, Mark, Summary, Value};
+use super::restoring::MARKER;
+use crate::log::index::Journal;
+use crate::log::read::{Batch, Cursor, read_snapshot};
+use crate::log::{Hold, ReadError, Shared};
+use crate::{Store, store};
+
+/// The number of journals in one page of a listing.
+pub(super) const PAGE: usize = 1024;
+/// A response ends when this many bytes have been read for it.
+const BLOCK_BYTES: usize = 1 << 20;
+/// A longer journal is copied again instead of being compared with the earlier backup.
+const COMPARED_BYTES_MAX: u64 = 8 << 20;
+
+#[derive(Serialize, Deserialize)]
+pub(super) enum Request {
+    /// Returns a page of [`Listed`], from this offset.
+    List(usize),
+    /// Returns a [`Piece`].
+    Read(Vec<Want>),
+}
+
+/// What the index has about a journal.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Listed {
+    pub(super) journal: String,
+    /// As in a [`Summary`].
+    pub(super) deleted: u64,
+    pub(super) last: u64,
+    /// The sequence number and the segment of the state or of each snapshot.
+    pub(super) snapshots: Vec<(u64, u32)>,
+    pub(super) oldest_segment: Option<u32>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Want {
+    pub(super) journal: String,
+    /// What the backup already has.
+    pub(super) known: Option<Summary>,
+    /// Whether the journal is known to continue that.
+    pub(super) is_continued: bool,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Piece {
+    /// The number of wants that are complete.
+    pub(super) served: usize,
+    /// How far the next one has got, if it was started.
+    pub(super) partial: Option<Summary>,
+    /// The encoded changes and bodies, unless nothing has changed.
+    pub(super) block: Option<(Bytes, Bytes)>,
+}
+
+pub(super) struct Frozen {
+    store: Store,
+    shared: Shared,
+    pub(super) mark: Mark,
+    /// The store's range, unless it has all of them.
+    range: Option<u16>,
+    placement: Placement,
+    journals: OnceLock<HashMap<u16, Vec<Arc<str>>>>,
+    _hold: Hold,
+}
+
+impl Frozen {
+    pub(super) fn new(store: &Store, range: Option<u16>, placement: Placement) -> Self {
+        let live = &store.inner.shared;
+        let bytes: u64 = live.index().finished().map(|(_, bytes)| bytes).sum();
+        let hold = store.hold(bytes.saturating_mul(2).max(1 << 30));
+        let mut shared = Shared::new(live.store, live.reader.clone());
+        shared.is_replicated = live.is_replicated;
+        let index = live.index().clone();
+        let mark = Mark {
+            store: live.store.0,
+            history: store.history(),
+            position: index.position,
+            segment: index.begun().keys().last().copied().unwrap_or_default(),
+        };
+        *shared.index() = index;
+        // Types are defined before their events are durable, so they are copied second.
+        *shared.types_mut() = live.types().clone();
+        Self {
+            store: store.clone(),
+            shared,
+            mark,
+            range,
+            placement,
+            journals: OnceLock::new(),
+            _hold: hold,
+        }
+    }
+
+    /// Returns whether the store is still open, and has committed nothing since it was frozen.
+    pub(super) fn is_current(&self) -> bool {
+        let position = self.store.inner.shared.index().position;
+        position == self.mark.position && !self.store.is_closed() && !self.store.has_failed()
+    }
+
+    pub(super) async fn serve(
+        self: Arc<Self>,
+        range: u16,
+        request: Request,
+    ) -> Result<Bytes, String> {
+        let store = self.store.clone();
+        match request {
+            Request::List(offset) => {
+                let list = move || format::encode(&self.list(range, offset));
+                Ok(store::blocking(&store, list).await)
+            }
+            Request::Read(wants) => {
+                let read = async move { Ok(format::encode(&self.read(wants).await?)) };
+                store.run_read(read).await
+            }
+        }
+    }
+
+    fn list(&self, range: u16, offset: usize) -> Vec<Listed> {
+        let by_range = self.journals.get_or_init(|| self.place_journals());
+        let names = by_range.get(&range).and_then(|names| names.get(offset..));
+        let names = names.unwrap_or_default().iter().take(PAGE);
+        let index = self.shared.index();
+        let listed = |name: &Arc<str>| {
+            let journal = index.find(name).and_then(|number| index.journal(number));
+            let journal = journal.expect("the name is from this index");
+            let located = journal.snapshots.iter().flatten();
+            let (deleted, last, _) = span(journal);
+            let runs = journal.runs.iter().map(|run| run.segment);
+            Listed {
+                journal: name.to_string(),
+                deleted,
+                last,
+                snapshots: located
+                    .clone()
+                    .map(|it| (it.sequence, it.segment))
+                    .collect(),
+                oldest_segment: runs.chain(located.map(|it| it.segment)).min(),
+            }
+        };
+        names.map(listed).collect()
+    }
+
+    fn place_journals(&self) -> HashMap<u16, Vec<Arc<str>>> {
+        let mut by_range = HashMap::<_, Vec<_>>::new();
+        for journal in crate::backup::files::journals_of(&self.shared) {
+            // These describe the store itself, and mean nothing in another one.
+            let is_local = *journal.name == *MARKER || journal.name.starts_with("$follower/");
+            if let Some(range) = (self.placement)(&journal.name).filter(|_| !is_local) {
+                let range = self.range.unwrap_or(range);
+                by_range.entry(range).or_default().push(journal.name);
+            }
+        }
+        by_range
+    }
+
+    async fn read(&self, wants: Vec<Want>) -> Result<Piece, String> {
+        let (mut changes, mut bodies) = (Vec::new(), Vec::new());
+        let (mut served, mut partial, mut spent) = (0, None, 0);
+        for want in wants {
+            let copied = self.copy(&want, &mut spent).await;
+            let (change, body, is_complete) =
+                copied.map_err(|error| format!("failed to read {:?}: {error}", want.journal))?;
+            match is_complete {
+                true => served += 1,
+                false => partial.clone_from(&change.summary),
+            }
+            if !is_complete || change.summary != want.known {
+                changes.push(change);
+                bodies.push(body);
+            }
+            if !is_complete || spent >= BLOCK_BYTES {
+                break;
+            }
+        }
+        let block = || (format::encode(&changes), format::encode(&bodies));
+        Ok(Piece {
+            served,
+            partial,
+            block: (!changes.is_empty()).then(block),
+        })
+    }
+
+    /// Copies what the backup lacks of a journal, or the first events of that. Also returns
+    /// whether the journal is complete.
+    async fn copy(
+        &self,
+        want: &Want,
+        spent: &mut usize,
+    ) -> Result<(Change, Body, bool), ReadError> {
+        let missing = |sequence| ReadError::Missing {
+            journal: want.journal.as_str().into(),
+            sequence,
+        };
+        let (number, (deleted, last, is_state), snapshots, bytes) = {
+            let index = self.shared.index();
+            let number = index.find(&want.journal).ok_or_else(|| missing(1))?;
+            let journal = index.journal(number).ok_or_else(|| missing(1))?;
+            let bytes: u64 = journal.runs.iter().map(|run| u64::from(run.bytes)).sum();
+            (number, span(journal), journal.snapshots, bytes)
+        };
+
+        let overlaps = |known: &Summary| {
+            known.deleted <= deleted && deleted < known.last && known.last <= last
+        };
+        let mut kept = want.known.clone().filter(overlaps);
+        if let Some(known) = kept.as_ref().filter(|_| !want.is_continued) {
+            let is_comparable = known.deleted == deleted && bytes <= COMPARED_BYTES_MAX;
+            let (mut cursor, mut checksum) = (Cursor::new(number, deleted + 1), 0);
+            while is_comparable && cursor.next() <= known.last {
+                let events = self.events(&mut cursor, known.last, spent).await?;
+                let events = events.ok_or_else(|| missing(cursor.next()))?;
+                checksum = events.iter().fold(checksum, |sum, event| event.add_to(sum));
+            }
+            if !is_comparable || known.checksum != Some(checksum) {
+                kept = None;
+            }
+        }
+        let is_reset = kept.is_none();
+        let mut summary = match kept {
+            Some(kept) => Summary {
+                deleted,
+                is_state,
+                checksum: kept.checksum.filter(|_| kept.deleted == deleted),
+                ..kept
+            },
+            None => Summary {
+                deleted,
+                last: deleted,
+                is_state,
+                checksum: Some(0),
+                snapshots: Vec::new(),
+            },
+        };
+
+        let mut body = Body {
+            first: summary.last + 1,
+            ..Body::default()
+        };
+        let mut cursor = Cursor::new(number, body.first);
+        while summary.last < last && (body.events.is_empty() || *spent < BLOCK_BYTES) {
+            let events = self.events(&mut cursor, last, spent).await?;
+            for event in events.ok_or_else(|| missing(summary.last + 1))? {
+                summary.checksum = summary.checksum.map(|checksum| event.add_to(checksum));
+                summary.last += 1;
+                body.events.push(event);
+            }
+        }
+        let (is_complete, mut has_snapshots) = (summary.last == last, false);
+        if is_complete {
+            let mut values = Vec::new();
+            for located in snapshots.into_iter().flatten() {
+                let (kind, version, payload) = read_snapshot(&self.shared, located).await?;
+                let value = self.value(kind, version, payload.into(), spent);
+                values.push((located.sequence, value));
+            }
+            let sums = values.iter().map(|(at, value)| (*at, value.add_to(0)));
+            let sums: Vec<_> = sums.collect();
+            has_snapshots = sums != summary.snapshots;
+            if has_snapshots {
+                (summary.snapshots, body.snapshots) = (sums, values);
+            }
+        }
+        let change = Change {
+            journal: want.journal.clone(),
+            summary: Some(summary),
+            is_reset,
+            has_snapshots,
+        };
+        Ok((change, body, is_complete))
+    }
+
+    /// Reads the next events up to `last`, or returns `None` if there are none.
+    async fn events(
+        &self,
+        cursor: &mut Cursor,
+        last: u64,
+        spent: &mut usize,
+    ) -> Result<Option<Vec<Value>>, ReadError> {
+        let left = (last + 1 - cursor.next()).min(8192) as usize;
+        let mut batch = Batch::default();
+        cursor
+            .read(&self.shared, &mut batch, BLOCK_BYTES / 4, left)
+            .await?;
+        batch.truncate_at(last + 1);
+        let events = batch.events().map(|(_, record)| {
+            let payload = Bytes::copy_from_slice(record.payload);
+            self.value(record.kind, record.version, payload, spent)
+        });
+        Ok(Some(events.collect()).filter(|events: &Vec<_>| !events.is_empty()))
+    }
+
+    fn value(&self, kind: u32, version: u32, payload: Bytes, spent: &mut usize) -> Value {
+        let name = self.shared.types().name(kind).map(|name| name.to_string());
+        let value = Value {
+            name: name.unwrap_or_default(),
+            version,
+            payload,
+        };
+        *spent += value.size();
+        value
+    }
+}
+
+/// Returns the fields `deleted`, `last` and `is_state` of a journal's [`Summary`].
+fn span(journal: &Journal) -> (u64, u64, bool) {
+    match journal.snapshots[0].filter(|newest| newest.is_state) {
+        None => (journal.deleted, journal.last, false),
+        // A journal that was migrated to a state still has its events.
+        Some(state) => {
+            let deleted = journal.deleted.min(state.sequence - 1);
+            let last = journal.runs.last().map_or(deleted, |run| run.end - 1);
+            (deleted, last, true)
+        }
+    }
+}

@@ -1,0 +1,187 @@
+//! The metrics, the health check, the audit entry and the actions of [`Backups`](super::Backups).
+//!
+//! `treewarden backup` depends on the texts of the actions. The reply to `start` ends with the
+//! number of the run. The reply to `progress` is `running PARTS_DONE PARTS BYTES` or
+//! `done ID KIND JOURNALS BYTES DIRECTORY`, and a failed run is an error.
+
+use std::collections::VecDeque;
+use std::future::ready;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, UNIX_EPOCH};
+
+use treewarden_base::random::fresh_seed;
+use treewarden_base::sync::MutexExt;
+use treewarden_runtime::{Action, Failure, HealthProblem, MetricFamily, Setup, System};
+
+use super::chain::ServiceBackupInfo;
+use super::runner::Inner;
+use super::taking::Progress;
+
+/// The number of runs whose outcome is remembered, and the most that may be unfinished.
+const RUNS_MAX: usize = 8;
+
+/// The backups that operators have requested, the oldest first.
+pub(super) type Runs = VecDeque<Arc<Run>>;
+
+pub(super) struct Run {
+    /// It is random, so that a restarted process does not mistake another run for it.
+    number: String,
+    progress: Progress,
+    outcome: OnceLock<Result<ServiceBackupInfo, String>>,
+}
+
+pub(super) fn register(system: &System, inner: &Arc<Inner>) {
+    let [a, b, c, d] = [(); 4].map(|()| Arc::downgrade(inner));
+    system.metrics().add(move || Some(metrics(&*a.upgrade()?)));
+    system.health().add(move || Some(problems(&*b.upgrade()?)));
+    system
+        .setups()
+        .add(move || Some(vec![setup(&*c.upgrade()?)]));
+    system.actions().add(move || Some(actions(d.upgrade()?)));
+}
+
+fn path(inner: &Inner) -> String {
+    format!("backup/{}", inner.service)
+}
+
+fn metrics(inner: &Inner) -> Vec<MetricFamily> {
+    let Some(config) = &inner.config else {
+        return Vec::new();
+    };
+    let status = inner.status.locked().clone();
+    let is_overdue = status.age().is_none_or(|age| age > config.age_max());
+    let families = [
+        (
+            MetricFamily::gauge(
+                "backup_age_seconds",
+                "The age of the newest finished backup. It is absent if there is none.",
+            ),
+            status.age().map(|age| age.as_secs_f64()),
+        ),
+        (
+            MetricFamily::gauge(
+                "backup_overdue",
+                "1 if there is no backup, or the newest is older than twice the interval.",
+            ),
+            Some(u8::from(is_overdue).into()),
+        ),
+        (
+            MetricFamily::counter(
+                "backup_failures_total",
+                "Backups that this process has failed to take.",
+            ),
+            Some(status.failures as f64),
+        ),
+    ];
+    let sample = |(family, value): (MetricFamily, Option<f64>)| {
+        Some(family.sample([("service", inner.service.clone().into())], value?))
+    };
+    families.into_iter().filter_map(sample).collect()
+}
+
+fn problems(inner: &Inner) -> Vec<HealthProblem> {
+    let status = inner.status.locked().clone();
+    let (reason, error) = match (status.failure, status.unreadable) {
+        (Some((error, _)), _) => ("the last backup has failed", error),
+        (None, Some(error)) => ("the directory of the backups cannot be read", error),
+        (None, None) => return Vec::new(),
+    };
+    vec![HealthProblem::degraded(path(inner), reason).with_detail(error)]
+}
+
+fn setup(inner: &Inner) -> Setup {
+    let status = inner.status.locked().clone();
+    let newest = status.newest.filter(|_| !status.is_foreign);
+    let newest = newest.map(|id| UNIX_EPOCH + Duration::from_millis(id.at_ms));
+    let place = match &inner.config {
+        Some(config) => config.archive.dir.display().to_string(),
+        None => "a backup_dir, because none is set".into(),
+    };
+    Setup::new("backup", path(inner))
+        .with("place", place)
+        .with_some("newest", newest)
+        .with_some("drilled", status.drilled)
+}
+
+fn actions(inner: Arc<Inner>) -> Vec<Action> {
+    let (path, started) = (path(&inner), inner.clone());
+    let starts = "Starts a backup of the whole service into its configured directory, and then \
+                  removes expired backups. In a cluster, writes pause briefly. The command \
+                  `treewarden backup` also waits for the result.";
+    let start = Action::new(&*path, "start", starts, move |order| {
+        let inner = started.clone();
+        async move { start(inner, order.value.trim()) }
+    });
+    let progress = Action::new(path, "progress", "Shows a run.", move |order| {
+        ready(progress(&inner, &order.value))
+    });
+    vec![
+        start.input("incremental or full", "incremental"),
+        progress.for_programs(),
+    ]
+}
+
+fn start(inner: Arc<Inner>, kind: &str) -> Result<String, Failure> {
+    if !["incremental", "full"].contains(&kind) {
+        let message = format!("the value is {kind:?}; enter incremental or full");
+        return Err(Failure::msg(message));
+    }
+    inner.config()?;
+    let run = Arc::new(Run {
+        number: format!("{:016x}", fresh_seed()),
+        progress: Progress::default(),
+        outcome: OnceLock::new(),
+    });
+    let mut runs = inner.runs.locked();
+    if runs.len() == RUNS_MAX
+        && runs
+            .pop_front_if(|run| run.outcome.get().is_some())
+            .is_none()
+    {
+        let message = format!("{RUNS_MAX} backups are already waiting; retry later");
+        return Err(Failure::msg(message));
+    }
+    runs.push_back(run.clone());
+    drop(runs);
+    let (reply, is_full) = (format!("started the run {}", run.number), kind == "full");
+    tokio::spawn(async move {
+        let taken = inner.take(is_full, &run.progress).await;
+        run.outcome
+            .get_or_init(|| taken.map_err(|error| error.to_string()));
+    });
+    Ok(reply)
+}
+
+fn progress(inner: &Inner, number: &str) -> Result<String, Failure> {
+    let runs = inner.runs.locked();
+    let Some(run) = runs.iter().find(|run| run.number == number) else {
+        return Err(Failure::msg(
+            "the node does not know this run; it may have restarted",
+        ));
+    };
+    match run.outcome.get() {
+        None => {
+            let Progress {
+                parts,
+                parts_done,
+                bytes,
+            } = &run.progress;
+            let [done, all, bytes] = [parts_done, parts, bytes].map(|it| it.load(Relaxed));
+            Ok(format!("running {done} {all} {bytes}"))
+        }
+        Some(Ok(backup)) => {
+            let kind = if backup.is_full {
+                "full"
+            } else {
+                "incremental"
+            };
+            let (id, dir) = (&backup.id, inner.config()?.archive.dir.display());
+            Ok(format!(
+                "done {id} {kind} {} {} {dir}",
+                backup.journals, backup.bytes
+            ))
+        }
+        Some(Err(error)) => Err(Failure::msg(error.clone())),
+    }
+}

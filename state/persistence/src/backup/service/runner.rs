@@ -1,0 +1,271 @@
+//! [`Backups`]: takes the backups of a running service, on a schedule and on request.
+//!
+//! The archive is the only record of the last backup. Every process reads it periodically, so the
+//! schedule and the metrics survive restarts and need no agreement between nodes.
+
+use std::fmt;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, SystemTime};
+
+use tokio::time::{Instant, sleep};
+use treewarden_base::sync::MutexExt;
+use treewarden_runtime::System;
+use treewarden_supervisor::Child;
+
+use super::archive::{Archive, now_ms};
+use super::chain::ServiceBackupInfo;
+use super::cut::Source;
+use super::error::{Result, ServiceBackupError};
+use super::monitor::{self, Runs};
+use super::names::Id;
+use super::taking::{Progress, Taking};
+
+const DAY: Duration = Duration::from_secs(24 * 3600);
+/// The shortest and the longest time between two listings of the archive.
+const POLL: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(30));
+/// The longest time until a scheduled backup that has failed is retried.
+const RETRY_AFTER: Duration = Duration::from_secs(300);
+
+/// Where and when a service takes backups.
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct BackupConfig {
+    pub(super) archive: Archive,
+    every: Option<Duration>,
+    keep: Duration,
+}
+
+impl BackupConfig {
+    /// Writes backups to `dir`, only on request, and keeps them for seven days.
+    ///
+    /// The directory is created if its parent exists. In a cluster, it must be the same shared file
+    /// system on all nodes.
+    pub fn new(dir: impl Into<PathBuf>) -> Self {
+        Self {
+            archive: Archive::at(dir),
+            every: None,
+            keep: 7 * DAY,
+        }
+    }
+
+    /// Takes a backup whenever the newest one is this old.
+    pub fn every(mut self, interval: Duration) -> Self {
+        self.every = Some(interval);
+        self
+    }
+
+    /// Sets how long each backup is kept at least.
+    ///
+    /// A full backup is taken at least twice in this time. It is removed together with the
+    /// incremental backups that build on it, after a later backup has finished.
+    pub fn keep(mut self, retention: Duration) -> Self {
+        self.keep = retention;
+        self
+    }
+
+    /// Returns the age at which the newest backup is overdue.
+    pub(super) fn age_max(&self) -> Duration {
+        self.every.unwrap_or(DAY).saturating_mul(2)
+    }
+}
+
+/// Takes the backups of a service. Clones share the same state.
+///
+/// It also registers the metrics, the audit entry, and the action that `treewarden backup` uses.
+/// That action takes no path, so an operator can make the service write only to its configured
+/// directory.
+#[derive(Clone)]
+pub struct Backups(pub(super) Arc<Inner>);
+
+pub(super) struct Inner {
+    pub(super) service: String,
+    pub(super) config: Option<BackupConfig>,
+    source: Box<dyn Source>,
+    taking: tokio::sync::Mutex<()>,
+    pub(super) status: Mutex<Status>,
+    pub(super) runs: Mutex<Runs>,
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Status {
+    pub(super) newest: Option<Id>,
+    pub(super) drilled: Option<SystemTime>,
+    /// Why the archive cannot be listed.
+    pub(super) unreadable: Option<String>,
+    /// The error of this process's last backup, and the newest backup at that time.
+    pub(super) failure: Option<(String, Option<Id>)>,
+    /// Whether the backups in the archive were found to be of another service.
+    pub(super) is_foreign: bool,
+    pub(super) failures: u64,
+}
+
+impl Backups {
+    /// Without a configuration, it only reports that the service has no backups.
+    #[doc(hidden)]
+    pub fn new(
+        system: &System,
+        service: &str,
+        config: Option<BackupConfig>,
+        source: impl Source,
+    ) -> Self {
+        let backups = Self(Arc::new(Inner {
+            service: service.to_owned(),
+            config,
+            source: Box::new(source),
+            taking: tokio::sync::Mutex::default(),
+            status: Mutex::default(),
+            runs: Mutex::default(),
+        }));
+        monitor::register(system, &backups.0);
+        backups
+    }
+
+    /// Returns the child that runs the schedule and keeps the metrics current. Start it on every
+    /// node, after the stores.
+    pub fn child(&self) -> Child {
+        let inner = self.0.clone();
+        Child::future("backups", move || inner.clone().schedule())
+    }
+
+    /// Takes a backup now, and then removes expired ones. It is incremental if possible.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the directory cannot be written or belongs to another service, or if some range
+    /// stays unavailable. Earlier backups are unchanged, and a retry is safe.
+    ///
+    /// # Cancel safety
+    ///
+    /// Dropping the future abandons the backup. A later backup removes its files.
+    pub async fn take(&self) -> Result<ServiceBackupInfo> {
+        self.0.take(false, &Progress::default()).await
+    }
+
+    /// Like [`take`](Self::take), but the backup does not build on earlier ones.
+    ///
+    /// # Errors
+    ///
+    /// See [`take`](Self::take).
+    pub async fn take_full(&self) -> Result<ServiceBackupInfo> {
+        self.0.take(true, &Progress::default()).await
+    }
+}
+
+impl Inner {
+    pub(super) fn config(&self) -> Result<&BackupConfig> {
+        self.config.as_ref().ok_or_else(|| {
+            ServiceBackupError::unavailable(
+                "this node has no directory for backups; set backup_dir, and restart it",
+            )
+        })
+    }
+
+    pub(super) async fn take(
+        &self,
+        is_full: bool,
+        progress: &Progress,
+    ) -> Result<ServiceBackupInfo> {
+        let (config, service) = (self.config()?, &*self.service);
+        let _one_at_a_time = self.taking.lock().await;
+        let taking = Taking {
+            archive: &config.archive,
+            service,
+            source: &*self.source,
+            progress,
+            chain_age_max: config.keep / 2,
+        };
+        let taken = taking.run(is_full).await;
+        if let Ok(backup) = &taken {
+            tracing::info!(
+                service,
+                id = backup.id,
+                bytes = backup.bytes,
+                "took a backup"
+            );
+            if let Err(error) = config.archive.prune(config.keep).await {
+                tracing::warn!(service, %error, "failed to remove expired backups");
+            }
+        }
+        self.refresh(config).await;
+        let mut status = self.status.locked();
+        let failure = taken
+            .as_ref()
+            .err()
+            .map(|error| (error.to_string(), status.newest));
+        if let Some((error, _)) = failure.as_ref().filter(|_| failure != status.failure) {
+            tracing::error!(service, error, "failed to take a backup");
+        }
+        status.failures += u64::from(failure.is_some());
+        status.failure = failure;
+        status.is_foreign = match &taken {
+            Ok(_) => false,
+            Err(error) => status.is_foreign || matches!(error, ServiceBackupError::OtherService(_)),
+        };
+        drop(status);
+        taken
+    }
+
+    async fn refresh(&self, config: &BackupConfig) {
+        let manifests = config.archive.manifests().await;
+        let drilled = config.archive.drilled_at().await;
+        let mut status = self.status.locked();
+        status.drilled = drilled;
+        status.unreadable = manifests.as_ref().err().map(ToString::to_string);
+        let Ok(manifests) = manifests else { return };
+        status.newest = manifests.last().map(|name| name.id);
+        status.is_foreign &= status.newest.is_some();
+        // Another node has succeeded since.
+        if !status.is_foreign
+            && status
+                .failure
+                .as_ref()
+                .is_some_and(|it| it.1 < status.newest)
+        {
+            status.failure = None;
+        }
+    }
+
+    async fn schedule(self: Arc<Self>) {
+        let Some(config) = &self.config else {
+            return std::future::pending().await;
+        };
+        let poll = config
+            .every
+            .map_or(POLL.1, |every| (every / 8).clamp(POLL.0, POLL.1));
+        let mut retry_at = Instant::now();
+        loop {
+            // In this order, a backup that has just finished elsewhere is seen.
+            let is_scheduler = self.source.is_scheduler() && self.taking.try_lock().is_ok();
+            self.refresh(config).await;
+            let age = self.status.locked().age();
+            if let Some(every) = config.every
+                && age.is_none_or(|age| age >= every)
+                && is_scheduler
+                && Instant::now() >= retry_at
+                && self.take(false, &Progress::default()).await.is_err()
+            {
+                retry_at = Instant::now() + every.min(RETRY_AFTER);
+            }
+            sleep(poll).await;
+        }
+    }
+}
+
+impl Status {
+    /// Returns the age of this service's newest backup. A time in the future counts like one in the
+    /// past, so that a wrong clock does not stop the schedule.
+    pub(super) fn age(&self) -> Option<Duration> {
+        let newest = self.newest.filter(|_| !self.is_foreign)?;
+        Some(Duration::from_millis(now_ms().abs_diff(newest.at_ms)))
+    }
+}
+
+impl fmt::Debug for Backups {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Backups")
+            .field("service", &self.0.service)
+            .field("config", &self.0.config)
+            .finish_non_exhaustive()
+    }
+}

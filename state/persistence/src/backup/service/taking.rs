@@ -1,0 +1,367 @@
+//! Takes one backup: copies how a cut differs from the newest backup, and then writes a manifest.
+//!
+//! If a part of the cut becomes unreadable, for example because its node has died, the backup makes
+//! a new cut. The parts that it has finished then need only their latest changes.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::{StreamExt, stream};
+use serde::de::DeserializeOwned;
+use tokio::sync::Mutex;
+
+use super::archive::{Archive, now_ms};
+use super::chain::{ServiceBackup, ServiceBackupInfo};
+use super::cut::{Cut, Source};
+use super::error::{Result, ServiceBackupError};
+use super::format::{self, Block, Body, Change, Extent, Manifest, Mark, Part, PartId, Summary};
+use super::frozen::{Listed, PAGE, Piece, Request, Want};
+use super::names::{Id, Kind, Name};
+
+/// The number of parts that are copied at a time.
+const CONCURRENCY: usize = 8;
+const PACK_BYTES: usize = 8 << 20;
+/// The number of journals in one request.
+const WANTS_MAX: usize = 256;
+const CUTS_MAX: u32 = 8;
+/// The most backups in a chain.
+const LINKS_MAX: usize = 100;
+
+#[derive(Default)]
+pub(super) struct Progress {
+    pub(super) parts: AtomicU64,
+    pub(super) parts_done: AtomicU64,
+    pub(super) bytes: AtomicU64,
+}
+
+pub(super) struct Taking<'a> {
+    pub(super) archive: &'a Archive,
+    pub(super) service: &'a str,
+    pub(super) source: &'a dyn Source,
+    pub(super) progress: &'a Progress,
+    /// A chain that has started this long ago is not continued.
+    pub(super) chain_age_max: Duration,
+}
+
+impl Taking<'_> {
+    pub(super) async fn run(&self, is_full: bool) -> Result<ServiceBackupInfo> {
+        match self.take(is_full).await {
+            Err(error @ ServiceBackupError::Damaged { .. }) if !is_full => {
+                tracing::warn!(%error, "failed to build on the last backup; taking a full one");
+                self.take(true).await
+            }
+            taken => taken,
+        }
+    }
+
+    async fn take(&self, is_full: bool) -> Result<ServiceBackupInfo> {
+        let (at_ms, manifests) = (now_ms(), self.archive.manifests().await?);
+        let mut links = match manifests.last().filter(|_| !is_full) {
+            Some(newest) => self.archive.open_chain(*newest).await?.links,
+            None => Vec::new(),
+        };
+        let cut = self.cut().await?;
+        let marks = cut.marks();
+        self.check_owner(&manifests, &marks).await?;
+        if !self.continues(&links, &marks, at_ms) {
+            links.clear();
+        }
+        let number = manifests.last().map_or(0, |newest| newest.id.number) + 1;
+        let id = Id { number, at_ms };
+        let name = Name {
+            id,
+            chain: links.first().map_or(id, |(full, _)| full.chain),
+            kind: Kind::Manifest,
+        };
+        let parent = links.last().map(|(_, parent)| parent);
+        links.push((name, self.draft(id, parent, marks)));
+        let archive = self.archive.clone();
+        let mut backup = ServiceBackup { archive, links };
+        self.archive.create(name.chain).await?;
+        if let Err(error) = self.write(&mut backup, cut).await {
+            if let Err(error) = self.archive.discard(name).await {
+                tracing::warn!(%error, "failed to remove the files of an unfinished backup");
+            }
+            return Err(error);
+        }
+        Ok(backup.info())
+    }
+
+    async fn cut(&self) -> Result<Box<dyn Cut>> {
+        let cut = self.source.cut().await;
+        cut.map_err(ServiceBackupError::Unavailable)
+    }
+
+    /// A service is recognized by its stores, because a copy of it has the same name.
+    async fn check_owner(&self, manifests: &[Name], marks: &BTreeMap<PartId, Mark>) -> Result<()> {
+        let mut damage = None;
+        for name in manifests.iter().rev() {
+            let manifest = match self.archive.manifest(*name).await {
+                Err(error @ ServiceBackupError::Damaged { .. }) => {
+                    damage = Some(error);
+                    continue;
+                }
+                manifest => manifest?,
+            };
+            let is_own = |part: &Part| marks.values().any(|mark| mark.store == part.mark.store);
+            if manifest.service == self.service && manifest.parts.iter().any(is_own) {
+                return Ok(());
+            }
+            let whose = match manifest.service == self.service {
+                true => {
+                    "another instance of this service, such as the one it was restored from".into()
+                }
+                false => format!("the service {:?}", manifest.service),
+            };
+            return Err(ServiceBackupError::OtherService(format!(
+                "{} holds the backups of {whose}; choose a new directory for backups",
+                self.archive.dir.display()
+            )));
+        }
+        damage.map_or(Ok(()), Err)
+    }
+
+    /// Returns whether the next backup should be incremental. This bounds the time of a restore,
+    /// and lets old data expire.
+    fn continues(
+        &self,
+        links: &[(Name, Manifest)],
+        marks: &BTreeMap<PartId, Mark>,
+        at_ms: u64,
+    ) -> bool {
+        let Some(((first, full), rest)) = links.split_first() else {
+            return false;
+        };
+        let added: u64 = rest.iter().map(|(_, link)| link.bytes()).sum();
+        full.part_ids().eq(marks.keys())
+            && links.len() < LINKS_MAX
+            && added <= full.bytes().max(PACK_BYTES as u64)
+            && Duration::from_millis(at_ms.abs_diff(first.id.at_ms)) < self.chain_age_max
+    }
+
+    /// Returns a manifest that adds nothing to its parent.
+    fn draft(&self, id: Id, parent: Option<&Manifest>, marks: BTreeMap<PartId, Mark>) -> Manifest {
+        let part = |(index, id): (usize, PartId)| {
+            let before = parent.map(|parent| &parent.parts[index]);
+            let (mark, journals, events) = before.map_or_else(Default::default, |before| {
+                (before.mark, before.journals, before.events)
+            });
+            Part {
+                id,
+                mark,
+                journals,
+                events,
+                blocks: Vec::new(),
+            }
+        };
+        Manifest {
+            id: id.to_string(),
+            parent: parent.map(|parent| parent.id.clone()),
+            service: self.service.to_owned(),
+            packs: Vec::new(),
+            parts: marks.into_keys().enumerate().map(part).collect(),
+        }
+    }
+
+    async fn write(&self, backup: &mut ServiceBackup, mut cut: Box<dyn Cut>) -> Result<()> {
+        for attempt in 1.. {
+            match self.copy(backup, &*cut).await {
+                Err(ServiceBackupError::Unavailable(error)) if attempt < CUTS_MAX => {
+                    tracing::info!(error, "a backup was interrupted; continuing with a new cut");
+                    drop(cut);
+                    cut = self.cut().await?;
+                }
+                Err(error) => return Err(error),
+                Ok(()) => break,
+            }
+        }
+        // Another process may have removed files in the meantime.
+        backup.check_packs().await?;
+        let (name, manifest) = backup.newest();
+        self.archive.write(*name, manifest.encode()).await
+    }
+
+    /// Brings the parts of the draft up to the cut. A part that fails stays as it was.
+    async fn copy(&self, backup: &mut ServiceBackup, cut: &dyn Cut) -> Result<()> {
+        let (marks, (name, draft)) = (cut.marks(), backup.newest());
+        self.progress.parts.store(marks.len() as u64, Relaxed);
+        self.progress.parts_done.store(0, Relaxed);
+        let copying = Copying {
+            backup,
+            cut,
+            progress: self.progress,
+            has_failed: AtomicBool::new(false),
+            packer: Mutex::new(Packer {
+                name: *name,
+                written: draft.packs.clone(),
+                buffer: Vec::new(),
+            }),
+        };
+        let parts = stream::iter(marks.into_values().enumerate());
+        let parts = parts.map(|(index, mark)| copying.part(index, mark));
+        let results: Vec<_> = parts.buffer_unordered(CONCURRENCY).collect().await;
+        let mut packer = copying.packer.into_inner();
+        packer.flush(self.archive).await?;
+
+        let (_, draft) = backup.links.last_mut().expect("the draft is the last link");
+        draft.packs = packer.written;
+        let mut outcome = Ok(());
+        for result in results {
+            match result {
+                Ok(Some((index, part))) => draft.parts[index] = part,
+                Ok(None) => {}
+                Err(error) => outcome = outcome.and(Err(error)),
+            }
+        }
+        outcome
+    }
+}
+
+/// The copy of one cut.
+struct Copying<'a> {
+    backup: &'a ServiceBackup,
+    cut: &'a dyn Cut,
+    progress: &'a Progress,
+    has_failed: AtomicBool,
+    packer: Mutex<Packer>,
+}
+
+impl Copying<'_> {
+    /// Returns `None` if another part has failed.
+    async fn part(&self, index: usize, mark: Mark) -> Result<Option<(usize, Part)>> {
+        if self.has_failed.load(Relaxed) {
+            return Ok(None);
+        }
+        let mut part = self.backup.newest().1.parts[index].clone();
+        if part.mark != mark {
+            let updated = self.update(index, &mut part, mark).await;
+            updated.inspect_err(|_| self.has_failed.store(true, Relaxed))?;
+        }
+        self.progress.parts_done.fetch_add(1, Relaxed);
+        Ok(Some((index, part)))
+    }
+
+    async fn update(&self, index: usize, part: &mut Part, mark: Mark) -> Result<()> {
+        let before = std::mem::replace(&mut part.mark, mark);
+        let is_same_log = (before.store, before.history) == (mark.store, mark.history);
+        let finished_below = if is_same_log { before.segment } else { 0 };
+        let mut known = self.backup.fold(index).await?;
+        (part.journals, part.events) = (0, 0);
+        loop {
+            let request = Request::List(part.journals as usize);
+            let page: Vec<Listed> = self.call(&part.id, &request).await?;
+            let (is_last, mut wants) = (page.len() < PAGE, VecDeque::new());
+            for listed in page {
+                part.journals += 1;
+                part.events += listed.last - listed.deleted;
+                let known = known.remove(&listed.journal).map(|folded| folded.summary);
+                wants.extend(want(listed, known, finished_below));
+            }
+            self.fetch(part, wants).await?;
+            if is_last {
+                break;
+            }
+        }
+        let deleted = known.into_keys().map(|journal| Change {
+            journal,
+            summary: None,
+            is_reset: true,
+            has_snapshots: false,
+        });
+        for changes in deleted.collect::<Vec<_>>().chunks(PAGE) {
+            let bodies: Vec<_> = changes.iter().map(|_| Body::default()).collect();
+            let block = (format::encode(&changes), format::encode(&bodies));
+            part.blocks.push(self.pack(block).await?);
+        }
+        Ok(())
+    }
+
+    async fn fetch(&self, part: &mut Part, mut wants: VecDeque<Want>) -> Result<()> {
+        while !wants.is_empty() {
+            let request = Request::Read(wants.iter().take(WANTS_MAX).cloned().collect());
+            let piece: Piece = self.call(&part.id, &request).await?;
+            wants.drain(..piece.served.min(wants.len()));
+            if let (Some(next), Some(partial)) = (wants.front_mut(), piece.partial) {
+                (next.known, next.is_continued) = (Some(partial), true);
+            }
+            if let Some(block) = piece.block {
+                part.blocks.push(self.pack(block).await?);
+            }
+        }
+        Ok(())
+    }
+
+    async fn call<R: DeserializeOwned>(&self, part: &PartId, request: &Request) -> Result<R> {
+        let failed = |cause: &str| ServiceBackupError::Unavailable(format!("{part}: {cause}"));
+        let response = self.cut.call(part, format::encode(request)).await;
+        let response = response.map_err(|cause| failed(&cause))?;
+        format::decode(&response).ok_or_else(|| failed("the response is malformed"))
+    }
+
+    async fn pack(&self, (changes, bodies): (Bytes, Bytes)) -> Result<Block> {
+        let bytes = (changes.len() + bodies.len()) as u64;
+        self.progress.bytes.fetch_add(bytes, Relaxed);
+        let mut packer = self.packer.lock().await;
+        let block = Block {
+            pack: packer.written.len() as u32,
+            changes: packer.push(&changes),
+            bodies: packer.push(&bodies),
+        };
+        if packer.buffer.len() >= PACK_BYTES {
+            packer.flush(&self.backup.archive).await?;
+        }
+        Ok(block)
+    }
+}
+
+/// Decides whether a journal must be read. The segments below `finished_below` were finished when
+/// `known` was copied.
+fn want(listed: Listed, known: Option<Summary>, finished_below: u32) -> Option<Want> {
+    let is_old = |segment: u32| segment < finished_below;
+    let is_continued = listed.oldest_segment.is_some_and(is_old);
+    let is_unchanged = known.as_ref().is_some_and(|known| {
+        let snapshots = listed.snapshots.iter();
+        let snapshots = snapshots.map(|&(sequence, segment)| is_old(segment).then_some(sequence));
+        is_continued
+            && (known.deleted, known.last) == (listed.deleted, listed.last)
+            && snapshots.eq(known.snapshots.iter().map(|known| Some(known.0)))
+    });
+    (!is_unchanged).then_some(Want {
+        journal: listed.journal,
+        known,
+        is_continued,
+    })
+}
+
+/// Collects the blocks of all parts in a few large files.
+struct Packer {
+    name: Name,
+    /// The length of each finished pack.
+    written: Vec<u64>,
+    buffer: Vec<u8>,
+}
+
+impl Packer {
+    fn push(&mut self, bytes: &[u8]) -> Extent {
+        let offset = self.buffer.len() as u64;
+        self.buffer.extend_from_slice(bytes);
+        Extent {
+            offset,
+            length: bytes.len() as u32,
+            checksum: crc32c::crc32c(bytes),
+        }
+    }
+
+    /// Keeps the buffer after an error, because finished parts refer to it.
+    async fn flush(&mut self, archive: &Archive) -> Result<()> {
+        if !self.buffer.is_empty() {
+            let name = self.name.with(Kind::Pack(self.written.len() as u32));
+            archive.write(name, self.buffer.clone().into()).await?;
+            self.written.push(self.buffer.len() as u64);
+            self.buffer.clear();
+        }
+        Ok(())
+    }
+}

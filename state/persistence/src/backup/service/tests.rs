@@ -1,0 +1,450 @@
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use treewarden_base::random::Random;
+use treewarden_runtime::System;
+use treewarden_supervisor::Supervisor;
+use treewarden_test_support::seeds::seeds;
+use treewarden_test_support::{TempDir, temp_dir, until, until_async};
+
+use super::internal::{Cut, Mark, OneStore, PartId, Source};
+use super::names::{Id, Kind, Name, expired};
+use super::*;
+use crate::storage::SimulatedDisk;
+use crate::{Expected, NewEvent, Snapshot, Store};
+
+/// A service with four ranges in one store.
+struct Service {
+    disk: SimulatedDisk,
+    store: Arc<Mutex<Store>>,
+    dir: TempDir,
+    system: System,
+}
+
+impl Service {
+    async fn start(file_length: u64) -> Self {
+        let disk = SimulatedDisk::seeded(1).file_length(file_length);
+        Self {
+            store: Arc::new(Mutex::new(Store::open(disk.storage()).await.unwrap())),
+            disk,
+            dir: temp_dir(),
+            system: System::new("test"),
+        }
+    }
+
+    fn store(&self) -> Store {
+        self.store.lock().unwrap().clone()
+    }
+
+    async fn reopen(&self) {
+        self.store().close().await.unwrap();
+        *self.store.lock().unwrap() = Store::open(self.disk.storage()).await.unwrap();
+    }
+
+    fn source(&self) -> OneStore {
+        let store = self.store.clone();
+        OneStore {
+            store: Box::new(move || Some(store.lock().unwrap().clone())),
+            stores: "all",
+            ranges: 4,
+            placement: |name| Some(name.bytes().map(u16::from).sum::<u16>() % 4),
+        }
+    }
+
+    fn config(&self) -> BackupConfig {
+        BackupConfig::new(self.dir.path())
+    }
+
+    fn backups(&self) -> Backups {
+        Backups::new(&self.system, "shop", Some(self.config()), self.source())
+    }
+
+    fn archive(&self) -> Archive {
+        Archive::at(self.dir.path())
+    }
+
+    async fn append(&self, journal: &str, payloads: &[&[u8]]) {
+        let events: Vec<_> = payloads
+            .iter()
+            .map(|it| NewEvent::new("added", 1, it))
+            .collect();
+        let journal = self.store().journal(journal);
+        journal.append(Expected::Any, &events).await.unwrap();
+    }
+
+    /// Makes a random change to one of a few journals, with few different values.
+    async fn change(&self, random: &mut Random) {
+        let name = random.below(8);
+        let journal = self.store().journal(format!("j{name}"));
+        let payload = vec![random.below(2) as u8; 200];
+        let (value, last) = (NewEvent::new("value", 2, &payload), journal.last_sequence());
+        let written = match random.below(8) {
+            0 => journal.delete(Expected::Any),
+            // One journal is migrated from events to a state.
+            _ if name < 2 || name == 2 && last >= 3 => journal.put(Expected::Any, value),
+            1 if last > 0 => journal.save_snapshot(last, value),
+            2 if last > 0 => journal.delete_to(last - random.up_to(1)),
+            _ => journal.append(Expected::Any, &vec![value; 1 + random.below(2)]),
+        };
+        written.await.unwrap();
+    }
+}
+
+type Dump = BTreeMap<Arc<str>, (u64, u64, Vec<(u64, String, u32, Vec<u8>)>, Vec<Snapshot>)>;
+
+async fn dump(store: &Store) -> Dump {
+    let mut all = Dump::new();
+    for name in store
+        .journals("")
+        .into_iter()
+        .filter(|name| !name.starts_with('$'))
+    {
+        let (journal, mut events, mut snapshots) = (store.journal(name.clone()), vec![], vec![]);
+        let mut replay = journal.replay(journal.first_sequence()..);
+        while let Some(batch) = replay.next().await.unwrap() {
+            let batch = batch.iter();
+            events.extend(
+                batch.map(|it| (it.sequence, it.name.into(), it.version, it.payload.into())),
+            );
+        }
+        for at_most in [Some(u64::MAX), journal.older_snapshot()]
+            .into_iter()
+            .flatten()
+        {
+            snapshots.extend(journal.snapshot(at_most).await.unwrap());
+        }
+        all.insert(
+            name,
+            (
+                journal.first_sequence(),
+                journal.last_sequence(),
+                events,
+                snapshots,
+            ),
+        );
+    }
+    all
+}
+
+/// Restores a backup, and reads the store after opening it again.
+async fn restored(archive: &Archive, id: Option<&str>) -> Result<Dump, ServiceBackupError> {
+    let (backup, disk) = (
+        archive.open(id).await?,
+        SimulatedDisk::seeded(2).file_length(64 << 10),
+    );
+    let store = Store::open(disk.storage()).await.unwrap();
+    backup.restore_into(&store, |_, _| true).await?;
+    store.close().await.unwrap();
+    Ok(dump(&Store::open(disk.storage()).await.unwrap()).await)
+}
+
+fn files(dir: &Path) -> Vec<PathBuf> {
+    let entries = |dir: &Path| fs::read_dir(dir).into_iter().flatten();
+    let chains = entries(dir).map(|chain| chain.unwrap().path());
+    let files = chains.flat_map(|chain| entries(&chain));
+    files.map(|file| file.unwrap().path()).collect()
+}
+
+fn metric(system: &System, name: &str) -> Option<f64> {
+    let families = system.metrics().read();
+    let family = families.iter().find(|family| family.name == name)?;
+    Some(family.samples[0].value)
+}
+
+#[tokio::test]
+async fn every_backup_of_a_random_history_restores_exactly() {
+    for seed in seeds(2) {
+        let service = Service::start(if seed % 2 == 0 { 8 << 10 } else { 256 << 10 }).await;
+        let (backups, mut random, mut taken) = (service.backups(), Random::new(seed), Vec::new());
+        for _ in 0..12 {
+            for _ in 0..random.below(60) {
+                service.change(&mut random).await;
+            }
+            if random.one_in(4) {
+                service.reopen().await;
+            }
+            taken.push((backups.take().await.unwrap(), dump(&service.store()).await));
+        }
+        for (at, (info, expected)) in taken.iter().enumerate() {
+            assert_eq!(
+                (info.is_full, info.journals),
+                (at == 0, expected.len() as u64)
+            );
+            let found = restored(&service.archive(), Some(&info.id)).await.unwrap();
+            assert!(found == *expected, "seed {seed}, backup {at}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn journal_that_was_deleted_and_written_again_is_copied_again() {
+    let service = Service::start(1 << 20).await;
+    let backups = service.backups();
+    for first in [b"old", b"new"] {
+        service
+            .store()
+            .journal("a")
+            .delete(Expected::Any)
+            .await
+            .unwrap();
+        service.append("a", &[first, b"same"]).await;
+        backups.take().await.unwrap();
+    }
+    let found = restored(&service.archive(), None).await.unwrap();
+    assert_eq!(found["a"].2[0].3, b"new");
+}
+
+#[tokio::test]
+async fn incremental_backup_copies_only_changes_also_of_long_journals() {
+    let service = Service::start(1 << 20).await;
+    let backups = service.backups();
+    for byte in 0..36 {
+        service.append("long", &[&vec![byte; 100_000]]).await;
+    }
+    let mut transaction = service.store().transaction();
+    for key in 0..4400 {
+        let journal = service.store().journal(format!("key/{key}"));
+        transaction = transaction.put(&journal, Expected::Any, NewEvent::new("state", 1, b"x"));
+    }
+    transaction.commit().await.unwrap();
+    assert!(backups.take().await.unwrap().bytes > 3_600_000);
+    assert_eq!(backups.take().await.unwrap().bytes, 0);
+    service.append("long", &[b"one more"]).await;
+    assert!((1..100).contains(&backups.take().await.unwrap().bytes));
+    let found = restored(&service.archive(), None).await.unwrap();
+    assert!(found == dump(&service.store()).await);
+}
+
+#[tokio::test]
+async fn damage_in_any_file_is_found_and_never_restored() {
+    let service = Service::start(1 << 20).await;
+    let (backups, archive, scratch) = (service.backups(), service.archive(), temp_dir());
+    for payload in [b"first", b"other"] {
+        service.append("a", &[payload]).await;
+        backups.take().await.unwrap();
+    }
+    let (id, scratch) = (
+        archive.list().await.unwrap().pop(),
+        scratch.path().join("drill"),
+    );
+    let verify = async || archive.open(id.as_deref()).await?.verify(|_| {}).await;
+    let drill = async || archive.open(None).await?.drill(&scratch, |_, _| {}).await;
+    assert_eq!(files(service.dir.path()).len(), 4);
+    for file in files(service.dir.path()) {
+        let intact = fs::read(&file).unwrap();
+        let is_named = |error: ServiceBackupError| matches!(error, ServiceBackupError::Damaged { file: named, .. } if named == file);
+        for at in 0..intact.len() {
+            let mut flipped = intact.clone();
+            flipped[at] ^= 1;
+            for damaged in [&intact[..at], &flipped] {
+                fs::write(&file, damaged).unwrap();
+                assert!(is_named(verify().await.unwrap_err()), "{file:?} at {at}");
+            }
+        }
+        assert!(is_named(restored(&archive, None).await.unwrap_err()));
+        assert!(is_named(drill().await.unwrap_err()));
+        fs::remove_file(&file).unwrap();
+        verify().await.unwrap_err();
+        fs::write(&file, intact).unwrap();
+    }
+    assert_eq!(archive.drilled_at().await, None);
+    drill().await.unwrap();
+    assert!(archive.drilled_at().await.is_some() && !scratch.exists());
+
+    let mut packs = files(service.dir.path());
+    packs.retain(|file| file.extension().is_some_and(|it| it == "pack"));
+    fs::remove_file(&packs[0]).unwrap();
+    assert!(backups.take().await.unwrap().is_full);
+    assert!(restored(&archive, None).await.unwrap() == dump(&service.store()).await);
+}
+
+/// Changes the store before each cut, and fails the last range of the first cuts.
+struct Flaky(Arc<Service>, AtomicUsize);
+
+struct FlakyCut(Box<dyn Cut>, bool);
+
+impl Source for Flaky {
+    fn cut(&self) -> BoxFuture<'_, Result<Box<dyn Cut>, String>> {
+        Box::pin(async move {
+            let left = self.1.fetch_sub(1, Relaxed);
+            let mut random = Random::new(left as u64);
+            for _ in 0..30 {
+                self.0.change(&mut random).await;
+            }
+            Ok(Box::new(FlakyCut(self.0.source().cut().await?, left > 0)) as _)
+        })
+    }
+
+    fn is_scheduler(&self) -> bool {
+        false
+    }
+}
+
+impl Cut for FlakyCut {
+    fn marks(&self) -> BTreeMap<PartId, Mark> {
+        self.0.marks()
+    }
+
+    fn call<'a>(
+        &'a self,
+        part: &'a PartId,
+        request: Bytes,
+    ) -> BoxFuture<'a, Result<Bytes, String>> {
+        match self.1 && part.range == 3 {
+            true => Box::pin(async { Err("its node has died".into()) }),
+            false => self.0.call(part, request),
+        }
+    }
+}
+
+#[tokio::test]
+async fn interrupted_backup_continues_with_a_new_cut_or_leaves_nothing() {
+    let service = Arc::new(Service::start(8 << 10).await);
+    let with_failures = |count| {
+        let source = Flaky(service.clone(), AtomicUsize::new(count));
+        Backups::new(&service.system, "shop", Some(service.config()), source)
+    };
+    let failing = with_failures(100);
+    let error = failing.take().await.unwrap_err().to_string();
+    assert_eq!(error, "range 3: its node has died");
+    assert!(files(service.dir.path()).is_empty());
+    assert_eq!(service.system.health().read().len(), 1);
+
+    with_failures(3).take().await.unwrap();
+    let found = restored(&service.archive(), None).await.unwrap();
+    assert!(found == dump(&service.store()).await);
+}
+
+#[tokio::test]
+async fn interrupted_restore_is_marked_as_unfinished_and_continues() {
+    let (service, mut random) = (Service::start(8 << 10).await, Random::new(1));
+    for _ in 0..3 {
+        for _ in 0..40 {
+            service.change(&mut random).await;
+        }
+        service.backups().take().await.unwrap();
+    }
+    let backup = service.archive().open(None).await.unwrap();
+    let (expected, mut unfinished) = (dump(&service.store()).await, 0);
+    for changes in 0.. {
+        let disk = SimulatedDisk::seeded(changes).file_length(16 << 10);
+        let store = Store::open(disk.storage()).await.unwrap();
+        disk.cut_power_after(changes);
+        if backup.restore_into(&store, |_, _| true).await.is_ok() {
+            break;
+        }
+        drop(store.close().await);
+        let store = Store::open(disk.storage()).await.unwrap();
+        match RestoreState::of(&store).await.unwrap() {
+            None => assert!(dump(&store).await.is_empty()),
+            Some(state) if state.is_finished => assert!(dump(&store).await == expected),
+            Some(_) => unfinished += 1,
+        }
+        backup.restore_into(&store, |_, _| true).await.unwrap();
+        assert!(dump(&store).await == expected, "after {changes} changes");
+    }
+    assert!(unfinished > 2);
+}
+
+#[tokio::test]
+async fn nothing_is_overwritten_and_services_are_never_mixed() {
+    let (service, copy) = (Service::start(1 << 20).await, Service::start(1 << 20).await);
+    service.append("a", &[b"first"]).await;
+    let older = service.backups().take().await.unwrap().id;
+    service.backups().take().await.unwrap();
+    let (archive, before) = (service.archive(), files(service.dir.path()));
+    let (older, newest) = (archive.open(Some(&older)).await, archive.open(None).await);
+    let (older, newest) = (older.unwrap(), newest.unwrap());
+    newest
+        .restore_into(&copy.store(), |_, _| true)
+        .await
+        .unwrap();
+    for store in [service.store(), copy.store()] {
+        let error = older.restore_into(&store, |_, _| true).await.unwrap_err();
+        assert!(matches!(error, ServiceBackupError::NotEmpty(_)), "{error}");
+    }
+    for (name, source) in [("shop", copy.source()), ("bank", service.source())] {
+        let system = System::new(name);
+        let backups = Backups::new(&system, name, Some(service.config()), source);
+        let error = backups.take_full().await.unwrap_err();
+        assert!(
+            matches!(error, ServiceBackupError::OtherService(_)),
+            "{error}"
+        );
+        assert_eq!(metric(&system, "backup_overdue"), Some(1.0));
+    }
+    assert_eq!(files(service.dir.path()), before);
+    newest.source().open("bank").await.unwrap_err();
+}
+
+#[tokio::test]
+async fn schedule_takes_backups_removes_old_ones_and_survives_a_restart() {
+    let service = Service::start(1 << 20).await;
+    let (archive, notes) = (service.archive(), service.dir.path().join("notes.txt"));
+    fs::write(&notes, "not a backup").unwrap();
+    let start = async |config: BackupConfig| {
+        let system = System::new("test");
+        let backups = Backups::new(&system, "shop", Some(config), service.source());
+        let tree = Supervisor::one_for_one("app").child(backups.child());
+        (tree.start(&system).await.unwrap(), system)
+    };
+    let often = Duration::from_millis(1);
+    let (tree, _) = start(service.config().every(often).keep(often)).await;
+    until_async("only a later backup remains", async || {
+        let ids = archive.list().await.unwrap();
+        ids.len() == 1 && Id::parse(&ids[0]).unwrap().number > 2
+    })
+    .await;
+    tree.shutdown().await;
+
+    let (_tree, system) = start(service.config().every(Duration::from_secs(3600))).await;
+    until("the age is known", || {
+        metric(&system, "backup_age_seconds").is_some()
+    })
+    .await;
+    assert_eq!(metric(&system, "backup_overdue"), Some(0.0));
+    assert!(notes.exists());
+}
+
+#[test]
+fn chains_expire_as_a_whole_but_never_the_newest() {
+    let id = |number: u64| Id {
+        number,
+        at_ms: number * 100,
+    };
+    let file = |chain, number, kind| Name {
+        chain: id(chain),
+        id: id(number),
+        kind,
+    };
+    let finished =
+        |chain, number| [Kind::Pack(0), Kind::Manifest].map(|kind| file(chain, number, kind));
+    let mut files = [finished(1, 1), finished(1, 2), finished(4, 4)].concat();
+    let (abandoned, running) = (file(1, 3, Kind::Pack(0)), file(4, 5, Kind::Temporary(7)));
+    files.extend([abandoned, running]);
+    assert_eq!(expired(&files, 550, 350), []);
+    let order = [files[3], files[1], abandoned, files[2], files[0]];
+    assert_eq!(expired(&files, 100_000, 350), order);
+    for file in files {
+        let path = file.path();
+        assert_eq!(
+            Name::parse(file.chain, path.file_name().unwrap().to_str().unwrap()),
+            Some(file)
+        );
+    }
+    for text in [
+        "",
+        "1-2",
+        "Z.",
+        "000001-19700101T000000.100Z.txt",
+        "000001-197ß0101T000000.1Z.0.pack",
+    ] {
+        assert_eq!(Name::parse(id(1), text), None);
+    }
+}
