@@ -19,7 +19,7 @@ use crate::report::{self, EntityLocation, Report};
 use crate::shared::Shared;
 use crate::state::NodeState;
 use crate::stores::Stores;
-use crate::{actions, cycles, health, metrics, service};
+use crate::{actions, backups, cycles, health, metrics, service};
 
 /// One node's handle to a set of entity types that are sharded over a cluster. Clones share the
 /// same state.
@@ -28,7 +28,7 @@ use crate::{actions, cycles, health, metrics, service};
 /// [child](Self::child) in its supervision tree.
 #[derive(Clone)]
 pub struct Sharding {
-    shared: Arc<Shared>,
+    pub(crate) shared: Arc<Shared>,
     children: Arc<Mutex<Vec<Child>>>,
 }
 
@@ -46,6 +46,7 @@ impl Sharding {
         metrics::register(&system, &shared);
         health::register(&system, &shared);
         actions::register(&system, &shared);
+        backups::register(&system, &shared.catalog);
         Ok(Self {
             shared,
             children: Arc::default(),
@@ -137,6 +138,7 @@ impl Sharding {
     /// it closes its ranges and stores and releases its leases in the background.
     pub fn child(&self) -> Child {
         let shared = self.shared.clone();
+        backups::install(&shared);
         // The time to hand off the ranges, to stop the remaining entities, and to release the
         // leases.
         let limit =

@@ -90,6 +90,7 @@
 
 mod actions;
 mod allocator;
+mod backups;
 mod catalog;
 mod config;
 mod control;

@@ -22,7 +22,7 @@ use crate::kind::expose_types;
 use crate::shared::Shared;
 use crate::stores::Unverified;
 use crate::table::{Owner, Ownership, Table};
-use crate::{catalog, coordinator, health, peers, session};
+use crate::{backups, catalog, coordinator, health, peers, session};
 
 /// The time between two attempts to fetch the assignment or to find a successor.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -57,6 +57,7 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
     let server = cx.system().spawn(Server(shared.clone()));
     let _control = Exposed::new(&state.node, state.control_name(), server)?;
     let _catalog = catalog::expose(&shared.catalog)?;
+    let _backups = backups::expose(&shared.catalog)?;
     shared.is_running.store(true, Ordering::Relaxed);
     cx.ready();
 
@@ -66,6 +67,7 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
     });
     let sessions = async {
         record_layout(&shared).await;
+        backups::until_decided(&shared.catalog).await;
         session::keep(
             (&state.node, &state.config.leases, &state.config.name),
             state.config.session,

@@ -1,5 +1,6 @@
 //! The guarantees of sharding, with real nodes on loopback.
 
+mod backups;
 #[cfg(unix)]
 mod cycles;
 mod durable;

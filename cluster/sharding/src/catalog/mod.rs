@@ -42,6 +42,7 @@ pub(crate) struct Entry {
 pub(crate) struct Catalog {
     pub(crate) state: Arc<NodeState>,
     pub(crate) registry: Registry,
+    pub(crate) backups: Arc<crate::backups::State>,
     /// The entries, if there is no Raft store.
     entries: Mutex<BTreeMap<Slot, Entry>>,
     /// Ranges whose first entry has come from another node since the last [`sync`](Self::sync).
@@ -55,6 +56,7 @@ impl Catalog {
         Self {
             state,
             registry: Registry::default(),
+            backups: Arc::default(),
             entries: Mutex::default(),
             learned: Mutex::default(),
             synced: Mutex::default(),

@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
+use futures_util::future::try_join_all;
 use tokio::sync::OnceCell;
 use treewarden_base::lease::Token;
 use treewarden_base::sync::MutexExt;
@@ -150,6 +151,10 @@ impl Stores {
         if let Err(error) = self.check_keys(&guard, &catalog, range).await {
             return Err(failed(range, error));
         }
+        // A restore can start only while no range has a store.
+        if let Err(error) = catalog.origin().await {
+            return Err(failed(range, format_args!("{error:#}")));
+        }
         let timeout = match found {
             Found::Nothing => CREATION_TIMEOUT,
             _ => EXCHANGE_TIMEOUT,
@@ -187,7 +192,13 @@ impl Stores {
                 found: token.0,
                 expected,
             })),
-            _ => record(&catalog, &slot, token, &store).await,
+            _ => {
+                let was_served = entry.is_some_and(|entry| entry.store.is_some());
+                match Box::pin(catalog.restore((self, range), &store, was_served)).await {
+                    Ok(()) => record(&catalog, &slot, token, &store).await,
+                    Err(error) => Err(failed(range, format_args!("{error:#}"))),
+                }
+            }
         };
         if let Err(error) = recorded {
             close(range, &store).await;
@@ -284,6 +295,12 @@ impl Stores {
             verdict
         };
         guard.keys_verdict.get_or_init(inspect).await.clone()
+    }
+
+    /// Returns whether the storage of any range has a store.
+    pub(crate) async fn has_any_store(&self, catalog: &Catalog) -> Result<bool, OpenError> {
+        let found = try_join_all(Range::all().map(|range| self.find(catalog, range))).await?;
+        Ok(found.iter().any(|found| *found != Found::Nothing))
     }
 
     async fn find(&self, catalog: &Catalog, range: Range) -> Result<Found, OpenError> {
