@@ -112,8 +112,12 @@ impl App {
         self.registry.range_calls = Some(calls.expect("no other entity type has a $ in its name"));
         self.read_models.release_others(&mut self.deployment);
         self.shared.publish(self.registry);
+        let backups = self.deployment.backups(&self.shared.system, &self.config);
         let supervisor = self.deployment.into_supervisor(&self.shared.name);
-        supervisor.children(self.children).into()
+        supervisor
+            .child(backups.child())
+            .children(self.children)
+            .into()
     }
 
     /// Returns the system in which the app runs.

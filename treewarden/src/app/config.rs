@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::NodeConfig;
+use treewarden_persistence::backup::service::BackupConfig;
 use treewarden_supervisor::config::{self, Config, Sources};
 
 use super::error::AppError;
@@ -16,7 +17,14 @@ const PREFIX: &str = "TREEWARDEN";
 /// The variable that names a configuration file.
 const FILE_VARIABLE: &str = "TREEWARDEN_CONFIG";
 /// The settings that select the data. Ignoring a misspelled one would start the app without it.
-const SELECTORS: [&str; 4] = ["DATA_DIR", "DATABASE_URL", "DATABASE_SCHEMA", "NODE_FILE"];
+const SELECTORS: [&str; 6] = [
+    "DATA_DIR",
+    "DATABASE_URL",
+    "DATABASE_SCHEMA",
+    "NODE_FILE",
+    "RESTORE_FROM",
+    "RESTORE_ID",
+];
 const NAME_BYTES_MAX: usize = 48;
 
 /// The configuration of an [`App`](super::App).
@@ -33,6 +41,11 @@ const NAME_BYTES_MAX: usize = 48;
 /// | `idempotency_retention` | `"24h"` | how long an idempotency key is kept |
 /// | `idempotency_keys_max` | 10,000,000 | the most idempotency keys in one process |
 /// | `backlog_max` | 1,000,000 | the most undelivered messages in one process |
+/// | `backup_dir` | | the directory for backups, which all nodes share |
+/// | `backup_every` | | the time between scheduled backups |
+/// | `backup_keep` | `"168h"` | how long each backup is kept at least |
+/// | `restore_from` | | a directory of backups from which a new service starts |
+/// | `restore_id` | the newest | the backup to restore |
 /// | `listen` | `127.0.0.1:8080` | the address of the HTTP server |
 /// | `operate` | `127.0.0.1:9464` | the address of metrics and probes; the dashboard has the next port |
 /// | `notice` | `"5s"`, or 0 on loopback | how long the HTTP server keeps serving after `SIGTERM` |
@@ -63,6 +76,11 @@ pub(super) struct Settings {
     pub(super) idempotency_retention: Duration,
     pub(super) idempotency_keys_max: usize,
     pub(super) backlog_max: usize,
+    pub(super) backup_dir: Option<PathBuf>,
+    pub(super) backup_every: Option<Time>,
+    pub(super) backup_keep: Option<Time>,
+    pub(super) restore_from: Option<PathBuf>,
+    pub(super) restore_id: Option<String>,
     pub(super) listen: SocketAddr,
     pub(super) operate: SocketAddr,
     pub(super) notice: Option<Time>,
@@ -86,6 +104,11 @@ impl Default for Settings {
             idempotency_retention: Duration::from_secs(24 * 3600),
             idempotency_keys_max: 10_000_000,
             backlog_max: 1_000_000,
+            backup_dir: None,
+            backup_every: None,
+            backup_keep: None,
+            restore_from: None,
+            restore_id: None,
             listen: ([127, 0, 0, 1], 8080).into(),
             operate: ([127, 0, 0, 1], 9464).into(),
             notice: None,
@@ -222,6 +245,38 @@ impl AppConfig {
         self
     }
 
+    /// Sets the directory to which `treewarden backup` and the schedule write. In a cluster, it
+    /// must be the same shared file system on all nodes. It is created if its parent exists.
+    pub fn backup_dir(mut self, dir: impl Into<PathBuf>) -> Self {
+        self.settings.backup_dir = Some(dir.into());
+        self
+    }
+
+    /// Takes a backup whenever the newest one is this old. By default there is no schedule.
+    pub fn backup_every(mut self, interval: Duration) -> Self {
+        self.settings.backup_every = Some(Time(interval));
+        self
+    }
+
+    /// Sets how long each backup is kept at least. The default is seven days.
+    pub fn backup_keep(mut self, retention: Duration) -> Self {
+        self.settings.backup_keep = Some(Time(retention));
+        self
+    }
+
+    /// Makes a new service start with the data of the newest backup in `dir`. It has no effect once
+    /// that restore has finished, and it is an error if the service has other data.
+    pub fn restore_from(mut self, dir: impl Into<PathBuf>) -> Self {
+        self.settings.restore_from = Some(dir.into());
+        self
+    }
+
+    /// Selects the backup to [restore](Self::restore_from) by its ID.
+    pub fn restore_id(mut self, id: impl Into<String>) -> Self {
+        self.settings.restore_id = Some(id.into());
+        self
+    }
+
     /// Sets the address of the HTTP server of [`App::run`](super::App::run).
     pub fn listen(mut self, address: SocketAddr) -> Self {
         self.settings.listen = address;
@@ -237,6 +292,17 @@ impl AppConfig {
     pub(super) fn dir(&self) -> PathBuf {
         let default = || PathBuf::from("data").join(&self.name);
         self.settings.data_dir.clone().unwrap_or_else(default)
+    }
+
+    pub(super) fn backups(&self) -> Option<BackupConfig> {
+        let mut backups = BackupConfig::new(self.settings.backup_dir.as_ref()?);
+        if let Some(Time(interval)) = self.settings.backup_every {
+            backups = backups.every(interval);
+        }
+        if let Some(Time(retention)) = self.settings.backup_keep {
+            backups = backups.keep(retention);
+        }
+        Some(backups)
     }
 
     pub(super) fn schema(&self) -> String {
@@ -256,6 +322,9 @@ impl AppConfig {
         let empty = [
             ("data_dir", is_empty_path(&settings.data_dir)),
             ("node_file", is_empty_path(&settings.node_file)),
+            ("backup_dir", is_empty_path(&settings.backup_dir)),
+            ("restore_from", is_empty_path(&settings.restore_from)),
+            ("restore_id", is_empty(&settings.restore_id)),
             ("database_url", is_empty(&settings.database_url)),
             ("database_schema", is_empty(&settings.database_schema)),
         ];
@@ -266,6 +335,8 @@ impl AppConfig {
         }
         let is_cluster = self.node.is_some() || settings.node_file.is_some();
         let has_database = settings.database_url.is_some();
+        let mut backup_times = settings.backup_every.iter().chain(&settings.backup_keep);
+        let is_url = |path: &PathBuf| path.to_string_lossy().contains("://");
         let problem = match settings.replicas {
             Some(_) if !is_cluster => "replicas is set, but node_file is not; a cluster needs both",
             Some(_) if has_database => "replicas has no effect with database_url; remove one",
@@ -281,6 +352,23 @@ impl AppConfig {
                 "idempotency_keys_max is 0; it must be positive"
             }
             _ if settings.backlog_max == 0 => "backlog_max is 0; it must be positive",
+            _ if settings.backup_dir.is_none() && backup_times.next().is_some() => {
+                "backup_dir is missing; backup_every and backup_keep need it"
+            }
+            _ if backup_times.any(|time| time.0.is_zero()) => {
+                "backup_every or backup_keep is 0; both must be positive"
+            }
+            _ if settings
+                .backup_dir
+                .iter()
+                .chain(&settings.restore_from)
+                .any(is_url) =>
+            {
+                "backup_dir or restore_from is a URL; both must be directories"
+            }
+            _ if settings.restore_id.is_some() && settings.restore_from.is_none() => {
+                "restore_id is set, but restore_from is not; set both, or neither"
+            }
             _ => return Ok(()),
         };
         Err(AppError::Invalid(format!("the setting {problem}")))

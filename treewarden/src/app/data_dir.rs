@@ -129,8 +129,8 @@ impl DataDir {
         // A node gets lost data back from its peers, but a single process has the only copy.
         if own.mode == Mode::Directory && !self.has_files_in(STORE) {
             return Err(self.refuse(format_args!(
-                "has lost its store; restore {STORE}/ from a backup, or delete {FILE} to start \
-                 with no entities"
+                "has lost its store; restore a backup into a new data_dir with `treewarden \
+                 restore`, or delete {FILE} to start with no entities"
             )));
         }
         Ok(())

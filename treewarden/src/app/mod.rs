@@ -14,6 +14,7 @@
 //!
 //! See `docs/concepts/app.md` for an example, and for the guarantees.
 
+mod backups;
 mod builder;
 mod config;
 mod data_dir;

@@ -119,7 +119,7 @@ impl RangeServices {
     /// are routed, held during moves and checked against the owner's session like any other ask.
     pub(super) fn into_kind(self, store_of: StoreOf) -> Kind<RangeServer> {
         let services = Arc::new(self);
-        Kind::new("$ranges", move |_: &String| RangeServer {
+        Kind::new(super::backups::STORES, move |_: &String| RangeServer {
             services: services.clone(),
             store_of: store_of.clone(),
         })

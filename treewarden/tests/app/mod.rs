@@ -1,5 +1,6 @@
 //! `App`, in a single process and in clusters.
 
+mod backups;
 mod by_hand;
 mod configuration;
 mod deployments;

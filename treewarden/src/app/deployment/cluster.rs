@@ -12,6 +12,7 @@ use treewarden_supervisor::Supervisor;
 use treewarden_volumes::{Volumes, VolumesConfig};
 
 use super::database::{Database, store_name};
+use crate::app::backups::restore_source;
 use crate::app::config::AppConfig;
 use crate::app::data_dir::{self, DataDir, Mode};
 use crate::app::error::AppError;
@@ -69,6 +70,7 @@ impl Cluster {
         if let Some(database) = &database {
             database.check(mode, &dir).await?;
         }
+        let restore = restore_source(config)?;
         let node = Arc::new(Node::start(system, node).await?);
         dir.record().await?;
 
@@ -91,11 +93,15 @@ impl Cluster {
             sharding = sharding.session(session.0);
         }
         let sharding = Sharding::new(node.clone(), sharding);
+        let sharding = sharding.map_err(AppError::invalid)?;
+        if let Some(source) = restore {
+            sharding.restore_from(source);
+        }
         Ok(Self {
             node,
             consensus,
             volumes,
-            sharding: sharding.map_err(AppError::invalid)?,
+            sharding,
             stores,
         })
     }

@@ -11,11 +11,13 @@ use treewarden_base::lease::Token;
 use treewarden_cluster::remote::RemoteMessage;
 use treewarden_entities::{Entities, Entity, Kind, ShardId};
 use treewarden_persistence::Store;
+use treewarden_persistence::backup::service::Backups;
 use treewarden_runtime::{Failure, System};
 use treewarden_supervisor::Supervisor;
 
 pub(super) use self::cluster::Cluster;
 use self::single::Single;
+use super::backups::placement;
 use super::config::AppConfig;
 use super::error::AppError;
 use super::ranges::Ranges;
@@ -91,6 +93,15 @@ impl Deployment {
             Self::Cluster(cluster) => cluster.stores.for_each_range(what, move |range, store| {
                 work(Ranges::One(super::ranges::Range(range)), store)
             }),
+        }
+    }
+
+    pub(super) fn backups(&self, system: &System, config: &AppConfig) -> Backups {
+        match self {
+            Self::Single(single) => {
+                Backups::new(system, &config.name, config.backups(), single.source())
+            }
+            Self::Cluster(cluster) => cluster.sharding.backups_with(config.backups(), placement),
         }
     }
 

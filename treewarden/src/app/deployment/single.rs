@@ -4,6 +4,7 @@
 //! another process has taken over is not, because the two would fence each other forever.
 
 use std::panic::AssertUnwindSafe;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -12,6 +13,10 @@ use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::backoff::grown;
 use treewarden_base::sync::MutexExt;
+use treewarden_persistence::backup::service::internal::OneStore;
+use treewarden_persistence::backup::service::{
+    RestoreSource, RestoreState, ServiceBackup, ServiceBackupError,
+};
 use treewarden_persistence::storage::Files;
 use treewarden_persistence::{AppendError, Store};
 use treewarden_runtime::{Failure, HealthProblem, System};
@@ -19,10 +24,11 @@ use treewarden_supervisor::{Child, Shutdown, Supervisor, TaskContext};
 
 use super::database::Database;
 use super::{StoreOf, Work};
+use crate::app::backups;
 use crate::app::config::AppConfig;
 use crate::app::data_dir::{self, DataDir, Mode};
 use crate::app::error::AppError;
-use crate::app::ranges::Ranges;
+use crate::app::ranges::{RANGES, Ranges};
 
 /// The first and the longest pause before a store is opened again, or failed work restarts.
 const BACKOFF: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(10));
@@ -41,6 +47,9 @@ struct SingleStore {
     database: Option<Database>,
     open: watch::Sender<Option<Store>>,
     failure_seen: Notify,
+    name: String,
+    restore: Option<RestoreSource>,
+    is_restoring: AtomicBool,
     /// Why the store cannot be written.
     problem: Mutex<Option<String>>,
 }
@@ -61,11 +70,19 @@ impl Single {
             database,
             open: watch::Sender::default(),
             failure_seen: Notify::new(),
+            name: config.name.clone(),
+            restore: backups::restore_source(config)?,
+            is_restoring: AtomicBool::new(false),
             problem: Mutex::default(),
         });
         let (weak, component) = (Arc::downgrade(&store), format!("app/{}", config.name));
         system.health().add(move || {
-            let problem = weak.upgrade()?.problem.locked().clone();
+            let store = weak.upgrade()?;
+            if store.is_restoring.load(Ordering::Relaxed) {
+                let reason = "the store is being restored from a backup";
+                return Some(vec![HealthProblem::not_ready(&*component, reason)]);
+            }
+            let problem = store.problem.locked().clone();
             let problem = problem.map(|problem| {
                 HealthProblem::not_ready(&*component, "the store has failed").with_detail(problem)
             });
@@ -84,6 +101,16 @@ impl Single {
             let store = store.clone();
             Box::pin(async move { Ok(store.current().await) })
         })
+    }
+
+    pub(super) fn source(&self) -> OneStore {
+        let store = self.store.clone();
+        OneStore {
+            store: Box::new(move || store.open.borrow().clone()),
+            stores: backups::STORES,
+            ranges: RANGES,
+            placement: backups::placement,
+        }
     }
 
     pub(super) fn into_supervisor(self, id: &str) -> Supervisor {
@@ -142,9 +169,56 @@ impl SingleStore {
         Ok(store)
     }
 
+    /// Returns the backup that the store must get before it serves, and marks the store. An
+    /// unfinished restore continues without its setting.
+    async fn pending_restore(
+        &self,
+        store: &Store,
+    ) -> Result<Option<ServiceBackup>, ServiceBackupError> {
+        let (source, is_finished) = match (&self.restore, RestoreState::of(store).await?) {
+            (None, None) => return Ok(None),
+            (Some(wish), None) => (wish.clone(), false),
+            (None, Some(state)) => (state.source, state.is_finished),
+            (Some(wish), Some(state)) => (wish.continuing(&state.source).await?, state.is_finished),
+        };
+        if is_finished {
+            return Ok(None);
+        }
+        let backup = source.open(&self.name).await?;
+        if !backup.stores().into_iter().eq([backups::STORES]) {
+            let message = format!("failed to restore {source}: it is not the backup of an app");
+            return Err(ServiceBackupError::OtherService(message));
+        }
+        backup.claim(store).await?;
+        Ok(Some(backup))
+    }
+
+    /// Restores a backup if one is due. The child counts as started during that time, so that the
+    /// process can respond to probes.
+    async fn restore(&self, store: &Store, cx: &TaskContext) -> Result<(), ServiceBackupError> {
+        let Some(backup) = self.pending_restore(store).await? else {
+            return Ok(());
+        };
+        tracing::info!("restoring {}", backup.source());
+        self.is_restoring.store(true, Ordering::Relaxed);
+        cx.ready();
+        backup.restore_into(store, |_, _| true).await?;
+        self.is_restoring.store(false, Ordering::Relaxed);
+        tracing::info!("the restore has finished");
+        Ok(())
+    }
+
     async fn run(self: Arc<Self>, cx: TaskContext) -> Result<(), Failure> {
         let _withdraw = Withdraw(&self);
         let mut store = self.open().await?;
+        tokio::select! {
+            () = cx.cancelled() => return Ok(store.close().await?),
+            restored = self.restore(&store, &cx) => match restored {
+                Ok(()) => {}
+                Err(error @ ServiceBackupError::Unavailable(_)) => return Err(error.into()),
+                Err(error) => return Err(Failure::permanent(error)),
+            },
+        }
         loop {
             store.register_metrics(cx.system(), "app");
             *self.problem.locked() = None;
