@@ -8,6 +8,7 @@
 
 pub mod act;
 pub mod audit;
+mod backup;
 pub mod certs;
 pub mod chaos;
 pub mod check;

@@ -9,7 +9,7 @@ mod place;
 mod progress;
 mod report;
 mod schemas;
-mod text;
+pub(crate) mod text;
 
 use std::ffi::OsStr;
 use std::io::{self, Write};

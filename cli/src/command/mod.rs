@@ -17,7 +17,7 @@ use std::{
 use clap::{CommandFactory, FromArgMatches, Parser};
 
 pub(crate) use self::service::{ADDRESS_HELP, address};
-use crate::{chaos, store, voters};
+use crate::{backup, chaos, store, voters};
 
 /// The exit code of a command that failed, or that found problems.
 const FAILED: u8 = 1;
@@ -47,6 +47,8 @@ pub(crate) enum Command {
     Audit(service::Audit),
     Entities(service::Entities),
     Voters(voters::Args),
+    Backup(backup::BackupArgs),
+    Restore(backup::RestoreArgs),
     Store(store::Args),
     Chaos(chaos::Args),
     Completions(generate::Completions),
@@ -186,6 +188,12 @@ fn execute(command: Command) -> Result<(), Failure> {
         Command::Act(args) => args.run(),
         Command::Audit(args) => args.run(),
         Command::Entities(args) => args.run(),
+        Command::Backup(args) => args
+            .run(out)
+            .map_err(|error| Failure::of(error.is_of_input(), error)),
+        Command::Restore(args) => args
+            .run(out)
+            .map_err(|error| Failure::of(error.is_of_input(), error)),
         Command::Completions(args) => args.run(),
         Command::Man(args) => args.run(),
         Command::Voters(args) => match voters::execute(args, out) {

@@ -43,7 +43,7 @@ pub(super) fn hex(bytes: &[u8]) -> String {
 }
 
 /// `1.5 GiB`.
-pub(super) fn size(bytes: u64) -> String {
+pub(crate) fn size(bytes: u64) -> String {
     let mut value = bytes as f64;
     let mut units = ["bytes", "KiB", "MiB", "GiB", "TiB"].into_iter();
     let mut unit = units.next().unwrap_or_default();
@@ -67,7 +67,7 @@ pub(super) fn files(count: usize) -> String {
 }
 
 /// `1.52 s`, `4 min 10 s`, `3 d 4 h`.
-pub(super) fn duration(duration: Duration) -> String {
+pub(crate) fn duration(duration: Duration) -> String {
     let seconds = duration.as_secs();
     match seconds {
         ..60 => format!("{:.2} s", duration.as_secs_f64()),
