@@ -141,6 +141,13 @@ groups:
         annotations:
           summary: 'A store has a corrupt file.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#storedamaged
+      - alert: BackupOverdue
+        expr: 'treewarden_backup_overdue > 0'
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'A service has no recent backup.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#backupoverdue
       - alert: RangesStuck
         expr: 'treewarden_sharding_ranges_stuck > 0'
         for: 2m

@@ -263,6 +263,7 @@ fn random_history(seed: u64) -> History {
         ("consensus_damaged", 0.0, 1.0),
         ("store_writable{store=\"orders\"}", 1.0, 0.0),
         ("store_damaged_files{store=\"orders\"}", 0.0, 1.0),
+        ("backup_overdue{service=\"shop\"}", 0.0, 1.0),
         ("volumes_degraded{volumes=\"shop\"}", 0.0, 3.0),
         ("volumes_blocks_awaiting_repair{volumes=\"shop\"}", 0.0, 2.0),
         ("volumes_blocks_damaged_total{volumes=\"shop\"}", 0.0, 2.0),

@@ -296,6 +296,13 @@ pub fn rules() -> Vec<Rule> {
             "A store has a corrupt file.",
         ),
         rule(
+            "BackupOverdue",
+            Ticket,
+            15 * MINUTE,
+            series("backup_overdue").last().above(0.0),
+            "A service has no recent backup.",
+        ),
+        rule(
             "RangesStuck",
             Page,
             2 * MINUTE,

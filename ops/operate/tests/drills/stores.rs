@@ -1,5 +1,7 @@
 //! Alerts for stores.
 
+use treewarden_persistence::backup::service::internal::OneStore;
+use treewarden_persistence::backup::service::{BackupConfig, Backups};
 use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
 use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions};
 use treewarden_runtime::System;
@@ -69,4 +71,26 @@ async fn damage_that_was_found_is_told_of_until_the_store_is_whole_again() {
     disk.flip(&file, at, 1);
     let _store = open(&disk, &system);
     assert!(!fires(&system, "StoreDamaged").await);
+}
+
+#[tokio::test]
+async fn a_missing_backup_is_reported_until_one_is_taken() {
+    let (root, system) = (treewarden_test_support::temp_dir(), system("shop"));
+    let store = open(&SimulatedDisk::seeded(1), &system);
+    let source = OneStore {
+        store: Box::new(move || Some(store.clone())),
+        stores: "orders",
+        ranges: 1,
+        placement: |_| Some(0),
+    };
+    let config = BackupConfig::new(root.path().join("mount/shop"));
+    let backups = Backups::new(&system, "shop", Some(config), source);
+    let is_firing = async || {
+        let mut watch = Watch::new();
+        watch.pass(20, &figures(&system).await);
+        watch.fires("BackupOverdue")
+    };
+    assert!(backups.take().await.is_err() && is_firing().await);
+    std::fs::create_dir(root.path().join("mount")).expect("it is new");
+    assert!(backups.take().await.is_ok() && !is_firing().await);
 }

@@ -115,14 +115,14 @@ const RULES: &[Rule] = &[
         name: "BackupUnproven",
         risk: Risk::High,
         then: "A backup that cannot be restored would be discovered only when it is needed.",
-        remedy: "Run `treewarden store drill` on the newest backup every week.",
+        remedy: "Run `treewarden backup drill`, or `treewarden store drill` for a single store, every week.",
         find: backups::unproven,
     },
     Rule {
         name: "BackupOld",
         risk: Risk::High,
         then: "If the disk fails, all data written since the newest backup is lost.",
-        remedy: "Find out why the backup job is not running, and monitor its exit code.",
+        remedy: "Set backup_dir and backup_every, or repair the backup job and monitor its exit code.",
         find: backups::old,
     },
     Rule {
