@@ -29,6 +29,7 @@ pages! {
     leases: "concepts/leases.md",
     monitoring: "operations/monitoring.md",
     outbox: "concepts/outbox.md",
+    operations_backup: "operations/backup.md",
     overload: "concepts/overload.md",
     partitions: "concepts/partitions.md",
     persistence: "concepts/persistence.md",
