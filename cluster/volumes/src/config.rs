@@ -12,7 +12,7 @@ pub struct VolumesConfig {
     pub(crate) name: String,
     pub(crate) consensus: Consensus,
     pub(crate) dir: PathBuf,
-    pub(crate) volumes: u16,
+    pub(crate) volumes: Option<u16>,
     pub(crate) replicas: usize,
     pub(crate) replace_after: Duration,
     pub(crate) rate: u64,
@@ -21,7 +21,7 @@ pub struct VolumesConfig {
 }
 
 impl VolumesConfig {
-    /// Creates a configuration with 16 volumes of three replicas each.
+    /// Creates a configuration with three replicas of each volume.
     ///
     /// `name` identifies this set of volumes in the cluster. `dir` is this node's own data
     /// directory. The Raft store `consensus` records which node has which replica.
@@ -30,7 +30,7 @@ impl VolumesConfig {
             name: name.into(),
             consensus: consensus.clone(),
             dir: dir.into(),
-            volumes: 16,
+            volumes: None,
             replicas: 3,
             replace_after: Duration::from_secs(60),
             rate: 32 << 20,
@@ -56,11 +56,15 @@ impl VolumesConfig {
         self.replicas(copies)
     }
 
-    /// Sets the number of volumes over which the folders are spread. The default is 16, and the
-    /// minimum is 1. It cannot be changed later.
+    /// Sets the number of volumes over which the folders are spread. The minimum is 1. It cannot be
+    /// changed later.
+    ///
+    /// By default, a new set has three volumes, and a set that release 8f7e94e has created keeps its
+    /// 16. Each volume has one leader, so use one volume for each node that the cluster will have.
+    /// More volumes make the batches of writes smaller, and take about 2 MiB for each replica.
     #[must_use]
     pub fn volumes(mut self, volumes: u16) -> Self {
-        self.volumes = volumes.max(1);
+        self.volumes = Some(volumes.max(1));
         self
     }
 

@@ -54,9 +54,7 @@ impl Volumes {
     /// This works on every node, including nodes without a replica. Calls wait up to a minute for a
     /// majority of the replicas. They fail if `folder` is longer than 64 KiB.
     pub fn storage(&self, folder: impl Into<String>) -> VolumeStorage {
-        let folder = folder.into();
-        let volume = volume_of(&folder, self.shared.config.volumes);
-        VolumeStorage::new(self.shared.clone(), volume, folder)
+        VolumeStorage::new(self.shared.clone(), folder.into())
     }
 
     /// Returns the placement and the state of all replicas in the cluster.
@@ -79,7 +77,7 @@ impl Volumes {
 
 /// Returns the volume of a folder. The result must never change, or existing files would not be
 /// found.
-fn volume_of(folder: &str, volumes: u16) -> u16 {
+pub(crate) fn volume_of(folder: &str, volumes: u16) -> u16 {
     // FNV-1a alone gives similar names similar upper bits, so the finalizer of MurmurHash3 mixes
     // them.
     let hash = folder

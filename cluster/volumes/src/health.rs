@@ -37,7 +37,7 @@ fn replica_problems(shared: &Shared, local: &LocalReplicas) -> Vec<HealthProblem
     let (mut waiting, mut lost, mut damaged) = (0, 0, 0);
     let mut errors: Vec<String> = local.unopened.locked().values().cloned().collect();
     let unopened = errors.len();
-    for volume in 0..shared.config.volumes {
+    for volume in 0..shared.expected_volumes() {
         match shared.assignment(volume) {
             Some(known) if known.stage != Stage::New => {
                 lost += usize::from(known.has_lost_replica(me.as_str(), local.id));

@@ -93,7 +93,7 @@ async fn scrub_daily(shared: &Shared) {
 /// Verifies all replicas of this node at `rate` bytes per second, and returns their size.
 pub(crate) async fn scrub(shared: &Shared, rate: u64) -> u64 {
     let mut total = 0;
-    for volume in 0..shared.config.volumes {
+    for volume in 0..shared.expected_volumes() {
         let mut cursor = (0, 0);
         // The replica is looked up for each round, because it may move to another node.
         while let Some(HostedReplica { replica, .. }) = shared.hosted(volume) {
@@ -120,7 +120,7 @@ async fn delete_old_files(shared: &Shared, local: &LocalReplicas) {
     let mut rebuilt = BTreeMap::new();
     loop {
         let dir = shared.config.dir.clone();
-        let all = rebuilt.len() == usize::from(shared.config.volumes);
+        let all = rebuilt.len() == usize::from(shared.expected_volumes());
         let delete = move || {
             let is_rebuilt = |volume, group| rebuilt.get(&volume) == Some(&group);
             set_aside::delete_rebuilt(&dir, is_rebuilt, all)

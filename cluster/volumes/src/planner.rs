@@ -90,6 +90,7 @@ impl Planner {
                     if replicas.len() == self.replicas {
                         let new = Assignment {
                             group: fresh(),
+                            count: None,
                             replicas,
                             leaving: BTreeMap::new(),
                             stage: Stage::New,

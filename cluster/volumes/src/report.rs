@@ -22,7 +22,7 @@ const ANSWER_MAX: Duration = Duration::from_secs(1);
 pub struct Report {
     /// The volumes by number.
     pub volumes: BTreeMap<u16, VolumeReport>,
-    /// The configured number of volumes. Those missing from `volumes` are waiting for enough nodes.
+    /// The number of volumes. Those missing from `volumes` are waiting for enough nodes.
     pub expected: u16,
 }
 
@@ -95,7 +95,7 @@ pub(crate) async fn report(shared: &Shared) -> Report {
     };
     Report {
         volumes: table.into_iter().map(volume).collect(),
-        expected: shared.config.volumes,
+        expected: shared.expected_volumes(),
     }
 }
 

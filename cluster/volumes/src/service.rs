@@ -208,6 +208,8 @@ async fn follow(stop: &Stop, shared: &Arc<Shared>, local: &LocalReplicas) -> Res
             Change::Put(entry) => {
                 if let Some(volume) = table::volume_of(name, &entry.key) {
                     let assignment = Assignment::decode(&entry.value).map_err(Stopped::failed)?;
+                    let count = assignment.check_count(shared.config.volumes);
+                    count.map_err(Stopped::failed)?;
                     let known = (assignment, entry.revision);
                     shared
                         .table
@@ -360,7 +362,7 @@ async fn remove(
 /// Carries out the planned changes for the volumes that this node leads or bootstraps.
 async fn reconcile(shared: Arc<Shared>, local: Arc<LocalReplicas>) {
     let mut reconciling = Vec::new();
-    for volume in 0..shared.config.volumes {
+    for volume in 0..shared.known_volumes().await {
         let table = shared.table.subscribe();
         let (shared, local) = (shared.clone(), local.clone());
         let attempt = move |known| complete(shared.clone(), local.clone(), volume, known);
@@ -454,21 +456,29 @@ async fn plan(shared: Arc<Shared>) {
         let owner = format!("{}/{:x}", shared.node.id(), fresh_seed());
         let held = hold(leases.clone(), name.clone(), owner, PLANNER_TTL).await;
         let begun = Instant::now();
-        let mut planner = Planner::new(config.volumes, config.replicas, config.replace_after);
+        let mut planner = Planner::new(1, config.replicas, config.replace_after);
         let planning = async {
             loop {
                 sleep(POLL).await;
                 if shared.greeting().is_none() {
                     continue;
                 }
-                let nodes = candidates(shared.clone()).await;
+                let (nodes, has_old_nodes) = candidates(shared.clone()).await;
                 let known = shared.table.borrow().clone();
+                // Until the number is known, only volume 0 is created, which records it.
+                planner.volumes = table::volumes(config.volumes, &known).unwrap_or(1);
+                let count = table::count_to_record(config.volumes, &known, has_old_nodes);
                 let table = known
                     .iter()
                     .map(|(volume, (known, _))| (*volume, known.clone()));
                 let table = table.collect();
                 let changes = planner.plan(begun.elapsed(), &nodes, &table, || fresh_seed() | 1);
+                let mut changes = BTreeMap::from_iter(changes);
+                for (volume, (known, _)) in known.iter().filter(|(_, one)| one.0.count != count) {
+                    changes.entry(*volume).or_insert_with(|| known.clone());
+                }
                 for (volume, next) in changes {
+                    let next = Assignment { count, ..next };
                     let revision = known.get(&volume).map(|(_, revision)| *revision);
                     tracing::info!(volume, replicas = ?next.replicas.values(), "assigning the replicas of a volume");
                     if let Err(error) = write(&shared, volume, &next, revision).await {
@@ -494,8 +504,8 @@ async fn greet(shared: Arc<Shared>, node: NodeId) -> (String, Option<Greeting>) 
     (node.name.to_string(), ask.timeout(ANSWER_MAX).await.ok())
 }
 
-/// Returns the nodes that respond, including this one.
-async fn candidates(shared: Arc<Shared>) -> Vec<Candidate> {
+/// Returns the nodes that respond, including this one, and whether any runs an earlier release.
+async fn candidates(shared: Arc<Shared>) -> (Vec<Candidate>, bool) {
     let me = shared.node.id();
     let mut asked = Vec::new();
     for member in shared.node.members() {
@@ -505,6 +515,8 @@ async fn candidates(shared: Arc<Shared>) -> Vec<Candidate> {
     }
     let mut heard = join_all(asked).await;
     heard.push((me.name.to_string(), shared.greeting()));
+    let mut greetings = heard.iter().filter_map(|(_, greeting)| greeting.as_ref());
+    let has_old_nodes = greetings.any(|greeting| !greeting.accepts_batches);
     let candidate = |(node, greeting): (String, Option<Greeting>)| {
         let greeting = greeting?;
         Some(Candidate {
@@ -515,7 +527,8 @@ async fn candidates(shared: Arc<Shared>) -> Vec<Candidate> {
             leads: greeting.leads,
         })
     };
-    heard.into_iter().filter_map(candidate).collect()
+    let candidates = heard.into_iter().filter_map(candidate);
+    (candidates.collect(), has_old_nodes)
 }
 
 /// The actor that receives messages from other nodes.
@@ -578,6 +591,7 @@ mod tests {
         let plan = |volume: u16, stage, revision: u64| {
             let known = Assignment {
                 group: 7,
+                count: None,
                 replicas: BTreeMap::new(),
                 leaving: BTreeMap::new(),
                 stage,

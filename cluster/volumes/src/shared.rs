@@ -20,7 +20,7 @@ use crate::group::{Replica, ReplicaError, Status};
 use crate::maintenance::Totals;
 use crate::message::{Call, Greeting, Message, NotServed, Served};
 use crate::planner::Standing;
-use crate::table::{Assignment, Stage};
+use crate::table::{self, Assignment, Stage, Table};
 
 pub(crate) struct Shared {
     pub(crate) node: Arc<Node>,
@@ -31,7 +31,7 @@ pub(crate) struct Shared {
     /// The name under which the nodes expose their replicas.
     pub(crate) target: String,
     /// The assignments from the Raft store, with their revisions.
-    pub(crate) table: watch::Sender<BTreeMap<u16, (Assignment, u64)>>,
+    pub(crate) table: watch::Sender<Table>,
     /// Set while the child runs.
     local: Mutex<Option<Arc<LocalReplicas>>>,
     /// The node that last served a call as the leader of each volume.
@@ -96,6 +96,28 @@ impl Shared {
 
     pub(crate) fn set_local(&self, local: Option<Arc<LocalReplicas>>) {
         *self.local.locked() = local;
+    }
+
+    /// Returns the number of volumes, or `None` until it is known.
+    pub(crate) fn volumes(&self) -> Option<u16> {
+        table::volumes(self.config.volumes, &self.table.borrow())
+    }
+
+    /// Waits until the number of volumes is known.
+    pub(crate) async fn known_volumes(&self) -> u16 {
+        let mut table = self.table.subscribe();
+        loop {
+            if let Some(volumes) = self.volumes() {
+                return volumes;
+            }
+            // The sender lives as long as `self`.
+            let _ = table.changed().await;
+        }
+    }
+
+    /// Returns the number of volumes that reports show.
+    pub(crate) fn expected_volumes(&self) -> u16 {
+        self.volumes().unwrap_or(table::DEFAULT_VOLUMES)
     }
 
     pub(crate) fn assignment(&self, volume: u16) -> Option<Assignment> {

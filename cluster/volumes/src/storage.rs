@@ -7,12 +7,12 @@ use std::fmt;
 use std::future::ready;
 use std::pin::pin;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::task::{Context, Poll, Wake};
 use std::thread::{self, Thread};
 use std::time::Duration;
 
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_persistence::storage::{
@@ -22,6 +22,7 @@ use treewarden_persistence::storage::{
 
 use crate::client::{CALL_TIMEOUT, CallError};
 use crate::files::state::{Change, Command, Outcome};
+use crate::handle::volume_of;
 use crate::message::{Call, Served};
 use crate::shared::Shared;
 
@@ -68,7 +69,8 @@ struct Folder {
     route: Route,
     /// The name of the set of volumes.
     name: String,
-    volume: u16,
+    /// Set once the number of volumes is known.
+    volume: OnceLock<u16>,
     folder: String,
     /// A read without a claim must see all entries before this index.
     seen: AtomicU64,
@@ -95,23 +97,23 @@ impl View {
 }
 
 impl VolumeStorage {
-    pub(crate) fn new(shared: Arc<Shared>, volume: u16, folder: String) -> Self {
+    pub(crate) fn new(shared: Arc<Shared>, folder: String) -> Self {
         let name = shared.config.name.clone();
-        Self::on(Route::Node(shared), name, volume, folder)
+        Self::on(Route::Node(shared), name, folder)
     }
 
     /// Creates a storage that sends its calls to a simulation.
     #[cfg(test)]
     pub(crate) fn simulated(caller: Caller, folder: String) -> Self {
-        Self::on(Route::Simulated(caller), "test".into(), 0, folder)
+        Self::on(Route::Simulated(caller), "test".into(), folder)
     }
 
-    fn on(route: Route, name: String, volume: u16, folder: String) -> Self {
+    fn on(route: Route, name: String, folder: String) -> Self {
         Self {
             shared: Arc::new(Folder {
                 route,
                 name,
-                volume,
+                volume: OnceLock::new(),
                 folder,
                 seen: AtomicU64::new(0),
                 files: Mutex::default(),
@@ -252,13 +254,45 @@ impl Folder {
         }
     }
 
+    /// Returns the volume of the folder, or `None` until the number of volumes is known.
+    fn volume(&self) -> Option<u16> {
+        self.volume.get().copied().or_else(|| {
+            let volume = volume_of(&self.folder, self.node()?.volumes()?);
+            Some(*self.volume.get_or_init(|| volume))
+        })
+    }
+
+    /// Sends a call. It runs on the node's runtime, so this future can be polled on any thread.
+    async fn send(&self, node: &Arc<Shared>, call: Call) -> Result<Served, CallError> {
+        if self.volume().is_none() {
+            let waiter = node.clone();
+            let known = async move { timeout(CALL_TIMEOUT, waiter.known_volumes()).await };
+            let _ = node.handle.spawn(known).await;
+        }
+        let not_started = || CallError::Failed("the volumes have no replicas yet".into());
+        let volume = self.volume().ok_or_else(not_started)?;
+        if let Call::Write(command) = call {
+            let (outcome, seen) = node.commit(volume, command).await?;
+            return Ok(Served::Written { outcome, seen });
+        }
+        let caller = node.clone();
+        let served = node.handle.spawn(async move {
+            let until = Instant::now() + CALL_TIMEOUT;
+            caller.call(volume, call, until).await
+        });
+        served.await.unwrap_or_else(|_| Err(CallError::shut_down()))
+    }
+
     fn error(&self, kind: StorageErrorKind, what: &dyn fmt::Display) -> StorageError {
         StorageError::new(kind, format!("{what} in {} of {}", self.folder, self.name))
     }
 
     fn failed(&self, what: What<'_>, cause: &dyn fmt::Display) -> StorageError {
-        let (folder, name, volume) = (&self.folder, &self.name, self.volume);
-        let attempt = format!("{what} in {folder} of {name} (volume {volume}): {cause}");
+        let (folder, name) = (&self.folder, &self.name);
+        let attempt = match self.volume() {
+            Some(volume) => format!("{what} in {folder} of {name} (volume {volume}): {cause}"),
+            None => format!("{what} in {folder} of {name}: {cause}"),
+        };
         StorageError::new(StorageErrorKind::Failed, attempt)
     }
 
@@ -266,29 +300,16 @@ impl Folder {
         self.failed(what, &format_args!("unexpected response: {served:?}"))
     }
 
-    /// Makes a call. It runs on the node's runtime, so this future can be polled on any thread.
     async fn call(&self, call: Call, what: What<'_>) -> Result<Served, StorageError> {
         if let Err(limit) = call.check() {
             // The folder name is left out, because it may be huge.
             let attempt = format!("use a folder of the volumes {}: {limit}", self.name);
             return Err(StorageError::new(StorageErrorKind::Failed, attempt));
         }
-        let volume = self.volume;
-        let served = match (&self.route, call) {
-            (Route::Node(node), Call::Write(command)) => {
-                let written = node.commit(volume, command).await;
-                written.map(|(outcome, seen)| Served::Written { outcome, seen })
-            }
-            (Route::Node(node), call) => {
-                let caller = node.clone();
-                let served = node.handle.spawn(async move {
-                    let until = Instant::now() + CALL_TIMEOUT;
-                    caller.call(volume, call, until).await
-                });
-                served.await.unwrap_or_else(|_| Err(CallError::shut_down()))
-            }
+        let served = match &self.route {
+            Route::Node(node) => self.send(node, call).await,
             #[cfg(test)]
-            (Route::Simulated(caller), call) => return caller(call),
+            Route::Simulated(caller) => return caller(call),
         };
         served.map_err(|error| match error {
             CallError::NotFound => self.error(StorageErrorKind::NotFound, what),
@@ -484,14 +505,15 @@ impl Storage for VolumeStorage {
     }
 
     fn is_near(&self) -> bool {
-        let node = self.shared.node();
-        node.is_some_and(|node| node.hosted(self.shared.volume).is_some())
+        let place = self.shared.node().zip(self.shared.volume());
+        place.is_some_and(|(node, volume)| node.hosted(volume).is_some())
     }
 
     /// The preferred leader counts, and not the current one, because it changes less often.
     fn is_primary(&self) -> bool {
         let local = self.shared.node().and_then(|node| node.local());
-        local.is_some_and(|local| local.preferred.locked().contains(&self.shared.volume))
+        let place = local.zip(self.shared.volume());
+        place.is_some_and(|(local, volume)| local.preferred.locked().contains(&volume))
     }
 
     fn settle(&mut self) -> Result<(), StorageError> {
@@ -598,11 +620,11 @@ impl Folder {
 
 impl fmt::Debug for VolumeStorage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "VolumeStorage({} in volume {})",
-            self.shared.folder, self.shared.volume
-        )
+        let folder = &self.shared.folder;
+        match self.shared.volume() {
+            Some(volume) => write!(f, "VolumeStorage({folder} in volume {volume})"),
+            None => write!(f, "VolumeStorage({folder})"),
+        }
     }
 }
 

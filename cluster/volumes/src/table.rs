@@ -1,11 +1,57 @@
 //! The assignment table, which has one entry in the Raft store for each volume (sans-I/O).
 
 use std::collections::BTreeMap;
+use std::num::NonZeroU16;
 
 use serde::{Deserialize, Serialize};
 
-/// The format that this version writes. It rejects newer formats.
-const VERSION: u32 = 1;
+/// The newest format that this version reads.
+const VERSION: u32 = 2;
+/// The number of volumes in a new set, unless it is configured.
+pub(crate) const DEFAULT_VOLUMES: u16 = 3;
+/// The default of earlier releases, which did not record the number.
+const UNRECORDED_VOLUMES: u16 = 16;
+
+/// The recorded number of volumes in a set.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Count {
+    pub(crate) volumes: u16,
+    /// Whether the configuration has the same number. If not, an earlier release would assume its
+    /// own default and look for folders in the wrong volumes. Such an assignment is written in
+    /// format 2, which that release rejects.
+    pub(crate) is_configured: bool,
+}
+
+/// The assignments by volume, with their revisions.
+pub(crate) type Table = BTreeMap<u16, (Assignment, u64)>;
+
+/// Returns the number of volumes, or `None` until it is known. Volume 0 decides, because it is
+/// created first and with a conditional write.
+pub(crate) fn volumes(configured: Option<u16>, table: &Table) -> Option<u16> {
+    configured.or_else(|| {
+        let count = table.get(&0)?.0.count;
+        Some(count.map_or(UNRECORDED_VOLUMES, |count| count.volumes))
+    })
+}
+
+/// Returns the count that all assignments should have. A set that an earlier release has created,
+/// or whose first nodes include one, has none.
+pub(crate) fn count_to_record(
+    configured: Option<u16>,
+    table: &Table,
+    has_old_nodes: bool,
+) -> Option<Count> {
+    if let Some((first, _)) = table.get(&0) {
+        return first.count.map(|count| Count {
+            is_configured: count.is_configured || configured.is_some(),
+            ..count
+        });
+    }
+    (table.is_empty() && !has_old_nodes).then(|| Count {
+        volumes: configured.unwrap_or(DEFAULT_VOLUMES),
+        is_configured: configured.is_some(),
+    })
+}
 
 /// The replicas of a volume, as node names by replica ID. Stored: add new fields at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -16,6 +62,9 @@ pub(crate) struct Assignment {
     /// The previous replicas, which keep running until their replacements have all data.
     pub(crate) leaving: BTreeMap<u64, String>,
     pub(crate) stage: Stage,
+    /// It follows the other fields, where earlier releases ignore it.
+    #[serde(skip)]
+    pub(crate) count: Option<Count>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,7 +103,27 @@ impl Assignment {
     }
 
     pub(crate) fn encode(&self) -> Vec<u8> {
-        postcard::to_allocvec(&(VERSION, self)).expect("it can be written")
+        let encoded = match self.count {
+            None => postcard::to_allocvec(&(1_u32, self)),
+            Some(count) => {
+                let version: u32 = if count.is_configured { 1 } else { 2 };
+                postcard::to_allocvec(&(version, self, count.volumes))
+            }
+        };
+        encoded.expect("it can be written")
+    }
+
+    /// Rejects a configured number of volumes that differs from the recorded one.
+    pub(crate) fn check_count(&self, configured: Option<u16>) -> Result<(), TableError> {
+        match (configured, self.count.map(|count| count.volumes)) {
+            (Some(configured), Some(recorded)) if configured != recorded => {
+                Err(TableError::OtherCount {
+                    configured,
+                    recorded,
+                })
+            }
+            _ => Ok(()),
+        }
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, TableError> {
@@ -63,7 +132,19 @@ impl Assignment {
         if version > VERSION {
             return Err(TableError::Newer { found: version });
         }
-        postcard::from_bytes(rest).map_err(unreadable)
+        let (assignment, rest): (Self, _) = postcard::take_from_bytes(rest).map_err(unreadable)?;
+        if rest.is_empty() && version < 2 {
+            return Ok(assignment);
+        }
+        let volumes: NonZeroU16 = postcard::from_bytes(rest).map_err(unreadable)?;
+        let count = Some(Count {
+            volumes: volumes.get(),
+            is_configured: version < 2,
+        });
+        Ok(Self {
+            count,
+            ..assignment
+        })
     }
 }
 
@@ -91,7 +172,7 @@ pub(crate) fn fate(known: Option<&Assignment>, group: u64, id: u64) -> Fate {
     }
 }
 
-/// The reason why an assignment could not be decoded.
+/// The reason why an assignment cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum TableError {
     #[error(
@@ -101,6 +182,11 @@ pub(crate) enum TableError {
     Newer { found: u32 },
     #[error("failed to decode a volume assignment in the Raft store: {0}")]
     Unreadable(String),
+    #[error(
+        "the configuration has {configured} volumes, but the set was created with {recorded}, and \
+         the number cannot be changed; call `VolumesConfig::volumes({recorded})`"
+    )]
+    OtherCount { configured: u16, recorded: u16 },
 }
 
 /// Returns the prefix of the keys of all assignments.
@@ -125,6 +211,7 @@ mod tests {
     fn a_copy_is_removed_only_when_others_have_its_volume() {
         let known = Assignment {
             group: 7,
+            count: None,
             replicas: BTreeMap::from([(1, "a".into())]),
             leaving: BTreeMap::from([(2, "b".into())]),
             stage: Stage::Changing,
@@ -136,10 +223,51 @@ mod tests {
         assert_eq!(fate(None, 7, 1), Fate::Unknown);
     }
 
+    fn table_with(count: Option<Count>) -> Table {
+        let first = Assignment {
+            group: 7,
+            replicas: BTreeMap::new(),
+            leaving: BTreeMap::new(),
+            stage: Stage::Settled,
+            count,
+        };
+        Table::from([(0, (Assignment::decode(&first.encode()).unwrap(), 1))])
+    }
+
+    #[test]
+    fn a_set_of_an_earlier_release_keeps_its_number_of_volumes() {
+        assert_eq!(volumes(None, &Table::new()), None);
+        let released = table_with(count_to_record(None, &Table::new(), true));
+        assert_eq!(released[&0].0.encode(), [1, 7, 0, 0, 2]);
+        assert_eq!(volumes(None, &released), Some(16));
+        assert_eq!(volumes(Some(4), &released), Some(4));
+        assert_eq!(count_to_record(None, &released, false), None);
+    }
+
+    #[test]
+    fn earlier_releases_accept_a_new_set_only_once_its_number_is_configured() {
+        let new = table_with(count_to_record(None, &Table::new(), false));
+        assert_eq!(volumes(None, &new), Some(3));
+        assert_eq!(new[&0].0.encode(), [2, 7, 0, 0, 2, 3]);
+        assert!(Assignment::decode(&[2, 7, 0, 0, 2]).is_err());
+        assert!(Assignment::decode(&[2, 7, 0, 0, 2, 0]).is_err());
+        new[&0].0.check_count(Some(3)).unwrap();
+        let error = new[&0].0.check_count(Some(16)).unwrap_err().to_string();
+        assert!(error.contains("volumes(3)"), "{error}");
+
+        let configured = table_with(count_to_record(Some(3), &new, false));
+        assert_eq!(configured[&0].0.encode(), [1, 7, 0, 0, 2, 3]);
+        // Nodes without that configuration keep the number and the format.
+        assert_eq!(volumes(None, &configured), Some(3));
+        let kept = count_to_record(None, &configured, false);
+        assert_eq!(kept, configured[&0].0.count);
+    }
+
     #[test]
     fn an_assignment_is_read_as_it_was_written_and_later_formats_are_named() {
         let assignment = Assignment {
             group: 7,
+            count: None,
             replicas: BTreeMap::from([(1, "a".into())]),
             leaving: BTreeMap::from([(2, "b".into())]),
             stage: Stage::Changing,
@@ -148,8 +276,8 @@ mod tests {
         let written = [1, 7, 1, 1, 1, b'a', 1, 2, 1, b'b', 1];
         assert_eq!(assignment.encode(), written);
         assert_eq!(Assignment::decode(&written).as_ref(), Ok(&assignment));
-        let newer = Assignment::decode(&[2, 7]);
-        assert_eq!(newer, Err(TableError::Newer { found: 2 }));
+        let newer = Assignment::decode(&[3, 7]);
+        assert_eq!(newer, Err(TableError::Newer { found: 3 }));
         assert_eq!(volume_of("shop", &key("shop", 12)), Some(12));
     }
 }

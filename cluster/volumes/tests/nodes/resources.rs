@@ -98,6 +98,32 @@ fn a_replica_keeps_only_its_lock_file_open() {
 }
 
 #[test]
+fn a_new_set_records_its_number_of_volumes_and_can_be_prepared_for_a_rollback() {
+    let scratch = temp_dir();
+    let parts = start_with(&scratch, &["a", "b", "c"], PATIENT);
+    let a = &parts[0];
+    let config = VolumesConfig::new("other", &a.consensus, scratch.path().join("other"));
+    let config = config.replicas(1);
+    let formats = || {
+        [0, 1, 2, 3].map(|volume| {
+            let entry = a.run(a.consensus.get(&format!("volumes/other/{volume:05}")));
+            entry.ok().flatten().map(|entry| entry.value[0])
+        })
+    };
+    for (config, format, events) in [(config.clone(), 2, 0), (config.volumes(3), 1, 1)] {
+        let volumes = a.run(async { Volumes::new(a.node.clone(), config) });
+        // The storage exists before the number is known.
+        let storage = volumes.storage("shop");
+        let tree = a.start_volumes(&volumes);
+        let store = StoreOptions::new().open_blocking(storage).unwrap();
+        append(&store, events, 1);
+        store.close_blocking().unwrap();
+        a.sees(|_| formats() == [Some(format), Some(format), Some(format), None]);
+        a.run(tree.shutdown());
+    }
+}
+
+#[test]
 fn each_set_of_volumes_has_its_own_metrics_and_a_private_directory() {
     let scratch = temp_dir();
     let parts = start_with(&scratch, &["a", "b", "c"], PATIENT);
