@@ -12,6 +12,7 @@ mod failing_projections;
 mod files;
 mod follow;
 mod follow_projection;
+mod follow_states;
 mod formats;
 mod formats_of_parts;
 #[cfg(target_os = "linux")]

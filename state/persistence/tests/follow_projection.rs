@@ -7,7 +7,7 @@ use std::time::Duration;
 use treewarden_persistence::actor::{CodecError, Stored};
 use treewarden_persistence::backup::{Backup, Moment};
 use treewarden_persistence::follow::{
-    Cursor, Follow, FollowError, Followed, Projection, ProjectionChild,
+    Cursor, Follow, FollowError, Followed, Projection, ProjectionChild, ProjectionOptions,
 };
 use treewarden_persistence::storage::SimulatedDisk;
 use treewarden_persistence::{Expected, Journal, NewEvent, Store, StoreOptions};
@@ -308,4 +308,96 @@ async fn what_a_projection_writes_to_the_same_store_counts_once_whenever_the_pow
             assert_eq!(sum, paid, "cut after {cut_after}");
         }
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_interval_bounds_the_commits_and_an_idle_projection_writes_nothing() {
+    let (store, system) = (open(&SimulatedDisk::seeded(1)), System::new("test"));
+    let options = ProjectionOptions::new().interval(Duration::from_millis(500));
+    let (follow, reader) = (Follow::journals("account/"), store.clone());
+    let sums = move || Sums(reader.clone());
+    let (run, handle) = options.run(
+        &system,
+        "sums".into(),
+        "sums/0".into(),
+        &store,
+        follow,
+        sums,
+    );
+    let running = tokio::spawn(run);
+    handle.caught_up().await.expect("it runs");
+    for _ in 0..200 {
+        pay(&store, "account/anna", 2, 1).await;
+        tokio::time::sleep(Duration::from_millis(10)).await;
+    }
+    let batches = store.journal("sums").last_sequence();
+    assert!((4..=5).contains(&batches), "{batches}");
+
+    pay(&store, "account/anna", 2, 1).await;
+    let asked = tokio::time::Instant::now();
+    handle.caught_up().await.expect("it runs");
+    assert!(asked.elapsed() < Duration::from_millis(10));
+    assert_eq!(store.journal("sums").last_sequence(), batches + 1);
+    let commits = store.stats().commits;
+    tokio::time::sleep(Duration::from_secs(3600)).await;
+    assert_eq!(store.stats().commits, commits);
+    assert!(system.actions().all().is_empty());
+
+    // Commits to other journals are read once per interval too.
+    for _ in 0..20 {
+        pay(&store, "other", 2, 1).await;
+        tokio::time::sleep(Duration::from_millis(10)).await;
+    }
+    assert_eq!(handle.lag().expect("it runs").appends, 19);
+
+    running.abort();
+    assert!(running.await.is_err() && handle.caught_up().await.is_err());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_read_model_is_not_cleared_if_deleted_events_prevent_its_rebuild() {
+    let store = open(&SimulatedDisk::seeded(1));
+    pay(&store, "account/anna", 2, 5).await;
+    let database = Database::default();
+    start(&store, &database).await.shutdown().await;
+    database.0.lock().unwrap().can_reset = true;
+
+    let other = open(&SimulatedDisk::seeded(2));
+    pay(&other, "account/anna", 2, 5).await;
+    other.journal("account/anna").delete_to(1).await.unwrap();
+    let tree = start(&other, &database).await;
+    let problem = tree.system().health().read()[0].to_string();
+    assert!(problem.contains("was not cleared"), "{problem}");
+    assert_eq!(total(&database, "account/anna"), 5);
+}
+
+#[tokio::test(start_paused = true)]
+async fn many_failing_projections_of_one_name_are_summarized_in_health() {
+    let (system, database) = (System::new("test"), Database::default());
+    database.0.lock().unwrap().is_away = true;
+    for seed in 0..10 {
+        let (store, database) = (open(&SimulatedDisk::seeded(seed)), database.clone());
+        pay(&store, "account/anna", 2, 5).await;
+        let (path, factory) = (format!("totals/{seed}").into(), move || database.clone());
+        let options = ProjectionOptions::new();
+        tokio::spawn(
+            options
+                .run(
+                    &system,
+                    "totals".into(),
+                    path,
+                    &store,
+                    Follow::all(),
+                    factory,
+                )
+                .0,
+        );
+    }
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    let problems = system.health().read();
+    let is_summary = |problem: &_| format!("{problem}").contains("in 7 more of its stores");
+    assert!(
+        problems.len() == 4 && problems.iter().any(is_summary),
+        "{problems:?}"
+    );
 }

@@ -6,3 +6,4 @@ mod configuration;
 mod deployments;
 mod macros;
 mod messaging;
+mod read_models;

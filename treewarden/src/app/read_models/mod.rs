@@ -41,9 +41,6 @@ impl ReadModels {
     /// Makes each store release the log that it retains for removed read models and old versions.
     pub(super) fn release_others(self, deployment: &mut Deployment) {
         let current: Arc<[Arc<str>]> = self.0.into_values().collect();
-        if current.is_empty() {
-            return;
-        }
         deployment.for_each_store("read models", move |_, store| {
             let current = current.clone();
             async move {

@@ -38,7 +38,7 @@ impl ReadModelOptions {
     /// Sets the pause between two updates for one store. The default is 500 ms.
     ///
     /// A shorter interval lowers the lag under load, and costs more commits. The first event after
-    /// an idle period is not delayed, nor is a backlog.
+    /// the store was idle is not delayed, nor is a backlog.
     pub fn interval(mut self, interval: Duration) -> Self {
         self.interval = interval;
         self

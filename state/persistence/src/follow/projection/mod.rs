@@ -126,7 +126,8 @@ impl ProjectionOptions {
     /// Sets the pause after a batch that has reached the end of the log. The default is zero.
     ///
     /// A pause collects the events of a busy store into fewer, larger batches, at the cost of that
-    /// much lag. The first event after an idle period is not delayed, nor is a backlog.
+    /// much lag. The first event after the store was idle is not delayed, nor is a backlog. The
+    /// pause is limited to one day.
     pub fn interval(mut self, interval: Duration) -> Self {
         self.interval = interval;
         self

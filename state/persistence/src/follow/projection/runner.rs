@@ -12,7 +12,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use tokio::sync::mpsc;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{Failure, Panic};
 
@@ -28,6 +28,8 @@ use crate::{AppendError, Journal, Store};
 /// The delay before a retry doubles between these bounds.
 const BACKOFF_MIN: Duration = Duration::from_millis(100);
 const BACKOFF_MAX: Duration = Duration::from_secs(30);
+/// A longer interval could overflow the clock.
+const INTERVAL_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 /// The text of an error is cut after this many bytes.
 const ERROR_MAX: usize = 2048;
 
@@ -95,7 +97,7 @@ impl Runner {
             status,
             commands,
             suspects: suspects.clone(),
-            interval: options.interval,
+            interval: options.interval.min(INTERVAL_MAX),
             backoff: BACKOFF_MIN,
             is_reading: false,
             must_catch_up: false,
@@ -168,6 +170,7 @@ impl Runner {
             opened => opened?,
         };
         let (mut has_read, mut has_caught_up) = (false, false);
+        let mut next_wake = Instant::now();
         self.is_reading = true;
         loop {
             let end = *self.store.durable().borrow();
@@ -196,9 +199,15 @@ impl Runner {
             follower.is_done();
             self.status.reached.send_replace(follower.reached());
             if is_idle {
-                if self.unless_hurried(follower.wait()).await? == Some(false) {
-                    return Err(AppendError::Closed.into());
+                match self.unless_hurried(follower.wait()).await? {
+                    Some(false) => return Err(AppendError::Closed.into()),
+                    // Commits to other journals must not cause a read each either.
+                    Some(true) if Instant::now() < next_wake => {
+                        self.unless_hurried(sleep_until(next_wake)).await?;
+                    }
+                    _ => {}
                 }
+                next_wake = Instant::now() + self.interval;
             } else if !self.interval.is_zero() && follower.reached() >= Some(end) {
                 self.unless_hurried(sleep(self.interval)).await?;
             }

@@ -24,7 +24,7 @@ use crate::app::read_models::parts::{Parts, Target, home};
 use crate::app::read_models::{key_text, parse_key};
 
 /// How often a process compares the cursors of its stores with the database, in one query.
-const WATCH_EVERY: Duration = Duration::from_secs(10);
+const WATCH_EVERY: Duration = Duration::from_secs(5);
 const WATCH_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(super) struct Database<M> {
