@@ -252,11 +252,10 @@ async fn money_in_flight_adds_up_after_kills_and_moves() {
             for number in (0..).take_while(|_| stop.load(Ordering::Relaxed) == 0) {
                 let (to, cents) = (number % ACCOUNTS, (number + from) as i64);
                 let transfer = || accounts.of(from).transfer(to, cents);
-                while transfer()
-                    .idempotency_key(number.to_string())
-                    .await
-                    .is_err()
-                {}
+                while let Err(error) = transfer().idempotency_key(number.to_string()).await {
+                    eprintln!("transfer {number} of account {from}: {error}");
+                    tokio::time::sleep(Duration::from_millis(100)).await;
+                }
                 balances[from as usize] -= cents;
                 balances[to as usize] += cents;
                 done.fetch_add(1, Ordering::Relaxed);
@@ -266,18 +265,28 @@ async fn money_in_flight_adds_up_after_kills_and_moves() {
         })
     });
     let clients: Vec<_> = clients.collect();
-    let progress = async || {
-        let target = done.load(Ordering::Relaxed) + 2 * ACCOUNTS;
-        until("more transfers", || done.load(Ordering::Relaxed) >= target).await;
+    let begun = std::time::Instant::now();
+    let progress = async |cluster: &TestCluster<_>| {
+        let (target, mut reported) = (done.load(Ordering::Relaxed) + 2 * ACCOUNTS, None);
+        until("more transfers", || {
+            // The output of a failed test shows why the cluster did not serve.
+            let period = begun.elapsed().as_secs() / 5;
+            if reported.replace(period) != Some(period) {
+                let problems = cluster.system(0).health().read();
+                eprintln!("{:?}, {target}: {problems:?}", begun.elapsed());
+            }
+            done.load(Ordering::Relaxed) >= target
+        })
+        .await;
     };
     for round in 0..soak(1, 10) {
-        progress().await;
+        progress(&cluster).await;
         let node = 1 + round % 2;
         match round % 3 {
             2 => cluster.stop(node).await,
             _ => cluster.kill(node),
         }
-        progress().await;
+        progress(&cluster).await;
         // Ranges move back to the node while the transfers continue.
         cluster.restart(node).await.unwrap();
         cluster.ready().await;
