@@ -1,8 +1,10 @@
-//! `treewarden top`: shows the health, cluster, supervision tree and latest events of a running
-//! service in a terminal.
+//! `treewarden top`: shows the health, entities, background work, cluster, supervision tree and
+//! latest events of a running service in a terminal.
 //!
 //! It polls the dashboard API of `treewarden-operate`. The responses may quote user input, so
 //! control characters are never printed.
+
+mod service;
 
 use std::{
     collections::HashMap,
@@ -179,7 +181,7 @@ pub fn render_all(tops: &[Top], states: &[Result<Value, TopError>]) -> String {
         let findings = findings.map(Vec::as_slice).unwrap_or_default();
         for finding in findings.iter().take(3) {
             let (path, what) = (path_of(finding), shown(&finding["what"], 200));
-            let _ = writeln!(text, "  NOT WELL: {path} {what}");
+            let _ = writeln!(text, "  NOT WELL: {path} {what}{}", others(finding));
         }
         count_omitted(&mut text, findings, 3);
     }
@@ -234,7 +236,12 @@ pub fn render(state: &Value, before: &mut Before) -> String {
             text += "NOT WELL\n";
             for finding in findings.iter().take(5) {
                 let (path, what) = (path_of(finding), shown(&finding["what"], 200));
-                let _ = writeln!(text, "  {path} {what}");
+                let others = others(finding);
+                if finding["caused_by"].is_string() {
+                    let _ = writeln!(text, "    effect: {path} {what}{others}");
+                    continue;
+                }
+                let _ = writeln!(text, "  {path} {what}{others}");
                 let error: Vec<char> = shown(&finding["error"], ERROR_MAX).chars().collect();
                 for line in error.chunks(74) {
                     let _ = writeln!(text, "    {}", String::from_iter(line));
@@ -244,7 +251,10 @@ pub fn render(state: &Value, before: &mut Before) -> String {
             count_omitted(&mut text, findings, 5);
         }
     }
-    for node in state["cluster"].as_array().into_iter().flatten() {
+    service::render(&mut text, &state["service"]);
+    let nodes = state["cluster"].as_array();
+    let nodes = nodes.filter(|_| !service::has_nodes(&state["service"]));
+    for node in nodes.into_iter().flatten() {
         let _ = write!(
             text,
             "\nCLUSTER  {} {}",
@@ -287,6 +297,14 @@ pub fn render(state: &Value, before: &mut Before) -> String {
     text
 }
 
+/// Describes how many other paths have the problem of this finding.
+fn others(finding: &Value) -> String {
+    match finding["count"].as_u64() {
+        Some(count @ 2..) => format!(" (and {} more)", count - 1),
+        _ => String::new(),
+    }
+}
+
 fn count_omitted(text: &mut String, findings: &[Value], listed: usize) {
     if findings.len() > listed {
         let more = findings.len() - listed;
@@ -303,7 +321,9 @@ fn tree(text: &mut String, tree: &Value, before: &mut Before) {
         "\n{:<38} {:<14} {:>9} {:>7} {:>8}",
         "TREE", "state", "msgs/s", "waiting", "restarts"
     );
-    for row in tree["rows"].as_array().into_iter().flatten().take(ROWS_MAX) {
+    let rows = tree["rows"].as_array().into_iter().flatten();
+    let (collapsed, rows): (Vec<_>, Vec<_>) = rows.partition(|row| row["collapsed"] == true);
+    for row in rows.into_iter().take(ROWS_MAX) {
         let number = |name: &str| row[name].as_u64().unwrap_or(0);
         let path = path_of(row);
         let rate = known.as_ref().and_then(|(at, known)| {
@@ -332,6 +352,10 @@ fn tree(text: &mut String, tree: &Value, before: &mut Before) {
             number("restarts")
         );
         handled.insert(path, number("handled"));
+    }
+    if !collapsed.is_empty() {
+        let paths: Vec<_> = collapsed.into_iter().take(ROWS_MAX).map(path_of).collect();
+        let _ = writeln!(text, "  internal: {}", paths.join(" "));
     }
     before.0 = Some((now, handled));
 }

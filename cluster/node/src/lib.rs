@@ -23,6 +23,8 @@
 #![forbid(unsafe_code)]
 
 pub mod groups;
+#[doc(hidden)]
+pub mod internal;
 pub mod node;
 pub mod singleton;
 

@@ -146,11 +146,12 @@ async fn serve(
         terms: Terms::default(),
     };
     let mut tree = TreeGuard::new(tree);
-    let actor = cx.system().spawn(HostActor {
+    let actor = HostActor {
         books: Arc::new(Mutex::new(books)),
         starting: watch::Sender::default(),
         orders: JoinSet::new(),
-    });
+    };
+    let actor = treewarden_cluster::internal::spawn(cx.system(), "placement/host", actor);
     let actor = ActorGuard(actor);
     node.expose(TARGET, &actor.0)?;
     let registration = Registration(&node, &actor.0);

@@ -22,7 +22,11 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
         let locating = kinds.iter().map(|kind| locate(&weak, &path, kind.name()));
         let durable = kinds.iter().filter(|kind| kind.stores().is_some());
         let accepting = durable.map(|kind| accept_store_loss(&weak, &path, kind.name()));
-        let offered = [report(&weak, &path), drain(&weak, &path)];
+        let offered = [
+            report(&weak, &path),
+            drain(&weak, &path),
+            overview(&weak, &path),
+        ];
         Some(
             offered
                 .into_iter()
@@ -46,6 +50,23 @@ fn report(weak: &Weak<Shared>, path: &str) -> Action {
         let result = upgrade(&weak).map(|shared| report::report(&shared).to_string());
         async move { result }
     })
+}
+
+/// For the dashboard: one line for each range, with its owner, a tab, and the previous owner if the
+/// range is moving.
+fn overview(weak: &Weak<Shared>, path: &str) -> Action {
+    let weak = weak.clone();
+    let overview = Action::new(path, "overview", "", move |_| {
+        let result = upgrade(&weak).map(|shared| {
+            let lines = report::report(&shared).ranges.into_iter().map(|range| {
+                let from = range.from.last().map_or("", String::as_str);
+                format!("{}\t{from}\n", range.owner.as_deref().unwrap_or_default())
+            });
+            lines.collect()
+        });
+        async move { result }
+    });
+    overview.for_programs()
 }
 
 fn locate(weak: &Weak<Shared>, path: &str, kind: &str) -> Action {

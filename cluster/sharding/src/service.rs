@@ -54,7 +54,8 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
     let ingress: Result<Vec<_>, Failure> = kinds.iter().map(|kind| kind.expose(&kinds)).collect();
     let _ingress = ingress?;
     let _types = expose_types(state, &kinds)?;
-    let server = cx.system().spawn(Server(shared.clone()));
+    let name = format!("{}/control", state.control_name());
+    let server = treewarden_cluster::internal::spawn(cx.system(), &name, Server(shared.clone()));
     let _control = Exposed::new(&state.node, state.control_name(), server)?;
     let _catalog = catalog::expose(&shared.catalog)?;
     let _backups = backups::expose(&shared.catalog)?;

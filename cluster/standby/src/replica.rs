@@ -201,7 +201,8 @@ impl Replica {
 
     /// Serves the requests of other replicas until the result is dropped.
     pub(crate) fn answer(&self) -> Result<ResponderGuard, Failure> {
-        let actor = self.inner.node.system().spawn(Responder(self.clone()));
+        let (system, responder) = (self.inner.node.system(), Responder(self.clone()));
+        let actor = treewarden_cluster::internal::spawn(system, "standby/responder", responder);
         let groups = self.inner.node.groups();
         groups.join(&self.group(), &actor)?;
         Ok(ResponderGuard(actor))

@@ -129,21 +129,43 @@ impl fmt::Display for Report {
     }
 }
 
-/// Offers the `report` action to operators for as long as `shared` exists.
+/// Formats a report for the dashboard. Each line has tab-separated fields: the volume's leader,
+/// whether it is changing, and the node of each replica after `+`, or `-` if it is unavailable.
+fn overview(report: &Report) -> String {
+    let mut text = String::new();
+    for volume in report.volumes.values() {
+        let leader = volume.leader.as_deref().unwrap_or_default();
+        text += &format!("{leader}\t{}", volume.is_changing);
+        for (node, behind) in &volume.copies {
+            text += if behind.is_some() { "\t+" } else { "\t-" };
+            text += node;
+        }
+        text.push('\n');
+    }
+    text
+}
+
+/// Offers the actions `report` and `overview` for as long as `shared` exists.
 pub(crate) fn offer(system: &System, shared: &Arc<Shared>) {
     let weak = Arc::downgrade(shared);
     system.actions().add(move || {
         let path = weak.upgrade()?.path();
+        let action = |verb, effect: &str, format: fn(&Report) -> String| {
+            let weak = weak.clone();
+            Action::new(&*path, verb, effect, move |_| {
+                let shared = weak.upgrade();
+                async move {
+                    let shared = shared.ok_or_else(|| {
+                        Failure::msg("these volumes no longer exist on this node")
+                    })?;
+                    Ok(format(&report(&shared).await))
+                }
+            })
+        };
         let effect = "Lists the leader and the replicas of each volume. Changes nothing.";
-        let weak = weak.clone();
-        let report = Action::new(path, "report", effect, move |_| {
-            let shared = weak.upgrade();
-            async move {
-                let shared = shared
-                    .ok_or_else(|| Failure::msg("these volumes no longer exist on this node"))?;
-                Ok(report(&shared).await.to_string())
-            }
-        });
-        Some(vec![report])
+        Some(vec![
+            action("report", effect, Report::to_string),
+            action("overview", "", overview).for_programs(),
+        ])
     });
 }

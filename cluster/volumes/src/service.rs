@@ -143,7 +143,9 @@ async fn run_replicas(stop: &Stop, shared: &Arc<Shared>) -> Result<(), Stopped> 
         pool: Pool::bounded(),
         origin: TokioInstant::now(),
     });
-    let ingress = stop.cx.system().spawn(Ingress(shared.clone()));
+    let name = format!("{}/ingress", shared.path());
+    let ingress =
+        treewarden_cluster::internal::spawn(stop.cx.system(), &name, Ingress(shared.clone()));
     if let Err(error) = shared.node.expose(&shared.target, &ingress) {
         ingress.stop();
         store.close().await.map_err(Stopped::failed)?;
@@ -480,7 +482,13 @@ async fn plan(shared: Arc<Shared>) {
                 for (volume, next) in changes {
                     let next = Assignment { count, ..next };
                     let revision = known.get(&volume).map(|(_, revision)| *revision);
-                    tracing::info!(volume, replicas = ?next.replicas.values(), "assigning the replicas of a volume");
+                    let replicas = next.replicas.values();
+                    match next.stage {
+                        Stage::New => tracing::debug!(volume, ?replicas, "creating a volume"),
+                        _ => {
+                            tracing::info!(volume, ?replicas, "assigning the replicas of a volume");
+                        }
+                    }
                     if let Err(error) = write(&shared, volume, &next, revision).await {
                         tracing::debug!(volume, %error, "failed to write an assignment; retrying");
                     }

@@ -162,6 +162,41 @@ groups:
         annotations:
           summary: 'A read model is failing or stalled, so its queries return stale data.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#readmodelfailing
+      - alert: ReadModelBehind
+        expr: 'treewarden_projection_age_s > 300'
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'A read model is more than five minutes behind, so its queries return stale data.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#readmodelbehind
+      - alert: DeliveriesLate
+        expr: 'treewarden_app_queue_oldest_seconds > 300'
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: 'A durable message, timer or outbox message is more than five minutes late.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#deliverieslate
+      - alert: DeliveriesFailing
+        expr: 'treewarden_app_queue_stuck > 0'
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'Durable messages, timers or outbox messages keep failing.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#deliveriesfailing
+      - alert: OutboxDeadLetters
+        expr: 'treewarden_app_queue_dead_letters > 0'
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'An outbox has given up on messages, which wait for an operator.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#outboxdeadletters
+      - alert: Degraded
+        expr: 'treewarden_health_problems{status="degraded"} > 0'
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'A health check has reported a problem for half an hour while its node stayed ready.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#degraded
       - alert: CopyMissing
         expr: 'treewarden_volumes_degraded > 0'
         for: 10m

@@ -62,6 +62,7 @@ pub(crate) struct Shared {
     collector: Mutex<Collector>,
     latest: tokio::sync::Mutex<Option<Arc<Reading>>>,
     history: Mutex<History>,
+    pub(crate) service: tokio::sync::Mutex<crate::service::Cache>,
     requests: Mutex<Vec<Requests>>,
     guards: Mutex<Guards>,
 }
@@ -373,6 +374,7 @@ impl Shared {
             collector: Mutex::default(),
             latest: tokio::sync::Mutex::default(),
             history: Mutex::default(),
+            service: tokio::sync::Mutex::default(),
             requests: Mutex::default(),
             guards: Mutex::default(),
         }

@@ -56,6 +56,7 @@ mod page;
 mod reading;
 mod requests;
 mod rows;
+mod service;
 mod systemd;
 mod text;
 pub mod traces;

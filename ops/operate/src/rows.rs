@@ -1,7 +1,10 @@
 //! The rows of the dashboard's tree: the children of one path, or the results of a search.
 //!
-//! Each row includes the totals of its subtree. At most 50 rows are returned, ordered by failures
-//! and then by load.
+//! Each row includes the totals of its subtree. At most 50 rows are returned, ordered by failures,
+//! then by [`Class`], and then by load.
+//!
+//! Treewarden's own actors outside any tree have paths such as `/$sharding/shop/control#3`. They
+//! share one row for each component, here `/$sharding`, which opens like a supervisor.
 
 use std::{
     borrow::Cow,
@@ -26,12 +29,48 @@ pub(crate) struct Wanted {
     pub(crate) search: String,
 }
 
+/// Who a row belongs to, in the order in which rows are listed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Class {
+    /// A tree or one of its children.
+    Supervised,
+    /// An actor that the user has spawned outside any tree.
+    Unsupervised,
+    /// One of Treewarden's own actors, or a cluster node.
+    Internal,
+}
+
+impl Class {
+    fn is_internal(path: &str) -> bool {
+        path.contains("/$") || path.starts_with("/node:")
+    }
+
+    fn of(node: &NodeReading) -> Self {
+        if Self::is_internal(&node.path) {
+            Self::Internal
+        } else if node.kind == "actor" && node.path.rfind('/') == Some(0) {
+            Self::Unsupervised
+        } else {
+            Self::Supervised
+        }
+    }
+}
+
+/// Returns the path of the component, if this is one of Treewarden's own actors outside any tree.
+fn component_of(path: &str) -> Option<&str> {
+    let (name, _) = path.strip_prefix("/$")?.split_once('/')?;
+    Some(&path[..name.len() + 2])
+}
+
 /// A child, with all below it.
 #[derive(Clone, Debug)]
 pub(crate) struct Row {
     pub(crate) path: Arc<str>,
     pub(crate) kind: Cow<'static, str>,
     pub(crate) state: Cow<'static, str>,
+    class: Class,
+    /// Whether the row is internal and healthy, and the viewer has not asked for it.
+    pub(crate) is_collapsed: bool,
     /// The number of descendants, and how many are neither running nor permanently stopped.
     pub(crate) below: u64,
     pub(crate) waiting: u64,
@@ -48,6 +87,8 @@ impl Row {
             path: node.path.clone(),
             kind: node.kind.clone(),
             state: node.state.clone(),
+            class: Class::of(node),
+            is_collapsed: false,
             below: 0,
             waiting: 0,
             queued: 0,
@@ -57,6 +98,10 @@ impl Row {
         };
         row.add(node);
         row
+    }
+
+    fn component(path: &str) -> Self {
+        Self::of(&NodeReading::new(path, "component", "running"))
     }
 
     fn add(&mut self, node: &NodeReading) {
@@ -81,12 +126,16 @@ impl Row {
         self.totals += slice.left_below.sum();
     }
 
-    /// What comes first: trouble, then load.
+    fn trouble(&self) -> u8 {
+        u8::from(self.waiting > 0) * 2 + u8::from(self.fullness >= 0.9)
+    }
+
+    /// Returns the sort key: failures come first, then the user's rows, then the busiest.
     fn rank(&self) -> impl Ord + use<> {
-        let trouble = u8::from(self.waiting > 0) * 2 + u8::from(self.fullness >= 0.9);
         let load = self.rate.map_or(0, |rate| (rate * 10.0) as u64);
         Reverse((
-            trouble,
+            self.trouble(),
+            Reverse(self.class),
             load,
             self.queued,
             self.totals.restarts,
@@ -130,11 +179,22 @@ impl Lookout {
                 continue;
             }
             let here = slice.path.trim_end_matches('/');
-            if here == below {
+            if here.is_empty() && below.starts_with("/$") {
+                let is_part = |node: &&NodeReading| component_of(&node.path) == Some(below);
+                for node in slice.nodes.iter().filter(is_part) {
+                    table.add(Row::of(node));
+                }
+            } else if here == below {
                 for node in &slice.nodes {
-                    match node.kind.starts_with("supervisor") {
-                        true => drop(parents.insert(node.path.clone(), Row::of(node))),
-                        false => table.add(Row::of(node)),
+                    if let Some(path) = component_of(&node.path).filter(|_| here.is_empty()) {
+                        let row = parents.entry(path.into());
+                        let row = row.or_insert_with(|| Row::component(path));
+                        row.add(node);
+                        row.below += 1;
+                    } else if node.kind.starts_with("supervisor") {
+                        parents.insert(node.path.clone(), Row::of(node));
+                    } else {
+                        table.add(Row::of(node));
                     }
                 }
             } else if let Some(rest) = here
@@ -150,6 +210,11 @@ impl Lookout {
         }
         parents.into_values().for_each(|row| table.add(row));
         table.keep_first();
+        if search.is_empty() && !Class::is_internal(below) {
+            for row in &mut table.found.rows {
+                row.is_collapsed = row.class == Class::Internal && row.trouble() == 0;
+            }
+        }
         self.before = Some((table.now, table.handled));
         table.found
     }

@@ -256,6 +256,9 @@ fn random_history(seed: u64) -> History {
     let name = "treewarden_link_events_total{kind=\"messages_misdirected\"}";
     history.insert(name.to_owned(), misdirected.collect());
     let faults = (0..steps).map(|step| f64::from(u8::from((40..150).contains(&step))));
+    let degraded = (0..steps).map(|step| f64::from(u8::from((40..200).contains(&step))));
+    let name = "treewarden_health_problems{status=\"degraded\"}";
+    history.insert(name.to_owned(), degraded.collect());
     let faults_active = "treewarden_faults_active{fault=\"slow\"}".to_owned();
     history.insert(faults_active, faults.collect());
     for (name, well, bad) in [
@@ -270,6 +273,10 @@ fn random_history(seed: u64) -> History {
         ("volumes_logs_damaged_total{volumes=\"shop\"}", 0.0, 1.0),
         ("sharding_ranges_stuck{sharding=\"shop\"}", 0.0, 32.0),
         ("projection_failing{name=\"totals\"}", 0.0, 1.0),
+        ("projection_age_s{name=\"totals\"}", 1.0, 900.0),
+        ("app_queue_oldest_seconds{queue=\"messages\"}", 0.1, 900.0),
+        ("app_queue_stuck{queue=\"messages\"}", 0.0, 2.0),
+        ("app_queue_dead_letters{queue=\"outbox/mail\"}", 0.0, 2.0),
         ("regions_lag_seconds{to=\"us\"}", 0.1, 90.0),
     ] {
         let is_bad = |step| (10..15).contains(&step) || (60..130).contains(&step);

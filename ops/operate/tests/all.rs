@@ -21,6 +21,7 @@ mod push;
 mod rolling_restart;
 mod scrape;
 mod server;
+mod service;
 #[cfg(target_os = "linux")]
 mod systemd;
 #[cfg(feature = "tls")]

@@ -4,6 +4,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair, SanType};
 use serde_json::Value;
+use treewarden::app::{App, AppConfig};
 use treewarden::sharding::{Sharding, ShardingConfig};
 use treewarden_chaos::{Chaos, Settings};
 use treewarden_cluster::{
@@ -26,9 +27,10 @@ use treewarden_runtime::{
     protection::{Passage, ProtectionSnapshot},
 };
 use treewarden_supervisor::{Child, Pool, Supervisor};
+use treewarden_test_support::{temp_dir, until_async};
 use treewarden_volumes::{Volumes, VolumesConfig};
 
-use crate::common::{Order, counter::Totals, read, worker};
+use crate::common::{Order, app::build, counter::Totals, read, worker};
 
 /// As an authority of the cluster issues them.
 fn credentials() -> Credentials {
@@ -80,12 +82,25 @@ async fn figures() -> BTreeSet<String> {
     let reports = singleton::child("reports", node.clone(), SingletonConfig::default(), |_| {
         Supervisor::one_for_one("reports")
     });
+    let dir = temp_dir();
+    let durable = App::open(&system, AppConfig::new("shop").data_dir(dir.path())).await;
+    let mut durable = durable.expect("the directory is empty");
+    let carts = build(&mut durable, Arc::default()).expect("its names are valid");
     let app = Supervisor::one_for_one("app")
+        .child(durable.child())
         .child(pool.child())
         .child(totals)
         .child(reports);
     let tree = app.start(&system).await.expect("it starts");
     let _workers = pool.find::<Order>(&tree).expect("it is there").register();
+    carts.of("alice").add().await.expect("it is stored");
+    until_async("the queues have started", async || {
+        let families = system.metrics().read();
+        families
+            .iter()
+            .any(|it| it.name == "app_queue_pending" && !it.samples.is_empty())
+    })
+    .await;
     let requests = operate.requests("shop");
     requests.record(treewarden_operate::Outcome::Ok, Duration::from_millis(1));
     system.protections().add(|| {

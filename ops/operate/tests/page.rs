@@ -284,6 +284,9 @@ async fn dashboard_clears_when_a_killed_member_has_rejoined() {
     shows("#verdict", "member/b").await;
     let _b = Node::start(&System::new("b"), member("b")).await.unwrap();
     shows("#verdict", "All well").await;
+    browser
+        .run("document.querySelector('#internal').click()")
+        .await;
     shows("#tree", "node:a").await;
     until_async("nothing is red", async || {
         browser

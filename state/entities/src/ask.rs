@@ -18,6 +18,7 @@ use crate::cycle::{self, Wait};
 use crate::handle::{Entities, Inner};
 use crate::host::HostMessage;
 use crate::key::{Key, ShardId};
+use crate::latency::Stopwatch;
 use crate::session::ReplyGuard;
 
 /// The future of a reply, created by [`Entities::ask`]. The request is sent at the first poll.
@@ -40,6 +41,8 @@ pub struct Ask<'a, K: Send + 'static, M: Send + 'static, T: Send + 'static, F> {
     guest: usize,
     /// The edge in the wait-for graph, if the caller is an entity.
     wait: Option<Box<Wait>>,
+    /// Set if this ask is in the sample that estimates latency.
+    stopwatch: Option<Box<Stopwatch>>,
 }
 
 enum Route<'a, K: Send + 'static, M: Send + 'static, T: Send + 'static, F> {
@@ -98,6 +101,7 @@ where
             guard,
             guest,
             wait: None,
+            stopwatch: inner.latency.sample(),
         }
     }
 
@@ -117,6 +121,7 @@ where
             guard: ReplyGuard::default(),
             guest: 0,
             wait: None,
+            stopwatch: None,
         }
     }
 
@@ -194,6 +199,7 @@ where
         };
         if polled.is_ready() {
             this.wait = None;
+            this.stopwatch = None;
         } else if this.wait.is_some() && this.gives_up(cx) {
             return Poll::Ready(Err(AskError::Timeout));
         }

@@ -44,6 +44,7 @@ pub(crate) struct Inner<K, M> {
     pub(crate) remote: Option<Arc<dyn RemoteShards<K, M>>>,
     /// Combined with the hash of a key to form the guest number of its entity.
     guests: AtomicU64,
+    pub(crate) latency: Arc<crate::latency::Latency>,
     /// Set if the entity type is sharded.
     pub(crate) scope: OnceLock<WaitScope>,
     /// The longest key text in bytes.
@@ -79,6 +80,7 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
             #[cfg(feature = "persistence")]
             reminders: Arc::new(crate::reminders::Monitor::new(kind.clone())),
             kind,
+            latency: Arc::default(),
             shared_hosts: (0..config.hosts).map(|_| shared_host()).collect(),
             loads: (0..balanced).map(|_| Metric::default()).collect(),
             tokens: (0..SHARDS).map(|_| AtomicU64::new(0)).collect(),

@@ -50,6 +50,7 @@ mod key;
 #[cfg(feature = "persistence")]
 mod key_type;
 mod kind;
+mod latency;
 #[cfg_attr(not(feature = "persistence"), allow(dead_code))]
 mod light;
 mod locate;

@@ -49,6 +49,10 @@ fn read<K, M>(inner: &Inner<K, M>) -> Vec<MetricFamily> {
             .sum();
         ended.push([kind(), ("reason", reason.into())], count as f64);
     }
+    let latency = |name: &'static str, help, quantile| {
+        let seconds = inner.latency.quantile(quantile).as_secs_f64();
+        MetricFamily::gauge(name, help).sample([kind()], seconds)
+    };
     vec![
         gauge("entities_awake", "Active entities.", |f| f.awake.get()),
         gauge(
@@ -85,6 +89,16 @@ fn read<K, M>(inner: &Inner<K, M>) -> Vec<MetricFamily> {
             f.failed.get()
         }),
         ended,
+        latency(
+            "entities_ask_median_seconds",
+            "Median latency of the recent asks from this process, or 0 if there were none.",
+            0.5,
+        ),
+        latency(
+            "entities_ask_p99_seconds",
+            "99th percentile latency of the recent asks from this process, or 0 if there were none.",
+            0.99,
+        ),
     ]
 }
 
@@ -111,6 +125,19 @@ fn list_actions<K: Key, M: Send + 'static>(inner: &Arc<Inner<K, M>>) -> Vec<Acti
             Ok(text)
         }
     };
+    // For the dashboard: one line for each hot key, with its percentage before a tab.
+    let weak = known.clone();
+    let overview = move |_| {
+        let inner = weak();
+        async move {
+            let busiest = Entities { inner: inner? }.busiest().await;
+            let lines = busiest.iter().take(5).map(|busy| {
+                let percent = (100.0 * busy.share).round();
+                format!("{percent}\t{}\n", abbreviated(&busy.key.text()))
+            });
+            Ok(lines.collect())
+        }
+    };
     let find = move |order: ActionOrder| {
         let inner = known();
         async move {
@@ -127,6 +154,7 @@ fn list_actions<K: Key, M: Send + 'static>(inner: &Arc<Inner<K, M>>) -> Vec<Acti
     vec![
         Action::new(&*path, "show", shows, show),
         Action::new(&*path, "find", finds, find).input("its key", ""),
+        Action::new(&*path, "overview", "", overview).for_programs(),
     ]
 }
 

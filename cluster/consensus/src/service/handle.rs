@@ -97,6 +97,7 @@ impl Consensus {
         if consensus.is_voter() {
             super::metrics::register(&consensus);
             super::health::register(&consensus);
+            super::overview::register(&consensus);
         }
         Ok(consensus)
     }

@@ -16,6 +16,7 @@ mod identity;
 mod leases;
 mod message;
 mod metrics;
+mod overview;
 mod peers;
 mod recover;
 mod rejoin;

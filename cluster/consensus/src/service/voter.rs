@@ -85,10 +85,8 @@ pub(crate) async fn run(stop: Stop, consensus: Consensus) -> Result<(), Failure>
 
 /// Runs the voter until the child is to stop (`None`), or until the voter fails.
 async fn vote(stop: &Stop, consensus: &Consensus, voter: Arc<Voter>) -> Option<Failure> {
-    let actor = stop
-        .cx
-        .system()
-        .spawn(Ingress(voter.clone(), Arc::default()));
+    let ingress = Ingress(voter.clone(), Arc::default());
+    let actor = treewarden_cluster::internal::spawn(stop.cx.system(), "consensus/ingress", ingress);
     let exposed = voter.node.expose(TARGET, &actor);
     let registration = Registration {
         actor,
@@ -214,6 +212,7 @@ impl Voter {
         }
         let mut changes = self.engine.status_changes();
         let (mut warned, mut log) = (None, StatusLog::default());
+        let mut wait_log = WaitLog::default();
         loop {
             let status = changes.borrow_and_update().clone();
             if status.role == Role::Stopped {
@@ -247,6 +246,7 @@ impl Voter {
             if let Standing::Bootstraps(all) = &standing {
                 self.bootstrap(all).await;
             }
+            wait_log.note(&standing);
             self.set_standing(standing);
             tokio::select! {
                 changed = changes.changed() => if changed.is_err() {
@@ -317,13 +317,38 @@ impl Voter {
         }
         match &standing {
             Standing::Votes => tracing::info!("this node is a voter of the Raft store"),
-            Standing::Bootstraps(_) => {}
-            Standing::Waits(waits) => {
-                tracing::info!("the voter is waiting: {waits}");
-            }
+            Standing::Bootstraps(_) | Standing::Waits(_) => {}
             Standing::Refused(refused) => tracing::error!("{refused}"),
         }
         *before = standing;
+    }
+}
+
+/// Logs why a voter is waiting, once the reason has lasted.
+///
+/// While the first voter bootstraps a new store, the others briefly see a store that they are not
+/// part of. The message for that reason suggests a recovery, which would be wrong then.
+#[derive(Default)]
+struct WaitLog {
+    reason: String,
+    /// When to log the reason. `None` if it has been logged.
+    due: Option<Instant>,
+}
+
+impl WaitLog {
+    const DELAY: Duration = Duration::from_secs(3);
+
+    fn note(&mut self, standing: &Standing) {
+        let Standing::Waits(waits) = standing else {
+            *self = Self::default();
+            return;
+        };
+        let (reason, now) = (waits.to_string(), Instant::now());
+        if reason != self.reason {
+            (self.reason, self.due) = (reason, Some(now + Self::DELAY));
+        } else if self.due.take_if(|due| *due <= now).is_some() {
+            tracing::info!("the voter is waiting: {reason}");
+        }
     }
 }
 

@@ -212,7 +212,8 @@ impl Node {
         let seed = RandomState::new().build_hasher().finish();
         let replica = Replica::new(agent.id(), groups::SYNC_INTERVAL, seed);
         let directory = Directory::new(replica, links.weak());
-        let directory_actor = system.spawn(DirectoryActor(directory.clone()));
+        let directory_actor =
+            crate::internal::spawn(system, "node/directory", DirectoryActor(directory.clone()));
         if let Err(error) = links.expose(groups::TARGET, &directory_actor) {
             unreachable!("nothing is exposed yet: {error}");
         }

@@ -65,6 +65,8 @@ pub(crate) struct Peer {
     stop: StopSender,
     signals: Signals,
     state: Mutex<State>,
+    /// When unsent messages were last logged as a warning.
+    warned_at: Mutex<Option<Instant>>,
 }
 
 impl Peer {
@@ -84,6 +86,7 @@ impl Peer {
             stop: watch::Sender::new(None),
             signals: Signals::default(),
             state: Mutex::new(State::new()),
+            warned_at: Mutex::default(),
         })
     }
 
@@ -308,7 +311,19 @@ impl Peer {
     fn note_unsent(&self, messages: u64, why: &LinkError) {
         if messages > 0 {
             self.counters.add(LinkCount::MessagesUnsent, messages);
-            tracing::warn!(node = %self.id, messages, %why, "messages were not sent: there is no link");
+            // Every failed dial ends here, so a lost node would fill the log.
+            const WARN_EVERY: Duration = Duration::from_secs(60);
+            const TEXT: &str = "messages were not sent: there is no link";
+            let mut warned_at = self.warned_at.locked();
+            let is_due = warned_at.is_none_or(|at| at.elapsed() >= WARN_EVERY);
+            if is_due {
+                *warned_at = Some(Instant::now());
+            }
+            drop(warned_at);
+            match is_due {
+                true => tracing::warn!(node = %self.id, messages, %why, "{TEXT}"),
+                false => tracing::debug!(node = %self.id, messages, %why, "{TEXT}"),
+            }
         }
     }
 

@@ -44,7 +44,8 @@ pub(crate) fn expose(catalog: &Arc<Catalog>) -> Result<Option<Exposed>, Failure>
         return Ok(None);
     }
     let node = &catalog.state.node;
-    let server = node.system().spawn(Server(catalog.clone()));
+    let name = format!("{}/catalog", catalog.state.control_name());
+    let server = treewarden_cluster::internal::spawn(node.system(), &name, Server(catalog.clone()));
     Exposed::new(node, catalog.target(), server).map(Some)
 }
 

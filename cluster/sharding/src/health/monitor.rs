@@ -12,6 +12,8 @@ use crate::shared::Shared;
 use crate::table::Range;
 
 const INTERVAL: Duration = Duration::from_secs(1);
+/// A node may wait this long for its first session before that is logged as a problem.
+const FIRST_SESSION_WITHIN: Duration = Duration::from_secs(15);
 
 /// The results of the latest check.
 #[derive(Clone, Debug, Default)]
@@ -30,6 +32,7 @@ pub(crate) async fn monitor(shared: &Shared) {
     let mut stream = Stream::new(misdirected());
     let mut unsettled_since = BTreeMap::new();
     let mut logged = BTreeSet::new();
+    let mut starting_until = Instant::now() + FIRST_SESSION_WITHIN;
     loop {
         sleep(INTERVAL).await;
         let now = Instant::now();
@@ -37,7 +40,10 @@ pub(crate) async fn monitor(shared: &Shared) {
             stuck: find_stuck(shared, now, &mut unsettled_since),
             is_misdirected: stream.sample(misdirected()),
         };
-        log_changes(shared, &mut logged);
+        if state.session().is_some() {
+            starting_until = now;
+        }
+        log_changes(shared, &mut logged, now < starting_until);
     }
 }
 
@@ -59,12 +65,12 @@ fn find_stuck(shared: &Shared, now: Instant, since: &mut BTreeMap<Range, Instant
     stuck
 }
 
-fn log_changes(shared: &Shared, logged: &mut BTreeSet<(String, Cause)>) {
+fn log_changes(shared: &Shared, logged: &mut BTreeSet<(String, Cause)>, is_starting: bool) {
     let mut current = BTreeSet::new();
     for (cause, problem) in problems(shared) {
         // Refusals are logged where they are found.
         let key = (problem.component.clone(), cause);
-        if cause == Cause::Refusals {
+        if cause == Cause::Refusals || (cause == Cause::NoSession && is_starting) {
             continue;
         }
         if !logged.contains(&key) {

@@ -314,7 +314,8 @@ pub(crate) fn expose_types(
 ) -> Result<Exposed, Failure> {
     let describe = |kind: &Arc<dyn AnyKind>| (kind.name().to_owned(), kind.message_type());
     let server = Server(kinds.iter().map(describe).collect());
-    let server = state.node.system().spawn(server);
+    let name = format!("{}/types", state.control_name());
+    let server = treewarden_cluster::internal::spawn(state.node.system(), &name, server);
     Exposed::new(&state.node, server_name(state), server)
 }
 

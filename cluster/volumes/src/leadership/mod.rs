@@ -91,7 +91,7 @@ async fn transfer(shared: &Shared, volume: u16, to: u64) -> Option<()> {
     {
         return None;
     }
-    tracing::info!(
+    tracing::debug!(
         volume,
         to = node,
         "transferring the leadership of a volume to balance the load"

@@ -118,10 +118,11 @@ impl Operate {
         order.by = name_of(&order.by);
         let offered = self.actions(path);
         let Some(action) = offered.iter().find(|action| action.verb == verb) else {
+            let shown = offered.iter().filter(|action| !action.is_for_programs);
             return Err(ActError::Unknown {
                 path: path.into(),
                 verb: verb.into(),
-                offered: offered.iter().map(|action| action.verb).collect(),
+                offered: shown.map(|action| action.verb).collect(),
             });
         };
         if action.is_for_programs {

@@ -10,7 +10,7 @@ use crate::{
     rows::{Row, Rows},
 };
 
-pub(super) fn time(at: SystemTime) -> u64 {
+pub(crate) fn time(at: SystemTime) -> u64 {
     let since = at.duration_since(UNIX_EPOCH).unwrap_or_default();
     since.as_millis() as u64
 }
@@ -54,6 +54,9 @@ fn finding(finding: &Finding) -> Value {
             None => about(since),
         }),
         "drags": finding.drags.iter().map(|path| &**path).collect::<Vec<_>>(),
+        "count": finding.count,
+        "alike": finding.alike.iter().map(|path| &**path).collect::<Vec<_>>(),
+        "caused_by": finding.caused_by.as_deref(),
         "remedy": finding.remedy,
         "event": finding.event,
         "before": finding.before.as_ref().map(event),
@@ -132,6 +135,7 @@ fn row(row: &Row) -> Value {
         "path": &*row.path,
         "kind": row.kind,
         "state": row.state,
+        "collapsed": row.is_collapsed,
         "below": row.below,
         "waiting": row.waiting,
         "queued": row.queued,

@@ -1,7 +1,8 @@
 //! The dashboard's static files and its read API.
 //!
 //! `/api/state` returns all sections once, and `/api/stream` then sends their changes as
-//! server-sent events. `/api/events` filters the retained events, and `/api/audit` runs the audit.
+//! server-sent events. `/api/events` filters the retained events, `/api/audit` runs the audit, and
+//! `/api/entity` looks up a key.
 
 mod json;
 mod stream;
@@ -19,7 +20,8 @@ use serde::Deserialize;
 use serde_json::json;
 use treewarden_runtime::{Setup, Severity};
 
-use crate::{Cursor, Operate, rows::Wanted};
+pub(crate) use self::json::time as unix_millis;
+use crate::{Cursor, Operate, rows::Wanted, service};
 
 /// How many events are sent at a time.
 const EVENTS_MAX: usize = 200;
@@ -27,7 +29,7 @@ const EVENTS_MAX: usize = 200;
 /// The longest text that is looked for.
 const TEXT_MAX: usize = 200;
 
-const FILES: [(&str, &str, &str); 6] = [
+const FILES: [(&str, &str, &str); 7] = [
     (
         "/icon.svg",
         "image/svg+xml",
@@ -54,6 +56,11 @@ const FILES: [(&str, &str, &str); 6] = [
         include_str!("assets/actions.js"),
     ),
     (
+        "/service.js",
+        "text/javascript; charset=utf-8",
+        include_str!("assets/service.js"),
+    ),
+    (
         "/audit.js",
         "text/javascript; charset=utf-8",
         include_str!("assets/audit.js"),
@@ -67,6 +74,7 @@ pub(crate) fn api(operate: &Operate) -> Router {
         .route("/api/stream", get(stream::stream))
         .route("/api/events", get(events))
         .route("/api/audit", get(audit))
+        .route("/api/entity", get(entity))
         .with_state(operate.clone())
 }
 
@@ -131,6 +139,24 @@ async fn state(State(operate): State<Operate>, Query(view): Query<View>) -> Resp
                 .into(),
         ),
         Err(wrong) => bad(wrong),
+    }
+}
+
+/// The entity to look up.
+#[derive(Debug, Deserialize)]
+struct EntityQuery {
+    r#type: String,
+    key: String,
+}
+
+async fn entity(State(operate): State<Operate>, Query(query): Query<EntityQuery>) -> Response {
+    match service::look_up(&operate, &query.r#type, &query.key).await {
+        Some(Ok(lines)) => answer(&json!({ "lines": lines })),
+        Some(Err(error)) => answer(&json!({ "error": format!("{error:#}") })),
+        None => {
+            let text = format!("this node has no entity type {:?}\n", query.r#type);
+            (StatusCode::NOT_FOUND, text).into_response()
+        }
     }
 }
 

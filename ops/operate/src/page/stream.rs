@@ -107,6 +107,7 @@ pub(super) struct Viewer {
     lookout: Option<Lookout>,
     rows_due: Instant,
     verdict_due: Instant,
+    service_due: Instant,
 }
 
 impl Viewer {
@@ -124,6 +125,7 @@ impl Viewer {
             lookout: Some(Lookout::default()),
             rows_due: now,
             verdict_due: now,
+            service_due: now,
         }
     }
 
@@ -144,6 +146,7 @@ impl Viewer {
         self.look_at_figures(&mut sections).await;
         self.look_at_events(&mut sections).await;
         self.look_at_rows(&mut sections).await;
+        self.poll_service(&mut sections).await;
         sections
     }
 
@@ -200,6 +203,16 @@ impl Viewer {
         let all = self.operate.events(Cursor::default()).events;
         let verdict = Diagnosis::of(reading, &all, &ready, SystemTime::now());
         self.tell(sections, "verdict", json::verdict(&verdict));
+    }
+
+    async fn poll_service(&mut self, sections: &mut Map<String, Value>) {
+        if Instant::now() < self.service_due {
+            return;
+        }
+        let service = serde_json::json!(self.operate.service().await);
+        // It takes a reading, so it must not be due before the next one.
+        self.service_due = self.figures_due.max(Instant::now() + ROWS_EVERY);
+        self.tell(sections, "service", service);
     }
 
     async fn look_at_rows(&mut self, sections: &mut Map<String, Value>) {

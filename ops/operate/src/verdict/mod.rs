@@ -3,6 +3,7 @@
 //! It is a pure function of events, metrics and health. A root cause precedes its consequences.
 
 mod figures;
+mod grouping;
 #[cfg(test)]
 mod tests;
 mod trouble;
@@ -18,7 +19,8 @@ const FINDINGS_MAX: usize = 20;
 #[derive(Clone, Debug, Default, PartialEq)]
 #[non_exhaustive]
 pub struct Diagnosis {
-    /// The problems, the most important first. It is empty if the system is healthy.
+    /// The problems, root causes first and then by importance. Identical problems are merged. It is
+    /// empty if the system is healthy.
     pub findings: Vec<Finding>,
     /// The most recent resolved failure, if there is no current problem.
     pub last: Option<Event>,
@@ -44,6 +46,12 @@ pub struct Finding {
     pub event: Option<u64>,
     /// A change shortly before the problem, such as a release, a membership change or an action.
     pub before: Option<Event>,
+    /// The number of children or components that have this problem, including [`path`](Self::path).
+    pub count: usize,
+    /// Up to 20 of the other paths that have this problem.
+    pub alike: Vec<Arc<str>>,
+    /// The path of an earlier finding that probably causes this one, such as a lost node.
+    pub caused_by: Option<Arc<str>>,
 }
 
 impl Finding {
@@ -57,6 +65,9 @@ impl Finding {
             remedy,
             event: None,
             before: None,
+            count: 1,
+            alike: Vec::new(),
+            caused_by: None,
         }
     }
 }
@@ -80,6 +91,7 @@ impl Diagnosis {
         }
         findings.extend(others);
         findings.extend(health_problems(ready, false, now));
+        let mut findings = grouping::grouped(findings, reading);
         findings.truncate(FINDINGS_MAX);
         let last = match findings.is_empty() {
             true => events

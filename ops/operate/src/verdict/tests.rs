@@ -204,3 +204,69 @@ fn crashed_child_is_down_only_while_it_exists_and_does_not_run() {
     // Its tree has ended.
     assert!(!scene.verdict_with(2, &reading(2)).is_well());
 }
+
+fn report(problems: Vec<treewarden_runtime::HealthProblem>) -> Report {
+    let mut report = Report::ok();
+    crate::health::Problems::default().add_to(&mut report, problems, std::time::Instant::now());
+    report
+}
+
+#[test]
+fn identical_failures_are_one_finding_and_a_different_error_is_another() {
+    let mut scene = Scene::default();
+    for number in 0..40 {
+        scene.tell(
+            1,
+            &format!("/app/pool{number}/worker"),
+            "child.exited",
+            "failed",
+        );
+    }
+    scene.tell(2, "/app/mail", "child.exited", "panicked");
+    let findings = scene.verdict(3).findings;
+    let counts: Vec<_> = findings
+        .iter()
+        .map(|it| (it.count, it.alike.len()))
+        .collect();
+    assert_eq!(counts, [(40, 20), (1, 0)]);
+    assert_eq!(&*findings[1].path, "/app/mail");
+}
+
+#[test]
+fn lost_node_comes_before_the_problems_that_it_may_explain() {
+    use treewarden_runtime::HealthProblem;
+    let failing = |store| {
+        HealthProblem::degraded("projection/totals", "the read model is failing").with_detail(store)
+    };
+    let ready = report(vec![
+        HealthProblem::not_ready("catalog", "the prices are not loaded"),
+        HealthProblem::not_ready("sharding/shop", "this node has no session"),
+        failing("in one store"),
+        failing("in another store"),
+        HealthProblem::degraded("consensus", "the voter cannot reach a majority"),
+    ]);
+    let mut scene = Scene::default();
+    let findings = |scene: &Scene, second| -> Vec<String> {
+        let events = scene.0.since(Cursor::default()).events;
+        let verdict = Diagnosis::of(&reading(0), &events, &ready, at(second));
+        let line = |it: &Finding| match &it.caused_by {
+            Some(root) => format!("{} by {root}", it.path),
+            None => it.path.to_string(),
+        };
+        verdict.findings.iter().map(line).collect()
+    };
+    let by_layer = ["catalog", "consensus", "sharding/shop", "projection/totals"];
+    assert_eq!(findings(&scene, 1), by_layer);
+
+    scene.tell(100, "member/b", "member.unreachable", "");
+    let expected = [
+        "member/b",
+        "consensus by member/b",
+        "sharding/shop by member/b",
+        "projection/totals by member/b",
+        "catalog",
+    ];
+    assert_eq!(findings(&scene, 101), expected);
+    // The problems of this report start at the time of the verdict.
+    assert_eq!(findings(&scene, 4000)[4], "projection/totals");
+}

@@ -125,6 +125,12 @@ impl Browser {
         text.as_str().unwrap_or_default().to_owned()
     }
 
+    /// Waits until the first element that matches the selector shows this text.
+    pub(crate) async fn until_text(&self, selector: &str, text: &str) {
+        let shows = async || self.text(selector).await.contains(text);
+        until_async(&format!("{selector} shows {text:?}"), shows).await;
+    }
+
     /// Presses keys one after the other, in whatever has the focus.
     pub(crate) async fn press(&self, keys: &str) {
         let actions: Vec<_> = keys

@@ -1,5 +1,6 @@
 //! What the tests share: a service to look at, and a client that says what it sends.
 
+pub(crate) mod app;
 pub(crate) mod browser;
 pub(crate) mod counter;
 

@@ -1,6 +1,7 @@
 //! Drills: the situation of each section of `docs/RUNBOOK.md` is made in a small real service, its steps are followed, and it is well again.
 
 mod alerts;
+mod deliveries;
 mod events;
 mod findings;
 mod health;
@@ -11,7 +12,8 @@ mod watch;
 use crate::common::read;
 
 /// Where drills are. Those that need certificates, stores or faults are beside what makes them.
-const FILES: [&str; 7] = [
+const FILES: [&str; 8] = [
+    "ops/operate/tests/drills/deliveries.rs",
     "ops/operate/tests/drills/health.rs",
     "ops/operate/tests/drills/stores.rs",
     "ops/operate/tests/drills/replication.rs",

@@ -18,6 +18,7 @@ mod tests;
 
 use std::fmt;
 use std::marker::PhantomData;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime};
 
@@ -195,7 +196,14 @@ impl<K: Key, R: Stored + Send + 'static> Reminders<K, R> {
     {
         let (reminders, outcomes) = Self::unstarted(name, store, entities);
         let scheduler = Scheduler::<K, M, R>::new(entities.clone(), outcomes.clone(), clock::now);
-        let running = KillOnDrop(system.spawn(scheduler), outcomes);
+        // The path groups the schedulers on the dashboard. They need no entry in the registry.
+        static SPAWNED: AtomicU64 = AtomicU64::new(1);
+        let number = SPAWNED.fetch_add(1, Ordering::Relaxed);
+        let path = format!("$reminders/{name}#{number}");
+        let scheduler = system.spawn_named(&*path, scheduler);
+        let scheduler = scheduler.expect("the number makes the name unique");
+        system.registry().unregister(&path);
+        let running = KillOnDrop(scheduler, outcomes);
         reminders.scheduler.get_or_init(|| running.0.clone());
         (reminders, async move {
             running.0.closed().await;

@@ -249,7 +249,12 @@ impl StoreOptions {
         };
         let (log, opened) = Log::open_unless(cancellation, storage, opening).await?;
         let (shared, epoch) = (log.shared().clone(), log.epoch());
-        tracing::info!(store = %shared.store, position = log.position(), scanned = opened.scanned, "opened a store");
+        let (store, position, scanned) = (&shared.store, log.position(), opened.scanned);
+        // A node opens hundreds of stores with fencing tokens, one for each of its ranges.
+        match self.is_internal || self.token.is_some() {
+            true => tracing::debug!(%store, position, scanned, "opened a store"),
+            false => tracing::info!(%store, position, scanned, "opened a store"),
+        }
         let queue = Arc::new(Queue::new(self.queue_bytes));
         let counters = Arc::new(Counters::default());
         let (durable, watching) = watch::channel(log.position());

@@ -87,22 +87,44 @@ function showVerdict({ findings, last }) {
   } else {
     const since = Math.min(...findings.map((finding) => finding.since ?? Infinity));
     const age = Number.isFinite(since) ? [" for ", make("span", { "data-since": since })] : [];
-    section.replaceChildren(make("h2", {}, "▲ Not well", ...age), ...findings.map(finding));
+    const opened = [...section.querySelectorAll("details[open]")].map((details) => details.dataset.path);
+    const roots = findings.filter((it) => !it.caused_by);
+    const effectsOf = (root) => findings.filter((it) => it.caused_by === root.path && root === roots[0]);
+    section.replaceChildren(make("h2", {}, "▲ Not well", ...age), ...roots.map((root) => finding(root, effectsOf(root))));
+    for (const details of section.querySelectorAll("details")) details.open = opened.includes(details.dataset.path);
   }
   document.title = `${findings.length ? "▲" : "✓"} ${$("#system").textContent}`;
   showAges();
 }
 
-function finding(it) {
+/** Lists a few paths, and counts the rest. */
+function some(paths, all = paths.length) {
+  const shown = paths.slice(0, 8);
+  return shown.join(", ") + (all > shown.length ? ` and ${count(all - shown.length)} more` : "");
+}
+
+/** Returns the title of a finding, and its details. */
+function findingParts(it) {
   const facts = make("dl");
   const fact = (name, ...text) => facts.append(make("dt", {}, name), make("dd", {}, ...text));
+  if (it.count > 1) fact("same problem", some(it.alike, it.count - 1));
   if (it.since) fact("since", clock(it.since));
   if (it.before) fact("preceded by", `${clock(it.before.at)} ${it.before.path} ${it.before.text}`);
-  if (it.drags.length) fact("also affects", it.drags.join(", "));
+  if (it.drags.length) fact("also affects", some(it.drags));
   fact("fix", it.remedy);
   const known = it.path.startsWith("/") ? make("a", { href: linkTo({ search: it.path.replace(/\*$/, "") }) }, it.path) : it.path;
-  return make("div", { class: "finding" }, make("h3", {}, known, " ", it.what),
-    it.error && it.error !== it.what ? make("p", { class: "error" }, it.error) : null, facts);
+  const others = it.count > 1 ? make("span", { class: "times" }, `and ${count(it.count - 1)} more`) : null;
+  return [[known, " ", it.what, " ", others], [it.error && it.error !== it.what ? make("p", { class: "error" }, it.error) : null, facts]];
+}
+
+function finding(it, effects) {
+  const [title, details] = findingParts(it);
+  const lines = effects.map((effect) => {
+    const [title, details] = findingParts(effect);
+    return make("details", { "data-path": effect.path }, make("summary", {}, ...title), ...details);
+  });
+  const list = lines.length ? make("div", { class: "effects" }, make("p", { class: "quiet" }, "Probable effects"), ...lines) : null;
+  return make("div", { class: "finding" }, make("h3", {}, ...title), ...details, list);
 }
 
 function showAges() {
@@ -204,19 +226,18 @@ function drawChart(chart, { value, text }, seen, x, now) {
   chart.querySelector("output").textContent = pointed != null && shown ? `${figure} at ${clock(shown[0])}` : figure;
 }
 
-// The cluster.
-
-function showCluster(nodes) {
-  $("#cluster").hidden = !nodes.length;
-  const member = (name, state, note) => make("li", {}, name, note ?? "", " ",
-    make("span", { class: `state ${state === "alive" ? "alive" : "trouble"}` }, state), " ", actButton(note ? "node" : `member/${name}`));
-  $("#cluster ul").replaceChildren(...nodes.flatMap((node) =>
-    [member(node.name, node.state, " (this node)"), ...node.members.map(([name, state]) => member(name, state))]));
-}
-
 // The tree. While somebody points at it or is in it with the keyboard, rows stay where they are.
 
-function showTree({ all, rows }) {
+let tree = { all: 0, rows: [] };
+let showsInternal = false;
+
+function showTree() {
+  const { all } = tree;
+  const internal = tree.rows.filter((row) => row.collapsed);
+  const rows = tree.rows.filter((row) => showsInternal || !row.collapsed);
+  $("#internal").hidden = !internal.length;
+  $("#internal").setAttribute("aria-expanded", showsInternal);
+  $("#internal").textContent = `${showsInternal ? "▾" : "▸"} Treewarden's own actors (${internal.length === 1 ? "1 group" : `${internal.length} groups`})`;
   const body = $("#tree tbody");
   const known = new Map([...body.children].map((row) => [row.dataset.path, row]));
   const isHeld = $("#tree table").matches(":hover, :focus-within");
@@ -226,17 +247,17 @@ function showTree({ all, rows }) {
     return fillRow(line, row);
   });
   if (!isSame) body.replaceChildren(...shown);
-  const left = all - rows.length;
+  const left = all - tree.rows.length;
   const emptyText = place.search ? "No path contains this text." : "There are no children.";
   $("#more").textContent = left > 0 ? `and ${count(left)} more with fewer failures and less load; use the search to find them` : all ? "" : emptyText;
 }
 
 function fillRow(line, row) {
-  const isGroup = row.kind.startsWith("supervisor");
+  const isGroup = row.kind.startsWith("supervisor") || row.kind === "component";
   const text = JSON.stringify(row);
   if (line.dataset.text === text) return line;
   line.dataset.text = text;
-  const name = place.search ? row.path : row.path.split("/").at(-1);
+  const name = place.search ? row.path : row.path.slice(place.below.replace(/\/$/, "").length + 1);
   const target = isGroup ? { below: row.path } : { search: row.path };
   const note = isGroup ? `${count(row.below)} below` : row.kind === "actor" ? "" : row.kind;
   const isUp = row.state === "running" || row.state === "alive";
@@ -378,8 +399,11 @@ function tell(news) {
     showEvents();
   }
   if (news.verdict) showVerdict(news.verdict);
-  if (news.cluster) showCluster(news.cluster);
-  if (news.tree) showTree(news.tree);
+  if (news.service) showService(news.service);
+  if (news.tree) {
+    tree = news.tree;
+    showTree();
+  }
   drawFigures();
 }
 
@@ -425,6 +449,10 @@ $("#older").addEventListener("click", () => {
   const shown = [...events.values()].filter(isWanted).map((event) => event.number);
   askEvents(Math.min(...shown));
 });
+$("#internal").addEventListener("click", () => {
+  showsInternal = !showsInternal;
+  showTree();
+});
 $("#span").addEventListener("change", drawFigures);
 $(".charts").addEventListener("pointermove", (event) => {
   const box = event.target.closest(".chart")?.querySelector("svg").getBoundingClientRect();
@@ -449,4 +477,5 @@ setInterval(() => {
   showAges();
 }, 1000);
 setInterval(() => document.hidden || drawFigures(), 5000);
-go();
+// The other scripts must have run before the first update arrives.
+document.addEventListener("DOMContentLoaded", go);

@@ -1,0 +1,252 @@
+//! Renders the views of a stateful service. A view without data is left out.
+
+use std::{
+    fmt::Write as _,
+    time::{SystemTime, UNIX_EPOCH},
+};
+
+use serde_json::Value;
+
+use crate::escape;
+
+pub(super) fn render(text: &mut String, service: &Value) {
+    entities(text, service);
+    work(text, service);
+    cluster(text, service);
+    backups(text, service);
+}
+
+/// Returns whether [`render`] shows the nodes. An older service does not report them this way.
+pub(super) fn has_nodes(service: &Value) -> bool {
+    !list(&service["nodes"]).is_empty()
+}
+
+fn entities(text: &mut String, service: &Value) {
+    let mut line = |[name, active, rate, median, p99, queued, failures]: [&str; 7], note: &str| {
+        let numbers = format!("{active:>8} {rate:>9} {median:>8} {p99:>8} {queued:>7}");
+        let _ = writeln!(text, "{name:<24} {numbers} {failures:>9}{note}");
+    };
+    for (index, it) in list(&service["entities"]).iter().enumerate() {
+        if index == 0 {
+            let title = format!("\n{:<24}", "ENTITIES");
+            line(
+                [
+                    &title, "active", "msgs/s", "median", "p99", "queued", "failures",
+                ],
+                "",
+            );
+        }
+        let hot = list(&it["hot_keys"]).iter().take(3);
+        let hot: Vec<_> = hot
+            .map(|hot| format!("{} ({}%)", name(&hot["key"]), number(&hot["percent"])))
+            .collect();
+        let mut note = String::new();
+        if number(&it["down"]) > 0 {
+            let _ = write!(note, "\n  down after failures: {}", number(&it["down"]));
+        }
+        if !hot.is_empty() {
+            let _ = write!(note, "\n  hottest: {}", hot.join(", "));
+        }
+        let cells = [
+            name(&it["name"]),
+            number(&it["active"]).to_string(),
+            it["rate"]
+                .as_f64()
+                .map_or("-".into(), |rate| format!("{rate:.1}")),
+            duration(&it["median"]),
+            duration(&it["p99"]),
+            number(&it["queued"]).to_string(),
+            number(&it["failed"]).to_string(),
+        ];
+        line(cells.each_ref().map(String::as_str), &note);
+    }
+}
+
+fn work(text: &mut String, service: &Value) {
+    let queues = list(&service["queues"]).iter().map(|it| {
+        let problems = counts(it, &[("failing", "failing"), ("dead_letters", "dead")]);
+        (
+            name(&it["name"]),
+            joined(problems, "working"),
+            &it["pending"],
+            &it["lag"],
+        )
+    });
+    let read_models = list(&service["read_models"]).iter().map(|it| {
+        let title = format!("read-model/{}", name(&it["name"]));
+        (title, name(&it["state"]), &it["backlog"], &it["lag"])
+    });
+    for (index, (title, state, backlog, lag)) in queues.chain(read_models).enumerate() {
+        if index == 0 {
+            let _ = writeln!(
+                text,
+                "\n{:<38} {:<22} {:>8} {:>8}",
+                "BACKGROUND WORK", "state", "backlog", "lag"
+            );
+        }
+        let (backlog, lag) = (number(backlog), duration(lag));
+        let _ = writeln!(text, "{title:<38} {state:<22} {backlog:>8} {lag:>8}");
+    }
+}
+
+fn cluster(text: &mut String, service: &Value) {
+    for (index, node) in list(&service["nodes"]).iter().enumerate() {
+        if index == 0 {
+            let _ = writeln!(
+                text,
+                "\n{:<24} {:<13} {:<12} {:>7} {:>9} {:>9}",
+                "CLUSTER", "state", "Raft store", "ranges", "replicas", "leads"
+            );
+        }
+        let local = if node["is_local"] == true {
+            " (this node)"
+        } else {
+            ""
+        };
+        let title = name(&node["name"]) + local;
+        let role = node["role"].as_str().map_or("-".into(), escape::line);
+        let replicas = match (
+            number(&node["replicas"]),
+            number(&node["replicas_unavailable"]),
+        ) {
+            (all, 0) => all.to_string(),
+            (all, lost) => format!("{} of {all}", all.saturating_sub(lost)),
+        };
+        let (state, ranges, led) = (
+            name(&node["state"]),
+            number(&node["ranges"]),
+            number(&node["volumes_led"]),
+        );
+        let _ = writeln!(
+            text,
+            "{title:<24} {state:<13} {role:<12} {ranges:>7} {replicas:>9} {led:>9}"
+        );
+    }
+    for it in list(&service["shardings"]) {
+        let mut states = counts(it, &[("unowned", "without an owner"), ("stuck", "stuck")]);
+        states.extend(list(&it["moves"]).iter().map(|it| {
+            let (from, to) = (name(&it["from"]), name(&it["to"]));
+            format!("{} moving from {from} to {to}", number(&it["ranges"]))
+        }));
+        let (all, states) = (list(&it["owners"]).len(), joined(states, "none moving"));
+        let _ = writeln!(text, "  {all} ranges of {}: {states}", name(&it["name"]));
+    }
+    for it in list(&service["volumes"]) {
+        let states = [
+            ("leaderless", "without a leader"),
+            ("degraded", "missing a replica"),
+            ("changing", "moving a replica"),
+        ];
+        let all = number(&it["count"]);
+        let calm = if all > 0 {
+            "fully replicated"
+        } else {
+            "waiting for nodes"
+        };
+        let states = joined(counts(it, &states), calm);
+        let _ = writeln!(text, "  {all} volumes of {}: {states}", name(&it["name"]));
+    }
+}
+
+fn backups(text: &mut String, service: &Value) {
+    let now = SystemTime::now()
+        .duration_since(UNIX_EPOCH)
+        .unwrap_or_default();
+    let ago = |at: &Value| match at.as_f64() {
+        Some(at) => format!(
+            "{} ago",
+            seconds((now.as_secs_f64() - at / 1e3).max(0.0).round())
+        ),
+        None => "never".into(),
+    };
+    for (index, it) in list(&service["backups"]).iter().enumerate() {
+        if index == 0 {
+            *text += "\nBACKUPS\n";
+        }
+        let (title, newest, drilled) = (name(&it["name"]), ago(&it["newest"]), ago(&it["drilled"]));
+        let _ = writeln!(
+            text,
+            "  {title}: last backup {newest}, last restore drill {drilled}"
+        );
+    }
+}
+
+fn list(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}
+
+fn number(value: &Value) -> u64 {
+    value.as_u64().unwrap_or(0)
+}
+
+fn name(value: &Value) -> String {
+    escape::line(value.as_str().unwrap_or_default())
+}
+
+/// Describes the fields that are not zero.
+fn counts(value: &Value, fields: &[(&str, &str)]) -> Vec<String> {
+    let fields = fields
+        .iter()
+        .map(|(field, text)| (number(&value[field]), text));
+    let fields = fields.filter(|(count, _)| *count > 0);
+    fields
+        .map(|(count, text)| format!("{count} {text}"))
+        .collect()
+}
+
+fn joined(states: Vec<String>, otherwise: &str) -> String {
+    match states.is_empty() {
+        true => otherwise.into(),
+        false => states.join(", "),
+    }
+}
+
+fn duration(value: &Value) -> String {
+    value.as_f64().map_or("-".into(), seconds)
+}
+
+fn seconds(seconds: f64) -> String {
+    match seconds {
+        0.0 => "0 s".into(),
+        ..0.001 => format!("{:.0} us", seconds * 1e6),
+        ..0.01 => format!("{:.1} ms", seconds * 1e3),
+        ..1.0 => format!("{:.0} ms", seconds * 1e3),
+        ..10.0 => format!("{seconds:.1} s"),
+        ..120.0 => format!("{seconds:.0} s"),
+        ..7200.0 => format!("{:.0} min", seconds / 60.0),
+        ..172_800.0 => format!("{:.0} h", seconds / 3600.0),
+        _ => format!("{:.0} days", seconds / 86_400.0),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn keys_cannot_control_the_terminal_and_empty_views_are_left_out() {
+        let hot = json!([{ "key": "\u{1b}[2J\u{202e}a", "percent": 40 }]);
+        let service = json!({
+            "entities": [{ "name": "carts", "active": 3, "p99": 0.0123, "hot_keys": hot }],
+            "queues": [],
+            "backups": [{ "name": "shop" }],
+        });
+        let mut text = String::new();
+        render(&mut text, &service);
+        assert!(
+            text.contains(r"hottest: \u{1b}[2J\u{202e}a (40%)"),
+            "{text}"
+        );
+        assert!(
+            text.contains("12 ms") && text.contains("shop: last backup never"),
+            "{text}"
+        );
+        assert!(
+            !text.contains("CLUSTER") && !text.contains("BACKGROUND"),
+            "{text}"
+        );
+        assert!(text.lines().all(|line| line.len() <= 80), "{text}");
+    }
+}

@@ -1,0 +1,19 @@
+//! Internal API for the other cluster crates, which can change in any version.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use treewarden_runtime::{Actor, ActorRef, System};
+
+/// Spawns one of Treewarden's own actors at the path `/$NAME#NUMBER`.
+///
+/// `name` starts with the component, as in `sharding/shop/control`. The dashboard groups the actors
+/// by that first segment. The number keeps the path unique when a component restarts.
+pub fn spawn<A: Actor>(system: &System, name: &str, actor: A) -> ActorRef<A::Msg> {
+    static SPAWNED: AtomicU64 = AtomicU64::new(1);
+    let name = format!("${name}#{}", SPAWNED.fetch_add(1, Ordering::Relaxed));
+    let actor = system.spawn_named(&*name, actor);
+    let actor = actor.expect("the number makes the name unique");
+    // The registry would keep the actor alive, and list it among the user's names.
+    system.registry().unregister(&name);
+    actor
+}

@@ -1,0 +1,170 @@
+"use strict";
+// The views of a stateful service. A view without data is hidden. `make` escapes all text.
+
+/** A delivery or a read model that is this many seconds behind is marked, as by the alert rules. */
+const LATE = 300;
+
+function showService({ entities, queues, read_models: readModels, nodes, shardings, volumes, backups }) {
+  const local = nodes.length > 1 && nodes.find((node) => node.is_local);
+  for (const note of document.querySelectorAll(".local")) note.textContent = local ? `on node ${local.name}` : "";
+  showEntities(entities);
+  showWork(queues, readModels);
+  showCluster(nodes, shardings, volumes);
+  showBackups(backups);
+  showAges();
+}
+
+/** Replaces only the cells that have changed, so that a button keeps the focus. */
+function showRows(section, rows) {
+  section.hidden = !rows.length;
+  const body = section.querySelector("tbody");
+  while (body.children.length > rows.length) body.lastChild.remove();
+  rows.forEach((cells, index) => {
+    const row = body.children[index] ?? body.appendChild(make("tr"));
+    cells.forEach((cell, column) => {
+      const old = row.children[column];
+      if (!old) row.append(cell);
+      else if (!old.isEqualNode(cell)) old.replaceWith(cell);
+    });
+  });
+}
+
+const cell = (kind, ...content) => make("td", { class: kind }, ...content);
+const badge = (text, isWell) => make("span", { class: `state ${isWell ? "running" : "trouble"}` }, text);
+const plural = (number, noun) => `${count(number)} ${noun}${number === 1 ? "" : "s"}`;
+
+function duration(seconds) {
+  if (seconds == null) return "–";
+  if (seconds >= 10 || seconds === 0) return span(seconds * 1000);
+  if (seconds >= 0.9995) return `${seconds.toFixed(1)} s`;
+  return seconds >= 0.001 ? `${Number((seconds * 1e3).toPrecision(2))} ms` : `${Number((seconds * 1e6).toPrecision(2))} µs`;
+}
+
+// Entity types.
+
+function showEntities(types) {
+  const select = $("#entities select");
+  const names = types.map((type) => type.name);
+  if (JSON.stringify(names) !== JSON.stringify([...select.options].map((option) => option.value))) {
+    select.replaceChildren(...names.map((name) => make("option", { value: name }, name)));
+  }
+  const hotKey = (type, { key, percent }) => make("button", { type: "button", class: "key", "data-type": type.name, "data-key": key, title: key },
+    make("bdi", {}, key), make("small", {}, `${percent} %`));
+  showRows($("#entities"), types.map((type) => [
+    cell(null, type.name, " ", type.down ? badge(`${count(type.down)} down`) : null),
+    cell("number", count(type.active)),
+    cell("number", type.rate == null ? "–" : count(type.rate)),
+    cell("number wide", duration(type.median)),
+    cell("number", duration(type.p99)),
+    cell("number wide", count(type.queued)),
+    cell("number wide", count(type.failed)),
+    cell("wide keys", ...(type.hot_keys.length ? type.hot_keys.slice(0, 3).map((hot) => hotKey(type, hot)) : [make("small", {}, "none above 1 %")])),
+    cell(null, actButton(`entities/${type.name}`)),
+  ]));
+}
+
+async function lookUp() {
+  const [type, key] = [$("#entities select").value, $("#entities input").value];
+  const response = await api(`entity?${new URLSearchParams({ type, key })}`);
+  const { lines, error } = response?.ok ? await response.json() : { error: await response?.text() ?? "The process did not respond." };
+  $("#lookup").replaceChildren(...(lines?.map((line) => make("p", {}, line)) ?? [make("p", { class: "error" }, error)]));
+  $("#lookup").hidden = false;
+}
+
+$("#entities form").addEventListener("submit", (event) => {
+  event.preventDefault();
+  lookUp();
+});
+$("#entities input").addEventListener("input", () => { $("#lookup").hidden = true; });
+$("#entities tbody").addEventListener("click", (event) => {
+  const button = event.target.closest(".key");
+  if (!button) return;
+  [$("#entities select").value, $("#entities input").value] = [button.dataset.type, button.dataset.key];
+  lookUp();
+});
+
+// Durable messages, outboxes, timers and read models.
+
+function queueRow(queue) {
+  const problems = [queue.failing && `${count(queue.failing)} failing`, queue.dead_letters && plural(queue.dead_letters, "dead letter")].filter(Boolean);
+  if (!problems.length && queue.lag > LATE) problems.push("late");
+  const [kind, name] = queue.name.split(/\/(.*)/s);
+  const hasActions = queue.failing || queue.dead_letters;
+  return [
+    cell(null, name ?? (kind === "messages" ? "durable messages" : kind), " ", name ? make("small", {}, kind) : null),
+    cell(null, badge(problems.join(", ") || "working", !problems.length)),
+    cell("number", count(queue.pending)),
+    cell("number", duration(queue.lag)),
+    cell(null, hasActions ? actButton(queue.path) : null),
+  ];
+}
+
+function showWork(queues, readModels) {
+  showRows($("#work"), [...queues.map(queueRow), ...readModels.map((model) => [
+    cell(null, model.name, " ", make("small", {}, "read model")),
+    cell(null, badge(model.state, !model.is_failing && model.lag <= LATE)),
+    cell("number", count(model.backlog)),
+    cell("number", duration(model.lag)),
+    cell(null),
+  ])]);
+}
+
+// The cluster map.
+
+let placement = "";
+
+function showCluster(nodes, shardings, volumes) {
+  const section = $("#cluster");
+  section.classList.toggle("no-role", !nodes.some((node) => node.role));
+  section.classList.toggle("no-ranges", !shardings.length);
+  section.classList.toggle("no-replicas", !volumes.length);
+  const color = (index) => ["alive", "suspect"].includes(nodes[index]?.state) ? `color-${index % 8}` : "lost";
+  showRows(section, nodes.map((node, index) => [
+    cell(null, shardings.length ? make("i", { class: `swatch ${color(index)}` }) : null, node.name, " ", node.is_local ? make("small", {}, "this node") : null),
+    cell(null, badge(node.state, node.state === "alive")),
+    cell("wide role", node.role ?? "–"),
+    cell("number ranges", count(node.ranges)),
+    cell(`number replicas${node.replicas_unavailable ? " full" : ""}`,
+      node.replicas_unavailable ? `${node.replicas - node.replicas_unavailable} of ${node.replicas}` : count(node.replicas)),
+    cell("number wide replicas", count(node.volumes_led)),
+    cell(null, node.state === "absent" ? null : actButton(node.is_local ? "node" : `member/${node.name}`)),
+  ]));
+  const now = JSON.stringify([nodes, shardings, volumes]);
+  if (now === placement) return;
+  placement = now;
+  $("#placement").replaceChildren(...shardings.flatMap((sharding) => rangeMap(sharding, nodes, color)), ...volumes.map(volumesLine));
+}
+
+/** Returns a grid with one square for each range, and a line that describes it. */
+function rangeMap({ name, owners, moving, moves, unowned, stuck }, nodes, color) {
+  const squares = owners.map((owner, range) => make("i", {
+    class: `${color(owner)}${moving.includes(range) ? " moving" : ""}`,
+    title: `range ${range}: ${moving.includes(range) ? "moving to " : ""}${nodes[owner]?.name ?? "no owner"}`,
+  }));
+  const lost = owners.filter((owner) => owner != null && color(owner) === "lost").length;
+  const problems = [lost && `${lost} on a lost node`, unowned && `${unowned} without an owner`, stuck && `${stuck} stuck`].filter(Boolean);
+  const inFlight = moves.map((move) => `${move.ranges} moving from ${move.from} to ${move.to}`);
+  return [make("div", { class: "map", "aria-hidden": "true" }, ...squares),
+    placementLine(`sharding/${name}`, plural(owners.length, "range"), problems, inFlight, "none moving")];
+}
+
+function volumesLine({ name, count: all, leaderless, degraded, changing }) {
+  const problems = [leaderless && `${leaderless} without a leader`, degraded && `${degraded} missing a replica`].filter(Boolean);
+  return placementLine(`volumes/${name}`, plural(all, "volume"), problems, changing ? [`${changing} moving a replica`] : [], all ? "fully replicated" : "waiting for nodes");
+}
+
+function placementLine(path, total, problems, changes, calm) {
+  const states = [problems.length ? badge(problems.join(", ")) : null, changes.length ? make("span", { class: "state" }, some(changes)) : null];
+  return make("p", {}, `${total} `, make("span", { class: "quiet" }, `of ${path.replace(/^\w+\//, "")}`),
+    ...(states.some(Boolean) ? states : [badge(calm, true)]), " ", actButton(path));
+}
+
+// Backups.
+
+function showBackups(backups) {
+  $("#backups").hidden = !backups.length;
+  const ago = (at) => [make("span", { "data-since": at, title: new Date(at).toISOString() }), " ago"];
+  $("#backups ul").replaceChildren(...backups.map(({ name, newest, drilled }) => make("li", {}, `${name}: `,
+    ...(newest ? ["last backup ", ...ago(newest)] : [badge("no backup found")]),
+    make("span", { class: "quiet" }, " · ", ...(drilled ? ["last restore drill ", ...ago(drilled)] : ["no restore drill yet"])))));
+}

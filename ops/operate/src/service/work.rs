@@ -1,0 +1,85 @@
+//! The background work of this node: durable messages, outboxes, timers and read models.
+
+use std::collections::BTreeSet;
+
+use serde::Serialize;
+use treewarden_runtime::protection::{MetricValue, Passage, ProtectionSnapshot};
+
+use super::{ROWS_MAX, count, label, samples, values};
+use crate::Reading;
+
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct Queue {
+    name: String,
+    /// The path of its actions.
+    path: String,
+    pending: u64,
+    /// The age of the oldest delivery that is due, in seconds, if the component reports it.
+    lag: Option<f64>,
+    failing: u64,
+    dead_letters: u64,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct ReadModel {
+    name: String,
+    state: String,
+    is_failing: bool,
+    /// Events and appends that it has not processed.
+    backlog: u64,
+    /// The age of the oldest event that it is processing, in seconds. It is unknown while a failing
+    /// read model waits for its next attempt.
+    lag: Option<u64>,
+}
+
+pub(super) fn queues(reading: &Reading) -> Vec<Queue> {
+    let of_apps = samples(reading, "app_queue_pending");
+    let of_apps: BTreeSet<_> = of_apps
+        .map(|it| (label(it, "app"), label(it, "queue")))
+        .collect();
+    let of_apps = of_apps.into_iter().map(|(app, name)| {
+        let labels = [("app", app), ("queue", name)];
+        Queue {
+            name: name.to_owned(),
+            path: format!("app/{app}/{name}"),
+            pending: count(reading, "app_queue_pending", &labels),
+            lag: values(reading, "app_queue_oldest_seconds", &labels).reduce(f64::max),
+            failing: count(reading, "app_queue_stuck", &labels),
+            dead_letters: count(reading, "app_queue_dead_letters", &labels),
+        }
+    });
+    let types = samples(reading, "entities_reminders").map(|it| label(it, "kind"));
+    let reminders = BTreeSet::from_iter(types).into_iter().map(|name| Queue {
+        name: format!("reminders/{name}"),
+        path: format!("reminders/{name}"),
+        pending: count(reading, "entities_reminders", &[("kind", name)]),
+        lag: None,
+        failing: 0,
+        dead_letters: count(reading, "entities_reminders_dead", &[("kind", name)]),
+    });
+    of_apps.chain(reminders).take(ROWS_MAX).collect()
+}
+
+pub(super) fn read_models(reading: &Reading) -> Vec<ReadModel> {
+    let projections = reading.protections.iter();
+    let projections = projections.filter(|it| it.kind == "projection" && !it.name.starts_with('$'));
+    let read_model = |projection: &ProtectionSnapshot| ReadModel {
+        name: projection.name.to_string(),
+        state: projection.state.to_string(),
+        is_failing: projection.passage == Passage::Blocked,
+        backlog: gauge(projection, "existing") + gauge(projection, "appends"),
+        lag: Some(gauge(projection, "age_s"))
+            .filter(|age| *age > 0 || projection.passage != Passage::Blocked),
+    };
+    let mut read_models: Vec<_> = projections.map(read_model).collect();
+    read_models.sort_by(|a, b| (!a.is_failing, &a.name).cmp(&(!b.is_failing, &b.name)));
+    read_models.truncate(ROWS_MAX);
+    read_models
+}
+
+fn gauge(snapshot: &ProtectionSnapshot, name: &str) -> u64 {
+    match snapshot.figures.iter().find(|(metric, _)| *metric == name) {
+        Some((_, MetricValue::Gauge(value))) => *value as u64,
+        _ => 0,
+    }
+}

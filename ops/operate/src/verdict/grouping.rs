@@ -1,0 +1,151 @@
+//! Merges identical findings, and puts a root cause before the findings that it may explain.
+
+use std::{
+    collections::{HashMap, hash_map::Entry},
+    time::Duration,
+};
+
+use super::Finding;
+use crate::{
+    Reading,
+    service::{label, samples},
+};
+
+/// The maximum number of other paths that a merged finding lists.
+const ALIKE_MAX: usize = 20;
+/// A lost node can cause problems for this long before it is detected.
+const DETECTION_MAX: Duration = Duration::from_secs(60);
+/// A problem of the application that starts later than this after the loss has another cause.
+const EFFECT_DELAY_MAX: Duration = Duration::from_secs(5 * 60);
+
+/// The layers of a cluster. Each one depends on those before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+enum Layer {
+    Membership,
+    Consensus,
+    Volumes,
+    Sharding,
+    Application,
+}
+
+fn layer(finding: &Finding) -> Option<Layer> {
+    Some(match finding.path.split('/').next()? {
+        "member" | "membership" => Layer::Membership,
+        "consensus" => Layer::Consensus,
+        "volumes" => Layer::Volumes,
+        "sharding" => Layer::Sharding,
+        "app" | "projection" | "reminders" | "store" => Layer::Application,
+        _ => return None,
+    })
+}
+
+pub(super) fn grouped(mut findings: Vec<Finding>, reading: &Reading) -> Vec<Finding> {
+    let is_lost = |finding: &Finding| layer(finding) == Some(Layer::Membership);
+    if findings.iter().any(is_lost) {
+        findings.extend(lost_data(reading));
+    }
+    let mut findings = merged(findings);
+    sort_layers(&mut findings);
+    let Some(root) = findings.iter().find(|finding| is_lost(finding)).cloned() else {
+        return findings;
+    };
+    for finding in findings.iter_mut().filter(|it| may_explain(&root, it)) {
+        finding.caused_by = Some(root.path.clone());
+    }
+    findings.sort_by_key(|finding| (!is_lost(finding), finding.caused_by.is_none()));
+    findings
+}
+
+/// Sorts the findings of the cluster by layer. All other findings keep their positions.
+fn sort_layers(findings: &mut [Finding]) {
+    let has_layer = |finding: &Finding| layer(finding).is_some();
+    let mut sorted: Vec<_> = findings
+        .iter()
+        .filter(|it| has_layer(it))
+        .cloned()
+        .collect();
+    sorted.sort_by_key(layer);
+    let positions = findings.iter_mut().filter(|it| has_layer(it));
+    for (position, finding) in positions.zip(sorted) {
+        *position = finding;
+    }
+}
+
+fn may_explain(root: &Finding, finding: &Finding) -> bool {
+    let delay_max = match layer(finding) {
+        None | Some(Layer::Membership) => return false,
+        Some(Layer::Application) => EFFECT_DELAY_MAX,
+        Some(_) => Duration::MAX,
+    };
+    let Some((lost, since)) = root.since.zip(finding.since) else {
+        return true;
+    };
+    match since.duration_since(lost) {
+        Ok(delay) => delay <= delay_max,
+        Err(earlier) => earlier.duration() <= DETECTION_MAX,
+    }
+}
+
+/// Returns what the loss of a node costs. On their own, these states are brief and normal.
+fn lost_data(reading: &Reading) -> Vec<Finding> {
+    let metrics = [
+        (
+            ("volumes_degraded", "volumes"),
+            "has volumes that lack a replica or a leader",
+            "Do not stop another node until the lost node is back or its replicas are rebuilt.",
+        ),
+        (
+            ("sharding_ranges_unowned", "sharding"),
+            "has ranges without an owner",
+            "Check that another node has a session and is not cordoned.",
+        ),
+    ];
+    let mut findings = Vec::new();
+    for ((metric, component), what, remedy) in metrics {
+        for sample in samples(reading, metric).filter(|sample| sample.value > 0.0) {
+            let path = format!("{component}/{}", label(sample, component));
+            findings.push(Finding::new(path, what, remedy));
+        }
+    }
+    findings
+}
+
+/// Merges each finding into the first one that differs from it only in names and numbers.
+fn merged(findings: Vec<Finding>) -> Vec<Finding> {
+    let (mut merged, mut positions) = (Vec::<Finding>::new(), HashMap::new());
+    for finding in findings {
+        let error = finding.error.as_deref().unwrap_or_default();
+        // The stores of one read model fail at different events.
+        let error = match finding.path.starts_with("projection/") {
+            true => finding.path.to_string(),
+            false => pattern(error, &finding.path),
+        };
+        let what = pattern(&finding.what, &finding.path);
+        let first = match positions.entry((layer(&finding), finding.remedy, what, error)) {
+            Entry::Occupied(entry) => &mut merged[*entry.get()],
+            Entry::Vacant(entry) => {
+                entry.insert(merged.len());
+                merged.push(finding);
+                continue;
+            }
+        };
+        first.since = first.since.into_iter().chain(finding.since).min();
+        first.drags.extend(finding.drags);
+        if finding.path != first.path && !first.alike.contains(&finding.path) {
+            first.count += 1;
+            if first.alike.len() < ALIKE_MAX {
+                first.alike.push(finding.path);
+            }
+        }
+    }
+    merged
+}
+
+/// Returns the words of a text, without digits and without the name of its subject.
+fn pattern(text: &str, path: &str) -> String {
+    let without_digits = |text: &str| text.replace(|c: char| c.is_ascii_digit(), "");
+    let name = without_digits(path.rsplit('/').next().unwrap_or(path));
+    let text = without_digits(&text.replace(path, ""));
+    let words = text.split(|c: char| c.is_whitespace() || "\"/:;,.()@".contains(c));
+    words.filter(|word| *word != name).collect()
+}
