@@ -1,6 +1,7 @@
-//! `treewarden entities`: lists the entity types of a running service, and locates keys.
+//! `treewarden entities`: lists the entity types of a running service and their keys, locates
+//! a key, and shows the events of an entity.
 //!
-//! It uses the read-only actions `show` and `find` of the path `entities/TYPE`.
+//! It uses the read-only actions `show`, `keys`, `find` and `events` of the path `entities/TYPE`.
 
 use std::io::Write;
 
@@ -82,6 +83,35 @@ pub fn run(query: &Query, out: &mut dyn Write) -> Result<(), ActError> {
     }
     if query.kind.is_none() {
         write_sharding(query, "report", |_| true, out)?;
+    }
+    Ok(())
+}
+
+/// Writes the keys of an entity type of an `App`, or the events of the entity with `key`. Each is
+/// one line of JSON.
+pub(crate) fn write_stored(
+    addr: &str,
+    kind: &str,
+    key: Option<&str>,
+    out: &mut dyn Write,
+) -> Result<(), ActError> {
+    let mut act = Act::new(format!("entities/{kind}"));
+    act.addr = addr.into();
+    act.is_confirmed = true;
+    act.verb = Some(if key.is_some() { "events" } else { "keys" }.into());
+    let first = key.map(|key| serde_json::json!([key, 1]).to_string());
+    act.value = Some(first.unwrap_or_default());
+    while act.value.is_some() {
+        let mut page = Vec::new();
+        act::run(&act, &mut std::io::empty(), &mut page)?;
+        act.value = None;
+        for line in String::from_utf8_lossy(&page).lines() {
+            match line.strip_prefix("next: ") {
+                Some(next) => act.value = Some(next.into()),
+                None if line.is_empty() => {}
+                None => writeln!(out, "{line}").map_err(ActError::Terminal)?,
+            }
+        }
     }
     Ok(())
 }

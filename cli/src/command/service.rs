@@ -191,12 +191,23 @@ pub(crate) struct Entities {
     kind: Option<String>,
     /// Show the location and state of the entity with this key
     key: Option<String>,
+    /// List the keys of the type's stored entities, as JSON lines
+    #[arg(long, requires = "kind", conflicts_with = "key")]
+    keys: bool,
+    /// Show the entity's stored events, as JSON lines
+    #[arg(long, requires = "key")]
+    events: bool,
     #[command(flatten)]
     node: OneNode,
 }
 
 impl Entities {
     pub(super) fn run(self) -> Result<(), Failure> {
+        if let Some(kind) = self.kind.as_deref().filter(|_| self.keys || self.events) {
+            let (addr, key) = (&self.node.at, self.key.as_deref());
+            let done = entities::write_stored(addr, kind, key, &mut io::stdout().lock());
+            return done.map_err(|error| Failure::of(error.is_usage(), error));
+        }
         let query = entities::Query {
             addr: self.node.at,
             kind: self.kind,

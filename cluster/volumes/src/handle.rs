@@ -6,13 +6,14 @@ use std::time::Duration;
 
 use treewarden_cluster::Node;
 use treewarden_consensus::host::run_with_cleanup;
+use treewarden_runtime::Failure;
 use treewarden_supervisor::{Child, Shutdown};
 
 use crate::config::VolumesConfig;
 use crate::report::{self, Report};
 use crate::shared::Shared;
 use crate::storage::VolumeStorage;
-use crate::{health, maintenance, metrics, service};
+use crate::{health, maintenance, metrics, purge, service};
 
 /// A node's handle to a set of Raft-replicated volumes. Clones share the same state.
 #[derive(Clone)]
@@ -72,6 +73,18 @@ impl Volumes {
     /// Cancelling stops the scrub. Damage that it has found is still repaired.
     pub async fn scrub(&self) -> u64 {
         maintenance::scrub(&self.shared, self.shared.config.rate).await
+    }
+
+    /// Removes the bytes of all files that were removed before this call from the disks of all
+    /// nodes, including their Raft logs. Call it after
+    /// [`Store::purge`](treewarden_persistence::Store::purge).
+    ///
+    /// # Errors
+    ///
+    /// Fails if a node is not reachable, does not run the volumes of this release, or takes longer
+    /// than `timeout`. A retry is safe.
+    pub async fn purge(&self, timeout: Duration) -> Result<(), Failure> {
+        purge::everywhere(&self.shared, timeout).await
     }
 }
 

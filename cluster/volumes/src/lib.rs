@@ -53,6 +53,7 @@ mod message;
 mod metrics;
 mod peers;
 mod planner;
+mod purge;
 mod report;
 mod service;
 mod set_aside;

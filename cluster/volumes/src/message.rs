@@ -1,6 +1,6 @@
 //! The messages between nodes. New variants go at the end.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::{Deserialize, Deserializer, Serialize};
@@ -33,6 +33,11 @@ pub(crate) enum Message {
     },
     /// Asks a node for the status of its replicas.
     Report { reply: Reply<Vec<(u16, Status)>> },
+    /// Asks a node to purge its replicas, each after it has applied the entries before an index.
+    Purge {
+        applied: BTreeMap<u16, u64>,
+        reply: Reply<Result<(), String>>,
+    },
 }
 
 impl RemoteMessage for Message {

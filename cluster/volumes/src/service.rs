@@ -582,6 +582,9 @@ impl Actor for Ingress {
             Message::Report { reply } => {
                 tokio::spawn(async move { reply.send(shared.statuses().await) });
             }
+            Message::Purge { applied, reply } => {
+                tokio::spawn(async move { reply.send(crate::purge::here(&shared, applied).await) });
+            }
         }
         Ok(())
     }

@@ -107,6 +107,7 @@ impl App {
     /// to other nodes and closes its stores.
     pub fn child(mut self) -> Child {
         super::messaging::install(&mut self);
+        super::admin::install(&mut self);
         let kind = self.range_services.into_kind(self.deployment.store_of());
         let calls = self.deployment.add(kind);
         self.registry.range_calls = Some(calls.expect("no other entity type has a $ in its name"));

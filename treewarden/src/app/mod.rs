@@ -14,6 +14,7 @@
 //!
 //! See `docs/concepts/app.md` for an example, and for the guarantees.
 
+mod admin;
 mod backups;
 mod builder;
 mod config;
@@ -33,6 +34,7 @@ pub use treewarden_macros::Stored;
 pub use treewarden_persistence::actor::{Model, Snapshots, Stored};
 pub use treewarden_persistence::outbox::{Delivery, NotDelivered, SenderOptions};
 
+pub use self::admin::{Admin, AdminError, EventPage, KeyPage, StoredEvent};
 pub use self::builder::App;
 pub use self::config::AppConfig;
 pub use self::entity::{

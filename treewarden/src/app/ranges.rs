@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, LazyLock};
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
@@ -190,6 +191,18 @@ impl Shared {
         service: &str,
         request: &impl Serialize,
     ) -> Result<R, Failure> {
+        self.call_range_within(range, service, request, self.call_timeout)
+            .await
+    }
+
+    /// Like [`call_range`](Self::call_range), with another timeout than that of the app's calls.
+    pub(super) async fn call_range_within<R: DeserializeOwned>(
+        &self,
+        range: Range,
+        service: &str,
+        request: &impl Serialize,
+        timeout: Duration,
+    ) -> Result<R, Failure> {
         let calls = self.range_calls();
         let calls = calls.ok_or_else(|| Failure::msg("the app has not been started"))?;
         let (service, request) = (service.to_owned(), encode(request)?);
@@ -199,7 +212,7 @@ impl Shared {
             reply,
         });
         let failed = |cause: String| Failure::msg(format!("range {range}: {cause}"));
-        let reply = ask.timeout(self.call_timeout).await;
+        let reply = ask.timeout(timeout).await;
         let reply = reply.map_err(|error| failed(error.to_string()))?;
         cbor::decode(&reply.map_err(failed)?).map_err(|error| failed(error.to_string()))
     }

@@ -5,11 +5,12 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use treewarden_runtime::System;
+use treewarden_runtime::{Failure, System};
 
 use super::entity::Requests;
 use super::messaging::{Messaging, Outboxes};
-use super::ranges::RangeCalls;
+use super::ranges::{Range, RangeCalls};
+use super::read_models::Layout;
 
 /// It holds no node, store or child, so their closures can hold it without forming a cycle.
 pub(super) struct Shared {
@@ -28,6 +29,7 @@ pub(super) struct Registry {
     pub(super) messaging: Option<Arc<Messaging>>,
     pub(super) resources: BTreeMap<TypeId, Box<dyn Any + Send + Sync>>,
     pub(super) range_calls: Option<RangeCalls>,
+    pub(super) layout: Option<Layout>,
 }
 
 impl Shared {
@@ -58,6 +60,13 @@ impl Shared {
     pub(super) fn resource<T: 'static>(&self) -> Option<&T> {
         let resources = &self.registry.get()?.resources;
         resources.get(&TypeId::of::<T>())?.downcast_ref()
+    }
+
+    /// Returns one range of each store.
+    pub(super) fn homes(&self) -> Result<Vec<Range>, Failure> {
+        let layout = self.registry.get().and_then(|registry| registry.layout);
+        let layout = layout.ok_or_else(|| Failure::msg("the app has not been started"))?;
+        Ok(layout.homes().collect())
     }
 
     pub(super) fn range_calls(&self) -> Option<&RangeCalls> {

@@ -3,6 +3,7 @@
 mod backups;
 mod by_hand;
 mod configuration;
+mod deletion;
 mod deployments;
 mod macros;
 mod messaging;

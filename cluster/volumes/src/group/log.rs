@@ -98,6 +98,19 @@ impl Log {
         written.await.unwrap_or(Err(AppendError::Closed))
     }
 
+    /// Returns whether the entries up to `index` have been purged.
+    pub(crate) fn has_purged(&self, index: u64) -> bool {
+        self.lock().purged.is_some_and(|at| at.index >= index)
+    }
+
+    /// Waits until the events that are no longer needed have been deleted.
+    pub(crate) async fn forget_now(&self) -> Result<(), AppendError> {
+        self.lock().forget();
+        // The writer deletes events after it has completed the other jobs of the same batch.
+        self.flush().await?;
+        self.flush().await
+    }
+
     /// Makes the note of a truncation durable, and with it the entry that contains the truncation.
     pub(crate) async fn save_cut(&self, note: CutNote) -> Result<(), AppendError> {
         self.lock().write_encoded(cut_event(note), Box::new(|_| ()));

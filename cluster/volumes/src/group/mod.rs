@@ -10,6 +10,7 @@ mod log;
 mod machine;
 mod network;
 pub(crate) mod pool;
+mod purge;
 mod receive;
 mod record;
 mod repair;

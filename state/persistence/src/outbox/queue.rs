@@ -321,6 +321,13 @@ impl Queue {
         places.map(|(_, &id)| id).collect()
     }
 
+    /// Returns the next letters to write again, so that the events up to `place` can be deleted.
+    pub fn to_carry_past(&self, place: u64) -> Vec<u64> {
+        let is_open = |&(_, id): &(&u64, &u64)| self.letters[id].stage != Stage::Ended;
+        let places = self.places.range(..=place).filter(is_open).take(CARRIED);
+        places.map(|(_, &id)| id).collect()
+    }
+
     /// The first event that is still needed.
     pub fn first_needed(&self, last: u64) -> u64 {
         self.places.keys().next().copied().unwrap_or(last + 1)

@@ -1,8 +1,10 @@
 //! [`Store::purge`]: removes deleted data from the files at once.
 //!
-//! 1. Start a new log file, so that all deleted data is in finished files.
-//! 2. Copy the live data of each finished file to the end of the log, and retire the file.
-//! 3. Start another file. Its header tells standby replicas to remove the retired files, and its
+//! 1. Start a new log file, and wait until the followers have reached it. They may have derived
+//!    data from a deleted journal, which they remove when they read the deletion.
+//! 2. Start another file, so that all deleted data is in finished files.
+//! 3. Copy the live data of each finished file to the end of the log, and retire the file.
+//! 4. Start another file. Its header tells standby replicas to remove the retired files, and its
 //!    sync makes the removals durable.
 //!
 //! Every step is an ordinary commit, so a crash at any point leaves a complete log.
@@ -55,7 +57,8 @@ impl Store {
     /// all live data, so its duration grows with the size of the store. Reads and appends continue
     /// in the meantime.
     ///
-    /// The purge waits up to `timeout` for each log file that a follower or a backup still needs.
+    /// The purge first waits until the followers have read the deletions. It waits up to `timeout`
+    /// each time that a follower or a backup still needs a log file.
     /// A standby replica removes its files when it has caught up. Existing backups do not change.
     ///
     /// # Errors
@@ -70,25 +73,53 @@ impl Store {
     ///
     /// Dropping the future stops the purge, at the latest after the current file.
     pub async fn purge(&self, timeout: Duration) -> Result<(), PurgeError> {
-        let shared = &self.inner.shared;
-        Appending::new(self, Transaction::new_segment()).await?;
-        let Some((last, _)) = shared.index().finished().last() else {
-            return Ok(());
-        };
         let mut waiting_since = Instant::now();
+        let last = self.finish_segment().await?;
+        while self.is_held(last) {
+            self.wait_for_readers(last, waiting_since, timeout).await?;
+        }
+        let last = self.finish_segment().await?;
+        waiting_since = Instant::now();
         loop {
-            let store = self.clone();
-            match self.run_read(store.retire_oldest(last)).await? {
+            match self.run_read(self.clone().retire_oldest(last)).await? {
                 Step::Done => break,
                 Step::Retired => waiting_since = Instant::now(),
-                Step::Retained(segment) if waiting_since.elapsed() >= timeout => {
-                    let followers = self.followers_that_need(segment);
-                    return Err(PurgeError::Retained { followers });
+                Step::Retained(oldest) => {
+                    self.wait_for_readers(oldest, waiting_since, timeout)
+                        .await?;
                 }
-                Step::Retained(_) => tokio::time::sleep(CHECK_EVERY).await,
             }
         }
+        self.finish_segment().await.map(drop)
+    }
+
+    /// Starts a new segment, and returns the highest number that an earlier one can have.
+    async fn finish_segment(&self) -> Result<u32, PurgeError> {
         Appending::new(self, Transaction::new_segment()).await?;
+        let index = self.inner.shared.index();
+        Ok(index.begun().keys().next_back().map_or(0, |new| new - 1))
+    }
+
+    /// Returns whether a reader needs `segment` or an earlier one.
+    fn is_held(&self, segment: u32) -> bool {
+        let shared = &self.inner.shared;
+        let finished: Vec<_> = shared.index().finished().collect();
+        let first = shared.first_held(&finished);
+        first.is_some_and(|first| first <= segment)
+    }
+
+    /// Waits a moment for the readers of `segment`, or fails after the timeout.
+    async fn wait_for_readers(
+        &self,
+        segment: u32,
+        since: Instant,
+        timeout: Duration,
+    ) -> Result<(), PurgeError> {
+        if since.elapsed() >= timeout {
+            let followers = self.followers_that_need(segment);
+            return Err(PurgeError::Retained { followers });
+        }
+        tokio::time::sleep(CHECK_EVERY).await;
         Ok(())
     }
 
@@ -96,11 +127,11 @@ impl Store {
     async fn retire_oldest(self, last: u32) -> Result<Step, PurgeError> {
         let shared = &self.inner.shared;
         let _compacting = shared.compacting.lock().await;
-        let finished: Vec<_> = shared.index().finished().collect();
-        let Some(&(oldest, _)) = finished.first().filter(|(oldest, _)| *oldest <= last) else {
+        let oldest = shared.index().finished().next();
+        let Some((oldest, _)) = oldest.filter(|(oldest, _)| *oldest <= last) else {
             return Ok(Step::Done);
         };
-        if (shared.first_held(&finished)).is_some_and(|held| held <= oldest) {
+        if self.is_held(oldest) {
             return Ok(Step::Retained(oldest));
         }
         match tidy::retire(shared, oldest, PIECE, &mut &self).await {

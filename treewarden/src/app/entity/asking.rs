@@ -9,7 +9,7 @@ use treewarden_runtime::{AskError, MessageContext};
 
 use super::Requests;
 use super::error::CallError;
-use super::request::{Request, Response, encode_headers};
+use super::request::{DELETE, Request, Response, encode_headers};
 use crate::app::messaging::Origin;
 use crate::app::shared::Shared;
 
@@ -55,6 +55,15 @@ pub(super) async fn ask(
             .map_err(|_| AskError::Timeout)??,
     };
     Ok(response?)
+}
+
+/// Deletes an entity of any type.
+pub(in crate::app) async fn delete(
+    shared: &Shared,
+    entity_type: &str,
+    key: &String,
+) -> Result<(), CallError> {
+    ask(shared, entity_type, key, DELETE, None).await.map(drop)
 }
 
 /// Makes one attempt of a request that takes effect only once.

@@ -13,6 +13,7 @@ use treewarden_persistence::actor::cbor;
 use super::DurableEntity;
 use super::asking::{ask, ask_with_retries};
 use super::error::CallError;
+use super::request::DELETE;
 use crate::app::messaging::{IdempotencyKey, Origin};
 use crate::app::shared::Shared;
 
@@ -34,6 +35,24 @@ impl<E: DurableEntity> Entities<E> {
     /// default value and is stored by its first change.
     pub fn of(&self, key: impl IntoKey<E::Key>) -> E::Client {
         EntityRef::new(self.shared.clone(), key.into_text()).into()
+    }
+
+    /// Prepares a call that [deletes](super::Context::delete) an entity without running a handler.
+    ///
+    /// It succeeds if the entity does not exist. Like any other call, it can have an idempotency
+    /// key, or be sent as a durable message.
+    pub fn delete(&self, key: impl IntoKey<E::Key>) -> Call<E, ()> {
+        Call {
+            to: EntityRef::new(self.shared.clone(), key.into_text()),
+            command: Ok(DELETE),
+            timeout: None,
+            idempotency_key: None,
+            reply: PhantomData,
+        }
+    }
+
+    pub(in crate::app) fn shared(&self) -> &Shared {
+        &self.shared
     }
 }
 

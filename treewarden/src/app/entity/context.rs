@@ -42,6 +42,7 @@ pub struct Context<E: DurableEntity> {
     pub(super) events: Vec<E::Event>,
     pub(super) reply: Option<Vec<u8>>,
     pub(super) effects: Vec<Effect>,
+    pub(super) deletes: bool,
     /// Why the command is rejected.
     pub(super) rejection: Option<String>,
 }
@@ -53,6 +54,7 @@ impl<E: DurableEntity> Context<E> {
             events: Vec::new(),
             reply: None,
             effects: Vec::new(),
+            deletes: false,
             rejection: None,
         }
     }
@@ -66,6 +68,21 @@ impl<E: DurableEntity> Context<E> {
     /// Stores an event. It is [applied](DurableEntity::apply) after the handler has returned.
     pub fn persist(&mut self, event: E::Event) {
         self.events.push(event);
+    }
+
+    /// Deletes this entity after the other effects of this command: its events, state, snapshots
+    /// and timers. The next command finds the default value.
+    ///
+    /// Read models receive this command's events, and then the deletion. Messages and deliveries
+    /// that the entity has sent still take effect. Replies to calls with an idempotency key are kept
+    /// until they expire, so a repeated call does not create the entity again.
+    ///
+    /// The bytes leave the disks with compaction, or with a [purge](crate::app::Admin::purge). The
+    /// first deletion upgrades a store to a format that earlier releases refuse to open.
+    pub fn delete(&mut self) {
+        if !std::mem::replace(&mut self.deletes, true) {
+            self.effects.push(Effect::CancelTimers);
+        }
     }
 
     /// Sets the reply, which the caller gets once the effects are durable. The default is `()`.

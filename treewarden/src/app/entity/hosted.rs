@@ -13,7 +13,7 @@ use treewarden_runtime::{Failure, Panic};
 
 use super::DurableEntity;
 use super::context::{Context, Identity};
-use super::request::{NO_REPLY, Refusal, Request, Response, decode_origin};
+use super::request::{DELETE, NO_REPLY, Refusal, Request, Response, decode_origin};
 use crate::app::deployment::StoreOf;
 use crate::app::messaging::{Admission, Effect, Origin, Session};
 use crate::app::shared::Shared;
@@ -79,12 +79,23 @@ impl<E: DurableEntity> Hosted<E> {
                 Err(refusal) => return refuse(refusal, effects),
             }
         }
-        let decoded = match cbor::decode(&command) {
+        let decoded = match (command != DELETE)
+            .then(|| cbor::decode(&command))
+            .transpose()
+        {
             Ok(decoded) => decoded,
             Err(error) => return unknown(error),
         };
         let mut cx = Context::new(self.identity.clone());
-        let handling = AssertUnwindSafe(async { state.handle(decoded, &mut cx).await });
+        let handling = AssertUnwindSafe(async {
+            match decoded {
+                Some(decoded) => state.handle(decoded, &mut cx).await,
+                None => {
+                    cx.delete();
+                    Ok(())
+                }
+            }
+        });
         // A request that is retried must not use up the entity's failures and take it down. A
         // handler cannot change the state, so the entity can continue without a recovery.
         match handling.catch_unwind().await {
@@ -109,6 +120,9 @@ impl<E: DurableEntity> Hosted<E> {
         }
         for event in cx.events {
             effects.persist(event);
+        }
+        if cx.deletes {
+            effects.delete();
         }
         Ok(Ok(reply))
     }

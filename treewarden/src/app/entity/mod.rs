@@ -20,7 +20,7 @@ use serde::de::DeserializeOwned;
 use treewarden_persistence::actor::{Model, Snapshots, Stored};
 use treewarden_runtime::Failure;
 
-pub(super) use self::asking::{ask_once, deadline};
+pub(super) use self::asking::{ask_once, deadline, delete};
 pub use self::client::{Call, Entities, EntityRef, IntoKey};
 pub use self::context::Context;
 pub use self::error::CallError;

@@ -15,9 +15,12 @@ use crate::app::messaging::Origin;
 /// The encoding of `()`.
 pub(in crate::app) const NO_REPLY: Bytes = Bytes::from_static(&[0xf6]);
 
+/// The command that deletes an entity. No CBOR value is empty, so no entity type has it.
+pub(super) const DELETE: Bytes = Bytes::new();
+
 #[derive(Serialize, Deserialize)]
 pub(in crate::app) struct Request {
-    /// The command, as CBOR.
+    /// The command as CBOR, or [`DELETE`].
     pub(super) command: Bytes,
     /// The [`Headers`] as CBOR, or nothing for a plain call.
     pub(super) headers: Bytes,

@@ -251,9 +251,13 @@ impl Courier<'_> {
             (needless + 1).saturating_sub(journal.first_sequence()),
             Instant::now(),
         );
+        let is_purging = journal.first_sequence() <= self.ledger.with(|ledger, _| ledger.purge_to);
         if count == 0 {
             self.delete_at = None;
-        } else if count >= DELETE_AFTER.0 || self.delete_at.is_some_and(|at| at <= now) {
+        } else if is_purging
+            || count >= DELETE_AFTER.0
+            || self.delete_at.is_some_and(|at| at <= now)
+        {
             delete_to(journal, needless).await?;
             self.delete_at = None;
         } else {
@@ -265,7 +269,11 @@ impl Courier<'_> {
     async fn copies(&mut self) -> Result<Vec<Vec<u8>>, Failure> {
         let old: Vec<(u64, u64, u32)> = self.ledger.with(|ledger, read| {
             let queue = &ledger.queue;
-            let old = queue.to_carry(read).into_iter();
+            let mut old = queue.to_carry(read);
+            if old.is_empty() {
+                old = queue.to_carry_past(ledger.purge_to);
+            }
+            let old = old.into_iter();
             old.filter_map(|id| Some((queue.find(id)?.0, id, queue.attempts(id))))
                 .collect()
         });

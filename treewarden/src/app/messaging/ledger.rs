@@ -74,6 +74,8 @@ pub(super) struct Ledger {
     ended: Option<HashSet<u64>>,
     pub(super) stale_copies: Vec<u64>,
     pub(super) dead_letters: usize,
+    /// The events up to this one are to be deleted without delay.
+    pub(super) purge_to: u64,
 }
 
 struct Tried {
@@ -101,6 +103,7 @@ impl Ledger {
             ended: Some(HashSet::new()),
             stale_copies: Vec::new(),
             dead_letters: 0,
+            purge_to: 0,
         }
     }
 

@@ -20,6 +20,7 @@ mod keys;
 mod ledger;
 mod monitor;
 mod outbox;
+mod purge;
 mod range;
 mod receipts;
 mod records;

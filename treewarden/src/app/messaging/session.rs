@@ -52,6 +52,8 @@ pub(in crate::app) enum Effect {
     },
     /// Sets or cancels the timer with this name.
     Timer(String, Option<Timer>),
+    /// Cancels all timers of the entity, including those that this command sets.
+    CancelTimers,
     /// The name of an outbox, and the payload of a `queued` event.
     Deliver(Arc<str>, Vec<u8>),
 }
@@ -209,7 +211,7 @@ impl Session {
     ) -> Result<Writes, Refusal> {
         let (state, writer, now_ms) = (self.state.clone(), self.writer, now_ms());
         let mut writes = Writes::default();
-        let mut timers = BTreeMap::new();
+        let (mut timers, mut cancels_all) = (BTreeMap::new(), false);
         match origin {
             None => {}
             Some(Origin::Call { .. }) if reply.len() > PAYLOAD_BYTES_MAX => {
@@ -273,7 +275,17 @@ impl Session {
                     writes.add((&outbox, writer), None, QUEUED, queued);
                 }
                 Effect::Timer(name, timer) => drop(timers.insert(name, timer)),
+                Effect::CancelTimers => cancels_all = true,
             }
+        }
+        if cancels_all {
+            load(&state.timers, &mut self.has_timers).await?;
+            timers = state.timers.view(writer, |ledger, marks| {
+                let names = ledger.timers_of(entity).map(|name| (name.to_owned(), None));
+                let mut all: BTreeMap<String, Option<Timer>> = names.collect();
+                all.extend(marks.flatten().map(|(name, _)| (name.clone(), None)));
+                all
+            });
         }
         if !timers.is_empty() {
             load(&state.timers, &mut self.has_timers).await?;

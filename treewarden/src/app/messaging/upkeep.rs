@@ -58,16 +58,22 @@ async fn try_compact(receipts: &Followed<Receipts>) -> Result<Infallible, Failur
     loop {
         receipts.settle().await?;
         if journal.last_sequence() + 1 - journal.first_sequence() >= RECEIPTS_MAX {
-            let (merged, read) = receipts.with(|receipts, read| (receipts.0.clone(), read));
-            let appends = merged.into_iter().map(|(from, progress)| {
-                let record = Received { from, progress }.encode();
-                journal.append(Expected::Any, &[NewEvent::new(Received::NAME, 1, &record)])
-            });
-            try_join_all(appends).await?;
-            delete_to(journal, read).await?;
+            merge(receipts).await?;
         }
         receipts.woken().await;
     }
+}
+
+/// Replaces the receipts that the table has read with their merged state.
+pub(super) async fn merge(receipts: &Followed<Receipts>) -> Result<(), AppendError> {
+    let journal = &receipts.journal;
+    let (merged, read) = receipts.with(|receipts, read| (receipts.0.clone(), read));
+    let appends = merged.into_iter().map(|(from, progress)| {
+        let record = Received { from, progress }.encode();
+        journal.append(Expected::Any, &[NewEvent::new(Received::NAME, 1, &record)])
+    });
+    try_join_all(appends).await?;
+    delete_to(journal, read).await
 }
 
 /// Deletes events that are no longer needed. On a full disk, a later deletion includes them.

@@ -21,9 +21,11 @@ use treewarden_runtime::Failure;
 pub use self::error::ReadModelError;
 pub use self::handle::ReadModel;
 pub use self::options::ReadModelOptions;
-use self::parts::{Layout, Parts, Target};
+pub(super) use self::parts::Layout;
+use self::parts::{Parts, Target};
 pub use self::postgres::{PostgresReadModel, PostgresTarget};
 pub use self::status::ReadModelStatus;
+pub(super) use self::view::{Merge, RowId};
 pub use self::view::{Page, View};
 use super::config::check_name;
 use super::deployment::Deployment;
@@ -69,7 +71,7 @@ impl App {
         let registered = &mut self.read_models.0;
         registered.insert(options.name.clone(), follower.clone());
         let follow = Follow::journals(format!("{}/", E::NAME)).with_states();
-        let mut follow = follow.named(follower).keep(options.keep);
+        let mut follow = follow.with_deletions().named(follower).keep(options.keep);
         if options.without_deleted {
             follow = follow.without_deleted();
         }
@@ -130,7 +132,7 @@ impl App {
         Ok(())
     }
 
-    fn layout(&self) -> Layout {
+    pub(super) fn layout(&self) -> Layout {
         match self.deployment.cluster() {
             Some(_) => Layout::StorePerRange,
             None => Layout::OneStore,

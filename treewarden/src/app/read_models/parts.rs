@@ -16,13 +16,13 @@ const START_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How ranges map to stores. The first range of a store is its *home*, and identifies it.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Layout {
+pub(in crate::app) enum Layout {
     OneStore,
     StorePerRange,
 }
 
 impl Layout {
-    pub(super) fn homes(self) -> impl Iterator<Item = Range> + Clone {
+    pub(in crate::app) fn homes(self) -> impl Iterator<Item = Range> + Clone {
         Range::all().filter(move |range| self.home(*range) == *range)
     }
 

@@ -45,6 +45,20 @@ pub trait PostgresReadModel: Send + Sync + 'static {
         key: &<Self::Entity as DurableEntity>::Key,
         event: <Self::Entity as DurableEntity>::Event,
     ) -> impl Future<Output = Result<(), Failure>> + Send;
+
+    /// Removes the rows of an entity that was deleted. Later events with its key belong to a new
+    /// entity. After a rebuild, the entity may have no rows.
+    ///
+    /// The default fails, so that a deletion is never ignored by accident.
+    fn delete(
+        &self,
+        transaction: &Transaction<'_>,
+        key: &<Self::Entity as DurableEntity>::Key,
+    ) -> impl Future<Output = Result<(), Failure>> + Send {
+        let _ = (transaction, key);
+        let error = "an entity was deleted; implement PostgresReadModel::delete to remove its rows";
+        std::future::ready(Err(Failure::msg(error)))
+    }
 }
 
 /// A bounded pool of connections to the database of read models. Clones share the pool.

@@ -11,7 +11,7 @@ use futures_util::future::join_all;
 use tokio::time::{sleep, timeout};
 use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
-use treewarden_persistence::follow::{Cursor, FollowError, Followed, Projection};
+use treewarden_persistence::follow::{Change, Cursor, FollowError, Followed, Projection};
 use treewarden_persistence::{Expected, NewEvent, Store};
 use treewarden_runtime::Failure;
 
@@ -103,7 +103,7 @@ impl<M: PostgresReadModel> Target for PostgresPart<M> {
 }
 
 impl<M: PostgresReadModel> Projection for PostgresProjection<M> {
-    type Event = <M::Entity as DurableEntity>::Event;
+    type Event = Change<<M::Entity as DurableEntity>::Event>;
     type Error = Failure;
 
     async fn resume(&mut self) -> Result<Cursor, Failure> {
@@ -164,7 +164,10 @@ impl<M: PostgresReadModel> Projection for PostgresProjection<M> {
         }
         for Followed { journal, event, .. } in events {
             let key = parse_key::<M::Entity>(key_text::<M::Entity>(&journal))?;
-            database.model.apply(&transaction, &key, event).await?;
+            match event {
+                Change::Event(event) => database.model.apply(&transaction, &key, event).await?,
+                Change::Deleted => database.model.delete(&transaction, &key).await?,
+            }
         }
         // This fails if the handler has ignored an SQL error. The commit would roll back silently.
         saved.cursor = cursor.to_string();

@@ -15,9 +15,10 @@ use futures_util::future::try_join_all;
 use serde::Serialize;
 use treewarden_runtime::Failure;
 
-use self::paging::Merge;
+pub(in crate::app) use self::paging::Merge;
 use self::projection::{Update, ViewTarget};
-use self::row::{RowData, RowId};
+use self::row::RowData;
+pub(in crate::app) use self::row::RowId;
 use self::table::Table;
 use super::{ReadModel, ReadModelError, ReadModelOptions, parse_key};
 use crate::app::ranges::Range;
@@ -31,6 +32,7 @@ impl App {
     /// `update` gets the entity's row, its key and its next event, and creates, changes or removes
     /// the row. For a state-stored entity, each event is a whole state. The function must be
     /// deterministic and must not block. If it panics, the view is reported as failing at that event.
+    /// The row of a deleted entity is removed.
     ///
     /// # Errors
     ///

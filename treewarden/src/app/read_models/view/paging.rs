@@ -11,7 +11,7 @@ use crate::app::ranges::Range;
 /// Asks a store for up to this many IDs after this position.
 type Request = (Option<String>, usize);
 
-pub(super) struct Merge {
+pub(in crate::app) struct Merge {
     limit: usize,
     /// The number of IDs that the next requests ask for.
     share: usize,
@@ -21,7 +21,7 @@ pub(super) struct Merge {
 }
 
 impl Merge {
-    pub(super) fn new(
+    pub(in crate::app) fn new(
         homes: impl Iterator<Item = Range>,
         after: Option<&str>,
         limit: usize,
@@ -37,14 +37,14 @@ impl Merge {
     }
 
     /// Returns the requests of the next round, or `None` if the page is complete.
-    pub(super) fn requests(&self) -> Option<Vec<(Range, Request)>> {
+    pub(in crate::app) fn requests(&self) -> Option<Vec<(Range, Request)>> {
         let request =
             |(home, after): &(Range, Option<String>)| (*home, (after.clone(), self.share));
         (!self.open.is_empty()).then(|| self.open.iter().map(request).collect())
     }
 
     /// Takes the responses of a round, in the order of its requests.
-    pub(super) fn add(&mut self, responses: Vec<Vec<RowId>>) {
+    pub(in crate::app) fn add(&mut self, responses: Vec<Vec<RowId>>) {
         for ((_, after), ids) in self.open.iter_mut().zip(responses) {
             let last = ids.last().filter(|_| ids.len() >= self.share);
             *after = last.map(|id| id.slot.clone());
@@ -58,7 +58,7 @@ impl Merge {
     }
 
     /// Returns the IDs of the page, and the position after which the next page starts.
-    pub(super) fn finish(self) -> (Vec<RowId>, Option<String>) {
+    pub(in crate::app) fn finish(self) -> (Vec<RowId>, Option<String>) {
         let has_more = self.found.len() > self.limit;
         let ids: Vec<_> = self.found.into_iter().take(self.limit).collect();
         let next = ids.last().filter(|_| has_more).map(|id| id.slot.clone());

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use treewarden_persistence::follow::{Cursor, FollowError, Followed, Projection};
+use treewarden_persistence::follow::{Change, Cursor, FollowError, Followed, Projection};
 use treewarden_runtime::Failure;
 
 use super::row::{RowData, RowId};
@@ -37,19 +37,22 @@ impl<E: DurableEntity, Row: Stored> ViewTarget<E, Row> {
         &self,
         key_text: &str,
         before: Option<&RowData>,
-        events: &[E::Event],
+        events: &[Change<E::Event>],
     ) -> Result<Option<RowData>, Failure> {
         let key = parse_key::<E>(key_text)?;
         let mut row = before.map(RowData::decode).transpose()?;
         for event in events {
-            (self.update)(&mut row, &key, event);
+            match event {
+                Change::Event(event) => (self.update)(&mut row, &key, event),
+                Change::Deleted => row = None,
+            }
         }
         row.map(|row| RowData::encode(key_text, &row)).transpose()
     }
 }
 
 impl<E: DurableEntity, Row: Stored + 'static> Projection for ViewProjection<E, Row> {
-    type Event = E::Event;
+    type Event = Change<E::Event>;
     type Error = Failure;
 
     async fn resume(&mut self) -> Result<Cursor, Failure> {
@@ -62,7 +65,7 @@ impl<E: DurableEntity, Row: Stored + 'static> Projection for ViewProjection<E, R
 
     async fn handle(
         &mut self,
-        events: Vec<Followed<E::Event>>,
+        events: Vec<Followed<Self::Event>>,
         cursor: &Cursor,
     ) -> Result<(), Failure> {
         let mut by_entity = BTreeMap::<_, Vec<_>>::new();
@@ -72,15 +75,20 @@ impl<E: DurableEntity, Row: Stored + 'static> Projection for ViewProjection<E, R
         let id_of = |journal: &Arc<str>| RowId::of(key_text::<E>(journal));
         let ids: Vec<_> = by_entity.keys().map(id_of).collect();
         let rows = self.0.table.current(ids.clone()).await?;
-        let mut changes = Vec::new();
+        let (mut changes, mut deleted) = (Vec::new(), Vec::new());
         for ((id, before), (journal, events)) in ids.into_iter().zip(rows).zip(by_entity) {
             let after = (self.0).apply(key_text::<E>(&journal), before.as_ref(), &events)?;
-            if after != before {
+            if after.is_none() && events.iter().any(|it| matches!(it, Change::Deleted)) {
+                deleted.push(id);
+            } else if after != before {
                 changes.push((id, after));
             }
         }
         // A state that was replaced during the build arrives only after the existing ones.
         let is_built = cursor.is_past_existing() && E::MODEL == Model::EventSourced;
-        self.0.table.commit(changes, cursor, is_built).await
+        self.0
+            .table
+            .commit(changes, deleted, cursor, is_built)
+            .await
     }
 }

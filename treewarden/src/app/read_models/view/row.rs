@@ -15,10 +15,10 @@ const KEY_BYTES_MAX: usize = 800;
 
 /// Identifies a row. IDs are ordered by their slots.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) struct RowId {
+pub(in crate::app) struct RowId {
     /// The text of the key. A long one is cut, and ends with its hash.
-    pub(super) slot: String,
-    pub(super) range: Range,
+    pub(in crate::app) slot: String,
+    pub(in crate::app) range: Range,
 }
 
 impl RowId {

@@ -133,9 +133,11 @@ impl Table {
         self.read_rows(self.generation(), ids).try_collect().await
     }
 
+    /// Writes changed rows, and deletes the journals of the rows whose entities were deleted.
     pub(super) async fn commit(
         &self,
-        changes: Vec<(RowId, Option<RowData>)>,
+        mut changes: Vec<(RowId, Option<RowData>)>,
+        deleted: Vec<RowId>,
         cursor: &Cursor,
         is_built: bool,
     ) -> Result<(), Failure> {
@@ -148,6 +150,13 @@ impl Table {
             }
             let row = NewEvent::new(ROW.0, ROW.1, &payload);
             transaction = transaction.put(&self.journal(id), Expected::Any, row);
+        }
+        for id in deleted {
+            let journal = self.journal(&id);
+            if journal.last_sequence() > 0 {
+                transaction = transaction.delete(&journal, Expected::Any);
+            }
+            changes.push((id, None));
         }
         let is_built = is_built || self.state.locked().is_built;
         self.save(transaction, generation, cursor, is_built).await?;

@@ -1,0 +1,54 @@
+//! Removes the copies that a replica keeps of removed files: the files themselves, which stay until
+//! the next checkpoint, and the log entries that have written them.
+
+use std::time::Duration;
+
+use openraft::AsyncRuntime;
+use openraft::async_runtime::watch::WatchReceiver;
+use treewarden_runtime::Failure;
+
+use super::Replica;
+
+const CHECK_EVERY: Duration = Duration::from_millis(50);
+
+impl<R: AsyncRuntime> Replica<R> {
+    /// Waits until the entries before `index` are applied, and then deletes them and the files that
+    /// they have removed. The caller sets the time limit.
+    pub(crate) async fn purge(&self, index: u64) -> Result<(), Failure> {
+        let (raft, machine) = (&self.0.group.raft, &self.0.machine);
+        machine.reached(index).await;
+        // Entries that have arrived together share an event of the journal.
+        let last = raft
+            .data_metrics()
+            .borrow_watched()
+            .last_log
+            .as_ref()
+            .map(|at| at.index);
+        let Some(last) = last.max(self.applied().checked_sub(1)) else {
+            return Ok(());
+        };
+        machine.reached(last + 1).await;
+        loop {
+            let (covered, purged) = {
+                let metrics = raft.data_metrics();
+                let metrics = metrics.borrow_watched();
+                let covered = metrics.snapshot.as_ref().map(|at| at.index);
+                (covered, metrics.purged.as_ref().map(|at| at.index))
+            };
+            if covered < Some(last) {
+                raft.trigger().snapshot().await?;
+            } else if purged < Some(last) {
+                raft.trigger().purge_log(last).await?;
+            } else if self.0.log.has_purged(last) && !machine.is_sending() {
+                break;
+            }
+            R::sleep(CHECK_EVERY).await;
+        }
+        if machine.lock().await.disk.removed() > 0 {
+            // A transfer to another replica may have kept the files during the last checkpoint.
+            machine.checkpoint::<R>().await?;
+        }
+        self.0.log.forget_now().await?;
+        Ok(())
+    }
+}

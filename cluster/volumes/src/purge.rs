@@ -1,0 +1,110 @@
+//! Removes the bytes of removed files from the disks of all nodes.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use futures_util::future::try_join_all;
+use treewarden_cluster::membership::{NodeId, State};
+use treewarden_runtime::Failure;
+
+use crate::group::Status;
+use crate::message::Message;
+use crate::shared::Shared;
+
+/// How long a node may take to report its replicas.
+const REPORT_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a replica may take to catch up, and to write its checkpoint.
+const REPLICA_TIMEOUT: Duration = Duration::from_secs(120);
+
+pub(crate) async fn everywhere(shared: &Shared, timeout: Duration) -> Result<(), Failure> {
+    let members = shared.node.members().into_iter();
+    let alive = members.filter(|member| member.state == State::Alive);
+    let nodes: Vec<NodeId> = alive.map(|member| member.id).collect();
+    let holders = holders(shared);
+    let is_alive = |name: &String| nodes.iter().any(|node| node.name.as_str() == name);
+    if let Some(name) = holders.iter().find(|name| !is_alive(name)) {
+        return Err(Failure::msg(format!(
+            "the node {name} has replicas and is not reachable; start it, or replace it"
+        )));
+    }
+    // Every acknowledged write has been applied by at least one replica.
+    let (mut reports, mut applied) = (Vec::new(), BTreeMap::new());
+    for node in &nodes {
+        reports.push(statuses(shared, node));
+    }
+    for (volume, status) in try_join_all(reports).await?.into_iter().flatten() {
+        let index = applied.entry(volume).or_insert(0);
+        *index = status.applied.max(*index);
+    }
+    let mut purges = Vec::new();
+    for node in &nodes {
+        purges.push(on(shared, node, applied.clone(), timeout));
+    }
+    try_join_all(purges).await?;
+    Ok(())
+}
+
+/// Returns the names of the nodes that have replicas.
+fn holders(shared: &Shared) -> BTreeSet<String> {
+    let table = shared.table.borrow();
+    let replicas = table
+        .values()
+        .flat_map(|(known, _)| known.replicas.values());
+    replicas.cloned().collect()
+}
+
+async fn statuses(shared: &Shared, node: &NodeId) -> Result<Vec<(u16, Status)>, Failure> {
+    if *node == shared.node.id() {
+        return Ok(shared.statuses().await);
+    }
+    let remote = shared.remote_to(node);
+    let ask = remote.ask(|reply| Message::Report { reply });
+    let report = ask.timeout(REPORT_TIMEOUT).await;
+    report.map_err(|error| Failure::msg(format!("node {}: {error}", node.name)))
+}
+
+async fn on(
+    shared: &Shared,
+    node: &NodeId,
+    applied: BTreeMap<u16, u64>,
+    timeout: Duration,
+) -> Result<(), Failure> {
+    let purged = if *node == shared.node.id() {
+        let purged = tokio::time::timeout(timeout, here(shared, applied)).await;
+        purged.unwrap_or_else(|elapsed| Err(elapsed.to_string()))
+    } else {
+        let remote = shared.remote_to(node);
+        let ask = remote.ask(|reply| Message::Purge { applied, reply });
+        let purged = ask.timeout(timeout).await;
+        purged.unwrap_or_else(|error| Err(error.to_string()))
+    };
+    purged.map_err(|cause| Failure::msg(format!("node {}: {cause}", node.name)))
+}
+
+/// Purges the replicas of this node, each after it has applied the entries before its index, and
+/// then the store that holds their logs.
+pub(crate) async fn here(shared: &Shared, applied: BTreeMap<u16, u64>) -> Result<(), String> {
+    let local = shared.local().ok_or("the volumes child is not running")?;
+    let mut purges = Vec::new();
+    for (volume, index) in applied {
+        purges.push(replica(shared, volume, index));
+    }
+    try_join_all(purges).await?;
+    let purged = local.store.purge(REPLICA_TIMEOUT).await;
+    purged.map_err(|error| error.to_string())
+}
+
+async fn replica(shared: &Shared, volume: u16, index: u64) -> Result<(), String> {
+    let Some(hosted) = shared.hosted(volume) else {
+        let me = shared.node.id().name.to_string();
+        let assigned = shared.assignment(volume);
+        return match assigned.is_some_and(|known| known.replicas.values().any(|it| *it == me)) {
+            true => Err(format!("the replica of volume {volume} is not open")),
+            false => Ok(()),
+        };
+    };
+    match tokio::time::timeout(REPLICA_TIMEOUT, hosted.replica.purge(index)).await {
+        Ok(purged) => purged.map_err(|error| format!("volume {volume}: {error:#}")),
+        Err(_) => Err(format!("the replica of volume {volume} did not catch up")),
+    }
+}

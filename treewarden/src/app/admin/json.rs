@@ -1,0 +1,41 @@
+//! Shows CBOR as JSON. Byte strings become hexadecimal text, and tags are omitted. Map keys and
+//! numbers that JSON cannot represent become text.
+
+use ciborium::Value as Cbor;
+use serde_json::{Number, Value as Json};
+use treewarden_persistence::actor::cbor;
+
+pub(super) fn from_cbor(bytes: &[u8]) -> Option<Json> {
+    cbor::decode(bytes).ok().map(convert)
+}
+
+pub(super) fn hex(bytes: &[u8]) -> String {
+    let digit = |nibble: u8| char::from(b"0123456789abcdef"[usize::from(nibble)]);
+    let digits = bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]);
+    digits.map(digit).collect()
+}
+
+fn convert(value: Cbor) -> Json {
+    match value {
+        Cbor::Bool(value) => value.into(),
+        Cbor::Text(text) => text.into(),
+        Cbor::Bytes(bytes) => hex(&bytes).into(),
+        Cbor::Integer(integer) => {
+            let integer = i128::from(integer);
+            Number::from_i128(integer).map_or_else(|| integer.to_string().into(), Json::Number)
+        }
+        Cbor::Float(float) => {
+            Number::from_f64(float).map_or_else(|| float.to_string().into(), Json::Number)
+        }
+        Cbor::Tag(_, inner) => convert(*inner),
+        Cbor::Array(items) => Json::Array(items.into_iter().map(convert).collect()),
+        Cbor::Map(entries) => {
+            let entries = entries.into_iter().map(|(key, value)| match convert(key) {
+                Json::String(key) => (key, convert(value)),
+                key => (key.to_string(), convert(value)),
+            });
+            Json::Object(entries.collect())
+        }
+        _ => Json::Null,
+    }
+}
