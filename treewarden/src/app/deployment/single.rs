@@ -50,6 +50,8 @@ struct SingleStore {
     name: String,
     restore: Option<RestoreSource>,
     is_restoring: AtomicBool,
+    /// Whether another process has opened the store. This outlasts restarts of the child.
+    is_taken_over: AtomicBool,
     /// Why the store cannot be written.
     problem: Mutex<Option<String>>,
 }
@@ -73,6 +75,7 @@ impl Single {
             name: config.name.clone(),
             restore: backups::restore_source(config)?,
             is_restoring: AtomicBool::new(false),
+            is_taken_over: AtomicBool::new(false),
             problem: Mutex::default(),
         });
         let (weak, component) = (Arc::downgrade(&store), format!("app/{}", config.name));
@@ -129,6 +132,15 @@ impl Single {
             .children(self.entity_types)
             .children(works)
     }
+}
+
+/// The failure is not marked as permanent, because a supervisor would then leave the app stopped
+/// in a running process. Instead, every restart fails, and the failure escalates.
+fn taken_over() -> Failure {
+    Failure::msg(
+        "another process has opened this app's store; run one process, or set node_file on all \
+         of them to form a cluster",
+    )
 }
 
 /// Withdraws the store when its task exits or is killed.
@@ -209,6 +221,9 @@ impl SingleStore {
     }
 
     async fn run(self: Arc<Self>, cx: TaskContext) -> Result<(), Failure> {
+        if self.is_taken_over.load(Ordering::Relaxed) {
+            return Err(taken_over());
+        }
         let _withdraw = Withdraw(&self);
         let mut store = self.open().await?;
         tokio::select! {
@@ -237,10 +252,8 @@ impl SingleStore {
             // The store has logged its failure, which is also the result of closing it.
             drop(store.close().await);
             if let Some(AppendError::Fenced(_)) = cause {
-                return Err(Failure::permanent(
-                    "another process has opened this app's store; run one process, or set \
-                     node_file on all of them to form a cluster",
-                ));
+                self.is_taken_over.store(true, Ordering::Relaxed);
+                return Err(taken_over());
             }
             store = tokio::select! {
                 () = cx.cancelled() => return Ok(()),
