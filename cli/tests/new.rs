@@ -22,7 +22,27 @@ fn a_new_service_comes_from_the_repository_and_has_no_word_of_the_template_left(
     let line =
         "treewarden = { git = \"https://github.com/treewarden/treewarden\", rev = \"v1\", features";
     assert!(manifest.contains(line), "{manifest}");
-    let files = [shop.clone(), shop.join("src"), shop.join("tests")];
+    assert_has_no_placeholders(&shop);
+}
+
+#[test]
+fn durable_service_uses_app_and_has_its_own_name() {
+    let scratch = temp_dir();
+    let written = new(scratch.path(), &["my-shop", "--durable"]);
+    assert!(written.status.success(), "{written:?}");
+    let shop = scratch.path().join("my-shop");
+    let manifest = fs::read_to_string(shop.join("Cargo.toml")).unwrap();
+    assert!(manifest.contains("features = [\"app\"]"), "{manifest}");
+    let main = fs::read_to_string(shop.join("src/main.rs")).unwrap();
+    assert!(main.contains("App::run(\"my-shop\""), "{main}");
+    assert_has_no_placeholders(&shop);
+
+    let refused = new(scratch.path(), &[&"s".repeat(49), "--durable"]);
+    assert_eq!(refused.status.code(), Some(2), "{refused:?}");
+}
+
+fn assert_has_no_placeholders(shop: &Path) {
+    let files = [shop.to_owned(), shop.join("src"), shop.join("tests")];
     let files = files
         .iter()
         .flat_map(|folder| fs::read_dir(folder).unwrap());
@@ -33,6 +53,7 @@ fn a_new_service_comes_from_the_repository_and_has_no_word_of_the_template_left(
         for word in [
             "my-service",
             "my_service",
+            "my_durable_service",
             "MY_SERVICE",
             "__treewarden",
             "__docker",
