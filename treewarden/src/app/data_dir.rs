@@ -158,7 +158,7 @@ impl DataDir {
         Ok(())
     }
 
-    fn has_files_in(&self, subdirectory: &str) -> bool {
+    pub(super) fn has_files_in(&self, subdirectory: &str) -> bool {
         match fs::read_dir(self.path.join(subdirectory)) {
             Ok(mut entries) => entries.next().is_some(),
             // Any other error is reported by the component that opens the subdirectory.

@@ -188,3 +188,31 @@ async fn process_on_postgres_exits_once_another_has_taken_over() {
     assert!(format!("{exit:?}").contains("another process"), "{exit:?}");
     assert_eq!(use_once(dirs[1].path(), &settings).await, 3);
 }
+
+#[cfg(unix)]
+#[tokio::test]
+async fn store_that_disappears_while_the_app_runs_is_not_created_again() {
+    let Some(server) = treewarden_test_support::postgres::Server::shared() else {
+        return;
+    };
+    let (url, dir) = (server.url(), temp_dir());
+    let settings = [
+        ("TREEWARDEN__DATABASE_URL", &*url),
+        ("TREEWARDEN__DATABASE_SCHEMA", "disappearing"),
+    ];
+    let mut app = open("shop", dir.path(), &settings).await.unwrap();
+    let (counters, system) = (build(&mut app).unwrap(), app.system().clone());
+    let tree = Supervisor::one_for_one("mine").child(app.child());
+    let _tree = tree.start(&system).await.unwrap();
+    add(&counters, 1, 1).await.unwrap();
+
+    server.sql("alter schema disappearing rename to elsewhere");
+    add(&counters, 1, 10).await.unwrap_err();
+    let is_reported = || format!("{:?}", system.health().read()).contains("has disappeared");
+    treewarden_test_support::until("the problem", is_reported).await;
+
+    server.sql("alter schema elsewhere rename to disappearing");
+    let added = async || add(&counters, 1, 1).await.ok();
+    let total = treewarden_test_support::until_some("the store", added).await;
+    assert_eq!(total, 2);
+}

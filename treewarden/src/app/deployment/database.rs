@@ -35,15 +35,20 @@ impl Database {
         self.single().store(store_name(range))
     }
 
+    /// Returns the names of the schema's stores. The store of a single process has an empty name.
+    pub(super) async fn store_names(&self) -> Result<Vec<String>, AppError> {
+        match self.single().store_names().await {
+            Err(error) if error.kind == StorageErrorKind::NotFound => Ok(Vec::new()),
+            names => Ok(names?),
+        }
+    }
+
     /// Refuses a schema that has the stores of the other deployment. The data directory cannot
     /// reveal that, because a process on PostgreSQL may start with an empty one.
     ///
     /// Also refuses a schema without the store that a single process has opened before.
     pub(super) async fn check(&self, mode: Mode, dir: &DataDir) -> Result<(), AppError> {
-        let names = match self.single().store_names().await {
-            Err(error) if error.kind == StorageErrorKind::NotFound => Vec::new(),
-            names => names?,
-        };
+        let names = self.store_names().await?;
         if mode == Mode::Postgres && names.is_empty() && dir.record_file().exists() {
             return Err(AppError::OtherData(format!(
                 "the PostgreSQL schema {} has no store, but this app has had one; correct \

@@ -50,6 +50,7 @@ struct SingleStore {
     name: String,
     restore: Option<RestoreSource>,
     is_restoring: AtomicBool,
+    was_open: AtomicBool,
     /// Whether another process has opened the store. This outlasts restarts of the child.
     is_taken_over: AtomicBool,
     /// Why the store cannot be written.
@@ -75,6 +76,7 @@ impl Single {
             name: config.name.clone(),
             restore: backups::restore_source(config)?,
             is_restoring: AtomicBool::new(false),
+            was_open: AtomicBool::new(false),
             is_taken_over: AtomicBool::new(false),
             problem: Mutex::default(),
         });
@@ -166,7 +168,27 @@ impl SingleStore {
         }
     }
 
+    /// Opens the store. Only the first call may create it.
     async fn open(&self) -> Result<Store, Failure> {
+        if self.was_open.load(Ordering::Relaxed) && !self.exists().await? {
+            return Err(Failure::msg(
+                "the app's store has disappeared; bring back its database or disk, or restore a \
+                 backup",
+            ));
+        }
+        let store = self.open_or_create().await?;
+        self.was_open.store(true, Ordering::Relaxed);
+        Ok(store)
+    }
+
+    async fn exists(&self) -> Result<bool, AppError> {
+        match &self.database {
+            Some(database) => Ok(database.store_names().await?.iter().any(String::is_empty)),
+            None => Ok(self.dir.has_files_in(data_dir::STORE)),
+        }
+    }
+
+    async fn open_or_create(&self) -> Result<Store, Failure> {
         let Some(database) = &self.database else {
             let store = Store::open(Files::at(self.dir.path.join(data_dir::STORE))).await?;
             self.dir.record().await?;
