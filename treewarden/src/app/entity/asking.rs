@@ -102,7 +102,8 @@ pub(super) async fn ask_with_retries(
         // gets its reply.
         let asking = ask_once(shared, entity_type, key, command.clone(), &origin, deadline);
         let error = match timeout(limit / ATTEMPTS, asking).await {
-            Ok(Ok(response)) => return Ok(response?),
+            Ok(Ok(Ok(reply))) => return Ok(reply),
+            Ok(Ok(Err(refusal))) => return Err(last_error(refusal.into(), is_in_doubt)),
             Ok(Err(CallError::Ask(error))) => error,
             Ok(Err(error)) => return Err(error),
             Err(_) => AskError::Timeout,
@@ -117,16 +118,18 @@ pub(super) async fn ask_with_retries(
         };
         let pause = grown(BACKOFF.0, BACKOFF.1, 2.0, failures);
         if !may_pass || Instant::now() + pause >= deadline {
-            // The error must not claim that the command was not handled if an earlier attempt was.
-            let is_misleading = is_in_doubt && error.is_safe_to_retry();
-            return Err(if is_misleading {
-                AskError::Timeout
-            } else {
-                error
-            }
-            .into());
+            return Err(last_error(error.into(), is_in_doubt));
         }
         is_in_doubt |= !error.is_safe_to_retry();
         sleep(pause).await;
+    }
+}
+
+/// Returns the error of a repeated call. It must not claim that the command has had no effect if an
+/// earlier attempt may have had one.
+fn last_error(error: CallError, is_in_doubt: bool) -> CallError {
+    match is_in_doubt && error.is_safe_to_retry() {
+        true => AskError::Timeout.into(),
+        false => error,
     }
 }

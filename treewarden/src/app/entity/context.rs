@@ -193,7 +193,15 @@ impl<E: DurableEntity> Context<E> {
     fn stored<T: DurableEntity>(&mut self, call: Call<T, ()>) -> Option<(String, Bytes)> {
         match call.into_stored() {
             Ok((key, command)) if command.len() <= PAYLOAD_BYTES_MAX => {
-                return Some((key, command));
+                // The receiver would otherwise retry it forever.
+                let check = |_| cbor::decode::<T::Command>(&command).map(drop);
+                match command.first().map_or(Ok(()), check) {
+                    Ok(()) => return Some((key, command)),
+                    Err(error) => self.reject(format_args!(
+                        "a command for {} does not decode after it was encoded: {error}",
+                        T::NAME
+                    )),
+                }
             }
             Ok((_, command)) => self.reject(format_args!(
                 "a command for {} has {} bytes; the limit is {PAYLOAD_BYTES_MAX}",

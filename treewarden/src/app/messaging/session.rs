@@ -212,6 +212,8 @@ impl Session {
         let (state, writer, now_ms) = (self.state.clone(), self.writer, now_ms());
         let mut writes = Writes::default();
         let (mut timers, mut cancels_all) = (BTreeMap::new(), false);
+        // A refused message would stay in the backlog, which could then never drain.
+        let is_message = matches!(origin, Some(Origin::Message { .. }));
         match origin {
             None => {}
             Some(Origin::Call { .. }) if reply.len() > PAYLOAD_BYTES_MAX => {
@@ -255,7 +257,7 @@ impl Session {
                 timers.insert(name, next);
             }
         }
-        let admit = |receiver: &str| match messaging.backlog.admits(receiver) {
+        let admit = |receiver: &str| match is_message || messaging.backlog.admits(receiver) {
             true => Ok(()),
             false => Err(Refusal::overload(format!(
                 "too many messages wait for {receiver:?}; see the setting backlog_max"

@@ -176,6 +176,24 @@ async fn full_backlog_refuses_only_commands_for_the_stuck_receiver() {
 }
 
 #[tokio::test]
+async fn full_backlog_drains_although_its_handlers_send_messages() {
+    let (app, _) = start_with(|config| config.backlog_max(10)).await;
+    let forward = |n: u32| send("b", [send("a", [note(n)]), send("b", [])]);
+    act(&app, "a", (0..20).map(forward).collect::<Vec<_>>()).await;
+    assert_eq!(until_notes(&app, "a", 20).await.len(), 20);
+    until_metric(&app, PENDING, "messages", 0).await;
+}
+
+#[tokio::test]
+async fn command_that_does_not_decode_is_not_sent() {
+    let (app, _) = start().await;
+    let steps = vec![note("lost"), super::Step::SendUndecodable];
+    let error = app.node(0).of("a").act(steps).await.unwrap_err();
+    assert!(error.to_string().contains("does not decode"), "{error}");
+    assert!(notes(&app, "a").await.is_empty());
+}
+
+#[tokio::test]
 async fn journals_stay_short_while_one_message_is_stuck() {
     let (mut app, script) = start().await;
     script.with(|it| it.failing.insert("stuck".into()));

@@ -58,6 +58,12 @@ enum Step {
     Send(String, Vec<Step>),
     SendToLater(String),
     SendBytes(usize),
+    SendUndecodable,
+    /// It does not decode if `items` is empty, because the field is left out and has no default.
+    Undecodable {
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        items: Vec<u8>,
+    },
     Timer(String, u64, Vec<Step>),
     Periodic(String, u64, Vec<Step>),
     TimerForAnother,
@@ -98,6 +104,11 @@ impl Probe {
                 Step::Send(to, steps) => cx.send(cx.of::<Self>(to).act(steps)),
                 Step::SendToLater(to) => cx.send(cx.of::<Later>(to).count()),
                 Step::SendBytes(count) => cx.send(cx.myself().act(vec![run(&"x".repeat(count))])),
+                Step::SendUndecodable => {
+                    let items = Vec::new();
+                    cx.send(cx.myself().act(vec![Step::Undecodable { items }]));
+                }
+                Step::Undecodable { .. } => {}
                 Step::Timer(name, delay, steps) => {
                     cx.timer(name, ms(delay), cx.myself().act(steps))
                 }
