@@ -38,6 +38,7 @@ pages! {
     regions: "concepts/regions.md",
     remote: "concepts/remote.md",
     resilience: "concepts/resilience.md",
+    sagas: "guides/sagas.md",
     schema_evolution: "guides/schema-evolution.md",
     sharding: "concepts/sharding.md",
     standby: "concepts/standby.md",
