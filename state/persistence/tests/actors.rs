@@ -282,6 +282,10 @@ impl StateStored for Last {
                 cx.reply_with(reply, |state| state.0);
             }
             Msg::Total(reply) => cx.reply(reply, state.0),
+            Msg::Delete(_, reply) => {
+                cx.delete();
+                cx.reply(reply, state.0);
+            }
         }
         Ok(())
     }
