@@ -47,7 +47,7 @@ pub(crate) struct BackupArgs {
 enum Command {
     /// List the finished backups in a directory
     List {
-        /// The directory of the backups
+        /// The directory of the backups, or s3://BUCKET/PREFIX
         backups: PathBuf,
     },
     /// Read a backup and verify its checksums
@@ -64,7 +64,7 @@ enum Command {
 
 #[derive(clap::Args)]
 struct Selection {
-    /// The directory of the backups
+    /// The directory of the backups, or s3://BUCKET/PREFIX
     backups: PathBuf,
     /// The ID of the backup [default: the newest]
     #[arg(long, value_name = "ID")]
@@ -115,7 +115,7 @@ impl Error {
 
 fn block_on(work: impl Future<Output = Result<(), Error>>) -> Result<(), Error> {
     let mut builder = tokio::runtime::Builder::new_current_thread();
-    builder.enable_time().build()?.block_on(work)
+    builder.enable_all().build()?.block_on(work)
 }
 
 impl BackupArgs {
@@ -204,7 +204,7 @@ async fn list(dir: &Path, out: &mut dyn Write) -> Result<(), Error> {
 
 impl Selection {
     async fn open(&self, out: &mut dyn Write) -> Result<ServiceBackup, Error> {
-        let archive = Archive::at(std::path::absolute(&self.backups)?);
+        let archive = Archive::at_absolute(&self.backups)?;
         let backup = archive.open(self.id.as_deref()).await?;
         let info = backup.info();
         let since_epoch = info.started.duration_since(UNIX_EPOCH).unwrap_or_default();

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::NodeConfig;
-use treewarden_persistence::backup::service::BackupConfig;
+use treewarden_persistence::backup::service::{Archive, BackupConfig};
 use treewarden_supervisor::config::{self, Config, Sources};
 
 use super::error::AppError;
@@ -41,7 +41,7 @@ const NAME_BYTES_MAX: usize = 48;
 /// | `idempotency_retention` | `"24h"` | how long an idempotency key is kept |
 /// | `idempotency_keys_max` | 10,000,000 | the most idempotency keys in one process |
 /// | `backlog_max` | 1,000,000 | the most undelivered messages in one process |
-/// | `backup_dir` | | the directory for backups, which all nodes share |
+/// | `backup_dir` | | the directory or `s3://` URL for backups, which all nodes share |
 /// | `backup_every` | | the time between scheduled backups |
 /// | `backup_keep` | `"168h"` | how long each backup is kept at least |
 /// | `restore_from` | | a directory of backups from which a new service starts |
@@ -247,6 +247,8 @@ impl AppConfig {
 
     /// Sets the directory to which `treewarden backup` and the schedule write. In a cluster, it
     /// must be the same shared file system on all nodes. It is created if its parent exists.
+    ///
+    /// With the feature `s3`, it can also be a URL of the form `s3://BUCKET/PREFIX`.
     pub fn backup_dir(mut self, dir: impl Into<PathBuf>) -> Self {
         self.settings.backup_dir = Some(dir.into());
         self
@@ -333,10 +335,20 @@ impl AppConfig {
                 "the setting {setting} is empty; give it a value, or remove it"
             )));
         }
+        let archives = [
+            ("backup_dir", &settings.backup_dir),
+            ("restore_from", &settings.restore_from),
+        ];
+        for (setting, dir) in archives {
+            if let Some(Err(error)) = dir.as_ref().map(|dir| Archive::at(dir).check()) {
+                return Err(AppError::Invalid(format!(
+                    "failed to use {setting}: {error}"
+                )));
+            }
+        }
         let is_cluster = self.node.is_some() || settings.node_file.is_some();
         let has_database = settings.database_url.is_some();
         let mut backup_times = settings.backup_every.iter().chain(&settings.backup_keep);
-        let is_url = |path: &PathBuf| path.to_string_lossy().contains("://");
         let problem = match settings.replicas {
             Some(_) if !is_cluster => "replicas is set, but node_file is not; a cluster needs both",
             Some(_) if has_database => "replicas has no effect with database_url; remove one",
@@ -357,14 +369,6 @@ impl AppConfig {
             }
             _ if backup_times.any(|time| time.0.is_zero()) => {
                 "backup_every or backup_keep is 0; both must be positive"
-            }
-            _ if settings
-                .backup_dir
-                .iter()
-                .chain(&settings.restore_from)
-                .any(is_url) =>
-            {
-                "backup_dir or restore_from is a URL; both must be directories"
             }
             _ if settings.restore_id.is_some() && settings.restore_from.is_none() => {
                 "restore_id is set, but restore_from is not; set both, or neither"

@@ -3,10 +3,10 @@
 use std::fs;
 use std::path::Path;
 
-use super::archive::blocking;
 use super::chain::ServiceBackup;
 use super::error::{Result, ServiceBackupError};
 use super::format::Value;
+use super::location::directory::blocking;
 use crate::storage::Files;
 use crate::{Journal, Store};
 
@@ -29,13 +29,17 @@ impl ServiceBackup {
         mut progress: impl FnMut(usize, usize),
     ) -> Result<()> {
         let parts = &self.newest().1.parts;
+        let failed = |error| ServiceBackupError::Io {
+            path: scratch.to_owned(),
+            error,
+        };
         for (index, part) in parts.iter().enumerate() {
             if part.journals > 0 {
                 let create = |dir: &Path| crate::storage::Mode::OWNER_ONLY.create_directory(dir);
-                blocking(scratch.to_owned(), create).await?;
+                blocking(scratch.to_owned(), create).await.map_err(failed)?;
                 let drilled = self.drill_part(index, scratch).await;
                 let removed = blocking(scratch.to_owned(), |dir| fs::remove_dir_all(dir)).await;
-                drilled.and(removed)?;
+                drilled.and(removed.map_err(failed))?;
             }
             progress(index + 1, parts.len());
         }

@@ -9,6 +9,9 @@ use std::path::PathBuf;
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ServiceBackupError {
+    /// The URL of the backups, or a setting that it needs, is invalid.
+    #[error("{0}")]
+    Invalid(String),
     /// The directory has no finished backup, or none with the requested ID.
     #[error("{0}")]
     NotFound(String),
@@ -56,7 +59,11 @@ impl ServiceBackupError {
     pub fn is_of_input(&self) -> bool {
         matches!(
             self,
-            Self::NotFound(_) | Self::OtherService(_) | Self::NotEmpty(_) | Self::Newer { .. }
+            Self::Invalid(_)
+                | Self::NotFound(_)
+                | Self::OtherService(_)
+                | Self::NotEmpty(_)
+                | Self::Newer { .. }
         )
     }
 

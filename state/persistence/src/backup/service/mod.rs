@@ -5,7 +5,7 @@
 //! `Sharding::backups`. See `docs/operations/backup.md` for the procedures.
 //!
 //! - [`Backups`] takes backups inside a service, on a schedule or on request.
-//! - [`Archive`] is the directory that holds them.
+//! - [`Archive`] is the directory or the S3 prefix that holds them.
 //! - [`ServiceBackup`] verifies, drills and restores one of them.
 //!
 //! ```no_run
@@ -26,6 +26,7 @@ mod drill;
 mod error;
 mod format;
 mod frozen;
+mod location;
 mod monitor;
 mod names;
 mod restoring;

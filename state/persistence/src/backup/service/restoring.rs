@@ -13,10 +13,11 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use serde::{Deserialize, Serialize};
 use treewarden_base::text;
 
-use super::archive::{Archive, entries, write_atomically};
+use super::archive::Archive;
 use super::chain::{Folded, ServiceBackup};
 use super::error::{Result, ServiceBackupError};
 use super::format::{Body, Value};
+use super::location::directory::{entries, write_atomically};
 use super::names::Id;
 use crate::{AppendError, Expected, Journal, NewEvent, Store};
 

@@ -40,7 +40,7 @@ impl BackupConfig {
     /// Writes backups to `dir`, only on request, and keeps them for seven days.
     ///
     /// The directory is created if its parent exists. In a cluster, it must be the same shared file
-    /// system on all nodes.
+    /// system on all nodes. It can also be an [S3 URL](Archive).
     pub fn new(dir: impl Into<PathBuf>) -> Self {
         Self {
             archive: Archive::at(dir),
