@@ -133,10 +133,22 @@ pub fn run(act: &Act, answers: &mut dyn BufRead, out: &mut dyn Write) -> Result<
             return Err(ActError::Unconfirmed);
         }
     }
-    let order = json!({ "path": path, "verb": verb, "value": value, "by": act.by }).to_string();
-    let answer = client::request(&act.addr, "/api/actions", Some(&order), ACTION_TIME_MAX);
-    let done = answer.map_err(ActError::Lost)?.outcome();
-    writeln!(out, "{}", done.map_err(ActError::Refused)?).map_err(ActError::Terminal)
+    let done = send(&act.addr, &act.by, (path, verb, &value))?;
+    writeln!(out, "{done}").map_err(ActError::Terminal)
+}
+
+/// Performs an action without a confirmation, and returns its result.
+pub(crate) fn send(
+    addr: &str,
+    by: &str,
+    (path, verb, value): (&str, &str, &str),
+) -> Result<String, ActError> {
+    let order = json!({ "path": path, "verb": verb, "value": value, "by": by }).to_string();
+    let answer = client::request(addr, "/api/actions", Some(&order), ACTION_TIME_MAX);
+    answer
+        .map_err(ActError::Lost)?
+        .outcome()
+        .map_err(ActError::Refused)
 }
 
 /// Returns the rest of each path that starts with `prefix` and offers `verb`.

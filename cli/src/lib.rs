@@ -19,6 +19,7 @@ pub mod entities;
 mod escape;
 pub mod member;
 pub mod new;
+mod nodes;
 pub mod store;
 pub mod top;
 pub mod voters;

@@ -17,7 +17,7 @@ use std::{
 use clap::{CommandFactory, FromArgMatches, Parser};
 
 pub(crate) use self::service::{ADDRESS_HELP, address};
-use crate::{backup, chaos, store, voters};
+use crate::{backup, chaos, nodes, store, voters};
 
 /// The exit code of a command that failed, or that found problems.
 const FAILED: u8 = 1;
@@ -46,6 +46,7 @@ pub(crate) enum Command {
     Act(service::Act),
     Audit(service::Audit),
     Entities(service::Entities),
+    Nodes(nodes::Args),
     Voters(voters::Args),
     Backup(backup::BackupArgs),
     Restore(backup::RestoreArgs),
@@ -188,6 +189,9 @@ fn execute(command: Command) -> Result<(), Failure> {
         Command::Act(args) => args.run(),
         Command::Audit(args) => args.run(),
         Command::Entities(args) => args.run(),
+        Command::Nodes(args) => args
+            .run(&mut io::stdin().lock(), out)
+            .map_err(|error| Failure::of(error.is_usage(), error)),
         Command::Backup(args) => args
             .run(out)
             .map_err(|error| Failure::of(error.is_of_input(), error)),

@@ -3,6 +3,7 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use treewarden_consensus::removal::{self, Remaining, Removal};
 use treewarden_runtime::{Action, ActionOrder, Failure, System};
 
 use crate::shared::Shared;
@@ -14,6 +15,9 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Registers the actions, which last as long as the sharding.
 pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
+    if let Some(key) = &shared.state.config.raft_key {
+        removal::wait_for(&key.consensus, shared, ranges_to_move);
+    }
     let weak = Arc::downgrade(shared);
     system.actions().add(move || {
         let shared = weak.upgrade()?;
@@ -35,6 +39,20 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
                 .collect(),
         )
     });
+}
+
+/// Counts the ranges that a node which is being removed still owns or hands over.
+async fn ranges_to_move(shared: Arc<Shared>, removal: Removal) -> Remaining {
+    let old = (!removal.is_new_disk()).then_some(&removal.old);
+    let mut ranges = report::report(&shared).ranges;
+    ranges.retain(|range| {
+        range
+            .owner
+            .iter()
+            .chain(&range.from)
+            .any(|node| Some(node) == old)
+    });
+    Ok((!ranges.is_empty()).then(|| format!("ranges to move: {}", ranges.len())))
 }
 
 fn upgrade(weak: &Weak<Shared>) -> Result<Arc<Shared>, Failure> {

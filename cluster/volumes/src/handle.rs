@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use treewarden_cluster::Node;
 use treewarden_consensus::host::run_with_cleanup;
+use treewarden_consensus::removal;
 use treewarden_runtime::Failure;
 use treewarden_supervisor::{Child, Shutdown};
 
@@ -35,6 +36,7 @@ impl Volumes {
         report::offer(&system, &shared);
         maintenance::offer(&system, &shared);
         health::register(&system, &shared);
+        removal::wait_for(&shared.config.consensus, &shared, crate::removal::inspect);
         Self { shared }
     }
 

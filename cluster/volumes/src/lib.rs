@@ -54,6 +54,7 @@ mod metrics;
 mod peers;
 mod planner;
 mod purge;
+mod removal;
 mod report;
 mod service;
 mod set_aside;

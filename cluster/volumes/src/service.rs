@@ -513,7 +513,7 @@ async fn greet(shared: Arc<Shared>, node: NodeId) -> (String, Option<Greeting>) 
 }
 
 /// Returns the nodes that respond, including this one, and whether any runs an earlier release.
-async fn candidates(shared: Arc<Shared>) -> (Vec<Candidate>, bool) {
+pub(crate) async fn candidates(shared: Arc<Shared>) -> (Vec<Candidate>, bool) {
     let me = shared.node.id();
     let mut asked = Vec::new();
     for member in shared.node.members() {

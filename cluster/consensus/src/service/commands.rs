@@ -1,6 +1,7 @@
 //! Executes an operator's commands, which report on the store or change its voters.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use super::bootstrap::Greeting;
 use super::client::locate;
@@ -15,42 +16,66 @@ use crate::engine::{Status, VoterChange, VoterId};
 #[cfg(unix)]
 use super::control::{Order, OrderAnswer};
 
+/// The timeout of a command. It is long because a new voter first receives the whole store.
+pub(crate) const COMMAND_TIMEOUT: Duration = Duration::from_secs(150);
+const STOPPING: &str = "the voter is stopping; retry when it is running";
+
 /// How long a voter waits to learn of a change that it has requested. A removed voter may never
 /// learn of it.
 #[cfg(unix)]
-const CHANGE_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(5);
+const CHANGE_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[cfg(unix)]
 pub(crate) async fn execute(consensus: &Consensus, order: Order) -> OrderAnswer {
-    let voter = consensus
-        .voter()
-        .ok_or("the voter is stopping; retry when it is running")?;
+    let voter = consensus.voter().ok_or(STOPPING)?;
     let (remove, add) = match order {
         Order::Status => return Ok(voter.report().await),
         Order::Add { node } => (None, Some(voter.newcomer(&node).await?)),
         Order::Remove { node } => (Some(node), None),
         Order::Replace { old, new } => (Some(old), Some(voter.newcomer(&new).await?)),
     };
-    let within = super::control::COMMAND_TIMEOUT;
     let (old, new) = (remove.clone(), add.as_ref().map(|(id, _)| VoterId(*id)));
-    let changed = consensus.call_within(Call::Voters { remove, add }, within);
-    match changed.await {
-        Ok(_) => {
-            // A majority has committed the change, but this voter may not be part of that majority.
-            let mut status = voter.engine.status_changes();
-            let known = status.wait_for(|status| shows_change(status, old.as_deref(), new));
-            let known = tokio::time::timeout(CHANGE_TIMEOUT, known).await;
-            let is_known = known.is_ok_and(|known| known.is_ok());
-            let mut report = voter.report().await;
-            if !is_known {
-                let late = "the change was committed, but this voter has not received it; \
-                     ask another voter for the status";
-                report.problems.push(late.into());
-            }
-            Ok(report)
+    consensus.change_voters(remove, add).await?;
+    // A majority has committed the change, but this voter may not be part of that majority.
+    let mut status = voter.engine.status_changes();
+    let known = status.wait_for(|status| shows_change(status, old.as_deref(), new));
+    let known = tokio::time::timeout(CHANGE_TIMEOUT, known).await;
+    let is_known = known.is_ok_and(|known| known.is_ok());
+    let mut report = voter.report().await;
+    if !is_known {
+        let late = "the change was committed, but this voter has not received it; \
+             ask another voter for the status";
+        report.problems.push(late.into());
+    }
+    Ok(report)
+}
+
+impl Consensus {
+    /// Returns the voter ID and the name of `node`, if a node is to be added.
+    pub(super) async fn newcomer(
+        &self,
+        node: Option<&str>,
+    ) -> Result<Option<(u64, String)>, String> {
+        match node {
+            Some(node) => self.voter().ok_or(STOPPING)?.newcomer(node).await.map(Some),
+            None => Ok(None),
         }
-        Err(ConsensusError::Invalid { why }) => Err(why),
-        Err(error) => Err(error.to_string()),
+    }
+
+    /// Asks the leader to change the voters. The error is a message for the operator.
+    pub(super) async fn change_voters(
+        &self,
+        remove: Option<String>,
+        add: Option<(u64, String)>,
+    ) -> Result<(), String> {
+        match self
+            .call_within(Call::Voters { remove, add }, COMMAND_TIMEOUT)
+            .await
+        {
+            Ok(_) => Ok(()),
+            Err(ConsensusError::Invalid { why }) => Err(why),
+            Err(error) => Err(error.to_string()),
+        }
     }
 }
 

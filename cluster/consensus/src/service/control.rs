@@ -16,6 +16,7 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt};
 use tokio::net::UnixListener;
 use tokio::task::JoinSet;
 
+use super::commands::COMMAND_TIMEOUT;
 use super::handle::Consensus;
 use super::report::Report;
 
@@ -26,8 +27,6 @@ const PATH_BYTES_MAX: usize = 100;
 const ORDER_BYTES_MAX: u64 = 4096;
 /// How long a client has to send its request.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
-/// The timeout of a command. It is long because a new voter first receives the whole store.
-pub(crate) const COMMAND_TIMEOUT: Duration = Duration::from_secs(150);
 const CLIENTS_MAX: usize = 16;
 
 /// A command for a voter.

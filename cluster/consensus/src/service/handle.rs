@@ -17,6 +17,7 @@ use super::config::ConsensusConfig;
 use super::error::ConsensusError;
 use super::leases::Leases;
 use super::message::{Call, Served, WireEntry};
+use super::removal::{self, Removals};
 use super::report::Report;
 use super::voter::{self, Voter};
 use super::watch::Watch;
@@ -45,6 +46,7 @@ pub(crate) struct Inner {
     pub(crate) voter: Mutex<Option<Arc<Voter>>>,
     /// When this node last completed the replacement of a damaged voter.
     pub(crate) recovered_at: Mutex<Option<Instant>>,
+    pub(crate) removals: Removals,
 }
 
 /// An entry of the map.
@@ -89,11 +91,13 @@ impl Consensus {
             node,
             voter: Mutex::default(),
             recovered_at: Mutex::default(),
+            removals: Removals::default(),
         };
         let consensus = Self {
             inner: Arc::new(inner),
             timeout: config.call_timeout,
         };
+        removal::register(&consensus);
         if consensus.is_voter() {
             super::metrics::register(&consensus);
             super::health::register(&consensus);

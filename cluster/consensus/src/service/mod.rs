@@ -20,6 +20,7 @@ mod overview;
 mod peers;
 mod recover;
 mod rejoin;
+pub mod removal;
 mod report;
 mod search;
 mod serve;

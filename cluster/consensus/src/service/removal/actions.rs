@@ -1,0 +1,146 @@
+//! The actions of the path `nodes`, and the task that carries out a removal.
+//!
+//! `treewarden nodes` depends on the reply to `progress`, which is `waiting: TEXT` or `done: TEXT`.
+//! A failed removal is an error.
+
+use std::future::ready;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use tokio::sync::watch;
+use treewarden_base::sync::MutexExt;
+use treewarden_runtime::{Action, ActionOrder, Failure, Severity, SystemEvent};
+
+use super::{Progress, Removal, Removing};
+use crate::service::handle::{Consensus, Inner};
+
+const PATH: &str = "nodes";
+const POLL: Duration = Duration::from_millis(300);
+
+/// The latest removal. Dropping it stops its task after the current step.
+pub(super) struct Run {
+    old: String,
+    progress: watch::Receiver<Progress>,
+}
+
+/// A [`Consensus`] that does not keep its node alive.
+#[derive(Clone)]
+struct WeakConsensus(Weak<Inner>, Duration);
+
+impl WeakConsensus {
+    fn upgrade(&self) -> Result<Consensus, Failure> {
+        let inner = self
+            .0
+            .upgrade()
+            .ok_or_else(|| Failure::msg("the node has stopped"))?;
+        let timeout = self.1;
+        Ok(Consensus { inner, timeout })
+    }
+}
+
+/// Registers the actions for as long as `consensus` exists.
+pub(crate) fn register(consensus: &Consensus) {
+    let weak = WeakConsensus(Arc::downgrade(&consensus.inner), consensus.timeout);
+    consensus.inner.node.system().actions().add(move || {
+        weak.0.upgrade()?;
+        let starting = |verb, effect: &str| {
+            let weak = weak.clone();
+            Action::new(PATH, verb, effect, move |order| {
+                start(weak.clone(), verb, order)
+            })
+        };
+        let removes = "Removes this node or a dead one from the cluster permanently. Its replicas \
+                       and ranges move to the other nodes, and its voter is removed.";
+        let replaces = "Replaces this node or a dead one permanently. Its voter moves to the new \
+                        node, and its replicas and ranges to any running nodes.";
+        let polled = weak.clone();
+        let progress = Action::new(PATH, "progress", "", move |order| {
+            ready(
+                polled
+                    .upgrade()
+                    .and_then(|it| progress(&it, order.value.trim())),
+            )
+        });
+        Some(vec![
+            starting("remove", removes).input("the node's name", ""),
+            starting("replace", replaces)
+                .input("the old name, then the new name if it differs", ""),
+            progress.for_programs(),
+        ])
+    });
+}
+
+async fn start(weak: WeakConsensus, verb: &str, order: ActionOrder) -> Result<String, Failure> {
+    let (old, new) = match (
+        verb,
+        &order.value.split_whitespace().collect::<Vec<_>>()[..],
+    ) {
+        ("remove", &[old]) => (old, None),
+        ("replace", &[old]) => (old, Some(old)),
+        ("replace", &[old, new]) => (old, Some(new)),
+        _ => {
+            return Err(Failure::msg(format!(
+                "{:?} does not name a node to {verb}",
+                order.value
+            )));
+        }
+    };
+    let removal = Removal {
+        old: old.into(),
+        new: new.map(Into::into),
+    };
+    let consensus = &weak.upgrade()?;
+    let removing = Removing {
+        consensus,
+        removal: &removal,
+    };
+    let refused = |why| Failure::msg(format!("nothing was changed: {why}"));
+    removing.check().await.map_err(refused)?;
+    removing.start().await.map_err(Failure::msg)?;
+    let (sender, progress) = watch::channel(Progress::Waiting("starting".into()));
+    *consensus.inner.removals.latest.locked() = Some(Run {
+        old: old.into(),
+        progress,
+    });
+    tokio::spawn(run(weak, removal, sender));
+    Ok(format!("started to {verb} {old}"))
+}
+
+async fn run(weak: WeakConsensus, removal: Removal, sender: watch::Sender<Progress>) {
+    while let Ok(consensus) = weak.upgrade()
+        && !sender.is_closed()
+    {
+        let removing = Removing {
+            consensus: &consensus,
+            removal: &removal,
+        };
+        let progress = removing.advance().await.unwrap_or_else(Progress::Waiting);
+        sender.send_replace(progress.clone());
+        let event = match progress {
+            Progress::Waiting(_) => {
+                drop(consensus);
+                tokio::time::sleep(POLL).await;
+                continue;
+            }
+            Progress::Done(text) => SystemEvent::new(PATH, "node.removed", text),
+            Progress::Failed(why) => {
+                let text = format!("the removal of {} has stopped: {why}", removal.old);
+                SystemEvent::new(PATH, "action.failed", text).severity(Severity::Warn)
+            }
+        };
+        return consensus.inner.node.system().emit_event(|| event);
+    }
+}
+
+fn progress(consensus: &Consensus, old: &str) -> Result<String, Failure> {
+    let latest = consensus.inner.removals.latest.locked();
+    let run = latest.as_ref().filter(|run| run.old == old);
+    match run.map(|run| run.progress.borrow().clone()) {
+        Some(Progress::Waiting(text)) => Ok(format!("waiting: {text}")),
+        Some(Progress::Done(text)) => Ok(format!("done: {text}")),
+        Some(Progress::Failed(why)) => Err(Failure::msg(format!("the removal has stopped: {why}"))),
+        None => Err(Failure::msg(
+            "the node has restarted or has started another removal; repeat the command",
+        )),
+    }
+}

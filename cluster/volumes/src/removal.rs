@@ -1,0 +1,117 @@
+//! Tells the removal of a node how many replicas that node still has.
+
+use std::sync::Arc;
+
+use treewarden_consensus::removal::{Remaining, Removal};
+
+use crate::planner::{Candidate, Standing};
+use crate::shared::Shared;
+use crate::table::{self, Assignment};
+
+pub(crate) async fn inspect(shared: Arc<Shared>, removal: Removal) -> Remaining {
+    let (nodes, _) = crate::service::candidates(shared.clone()).await;
+    let config = &shared.config;
+    // The local copy of the table may be behind, or empty.
+    let entries = config.consensus.list(&table::prefix(&config.name)).await;
+    let mut count = 0;
+    for entry in entries.map_err(|error| error.to_string())? {
+        if let Some(volume) = table::volume_of(&config.name, &entry.key) {
+            let assignment = Assignment::decode(&entry.value).map_err(|error| error.to_string())?;
+            count += usize::from(must_move((volume, &assignment), &nodes, &removal)?);
+        }
+    }
+    let delay = match nodes.iter().any(|it| it.node == removal.old) {
+        true => String::new(),
+        false => format!(
+            " (once the node has been silent for {:?})",
+            config.replace_after
+        ),
+    };
+    Ok((count > 0).then(|| format!("replicas to move: {count}{delay}")))
+}
+
+/// Returns whether a volume still has a replica on the old node, or why that replica cannot move.
+fn must_move(
+    (volume, assignment): (u16, &Assignment),
+    nodes: &[Candidate],
+    removal: &Removal,
+) -> Result<bool, String> {
+    let old = &removal.old;
+    let staying = || {
+        nodes
+            .iter()
+            .filter(|it| it.node != *old || removal.is_new_disk())
+    };
+    let mut replicas = assignment.replicas.iter().chain(&assignment.leaving);
+    if !replicas.any(|(id, node)| node == old && !staying().any(|it| it.id == *id)) {
+        return Ok(false);
+    }
+    if !nodes.iter().any(|it| it.leads.contains(&volume)) {
+        return Err(format!(
+            "volume {volume} has no leader with a majority; start its other nodes, or restore a \
+             backup if they are lost"
+        ));
+    }
+    let is_planned = !assignment.replicas.values().any(|node| node == old) || removal.is_new_disk();
+    let is_free = |it: &Candidate| {
+        it.standing == Standing::Active
+            && !assignment.replicas.values().any(|node| *node == it.node)
+    };
+    match is_planned || staying().any(is_free) {
+        true => Ok(true),
+        false => Err(format!(
+            "no node can take the replica of volume {volume} from {old}; add or uncordon a node"
+        )),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::table::Stage;
+
+    fn node(id: u64, name: &str) -> Candidate {
+        Candidate {
+            id,
+            node: name.into(),
+            zone: String::new(),
+            standing: Standing::Active,
+            leads: (name == "a").then_some(0).into_iter().collect(),
+        }
+    }
+
+    #[test]
+    fn replica_counts_until_it_has_left_and_needs_a_leader_and_a_target() {
+        let mut assignment = Assignment {
+            group: 7,
+            count: None,
+            replicas: [(1, "a".into()), (2, "b".into()), (3, "c".into())].into(),
+            leaving: [].into(),
+            stage: Stage::Settled,
+        };
+        let nodes = [node(1, "a"), node(2, "b"), node(4, "d")];
+        let removal = Removal {
+            old: "c".into(),
+            new: None,
+        };
+        let check = |assignment: &Assignment, nodes| must_move((0, assignment), nodes, &removal);
+        assert_eq!(check(&assignment, &nodes), Ok(true));
+        assert!(
+            check(&assignment, &nodes[..2])
+                .unwrap_err()
+                .contains("add or uncordon")
+        );
+        assert!(
+            check(&assignment, &nodes[1..])
+                .unwrap_err()
+                .contains("no leader")
+        );
+
+        assignment
+            .leaving
+            .extend(assignment.replicas.remove_entry(&3));
+        assignment.replicas.insert(4, "d".into());
+        assert_eq!(check(&assignment, &nodes), Ok(true));
+        assert_eq!(check(&assignment.settled(), &nodes), Ok(false));
+    }
+}
