@@ -186,6 +186,28 @@ async fn failing_view_is_reported_skipped_and_rebuilt_by_a_new_version() {
 }
 
 #[tokio::test]
+async fn rebuild_deletes_the_row_of_a_deletion_that_the_view_missed() {
+    let mut app = TestCluster::start(1, bank(1)).await.unwrap();
+    let (node, keys) = (app.node(0), keys(2));
+    deposit(&node.accounts, &keys, 1).await;
+    node.balances.caught_up().await.unwrap();
+    // The view fails at this event, so it does not reach the deletion.
+    deposit(&node.accounts, &keys[1..], POISON).await;
+    node.accounts.delete(&keys[0]).await.unwrap();
+
+    app.stop(0).await;
+    app.restart_with(0, bank(2)).await.unwrap();
+    let rows = app.node(0).latest_rows(10).await;
+    assert_eq!(rows, each(&keys[1..], 1 + POISON));
+    app.stop(0).await;
+    let store = open_store(&app).await;
+    let mut journals = store.journals("$range/");
+    journals.retain(|name| name.contains("/view/balances/"));
+    assert_eq!(journals.len(), 1, "{journals:?}");
+    store.close().await.unwrap();
+}
+
+#[tokio::test]
 async fn log_is_retained_only_for_current_read_models() {
     let mut app = TestCluster::start(1, bank(1)).await.unwrap();
     for version in [1, 2] {

@@ -2,8 +2,8 @@
 //!
 //! Each row is the state of the journal `$range/N/view/NAME/SLOT`, and an empty state is a removed
 //! row. The [`Checkpoint`] commits with the rows. A row counts only if it has the checkpoint's
-//! *generation*, a random number. So a reset takes one write, and rows that a restore has brought
-//! from other stores are ignored.
+//! *generation*, a random number. So a reset takes effect with one write, and rows that a restore
+//! has brought from other stores are ignored.
 //!
 //! Only the projection writes. Queries run concurrently with it.
 
@@ -31,6 +31,7 @@ use crate::app::read_models::status::why_behind;
 const ROW: (&str, u32) = ("view-row", 1);
 const CHECKPOINT: (&str, u32) = ("view-checkpoint", 1);
 const CONCURRENT_READS: usize = 16;
+const DELETIONS_PER_COMMIT: usize = 1024;
 /// A response ends with the row that exceeds this size.
 const RESPONSE_BYTES: usize = 4 << 20;
 /// How often a query that waits for a build checks the projection.
@@ -91,6 +92,11 @@ impl Table {
             self.store.transaction().commit().await?;
         }
         let checkpoint = read::<Checkpoint>(&self.checkpoint, CHECKPOINT).await?;
+        // A reset may have been interrupted.
+        let start = Cursor::start().to_string();
+        if checkpoint.as_ref().is_some_and(|it| it.cursor == start) {
+            self.delete_rows().await?;
+        }
         let mut state = self.state.locked();
         let before = std::mem::take(&mut *state);
         let Some(checkpoint) = checkpoint else {
@@ -119,7 +125,24 @@ impl Table {
         let transaction = self.store.transaction();
         self.save(transaction, generation, &Cursor::start(), false)
             .await?;
+        self.delete_rows().await?;
         self.state.locked().generation = Some(generation);
+        Ok(())
+    }
+
+    /// Deletes all rows before a build. A build does not receive earlier deletions, so the rows of
+    /// those entities would stay on the disk permanently.
+    async fn delete_rows(&self) -> Result<(), Failure> {
+        let mut slots = self.find_slots().into_iter();
+        while slots.len() > 0 {
+            let mut transaction = self.store.transaction();
+            for (slot, Slot { range, .. }) in slots.by_ref().take(DELETIONS_PER_COMMIT) {
+                let slot = slot.into_string();
+                let journal = self.journal(&RowId { slot, range });
+                transaction = transaction.delete(&journal, Expected::Any);
+            }
+            transaction.commit().await?;
+        }
         Ok(())
     }
 
