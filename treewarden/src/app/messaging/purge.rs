@@ -37,6 +37,8 @@ impl Messaging {
                 receipts.catch_up().await?;
                 upkeep::merge(receipts).await?;
             }
+            // Otherwise the courier could copy a timer whose cancellation it has not read yet.
+            state.timers.catch_up().await?;
             for ledger in state.ledgers() {
                 let last = ledger.journal.last_sequence();
                 if ledger.journal.first_sequence() <= last {

@@ -217,3 +217,50 @@ pub(super) async fn serve(
     let mut workers: JoinSet<_> = ranges.iter().map(worker).collect();
     workers.join_next().await.expect("there are ranges")?
 }
+
+#[cfg(test)]
+mod tests {
+    use treewarden_persistence::outbox::plumbing::QUEUED;
+    use treewarden_persistence::storage::SimulatedDisk;
+
+    use super::super::backlog::Backlog;
+    use super::super::records::{Record, TimerEnded, TimerSet};
+    use super::*;
+
+    #[tokio::test]
+    async fn purge_does_not_copy_a_timer_that_was_just_cancelled() {
+        let storage = SimulatedDisk::seeded(1).storage();
+        let store = Store::open(storage).await.unwrap();
+        let messaging = Messaging {
+            outboxes: Default::default(),
+            backlog: Arc::new(Backlog::new(1)),
+            keys: Arc::default(),
+            keys_max: 1,
+            retention: Duration::ZERO,
+            ranges: vec![Mutex::default()],
+        };
+        // The worker does not run, like one that is busy.
+        let worker = Worker::new(messaging.range(Range(0), &store));
+        let (timers, journal) = (&worker.0.timers, &worker.0.timers.journal);
+        let set = TimerSet {
+            entity: "t/1".into(),
+            name: "n".into(),
+            period_ms: None,
+            command: Default::default(),
+        };
+        let queued = [set.queued("", 0)];
+        courier::append(journal, QUEUED, &queued).await.unwrap();
+        timers.catch_up().await.unwrap();
+        let TimerSet { entity, name, .. } = set;
+        let ended = [TimerEnded { entity, name }.encode()];
+        courier::append(journal, TimerEnded::NAME, &ended)
+            .await
+            .unwrap();
+
+        messaging.purge(&store, Duration::ZERO).await.unwrap_err();
+        timers.with(|ledger, _| {
+            assert_eq!(ledger.purge_to, 2);
+            assert!(ledger.queue.to_carry_past(2).is_empty());
+        });
+    }
+}
