@@ -220,7 +220,8 @@ async fn purge_removes_the_secret(nodes: usize) {
     service.run("bob", send).await;
     service.until_row(SECRET, &[SECRET, SECRET]).await;
     let found = |node| files_with_secret(&app.data_dir(node));
-    assert!((0..nodes).all(|node| !found(node).is_empty()));
+    let is_everywhere = async || (0..nodes).all(|node| !found(node).is_empty());
+    until_async("all replicas have the secret", is_everywhere).await;
     assert_eq!(
         service.notes.keys(None, 9).await.unwrap().keys,
         ["bob", SECRET]

@@ -37,12 +37,14 @@ async fn timer_in_flight_has_no_effect_once_cancelled_or_replaced() {
         (timer("t", 0, [note("new")]), &["new", "end"]),
     ] {
         let (app, script) = start().await;
-        script.with(|it| it.held.insert("busy".into()));
+        script.with(|it| it.held.extend(["set".into(), "busy".into()]));
         // The timer becomes due and is queued while the entity handles the second command.
         let entity = app.node(0).of("a");
-        let set = entity.act(vec![timer("t", 100, [note("old")])]);
+        let set = entity.act(vec![run("set"), timer("t", 100, [note("old")])]);
         let change = entity.act(vec![run("busy"), change]);
         let release = async {
+            // Both commands are queued now, so the timer cannot overtake the second one.
+            script.with(|it| it.held.remove("set"));
             let overdue = || metric(app.system(0), "app_queue_oldest_seconds", "timers");
             until("the timer is in flight", || overdue() > 0.05).await;
             script.with(|it| it.held.clear());
