@@ -81,7 +81,10 @@ impl Store {
         let last = self.finish_segment().await?;
         waiting_since = Instant::now();
         loop {
-            match self.run_read(self.clone().retire_oldest(last)).await? {
+            match self
+                .run_compaction(self.clone().retire_oldest(last))
+                .await?
+            {
                 Step::Done => break,
                 Step::Retired => waiting_since = Instant::now(),
                 Step::Retained(oldest) => {

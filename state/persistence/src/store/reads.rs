@@ -70,6 +70,24 @@ impl Store {
             read.await
         }
     }
+
+    /// Runs a future that reads the log and also waits for appends.
+    ///
+    /// It takes none of the store's read permits, because an append may wait for a standby or a
+    /// backup that needs one. The compaction lock limits such futures to one thread.
+    pub(super) fn run_compaction<T: Send + 'static>(
+        &self,
+        work: impl Future<Output = T> + Send + 'static,
+    ) -> impl Future<Output = T> + Send {
+        let work: Pin<Box<dyn Future<Output = T> + Send>> = Box::pin(work);
+        async move {
+            if self.is_inline() || self.inner.shared.reader.as_async().is_some() {
+                return work.await;
+            }
+            let reads = Reads::on(self.inner.reads.lane);
+            reads.run(work).await
+        }
+    }
 }
 
 /// Runs short blocking or CPU-bound work for a store on the pool.
@@ -103,5 +121,26 @@ pub(crate) async fn blocking_long<T: Send + 'static>(
             // The runtime is shutting down, and drops this task as well.
             Err(_) => std::future::pending().await,
         },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use treewarden_test_support::soon;
+
+    use super::*;
+    use crate::storage::SimulatedDisk;
+
+    /// Otherwise concurrent purges could hold all permits while their appends wait for a standby.
+    #[tokio::test]
+    async fn a_purge_takes_no_read_permit() {
+        let storage = SimulatedDisk::seeded(1).storage();
+        let store = Store::open(storage).await.expect("it opens");
+        let all = pool::reads_per_store() as u32;
+        let permits = &store.inner.reads.permits;
+        let _taken = permits.acquire_many(all).await.expect("they are free");
+        soon(store.purge(Duration::ZERO)).await.expect("a purge");
     }
 }
