@@ -124,6 +124,9 @@ impl<A: EventSourced> Effects<'_, A> {
         timers.changed();
         let (journal, shared) = (timers.journal.clone(), timers.shared.clone());
         self.then(move || {
+            // A separate handle stays tied to the current journal. If a deletion is already queued,
+            // the store rejects `delete_to` instead of applying it to the next journal.
+            let journal = journal.store().journal(journal.name().clone());
             let last = journal.last_sequence();
             if last >= shared.deleted.load(Ordering::Relaxed) + DELETED {
                 shared.deleted.store(last, Ordering::Relaxed);
@@ -131,5 +134,104 @@ impl<A: EventSourced> Effects<'_, A> {
                 drop(journal.delete_to(last - 1));
             }
         });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::poll_fn;
+    use std::task::Poll;
+
+    use tokio::task::coop::unconstrained;
+    use treewarden_runtime::plumbing::guest::Travelling;
+    use treewarden_runtime::{Context, Failure, System};
+
+    use super::*;
+    use crate::Store;
+    use crate::actor::{Host, Persistent, PersistentOptions, Release};
+    use crate::storage::SimulatedDisk;
+
+    struct Alarm(Option<Timers<Msg>>);
+
+    enum Msg {
+        Set,
+        Delete,
+    }
+
+    impl EventSourced for Alarm {
+        type Msg = Msg;
+        type Event = ();
+        type State = ();
+        type Error = Failure;
+
+        fn apply((): &mut (), (): &()) {}
+
+        async fn handle(
+            &mut self,
+            msg: Msg,
+            (): &(),
+            cx: &mut Effects<'_, Self>,
+        ) -> Result<(), Failure> {
+            let timers = self.0.as_mut().expect("it has timers");
+            match msg {
+                Msg::Set => cx.timer(timers, "unpaid", Duration::from_hours(24))?,
+                Msg::Delete => cx.delete_timers(timers),
+            }
+            Ok(())
+        }
+    }
+
+    /// Lets the test decide when the effects run.
+    struct Manual(Option<Release>);
+
+    impl Host<Alarm> for Manual {
+        fn context(&mut self) -> &mut Context<Persistent<Alarm>> {
+            unreachable!("the handler needs no context")
+        }
+
+        fn take_message(&mut self) -> Travelling {
+            Travelling::default()
+        }
+
+        fn is_stopping(&self) -> bool {
+            false
+        }
+
+        fn run(&mut self, release: Release) {
+            self.0 = Some(release);
+        }
+    }
+
+    #[tokio::test]
+    async fn trimming_deleted_timers_keeps_those_that_are_set_later() {
+        let storage = SimulatedDisk::seeded(1).storage();
+        let store = Store::open(storage).await.expect("it opens");
+        let system = System::new("test");
+        let idle =
+            system.spawn(PersistentOptions::new().actor(Alarm(None), &store.journal("idle")));
+        let load = || Timers::load(&store, "a", idle.clone(), |_| Msg::Set);
+        let alarm = Alarm(Some(load().await.expect("no timers")));
+        let mut actor = PersistentOptions::new().actor(alarm, &store.journal("a"));
+        let mut host = Manual(None);
+        for _ in 0..DELETED {
+            actor.handle_in(Msg::Set, &mut host).await.expect("a timer");
+        }
+        store.transaction().commit().await.expect("a commit");
+
+        let paused = store.inner.queue.committing.lock().await;
+        actor
+            .handle_in(Msg::Delete, &mut host)
+            .await
+            .expect("a deletion");
+        for _ in 1..DELETED {
+            actor.handle_in(Msg::Set, &mut host).await.expect("a timer");
+        }
+        // The first effect trims the old journal, behind all queued writes.
+        let mut release = host.0.take().expect("effects are held");
+        let once = poll_fn(|cx| Poll::Ready(release.as_mut().poll(cx)));
+        assert!(unconstrained(once).await.is_pending());
+        drop(paused);
+        release.await;
+        assert_eq!(load().await.expect("the timers").pending().len(), 1);
     }
 }
