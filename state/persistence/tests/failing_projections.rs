@@ -275,6 +275,29 @@ async fn a_skip_survives_a_power_cut_and_ends_with_a_rebuild() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_skip_does_not_apply_to_a_new_journal_with_the_same_name() {
+    for skips_first in [true, false] {
+        let (store, model) = (new_store(), Model::new(false));
+        let (tree, handle) = model.start(&store).await;
+        append(&store, &[1]);
+        sleep(MINUTE).await;
+        append(&store, &[REFUSED]);
+        sleep(MINUTE).await;
+        for skips in [skips_first, !skips_first] {
+            if skips {
+                handle.skip(&EventId::new("a", 2)).await.unwrap();
+            } else {
+                store.journal("a").delete(Expected::Any).wait().unwrap();
+                append(&store, &[2, 3]);
+            }
+            sleep(MINUTE).await;
+        }
+        assert_eq!(model.numbers(), [1, 2, 3]);
+        assert_healthy(&tree);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_rebuild_is_refused_if_followed_events_were_deleted() {
     let (store, model) = (new_store(), Model::new(false));
     append(&store, &[1, 2]);

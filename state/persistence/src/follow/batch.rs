@@ -33,6 +33,12 @@ pub struct Batch {
 #[derive(Debug)]
 struct Span {
     journal: Arc<str>,
+    /// The number of the journal. A name that is used again after a deletion has another one.
+    #[cfg_attr(
+        not(feature = "actors"),
+        expect(dead_code, reason = "only projections skip events")
+    )]
+    number: u64,
     name: Arc<str>,
     sequence: u64,
     version: u32,
@@ -63,6 +69,12 @@ impl Batch {
             payload: &self.bytes[span.start..span.end],
         };
         (&span.journal, event)
+    }
+
+    /// Returns the number of the journal of the event at `index`.
+    #[cfg(feature = "actors")]
+    pub(super) fn journal_number(&self, index: usize) -> u64 {
+        self.events[index].number
     }
 
     /// Returns the cursor between the event at `index` and the one before it, or the cursor of the
@@ -127,9 +139,14 @@ impl Batch {
     }
 
     /// Adds the event that stands for the deletion of a journal.
-    pub(super) fn add_deletion(&mut self, journal: &str, (place, sequence): (u64, u64)) {
+    pub(super) fn add_deletion(
+        &mut self,
+        (number, journal): (u64, &str),
+        (place, sequence): (u64, u64),
+    ) {
         self.events.push(Span {
             journal: journal.into(),
+            number,
             name: super::DELETED.into(),
             sequence,
             version: 0,
@@ -144,7 +161,7 @@ impl Batch {
         &mut self,
         shared: &Shared,
         filter: &mut Filter,
-        journal: &Arc<str>,
+        (number, journal): (u64, &Arc<str>),
         (place, sequence): (u64, u64),
         record: &Record<'_>,
     ) {
@@ -155,6 +172,7 @@ impl Batch {
         self.bytes.extend_from_slice(record.payload);
         self.events.push(Span {
             journal: journal.clone(),
+            number,
             name,
             sequence,
             version: record.version,

@@ -106,7 +106,7 @@ impl Existing {
                         payload: &payload,
                     };
                     let place = (rest.journal, rest.next);
-                    batch.add(shared, filter, &name, place, &record);
+                    batch.add(shared, filter, (rest.journal, &name), place, &record);
                 }
                 seen += STATE_WEIGHT;
                 self.left -= 1;
@@ -139,7 +139,8 @@ impl Existing {
             };
             self.memory.truncate_at(rest.end);
             for (sequence, record) in self.memory.events() {
-                batch.add(shared, filter, &name, (rest.journal, sequence), &record);
+                let place = (rest.journal, sequence);
+                batch.add(shared, filter, (rest.journal, &name), place, &record);
             }
             seen += self.memory.len().max(1);
             self.left -= next.min(rest.end) - rest.next;

@@ -179,7 +179,7 @@ fn add_frame(
             filter.names.forget(entry.subject);
             let name = str::from_utf8(entry.records).map_err(|_| Problem::Malformed(position))?;
             if filter.follow.with_deletions && filter.follow.has_journal(name) {
-                batch.add_deletion(name, (transaction, entry.sequence + 1));
+                batch.add_deletion((entry.subject, name), (transaction, entry.sequence + 1));
             }
         }
         if !is_change(entry) {
@@ -194,7 +194,8 @@ fn add_frame(
         let mut records = entry.records;
         for sequence in entry.sequence..entry.sequence + u64::from(entry.count) {
             let record = Record::take(&mut records).ok_or(Problem::Malformed(position))?;
-            batch.add(shared, filter, &journal, (transaction, sequence), &record);
+            let place = (transaction, sequence);
+            batch.add(shared, filter, (entry.subject, &journal), place, &record);
         }
     }
     if batch.written_ms == 0 && batch.len() > before {

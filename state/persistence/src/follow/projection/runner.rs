@@ -19,6 +19,7 @@ use treewarden_runtime::{Failure, Panic};
 use super::handle::{Command, ProjectionError, Request};
 use super::host::Host;
 use super::isolation::Suspects;
+use super::skipped::Skip;
 use super::status::{EventId, Operation, Part, ProjectionFailure, Status};
 use super::{Projection, ProjectionOptions, report, skipped};
 use crate::follow::existing::find_deleted;
@@ -55,6 +56,10 @@ pub(super) struct Runner {
     status: Arc<Status>,
     commands: mpsc::Receiver<Command>,
     suspects: Arc<Mutex<Suspects>>,
+    /// The last part whose delivery has started, unless it has succeeded.
+    delivering: Option<Part>,
+    /// The part that has the events of the current failure.
+    failing: Option<Part>,
     interval: Duration,
     backoff: Duration,
     /// Whether the current attempt has resumed and started to read.
@@ -97,6 +102,8 @@ impl Runner {
             status,
             commands,
             suspects: suspects.clone(),
+            delivering: None,
+            failing: None,
             interval: options.interval.min(INTERVAL_MAX),
             backoff: BACKOFF_MIN,
             is_reading: false,
@@ -272,11 +279,13 @@ impl Runner {
                 batch: batch.clone(),
                 range: start..end,
             };
+            self.delivering = Some(part.clone());
             let events = self.decode(&part)?;
             // The box keeps the future of an idle projection small.
             let handling = Box::pin(async { projection.handle(events, &cursor).await });
             self.call("Projection::handle", Some(part.clone()), handling)
                 .await?;
+            self.delivering = None;
             self.suspects.locked().passed(&part);
             self.count_skipped(&part);
             if end == batch.len() {
@@ -294,7 +303,7 @@ impl Runner {
     ) -> Result<Vec<Followed<E>>, FollowError> {
         let has_skips = !self.status.to_skip.locked().is_empty();
         let is_skipped = |index| {
-            let event = EventId::at(&part.batch, index);
+            let event = Skip::at(&part.batch, index);
             self.status.to_skip.locked().contains(&event)
         };
         let indices = part.range.clone();
@@ -307,11 +316,11 @@ impl Runner {
             return;
         }
         for index in part.range.clone() {
-            let event = EventId::at(&part.batch, index);
+            let event = Skip::at(&part.batch, index);
             let is_first_time = self.status.to_skip.locked().mark(&event);
             if is_first_time {
                 self.status.skipped.fetch_add(1, Ordering::Relaxed);
-                tracing::warn!(path = %self.status.path, %event, "a read model skipped an event, as requested");
+                tracing::warn!(path = %self.status.path, event = %event.id, "a read model skipped an event, as requested");
             }
         }
     }
@@ -400,6 +409,7 @@ impl Runner {
 
     /// Publishes a failure. Logs it if it is the first one, or if it names other events.
     fn report(&mut self, failure: ProjectionFailure) {
+        self.failing.clone_from(&self.delivering);
         self.suspects.locked().failed(&failure.events);
         let before = self.status.failure.locked().replace(failure.clone());
         let has_other_events = |before: ProjectionFailure| {
@@ -423,6 +433,7 @@ impl Runner {
             return;
         }
         self.backoff = BACKOFF_MIN;
+        (self.delivering, self.failing) = (None, None);
         let failure = self.status.failure.locked().take();
         if failure.is_some() {
             tracing::info!(path = %self.status.path, "a read model has recovered");
@@ -465,8 +476,15 @@ impl Runner {
             return Ok(Err(error));
         }
         let journal = self.skip_journal.clone();
-        let recording = skipped::record(&journal, event);
-        self.call("a write to the store", None, recording).await?;
+        if let Some(Part { batch, range }) = self.failing.clone() {
+            for index in range {
+                let skip = Skip::at(&batch, index);
+                if skip.id == *event {
+                    let recording = skipped::record(&journal, &skip);
+                    self.call("a write to the store", None, recording).await?;
+                }
+            }
+        }
         Ok(Ok(()))
     }
 

@@ -11,6 +11,7 @@ use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
 
 use super::handle::Command;
+use super::skipped::Skip;
 use crate::abbreviated::Abbreviated;
 use crate::follow::Batch;
 use crate::follow::lag::Progress;
@@ -148,7 +149,8 @@ impl Status {
             return Vec::new();
         };
         let to_skip = self.to_skip.locked();
-        let events = range.clone().map(|index| EventId::at(batch, index));
-        events.filter(|event| !to_skip.contains(event)).collect()
+        let events = range.clone().map(|index| Skip::at(batch, index));
+        let given = events.filter(|event| !to_skip.contains(event));
+        given.map(|event| event.id).collect()
     }
 }
