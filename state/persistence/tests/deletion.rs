@@ -365,7 +365,8 @@ async fn deleted_keys_cost_no_disk_space() {
         }
         assert_eq!(store.stats().journals, if deletes { 0 } else { keys });
     }
-    let is_compacted = || store.stats().log_bytes <= file_length;
+    // Compaction may leave two finished files, and one large frame can exceed the file length.
+    let is_compacted = || store.stats().log_bytes <= 4 * file_length;
     treewarden_test_support::until("the log is compacted", is_compacted).await;
     store.purge(Duration::ZERO).await.unwrap();
     store.close().await.unwrap();
