@@ -1,6 +1,7 @@
 //! Removes the bytes of removed files from the disks of all nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::future::try_join_all;
@@ -83,8 +84,15 @@ async fn on(
 
 /// Purges the replicas of this node, each after it has applied the entries before its index, and
 /// then the store that holds their logs.
-pub(crate) async fn here(shared: &Shared, applied: BTreeMap<u16, u64>) -> Result<(), String> {
+pub(crate) async fn here(shared: &Shared, mut applied: BTreeMap<u16, u64>) -> Result<(), String> {
     let local = shared.local().ok_or("the volumes child is not running")?;
+    if !local.is_current.load(Ordering::Acquire) {
+        return Err("the replicas are not open yet".into());
+    }
+    // No node reports a volume whose replicas are all closed, but its files exist.
+    for volume in 0..shared.expected_volumes() {
+        applied.entry(volume).or_insert(0);
+    }
     let mut purges = Vec::new();
     for (volume, index) in applied {
         purges.push(replica(shared, volume, index));

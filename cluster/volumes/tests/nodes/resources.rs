@@ -11,6 +11,14 @@ impl Part {
         self.run(tree.start(self.node.system())).unwrap()
     }
 
+    /// Waits until a purge fails with this cause.
+    fn fails_to_purge(&self, cause: &str) {
+        self.sees(|_| {
+            let purged = self.run(self.volumes.purge(DEADLINE));
+            purged.unwrap_err().to_string().contains(cause)
+        });
+    }
+
     fn becomes_healthy(&self) {
         self.sees(|report| is_well(report) && self.problems().is_empty());
     }
@@ -150,4 +158,21 @@ fn each_set_of_volumes_has_its_own_metrics_and_a_private_directory() {
         use std::os::unix::fs::PermissionsExt;
         assert_eq!(fs::metadata(dir).unwrap().permissions().mode() & 0o077, 0);
     }
+}
+
+#[test]
+fn a_purge_fails_while_no_replica_of_a_volume_is_open() {
+    let scratch = temp_dir();
+    let parts = filled_cluster(&scratch);
+    let mut blocked = Vec::new();
+    for part in &parts {
+        part.run(part.tree.terminate_child("volumes")).unwrap();
+        let files = scratch.path().join(format!("{}/volumes/files", part.name));
+        let mut blocker = Files::at(&entries(&files, "00000")[0]);
+        blocker
+            .claim(treewarden_persistence::storage::Epoch(0))
+            .unwrap();
+        blocked.push((part.start_volumes(&part.volumes), blocker));
+    }
+    parts[0].fails_to_purge("volume 0 is not open");
 }
