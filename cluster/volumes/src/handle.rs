@@ -84,7 +84,8 @@ impl Volumes {
     /// # Errors
     ///
     /// Fails if a node is not reachable, does not run the volumes of this release, or takes longer
-    /// than `timeout`. A retry is safe.
+    /// than `timeout`. It also fails while a replica is not open, or while a node keeps old replicas
+    /// in a `damaged-N` directory. A retry is safe.
     pub async fn purge(&self, timeout: Duration) -> Result<(), Failure> {
         purge::everywhere(&self.shared, timeout).await
     }

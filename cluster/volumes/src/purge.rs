@@ -10,6 +10,7 @@ use treewarden_runtime::Failure;
 
 use crate::group::Status;
 use crate::message::Message;
+use crate::set_aside;
 use crate::shared::Shared;
 
 /// How long a node may take to report its replicas.
@@ -99,7 +100,23 @@ pub(crate) async fn here(shared: &Shared, mut applied: BTreeMap<u16, u64>) -> Re
     }
     try_join_all(purges).await?;
     let purged = local.store.purge(REPLICA_TIMEOUT).await;
-    purged.map_err(|error| error.to_string())
+    purged.map_err(|error| error.to_string())?;
+    check_nothing_set_aside(shared).await
+}
+
+/// Fails while this node keeps replicas whose log was damaged. They cannot be purged.
+async fn check_nothing_set_aside(shared: &Shared) -> Result<(), String> {
+    let dir = shared.config.dir.clone();
+    let listed = tokio::task::spawn_blocking(move || set_aside::damaged(&dir)).await;
+    let listed = listed.map_err(|error| error.to_string())?;
+    let old = listed.map_err(|error| format!("failed to list the volumes directory: {error}"))?;
+    match old.first() {
+        None => Ok(()),
+        Some((_, path)) => Err(format!(
+            "{} still has old replicas, which are deleted once their volumes are rebuilt; retry then",
+            path.display()
+        )),
+    }
 }
 
 async fn replica(shared: &Shared, volume: u16, index: u64) -> Result<(), String> {

@@ -90,7 +90,8 @@ fn replicas(dir: &Path) -> io::Result<Vec<((u16, u64), PathBuf)>> {
     Ok(replicas.collect())
 }
 
-fn damaged(dir: &Path) -> io::Result<Vec<(u64, PathBuf)>> {
+/// Returns the directories that were set aside, with their numbers.
+pub(crate) fn damaged(dir: &Path) -> io::Result<Vec<(u64, PathBuf)>> {
     let entries = entries(dir)?.into_iter().filter(|(_, path)| path.is_dir());
     let damaged = entries.filter_map(|(name, path)| Some((damaged_number(&name)?, path)));
     Ok(damaged.collect())

@@ -176,3 +176,13 @@ fn a_purge_fails_while_no_replica_of_a_volume_is_open() {
     }
     parts[0].fails_to_purge("volume 0 is not open");
 }
+
+#[test]
+fn a_purge_fails_while_old_replicas_are_set_aside() {
+    let scratch = temp_dir();
+    // No volume has this group, so the node keeps the replica.
+    let old = "c/volumes/damaged-1/files/00000-0000000000000002";
+    fs::create_dir_all(scratch.path().join(old)).unwrap();
+    let parts = filled_cluster(&scratch);
+    parts[0].fails_to_purge("damaged-1");
+}
