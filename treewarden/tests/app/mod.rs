@@ -8,3 +8,4 @@ mod deployments;
 mod macros;
 mod messaging;
 mod read_models;
+mod upgrades;
