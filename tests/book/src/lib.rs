@@ -60,3 +60,8 @@ pages! {
     readme_supervisor: "../supervisor/README.md",
     readme_treewarden: "../treewarden/README.md",
 }
+
+// The macro crate does not run its own doctests by default.
+pages! {
+    derive_stored: "../runtime/macros/src/stored.md",
+}
