@@ -1,6 +1,8 @@
 //! Removes the bytes of removed files from the disks of all nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -21,7 +23,8 @@ const REPLICA_TIMEOUT: Duration = Duration::from_secs(120);
 pub(crate) async fn everywhere(shared: &Shared, timeout: Duration) -> Result<(), Failure> {
     let members = shared.node.members().into_iter();
     let alive = members.filter(|member| member.state == State::Alive);
-    let nodes: Vec<NodeId> = alive.map(|member| member.id).collect();
+    let nodes = alive.map(|member| member.id).chain([shared.node.id()]);
+    let nodes: Vec<NodeId> = nodes.collect();
     let holders = holders(shared);
     let is_alive = |name: &String| nodes.iter().any(|node| node.name.as_str() == name);
     if let Some(name) = holders.iter().find(|name| !is_alive(name)) {
@@ -51,7 +54,7 @@ fn holders(shared: &Shared) -> BTreeSet<String> {
     let table = shared.table.borrow();
     let replicas = table
         .values()
-        .flat_map(|(known, _)| known.replicas.values());
+        .flat_map(|(known, _)| known.replicas.values().chain(known.leaving.values()));
     replicas.cloned().collect()
 }
 
@@ -101,15 +104,30 @@ pub(crate) async fn here(shared: &Shared, mut applied: BTreeMap<u16, u64>) -> Re
     try_join_all(purges).await?;
     let purged = local.store.purge(REPLICA_TIMEOUT).await;
     purged.map_err(|error| error.to_string())?;
-    check_nothing_set_aside(shared).await
+    check_no_old_replicas(shared).await
 }
 
-/// Fails while this node keeps replicas whose log was damaged. They cannot be purged.
-async fn check_nothing_set_aside(shared: &Shared) -> Result<(), String> {
+/// Fails while this node keeps replicas that it does not run. They cannot be purged.
+async fn check_no_old_replicas(shared: &Shared) -> Result<(), String> {
     let dir = shared.config.dir.clone();
-    let listed = tokio::task::spawn_blocking(move || set_aside::damaged(&dir)).await;
+    let list = move || io::Result::Ok((set_aside::damaged(&dir)?, set_aside::replicas(&dir)?));
+    let listed = tokio::task::spawn_blocking(list).await;
     let listed = listed.map_err(|error| error.to_string())?;
-    let old = listed.map_err(|error| format!("failed to list the volumes directory: {error}"))?;
+    let (old, replicas) =
+        listed.map_err(|error| format!("failed to list the volumes directory: {error}"))?;
+    for ((volume, group), path) in replicas {
+        // A group that was abandoned before its bootstrap has left a directory without data.
+        if shared
+            .hosted(volume)
+            .is_none_or(|hosted| hosted.group != group)
+            && has_data(&path)
+        {
+            return Err(format!(
+                "{} has a replica that is not in use; retry, and delete the directory if it remains",
+                path.display()
+            ));
+        }
+    }
     match old.first() {
         None => Ok(()),
         Some((_, path)) => Err(format!(
@@ -117,6 +135,11 @@ async fn check_nothing_set_aside(shared: &Shared) -> Result<(), String> {
             path.display()
         )),
     }
+}
+
+fn has_data(replica: &Path) -> bool {
+    let files = std::fs::read_dir(replica);
+    files.is_ok_and(|files| files.flatten().any(|file| file.file_name() != "LOCK"))
 }
 
 async fn replica(shared: &Shared, volume: u16, index: u64) -> Result<(), String> {

@@ -84,7 +84,8 @@ pub(crate) fn parse_replica_name(name: &str) -> Option<(u16, u64)> {
     (replica_name(volume, group) == name).then_some((volume, group))
 }
 
-fn replicas(dir: &Path) -> io::Result<Vec<((u16, u64), PathBuf)>> {
+/// Returns the volume, the group and the directory of each replica in `dir`.
+pub(crate) fn replicas(dir: &Path) -> io::Result<Vec<((u16, u64), PathBuf)>> {
     let entries = entries(&dir.join(FILES))?.into_iter();
     let replicas = entries.filter_map(|(name, path)| Some((parse_replica_name(&name)?, path)));
     Ok(replicas.collect())

@@ -342,11 +342,23 @@ impl Disk {
         self.removed.len()
     }
 
+    /// Returns the name of the latest removed file that is still on disk.
+    pub(crate) fn last_removed(&self) -> Option<FileName> {
+        self.removed.last().cloned()
+    }
+
+    pub(crate) fn awaits_sweep(&self, name: &FileName) -> bool {
+        self.removed.contains(name)
+    }
+
     /// Deletes the first `count` removed files, whose removal can no longer be replayed.
     pub(crate) fn sweep(&mut self, count: usize) -> Result<(), StorageError> {
-        for file in self.removed.drain(..count.min(self.removed.len())) {
-            remove(self.storage.get()?, &file)?;
+        let count = count.min(self.removed.len());
+        for file in &self.removed[..count] {
+            remove(self.storage.get()?, file)?;
         }
+        // After an error they stay listed, so the next sweep tries again.
+        self.removed.drain(..count);
         Ok(())
     }
 
@@ -528,7 +540,8 @@ impl Disk {
         }
     }
 
-    fn drop_incoming(&mut self) -> Result<(), StorageError> {
+    /// Deletes the files of an unfinished snapshot transfer.
+    pub(crate) fn drop_incoming(&mut self) -> Result<(), StorageError> {
         self.unchanged.clear();
         for file in std::mem::take(&mut self.incoming).into_values() {
             remove(self.storage.get()?, &file.name)?;

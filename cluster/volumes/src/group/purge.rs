@@ -44,9 +44,20 @@ impl<R: AsyncRuntime> Replica<R> {
             }
             R::sleep(CHECK_EVERY).await;
         }
-        if machine.lock().await.disk.removed() > 0 {
-            // A transfer to another replica may have kept the files during the last checkpoint.
+        // This replica has caught up, so an unfinished transfer to it is no longer needed.
+        let mut incoming = self.0.incoming.lock().await;
+        *incoming = None;
+        machine.lock().await.disk.drop_incoming()?;
+        drop(incoming);
+        // A transfer to another replica, or an error, may have kept files at the last checkpoint.
+        let newest = machine.lock().await.disk.last_removed();
+        if let Some(newest) = newest {
             machine.checkpoint::<R>().await?;
+            if machine.lock().await.disk.awaits_sweep(&newest) {
+                return Err(Failure::msg(
+                    "its removed files were not deleted; see the log, and retry",
+                ));
+            }
         }
         self.0.log.forget_now().await?;
         Ok(())

@@ -186,3 +186,15 @@ fn a_purge_fails_while_old_replicas_are_set_aside() {
     let parts = filled_cluster(&scratch);
     parts[0].fails_to_purge("damaged-1");
 }
+
+#[test]
+fn a_purge_fails_while_the_asked_node_has_an_unused_replica() {
+    let scratch = temp_dir();
+    let parts = filled_cluster(&scratch);
+    let old = scratch
+        .path()
+        .join("a/volumes/files/00000-0000000000000002");
+    fs::create_dir_all(&old).unwrap();
+    fs::write(old.join("data"), "secret").unwrap();
+    parts[0].fails_to_purge("not in use");
+}

@@ -26,7 +26,7 @@ impl Admin {
     ///
     /// It rewrites all live data, so delete many entities and then purge once. Backups, unexpired
     /// idempotent replies and undelivered messages do not change. On PostgreSQL, `VACUUM FULL` must
-    /// follow. See `docs/guides/deleting-data.md`.
+    /// follow. See `docs/operations/deleting.md`.
     ///
     /// # Errors
     ///
