@@ -179,6 +179,10 @@ impl Stores {
                     return Ok(());
                 };
                 let mut replaced = self.local(range).replaced.subscribe();
+                // A store that has failed may have been replaced before the subscription.
+                if store.has_failed() {
+                    return Err(Failure::msg("the store has failed"));
+                }
                 tokio::select! {
                     done = (work.start)(range.0, store, leaving.clone()) => done,
                     _ = replaced.changed() => Err(Failure::msg("the store has failed")),
