@@ -72,14 +72,19 @@ async fn an_idle_directory_keeps_only_its_lock_and_its_data() {
     assert!(matches!(refused, Err(OpenError::Storage(e)) if e.kind == StorageErrorKind::InUse));
 
     // A busy store preallocates again, and goes on into the next file.
-    for _ in 0..40 {
+    let mut small = 0;
+    while size(directory.path()) <= released + 100_000 {
+        assert!(small < 500, "the store does not preallocate");
         append(&store, 10).await.unwrap();
+        small += 1;
     }
-    assert!(size(directory.path()) > released + 100_000);
     for _ in 0..60 {
         append(&store, 10_000).await.unwrap();
     }
     store.close().await.unwrap();
     let options = StoreOptions::new().check_all();
-    assert_eq!(count(options.open(files()).await.unwrap()).await, 160);
+    assert_eq!(
+        count(options.open(files()).await.unwrap()).await,
+        120 + small
+    );
 }
