@@ -18,6 +18,7 @@ pages! {
     cluster: "guides/cluster.md",
     configuration: "reference/configuration.md",
     consensus: "concepts/consensus.md",
+    deleting: "operations/deleting.md",
     deployment: "operations/deployment.md",
     durable_entities: "guides/durable-entities.md",
     durable_messages: "concepts/durable-messages.md",
@@ -44,6 +45,7 @@ pages! {
     standby: "concepts/standby.md",
     supervision: "concepts/supervision.md",
     testing: "guides/testing.md",
+    upgrades: "operations/upgrades.md",
     volumes: "concepts/volumes.md",
 }
 
