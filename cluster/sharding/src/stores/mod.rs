@@ -85,6 +85,8 @@ struct RangeStore {
     open_error: watch::Sender<Option<String>>,
     /// Whether the store has been opened since the range came here.
     was_opened: AtomicBool,
+    /// Whether the range has left without waiting for the current attempt to open its store.
+    is_abandoned: AtomicBool,
     /// Whether a previous owner had the store open.
     is_expected: AtomicBool,
     /// Whether the storage has been compared with the catalog.
@@ -181,6 +183,9 @@ impl Stores {
             Some((by, store)) if *by == token && !store.has_failed() => return Ok(store.clone()),
             _ => {}
         }
+        self.local(range)
+            .is_abandoned
+            .store(false, Ordering::Relaxed);
         // A task keeps the lock if this future is dropped. Otherwise an abandoned attempt could
         // fence the next one.
         let opening = tokio::spawn(self.clone().replace(open, range, token, on_loss));
@@ -341,6 +346,10 @@ impl Stores {
     async fn open(&self, range: Range, token: Token) -> Result<Store, OpenError> {
         let until = Instant::now() + LOCKED_MAX;
         loop {
+            // Claiming the storage now would fence the next owner.
+            if self.local(range).is_abandoned.load(Ordering::Relaxed) {
+                return Err(failed(range, "the range has left this node"));
+            }
             let options = StoreOptions::new()
                 .token(token)
                 .seal_after(SEAL_AFTER)
@@ -379,6 +388,9 @@ impl Stores {
             true
         });
         timeout(limit, &mut closing).await.unwrap_or_else(|_| {
+            self.local(range)
+                .is_abandoned
+                .store(true, Ordering::Relaxed);
             // It is queued for the lock before any later attempt to open the store here.
             tokio::spawn(closing);
             // The next owner takes `true` as proof that the store exists.
@@ -414,7 +426,7 @@ impl fmt::Debug for Stores {
 mod tests {
     use futures_util::FutureExt;
     use tokio::sync::mpsc;
-    use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
+    use treewarden_persistence::storage::{Fault, Files, Operation, SimulatedDisk};
     use treewarden_persistence::{Expected, NewEvent};
 
     use super::*;
@@ -456,6 +468,22 @@ mod tests {
         let stores = on(&SimulatedDisk::seeded(1));
         assert!(stores.warm(Range(3), Token(5)).now_or_never().is_none());
         assert!(stores.close(Range(3), Duration::from_secs(60)).await);
+    }
+
+    #[tokio::test]
+    async fn slow_open_does_not_claim_the_storage_after_its_range_has_left() {
+        let dir = treewarden_test_support::temp_dir();
+        let path = dir.path().to_owned();
+        let locking = Store::open(Files::at(&path)).await.unwrap();
+        let stores = Stores::new(move |_| Files::at(&path));
+        let mut opening = Box::pin(stores.of_range(Range(3), Token(5)));
+        assert!((&mut opening).now_or_never().is_none());
+        assert!(!stores.close(Range(3), Duration::ZERO).await);
+        let error = opening.await.unwrap_err().to_string();
+        assert!(error.contains("has left this node"), "{error}");
+
+        locking.close().await.unwrap();
+        stores.of_range(Range(3), Token(6)).await.unwrap();
     }
 
     #[tokio::test]
