@@ -296,8 +296,8 @@ impl Log {
         }
         let (lease, owner) = (&shared.name, &shared.owner);
         match (&self.0, error) {
-            (_, Some(error @ LeaseError::Held)) => {
-                tracing::info!(lease, owner, %error, "waiting for a lease");
+            (_, Some(LeaseError::Held)) => {
+                tracing::info!(lease, owner, "waiting for a lease");
             }
             (_, Some(error)) => {
                 tracing::warn!(lease, owner, %error, "a lease request failed; retrying");

@@ -71,7 +71,11 @@ pub(crate) fn expose(catalog: &Arc<Catalog>) -> Result<Exposed, Failure> {
     Exposed::new(
         &state.node,
         target(state),
-        state.node.system().spawn(server),
+        treewarden_cluster::internal::spawn(
+            state.node.system(),
+            &format!("sharding/{}/backups", state.config.name),
+            server,
+        ),
     )
 }
 

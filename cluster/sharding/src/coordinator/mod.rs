@@ -341,7 +341,12 @@ impl Term<'_> {
             }
         }
         for ((why, to), count) in moves {
-            tracing::info!(sharding = name, why, to, ranges = count, "assigned ranges");
+            // Rebalancing is routine, and moves a few ranges at a time.
+            if why == Why::Balance.kind() {
+                tracing::debug!(sharding = name, why, to, ranges = count, "assigned ranges");
+            } else {
+                tracing::info!(sharding = name, why, to, ranges = count, "assigned ranges");
+            }
             self.shared.state.node.system().emit_event(|| {
                 let text = format!("assigned {count} ranges to {to}");
                 SystemEvent::new(format!("sharding/{name}"), "ranges.moved", text).reason(why)
