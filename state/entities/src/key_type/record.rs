@@ -31,7 +31,11 @@ pub(super) struct Record {
 
 impl Record {
     pub(super) fn new<K: Key>(sample: Option<&K>) -> Self {
-        let sample = sample.filter(|key| key_of::<K>(&key.text()).is_some());
+        // The encodings of strings, integers and arrays never change. They get no sample, which
+        // would keep a key on disk after its entity was deleted.
+        let name = std::any::type_name::<K>();
+        let is_built_in = name.starts_with("alloc::") || !name.contains("::");
+        let sample = sample.filter(|key| !is_built_in && key_of::<K>(&key.text()).is_some());
         Self {
             encoding: K::encoding().into_owned(),
             sample: sample.map(|key| (ShardId::of(key).get(), key.text().into_owned())),
