@@ -40,6 +40,11 @@ jobs:
           git config --global --add safe.directory "$GITHUB_WORKSPACE/.git"
           rustup component add clippy rustfmt
 
+      # The checks install SeaweedFS, Kubernetes and Consul from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+
       - run: .ci/run
 
       - name: Install the tools of the nightly checks
@@ -49,12 +54,6 @@ jobs:
           apt-get install -y -qq --no-install-recommends serf
           rustup toolchain install nightly --profile minimal --component miri,rust-src
           cargo install --locked cargo-fuzz
-
-      # The nightly checks install Kubernetes and Consul from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
-        if: env.NIGHTLY == 'true'
-        with:
-          init-shell: none
 
       - run: .ci/nightly
         if: env.NIGHTLY == 'true'

@@ -16,6 +16,7 @@ mod membership_versions;
 mod namespaces;
 #[path = "../../cli/template/durable/tests/service.rs"]
 mod new_durable_service;
+mod operations;
 mod orders;
 mod otp_differential;
 mod otp_suite;

@@ -268,7 +268,12 @@ fn every_feature_of_a_crate_is_in_its_documentation() {
 fn the_reference_lists_each_cargo_feature_with_those_that_it_includes() {
     let manifest = include_str!("../../treewarden/Cargo.toml");
     let page = include_str!("../../docs/reference/features.md");
-    let section = manifest.split_once("[features]").unwrap().1;
+    // Indented lines continue the list of one feature.
+    let section = manifest
+        .split_once("[features]")
+        .unwrap()
+        .1
+        .replace("\n    ", " ");
     let lines = section.split("\n[").next().unwrap().lines();
     let features: Vec<_> = lines.filter_map(|line| line.split_once(" = ")).collect();
     let rows: Vec<_> = page.lines().filter(|row| row.starts_with("| `")).collect();

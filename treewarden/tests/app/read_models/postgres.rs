@@ -48,6 +48,11 @@ impl PostgresReadModel for Balances {
         }
         Ok(())
     }
+
+    async fn delete(&self, transaction: &Transaction<'_>, account: &String) -> Result<(), Failure> {
+        let delete = "DELETE FROM balances WHERE account = $1";
+        Ok(transaction.execute(delete, &[account]).await.map(drop)?)
+    }
 }
 
 /// A schema of one test's own.
@@ -304,4 +309,30 @@ async fn another_deployment_resets_the_shared_table_once() {
         .parse()
         .unwrap();
     assert!((3..=2 + requests.get()).contains(&resets), "{resets}");
+}
+
+#[tokio::test]
+async fn deleted_entity_leaves_the_read_model_and_the_tables_of_the_store() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let (database, url) = (Database::new(server, "deleting"), server.url());
+    let bank = database.bank(1);
+    let app = TestClusterBuilder::new(1)
+        .configure(move |config| config.database_url(&url).database_schema("deleting_app"))
+        .start(move |app| Ok((bank(app)?, app.admin())));
+    let app = app.await.unwrap();
+    let (bank, admin) = app.node(0);
+    for (account, cents) in [("erased", 5), ("kept", 7)] {
+        bank.0.of(account).deposit(cents).await.unwrap();
+    }
+    // The text of a row has its bytes in hexadecimal.
+    let erased = "SELECT count(*) > 0 FROM deleting_app.chunk
+        WHERE strpos(chunk::text, encode('erased', 'hex')) > 0";
+    assert_eq!(server.sql(erased), "t");
+
+    bank.0.delete("erased").await.unwrap();
+    admin.purge().await.unwrap();
+    assert_eq!(database.latest(bank).await, "1|7|7|1");
+    assert_eq!(server.sql(erased), "f");
 }
