@@ -39,7 +39,7 @@
 //! | `outbox` | A transactional outbox with at-least-once delivery |
 //! | `timers` | Durable timers |
 //! | [`follow`] | Read models and event feeds |
-//! | [`backup`] | Online backups, restores and read-only inspection; backups of a whole service (feature `service-backup`) |
+//! | [`backup`] | Online backups, restores and read-only inspection; backups of a whole service (features `service-backup` and `s3`) |
 //! | [`standby`] | A hot standby replica that can take over from the store |
 //! | [`storage`] | Storage backends: a directory, PostgreSQL (feature `postgres`) and a simulated disk |
 //! | `conformance` | A test suite for storage backends (feature `conformance`) |
