@@ -3,7 +3,7 @@
 //! **Maturity: beta.** It is complete, but still being hardened.
 //!
 //! [`run`] executes a whole command line. Each module implements the subcommand of the same name.
-//! The default feature `s3` lets `backup` and `restore` read backups in object storage.
+//! The feature `s3` lets `backup` and `restore` read backups in object storage.
 
 #![forbid(unsafe_code)]
 

@@ -339,7 +339,7 @@ async fn what_fails_for_good_is_listed_and_can_be_sent_again_or_discarded() {
 
     let tree = start(vec![receiver.sender(&outbox)]).await;
     sleep(Duration::from_secs(1)).await;
-    assert_eq!(receiver.numbers(), [], "it stays where it is");
+    assert!(receiver.numbers().is_empty(), "it stays where it is");
     assert_eq!(outbox.discard(&dead[..1]).await.expect("discarded"), 1);
     assert_eq!(outbox.send_again(&dead[..3]).await.expect("sent"), 2);
     assert_eq!(outbox.send_again(&dead[..3]).await.expect("sent"), 0);
