@@ -376,3 +376,25 @@ async fn deleted_keys_cost_no_disk_space() {
     assert!(bytes <= 16 << 10, "{bytes} bytes");
     assert_eq!(Store::open(files()).await.unwrap().stats().journals, 0);
 }
+
+#[tokio::test(start_paused = true)]
+async fn many_small_journals_are_not_compacted_again_and_again() {
+    let disk = SimulatedDisk::seeded(1).file_length(16 << 10);
+    let store = crate::common::open_inline(&disk);
+    for key in 0..1000 {
+        let journal = store.journal(format!("counters/{key:032x}"));
+        let state = NewEvent::new("total", 1, b"7");
+        journal.put(Expected::Any, state).await.unwrap();
+    }
+    // Each compaction retires a file, so the numbers of the files show how much was written.
+    let number = |name: String| name.strip_prefix("log-")?.parse::<usize>().ok();
+    let files = disk.contents().into_iter();
+    let numbers: Vec<_> = files
+        .filter_map(|(name, _)| number(name.to_string()))
+        .collect();
+    assert!(numbers.len() > 4, "{numbers:?}");
+    assert!(
+        numbers.iter().all(|it| *it <= 3 * numbers.len()),
+        "{numbers:?}"
+    );
+}

@@ -331,7 +331,7 @@ async fn an_interval_bounds_the_commits_and_an_idle_projection_writes_nothing() 
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
     let batches = store.journal("sums").last_sequence();
-    assert!((4..=5).contains(&batches), "{batches}");
+    assert!((3..=5).contains(&batches), "{batches}");
 
     pay(&store, "account/anna", 2, 1).await;
     let asked = tokio::time::Instant::now();

@@ -31,11 +31,7 @@ pub(super) struct Record {
 
 impl Record {
     pub(super) fn new<K: Key>(sample: Option<&K>) -> Self {
-        // The encodings of strings, integers and arrays never change. They get no sample, which
-        // would keep a key on disk after its entity was deleted.
-        let name = std::any::type_name::<K>();
-        let is_built_in = name.starts_with("alloc::") || !name.contains("::");
-        let sample = sample.filter(|key| !is_built_in && key_of::<K>(&key.text()).is_some());
+        let sample = sample.filter(|key| key_of::<K>(&key.text()).is_some());
         Self {
             encoding: K::encoding().into_owned(),
             sample: sample.map(|key| (ShardId::of(key).get(), key.text().into_owned())),

@@ -14,6 +14,9 @@ use super::{AppendError, Outcome, ReadError, Shared, Target, Transaction, Write}
 /// So many bytes are written again at a time.
 pub(crate) const PIECE: usize = 256 << 10;
 
+/// About how many bytes an entry takes beside its records: its head, and its row in the table.
+const ENTRY_OVERHEAD: u64 = 24;
+
 /// Why tidying up stopped. It is tried again with the next segment.
 #[derive(Debug)]
 pub(crate) enum Stopped {
@@ -108,17 +111,30 @@ fn census(shared: &Shared) -> Vec<Census> {
             })
             .collect()
     };
+    let mut overheads = vec![0; finished.len()];
     for_each_journal(shared, |_, journal| {
-        let runs = journal.runs.iter();
-        let runs = runs.map(|run| (run.segment, journal.needed_of(run)));
-        let snapshots = journal.snapshots.iter().flatten();
-        let snapshots = snapshots.map(|snapshot| (snapshot.segment, snapshot.length.into()));
-        for (segment, bytes) in runs.chain(snapshots) {
+        let mut add = |segment, bytes, overhead| {
             if let Ok(at) = finished.binary_search_by_key(&segment, |census| census.segment) {
                 finished[at].needed += bytes;
+                overheads[at] += ENTRY_OVERHEAD + overhead;
             }
+        };
+        for run in &journal.runs {
+            add(run.segment, journal.needed_of(run), 0);
         }
+        for snapshot in journal.snapshots.iter().flatten() {
+            add(snapshot.segment, snapshot.length.into(), 0);
+        }
+        // The name is in its entry and in the table.
+        add(journal.home, 0, 2 * journal.name.len() as u64);
     });
+    // Without its overhead, a segment of many small journals would look like garbage again after
+    // each compaction. A few names alone do not keep a segment.
+    for (census, overhead) in finished.iter_mut().zip(overheads) {
+        if overhead > census.bytes / 8 {
+            census.needed += overhead;
+        }
+    }
     finished
 }
 

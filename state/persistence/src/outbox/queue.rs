@@ -469,7 +469,7 @@ mod tests {
         for id in [1, 3, 5] {
             assert_eq!(begin(&mut queue), [id]);
             queue.delivered(id);
-            assert_eq!(begin(&mut queue), [], "{id} is not written down yet");
+            assert!(begin(&mut queue).is_empty(), "{id} is not written down yet");
             queue.done(id);
         }
         assert_eq!((queue.len(), queue.under_way()), (0, 0));
