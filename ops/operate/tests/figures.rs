@@ -83,7 +83,8 @@ async fn figures() -> BTreeSet<String> {
         Supervisor::one_for_one("reports")
     });
     let dir = temp_dir();
-    let durable = App::open(&system, AppConfig::new("shop").data_dir(dir.path())).await;
+    let config = AppConfig::new("shop").data_dir(dir.path().join("data"));
+    let durable = App::open(&system, config.backup_dir(dir.path().join("backups"))).await;
     let mut durable = durable.expect("the directory is empty");
     let carts = build(&mut durable, Arc::default()).expect("its names are valid");
     let app = Supervisor::one_for_one("app")

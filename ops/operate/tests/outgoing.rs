@@ -232,6 +232,8 @@ async fn untrusted_server_is_logged_once_with_the_cause_and_no_secret() {
     let lines = Lines::default();
     let logs = Logs::builder("shop").levels("debug").unwrap();
     let logs = logs.to(lines.clone()).install().unwrap();
+    // A library's spans below the log level must cost nothing.
+    assert!(tracing::trace_span!(target: "openraft::engine", "step").is_disabled());
     let server = Recorder::start().await;
     let url = format!("https://u:s3cret@{}/s3cret?s3cret", server.addr);
     let metrics = Push::new("shop")

@@ -38,8 +38,10 @@ impl LogsBuilder {
     /// set.
     pub fn install(self) -> Result<InstalledLogs, LogsError> {
         let logs = self.start()?;
+        // A layer without a filter would enable every event and span of every library.
+        let spans = tracing_subscriber::filter::filter_fn(super::layer::is_context_span);
         let subscriber = tracing_subscriber::registry()
-            .with(Traces::new())
+            .with(tracing_subscriber::Layer::with_filter(Traces::new(), spans))
             .with(logs.layer());
         set_global_default(subscriber).map_err(|_| LogsError::Installed)?;
         record_panic_locations();

@@ -241,19 +241,25 @@ struct ByLevel(Arc<Shared>);
 /// A span is seen up to this level.
 const SPANS: LevelFilter = LevelFilter::INFO;
 
+/// Returns whether this is a span that can add context to a log line. openraft creates dozens of
+/// spans for each write, and none of them belongs to a request.
+pub(super) fn is_context_span(metadata: &Metadata<'_>) -> bool {
+    metadata.is_span() && !metadata.target().starts_with("openraft")
+}
+
 impl<S> Filter<S> for ByLevel
 where
     S: Subscriber + for<'l> LookupSpan<'l>,
 {
     fn enabled(&self, metadata: &Metadata<'_>, _: &Context<'_, S>) -> bool {
-        if metadata.is_span() && *metadata.level() <= SPANS {
+        if is_context_span(metadata) && *metadata.level() <= SPANS {
             return true;
         }
         read(&self.0.levels).verdict(metadata) != Enabled::Ignored
     }
 
     fn callsite_enabled(&self, metadata: &'static Metadata<'static>) -> Interest {
-        if metadata.is_span() && *metadata.level() <= SPANS {
+        if is_context_span(metadata) && *metadata.level() <= SPANS {
             return Interest::always();
         }
         match read(&self.0.levels).verdict(metadata) {
