@@ -21,7 +21,7 @@ use futures_util::future::join_all;
 use tokio::runtime::Handle;
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::lease::{LeaseError, Token};
-use treewarden_cluster::membership::NodeName;
+use treewarden_cluster::membership::{NodeName, State};
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_leases::{Held, hold};
 use treewarden_runtime::{MessageContext, SystemEvent};
@@ -33,7 +33,8 @@ use crate::fencing;
 use crate::raft_key::RaftKeyError;
 use crate::session::{lease_name, unique_holder};
 use crate::shared::Shared;
-use crate::table::{Change, Owner, Table, To, Why};
+use crate::stores::Stores;
+use crate::table::{Change, Owner, RANGES, Range, Table, To, Why};
 
 /// How long a node has to send its assignment to a new coordinator.
 const GATHER_TIMEOUT: Duration = Duration::from_millis(300);
@@ -42,12 +43,15 @@ const IDLE_INTERVAL: Duration = Duration::from_millis(500);
 /// The time between two rounds after a change, or while an owner is silent.
 const BUSY_INTERVAL: Duration = Duration::from_millis(50);
 
+/// How long the first assignment of a starting cluster waits for all nodes and their volumes.
+const FIRST_ASSIGNMENT_DELAY_MAX: Duration = Duration::from_secs(5);
+
 /// The longest time that a node gets no ranges after its broken link has healed.
 const LINK_HOLD_MAX: Duration = Duration::from_secs(60);
 
 /// Coordinates whenever this node holds the coordinator's lease, until `stop` resolves.
 pub(crate) async fn run(shared: Arc<Shared>, stop: impl Future<Output = ()>) {
-    let mut stop = pin!(stop);
+    let (mut stop, started) = (pin!(stop), Instant::now());
     let state = &shared.state;
     let config = &state.config;
     // The lease is shorter than a session, so a lost coordinator is replaced before its ranges are.
@@ -67,6 +71,7 @@ pub(crate) async fn run(shared: Arc<Shared>, stop: impl Future<Output = ()>) {
             allocator: Allocator::new(config.limits()),
             links: BrokenLinks::new(config.calm.saturating_mul(10).min(LINK_HOLD_MAX)),
             roster: Roster::default(),
+            started,
             since: Instant::now(),
             lease: (name, holder, ttl),
             token: held.token(),
@@ -111,6 +116,8 @@ struct Term<'s> {
     allocator: Allocator,
     links: BrokenLinks,
     roster: Roster,
+    /// When the sharding started on this node.
+    started: Instant,
     since: Instant,
     /// The name, the holder and the TTL of the coordinator's lease.
     lease: (String, String, Duration),
@@ -157,7 +164,9 @@ impl Term<'_> {
             };
             let (view, now) = (self.view(), self.since.elapsed());
             let changes = self.allocator.decide(now, &table, &view);
-            if changes.is_empty() {
+            if self.is_premature(&table, &view, &changes) {
+                (current, pause) = (Some((table, revision)), BUSY_INTERVAL);
+            } else if changes.is_empty() {
                 if let Some(next) = self.allocator.poll_timeout(now) {
                     pause = pause.min(next.max(BUSY_INTERVAL));
                 }
@@ -189,6 +198,27 @@ impl Term<'_> {
             self.release_sessions().await;
             let _ = timeout(pause, state.nudged.notified()).await;
         }
+    }
+
+    /// Returns whether a cluster on volumes is still starting, and should assign no range yet.
+    ///
+    /// Otherwise the first node with a session would open all stores, only to hand most of them over.
+    fn is_premature(&self, table: &Table, view: &View, changes: &[Change]) -> bool {
+        let waited = match table.version() {
+            0 => self.since.elapsed(),
+            _ => self.started.elapsed(),
+        };
+        let is_unowned = |change: &Change| matches!(change.why, Why::Free | Why::Lost);
+        let is_complete = || {
+            let others = self.shared.state.node.members().into_iter();
+            view.members().count() > others.filter(|it| it.state == State::Alive).count()
+                && Range::all().all(|range| view.primary(range).is_some())
+        };
+        waited < FIRST_ASSIGNMENT_DELAY_MAX
+            && changes.len() == RANGES
+            && changes.iter().all(is_unowned)
+            && (self.shared.catalog.registry.all().iter()).any(Stores::is_replicated)
+            && !is_complete()
     }
 
     /// Returns the latest assignment, and its revision in the Raft store.

@@ -26,6 +26,9 @@ use crate::table::Range;
 const EXCHANGE_TIMEOUT: Duration = Duration::from_millis(100);
 /// The same if this node is about to create the store, which is wrong if a response is missed.
 const CREATION_TIMEOUT: Duration = Duration::from_secs(2);
+/// The pause between the audits of two replicated stores. Each takes two quorum reads, which would
+/// compete with the opening of the stores, and all nodes find the same data anyway.
+const REPLICATED_AUDIT_PAUSE: Duration = Duration::from_millis(200);
 
 /// Connects stores with the sharding that moves them.
 pub(super) struct Guard {
@@ -240,8 +243,12 @@ impl Stores {
             if is_audited && earlier.is_none() {
                 continue;
             }
+            let is_routine = earlier.is_none() && !learned.contains(&slot);
             let audited = self.audit_one(&catalog, &slot, earlier).await;
             local.is_audited.store(audited.is_some(), Ordering::Relaxed);
+            if is_routine && self.is_replicated() {
+                tokio::time::sleep(REPLICATED_AUDIT_PAUSE).await;
+            }
         }
     }
 
@@ -285,6 +292,9 @@ impl Stores {
         first: Range,
     ) -> Result<(), KeyTypeError> {
         let inspect = async || {
+            if self.0.has_fixed_key_types.load(Ordering::Relaxed) {
+                return Ok(());
+            }
             let probes = &catalog.registry.probes;
             let verdict = self.inspect_keys(probes, &guard.types, first).await;
             if let Err(error) = &verdict {

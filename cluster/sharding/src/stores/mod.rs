@@ -75,6 +75,7 @@ struct Inner {
     ranges: Vec<RangeStore>,
     guard: std::sync::Mutex<Option<Arc<Guard>>>,
     works: std::sync::Mutex<Vec<Arc<Work>>>,
+    has_fixed_key_types: AtomicBool,
 }
 
 /// The state of one range's store on this node.
@@ -136,7 +137,27 @@ impl Stores {
             ranges,
             guard: Default::default(),
             works: Default::default(),
+            has_fixed_key_types: Default::default(),
         }))
+    }
+
+    /// Declares that the key types of these stores cannot change, as in an app. A starting node then
+    /// need not search all stores for a previous key type.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_fixed_key_types(self) -> Self {
+        self.0.has_fixed_key_types.store(true, Ordering::Relaxed);
+        self
+    }
+
+    /// Returns whether the stores of all these ranges are open on this node.
+    #[doc(hidden)]
+    pub fn are_open(&self, mut ranges: impl Iterator<Item = u16>) -> bool {
+        ranges.all(|range| self.was_opened(Range(range)))
+    }
+
+    pub(crate) fn is_replicated(&self) -> bool {
+        !self.ranges_where(Storage::is_replicated).is_empty()
     }
 
     /// Returns the store of a shard's range, and opens it with the owner's fencing token if
