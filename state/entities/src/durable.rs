@@ -117,7 +117,7 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
     {
         let store = store.clone();
         let stores = move |_, _| std::future::ready(Ok(store.clone()));
-        Self::durable(name.into(), stores, false, options, factory)
+        Self::durable(name.into(), stores, Some(false), options, factory)
     }
 
     /// Like [`persistent_with`](Self::persistent_with), with a store for each shard.
@@ -137,14 +137,33 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
         F: Fn(K, Init<A::Msg>) -> Fut + Send + Sync + 'static,
         Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
     {
-        Self::durable(name.into(), stores, true, options, factory)
+        Self::durable(name.into(), stores, Some(true), options, factory)
     }
 
-    /// `by_shard` is whether `stores` can return different stores for different shards.
+    /// Like [`persistent_in`](Self::persistent_in), for a key type that cannot change, as in an app.
+    /// It records no sample key, which would stay on disk after its entity was deleted.
+    #[doc(hidden)]
+    pub fn persistent_with_fixed_key_type<S, Opening, F, Fut>(
+        name: &str,
+        stores: S,
+        options: PersistentOptions<A>,
+        factory: F,
+    ) -> Self
+    where
+        S: Fn(ShardId, Token) -> Opening + Send + Sync + 'static,
+        Opening: Future<Output = Result<Store, Failure>> + Send + 'static,
+        F: Fn(K, Init<A::Msg>) -> Fut + Send + Sync + 'static,
+        Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
+    {
+        Self::durable(name.into(), stores, None, options, factory)
+    }
+
+    /// `by_shard` is whether `stores` can return different stores for different shards. With `None`,
+    /// the key type is not checked.
     fn durable<S, Opening, F, Fut>(
         name: Arc<str>,
         stores: S,
-        by_shard: bool,
+        by_shard: Option<bool>,
         options: PersistentOptions<A>,
         factory: F,
     ) -> Self
@@ -155,7 +174,7 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
         Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
     {
         let (kind, key_max) = (name.clone(), crate::key::text_max(&name));
-        let check = Arc::new(KeyCheck::new(name.clone(), by_shard));
+        let check = by_shard.map(|by_shard| Arc::new(KeyCheck::new(name.clone(), by_shard)));
         let options = Arc::new(options);
         let make = move |key: K, token, init| -> crate::actors::Making<Persistent<A>> {
             // Senders check this too, but not those on nodes of an earlier release.
@@ -169,7 +188,9 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
             let check = check.clone();
             Box::pin(async move {
                 let store = opening.await?;
-                check.run::<K, A::Event>(&store, &key).await?;
+                if let Some(check) = check {
+                    check.run::<K, A::Event>(&store, &key).await?;
+                }
                 let actor = making.await.map_err(Into::into)?;
                 Ok(Persistent::new(actor, store.journal(journal), options))
             })

@@ -145,6 +145,11 @@ impl App {
         Some(&self.deployment.cluster()?.sharding)
     }
 
+    #[cfg(feature = "testkit")]
+    pub(crate) fn stores(&self) -> Option<&treewarden_sharding::Stores> {
+        Some(&self.deployment.cluster()?.stores)
+    }
+
     /// Returns the volumes, or `None` in a single process or on PostgreSQL.
     #[must_use]
     pub fn volumes(&self) -> Option<&Volumes> {

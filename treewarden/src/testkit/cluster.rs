@@ -9,7 +9,6 @@ use std::time::Duration;
 use tempfile::TempDir;
 use tokio::time::{Instant, sleep};
 use treewarden_cluster::NodeConfig;
-use treewarden_cluster::agent::Preset;
 use treewarden_cluster::node::{ConsensusSettings, Key};
 use treewarden_cluster::transport::Gate;
 use treewarden_runtime::{Failure, System};
@@ -19,7 +18,9 @@ use crate::app::{App, AppConfig};
 
 /// How long a cluster may take to become ready. It only guards against hangs.
 const READY_TIMEOUT: Duration = Duration::from_secs(120);
-const POLL_EVERY: Duration = Duration::from_millis(20);
+const POLL_EVERY: Duration = Duration::from_millis(100);
+/// Unoptimized nodes on a busy machine would keep losing sessions of the default length.
+const SESSION: Duration = Duration::from_secs(7);
 
 type Configure = Box<dyn Fn(AppConfig) -> AppConfig + Send + Sync>;
 
@@ -71,7 +72,8 @@ impl TestClusterBuilder {
     }
 
     /// Changes each node's configuration, for example to set a
-    /// [database](AppConfig::database_url). The app's name is `test`.
+    /// [database](AppConfig::database_url). The app's name is `test`, and its
+    /// [session](AppConfig::session) lasts 7 seconds.
     pub fn configure(
         mut self,
         configure: impl Fn(AppConfig) -> AppConfig + Send + Sync + 'static,
@@ -233,7 +235,7 @@ impl<T: Send + 'static> TestCluster<T> {
     }
 
     /// Waits until all running nodes that are not isolated are ready, and own all ranges between
-    /// them with no move in progress.
+    /// them with their stores open and no move in progress.
     ///
     /// # Panics
     ///
@@ -272,6 +274,18 @@ impl<T: Send + 'static> TestCluster<T> {
             if !is_settled {
                 problems.push(format!("node {node}: {report}"));
             }
+            let own = report
+                .ranges
+                .iter()
+                .filter(|it| it.owner.as_ref() == Some(&report.node));
+            let own = own.map(|it| it.range);
+            if parts
+                .stores
+                .as_ref()
+                .is_some_and(|stores| !stores.are_open(own))
+            {
+                problems.push(format!("node {node}: some of its stores are not open"));
+            }
         }
         problems
     }
@@ -293,7 +307,6 @@ impl<T: Send + 'static> TestCluster<T> {
         if !self.voters.is_empty() {
             let others = self.nodes.iter().filter(|slot| slot.running.is_some());
             let mut settings = NodeConfig::new("test", name(node))
-                .preset(Preset::Local)
                 .seeds(others.filter_map(|slot| slot.address))
                 .key(Key::from_bytes(self.key))
                 .plaintext_links_on_loopback()
@@ -306,7 +319,7 @@ impl<T: Send + 'static> TestCluster<T> {
             if let Some(address) = self.nodes[node].address.filter(is_free) {
                 settings = settings.listen(address);
             }
-            config = config.node(settings);
+            config = config.node(settings).session(SESSION);
         }
         Ok((self.configure)(config))
     }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use tokio::runtime::{Builder, Runtime};
 use treewarden_cluster::Node;
 use treewarden_runtime::{Failure, System};
-use treewarden_sharding::Sharding;
+use treewarden_sharding::{Sharding, Stores};
 use treewarden_supervisor::{Supervisor, Tree};
 
 use crate::app::{App, AppConfig};
@@ -30,6 +30,7 @@ pub(super) struct Parts<T> {
     pub(super) built: T,
     pub(super) system: System,
     pub(super) sharding: Option<Sharding>,
+    pub(super) stores: Option<Stores>,
     node: Option<Arc<Node>>,
     tree: Tree,
 }
@@ -70,12 +71,14 @@ impl<T: Send + 'static> Running<T> {
             let mut app = App::open(&system, config).await?;
             let built = build(&mut app)?;
             let (node, sharding) = (app.node().cloned(), app.sharding().cloned());
+            let stores = app.stores().cloned();
             let tree = Supervisor::one_for_one("test").child(app.child());
             let tree = tree.start(&system).await?;
             Ok::<_, Failure>(Parts {
                 built,
                 system,
                 sharding,
+                stores,
                 node,
                 tree,
             })

@@ -175,6 +175,7 @@ async fn check(bank: &Bank) {
 
 #[tokio::test]
 async fn backups_during_moves_and_a_crash_have_the_exact_total() {
+    let _alone = crate::app::CLUSTER.lock().await;
     let dir = temp_dir();
     let mut bank = start_and_back_up_to(3, dir.path()).await;
     let (system, is_moving) = (bank.system(0).clone(), AtomicBool::new(true));
@@ -232,6 +233,7 @@ async fn backups_during_moves_and_a_crash_have_the_exact_total() {
 
 #[tokio::test]
 async fn one_process_moves_to_a_cluster_and_back() {
+    let _alone = crate::app::CLUSTER.lock().await;
     let (first, second) = (temp_dir(), temp_dir());
     back_up(start_and_back_up_to(1, first.path()).await.system(0)).await;
     let (restore, dir) = (from(first.path()), second.path().to_owned());

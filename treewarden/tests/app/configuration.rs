@@ -102,6 +102,7 @@ async fn directory_of_one_process_is_refused_by_other_deployments_and_apps() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn directory_of_a_node_is_refused_by_one_process_and_by_other_nodes() {
+    let _alone = crate::app::CLUSTER.lock().await;
     let dir = temp_dir();
     let node = node_file(dir.path(), &format!("{NODE}{VOTERS}"));
     let settings = [("TREEWARDEN__NODE_FILE", &*node)];
@@ -139,6 +140,7 @@ async fn plain_store_is_not_mistaken_for_an_empty_data_directory() {
 #[cfg(unix)]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn schema_is_refused_by_the_other_deployment_on_postgres() {
+    let _alone = crate::app::CLUSTER.lock().await;
     let Some(server) = treewarden_test_support::postgres::Server::shared() else {
         return;
     };

@@ -243,5 +243,6 @@ async fn purge_removes_a_deleted_entity_from_the_directory() {
 
 #[tokio::test]
 async fn purge_removes_a_deleted_entity_from_all_nodes() {
+    let _alone = crate::app::CLUSTER.lock().await;
     purge_removes_the_secret(3).await;
 }

@@ -18,6 +18,7 @@ async fn single_process_keeps_its_entities_after_a_kill() {
 
 #[tokio::test]
 async fn cluster_keeps_its_entities_after_a_kill_and_a_partition() {
+    let _alone = crate::app::CLUSTER.lock().await;
     let mut cluster = TestCluster::start(3, build).await.unwrap();
     for node in 0..3 {
         assert_eq!(add(cluster.node(node), 1, 1).await, Ok(node as u64 + 1));

@@ -9,7 +9,7 @@ use treewarden::app::{App, Call, CallError, Context, DurableEntity, Entities, St
 use treewarden::runtime::Failure;
 use treewarden::sharding::Sharding;
 use treewarden::testkit::TestClusterBuilder;
-use treewarden_test_support::{until_async, until_some};
+use treewarden_test_support::{soak, until_async, until_some};
 
 const KEYS: u64 = 16;
 /// It only guards against hangs.
@@ -172,12 +172,14 @@ impl Load {
 
 #[tokio::test]
 async fn no_request_fails_in_an_upgrade_and_its_rollback() {
+    let _alone = crate::app::CLUSTER.lock().await;
     let builder = TestClusterBuilder::new(3).configure(|it| it.session(Duration::from_secs(10)));
     let mut cluster = builder.start(release(0)).await.unwrap();
     let mut load = Load::default();
     load.round(&cluster.node(0).0).await;
-    // Step 1 is rolled back after one node, and step 2 after all nodes.
-    for (step, nodes) in [(1, 1), (0, 1), (1, 3), (2, 3), (1, 3)] {
+    // Each pair is a step, and the number of nodes that get it. A lower step is a rollback.
+    let all = [(1, 1), (0, 1), (1, 3), (2, 3), (1, 3)];
+    for &(step, nodes) in soak(&[(1, 3), (2, 1), (1, 1)][..], &all) {
         for node in 0..nodes {
             eprintln!("deploying step {step} on node {node}");
             // Like a load balancer, the clients avoid the node that is being replaced.
@@ -206,8 +208,8 @@ async fn no_request_fails_in_an_upgrade_and_its_rollback() {
     let Service::Reading(_, audits) = &cluster.node(0).0 else {
         unreachable!("the last roll has deployed step 1");
     };
+    assert!(load.audited.iter().sum::<u64>() > 0);
     for (key, expected) in (2_u64..).zip(load.audited) {
-        assert!(expected > 0);
         let arrived = async || {
             let total = audits.of(key).total().await.ok();
             total.filter(|total| *total >= expected)

@@ -24,7 +24,7 @@ pub(in crate::app) struct Cluster {
     pub(in crate::app) consensus: Consensus,
     pub(in crate::app) volumes: Option<Volumes>,
     pub(in crate::app) sharding: Sharding,
-    pub(super) stores: Stores,
+    pub(in crate::app) stores: Stores,
 }
 
 /// Returns the node's configuration, or `None` if the app runs in one process.
@@ -102,7 +102,7 @@ impl Cluster {
             consensus,
             volumes,
             sharding,
-            stores,
+            stores: stores.with_fixed_key_types(),
         })
     }
 

@@ -31,7 +31,7 @@ pub(in crate::app) fn kind<E: DurableEntity>(
 ) -> Kind<impl Entity<Key = String, Msg = Request>> {
     let options = PersistentOptions::with_model(E::MODEL).snapshots(E::snapshots());
     let stores = move |shard, token| store_of(shard, token);
-    Kind::persistent_in(E::NAME, stores, options, move |key: String, _| {
+    Kind::persistent_with_fixed_key_type(E::NAME, stores, options, move |key: String, _| {
         std::future::ready(Hosted::<E>::new(shared.clone(), key))
     })
 }
