@@ -31,3 +31,8 @@ mod support;
 mod transfers;
 mod two_coordinators;
 mod wordcount_cli;
+
+/// Held by each test with a cluster of app processes. Several unoptimized clusters at once starve a
+/// small machine.
+#[cfg(target_os = "linux")]
+static CLUSTER: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());

@@ -3,7 +3,7 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
-use treewarden_test_support::{TempDir, free_port, temp_dir, until_blocking};
+use treewarden_test_support::{TempDir, free_port, soak, temp_dir, until_blocking};
 
 use super::{Counter, treewarden};
 
@@ -63,6 +63,7 @@ fn expect(at: &Counter, arguments: &str, code: i32, part: &str) {
 
 #[test]
 fn cluster_tolerates_another_failure_after_each_replacement() {
+    let _alone = crate::CLUSTER.blocking_lock();
     let mut cluster = Cluster::new();
     let [a, b, c] = ["a", "b", "c"].map(|name| cluster.start(name, "abc"));
     a.count_to(1);
@@ -70,10 +71,17 @@ fn cluster_tolerates_another_failure_after_each_replacement() {
     expect(&a, "remove c", 1, "c is running");
     expect(&c, "remove c", 1, "needs 3 voters");
 
-    drop(c);
+    // Under a new name, the replicas of a dead node are rebuilt only after a minute.
+    let c = soak(Some(c), None);
     expect(&a, "replace c d", 1, "d is not a running member");
     let d = cluster.start("d", "abd");
-    expect(&a, "replace c d", 0, r#"voters = ["a", "b", "d"]"#);
+    expect(
+        c.as_ref().unwrap_or(&a),
+        "replace c d",
+        0,
+        r#"voters = ["a", "b", "d"]"#,
+    );
+    drop(c);
 
     // Each majority now needs the voter and the replicas of d.
     drop(b);
@@ -87,6 +95,7 @@ fn cluster_tolerates_another_failure_after_each_replacement() {
 
 #[test]
 fn cluster_tolerates_a_failure_after_it_has_shrunk() {
+    let _alone = crate::CLUSTER.blocking_lock();
     let mut cluster = Cluster::new();
     let [a, b, c, d, e] = ["a", "b", "c", "d", "e"].map(|name| cluster.start(name, "abcde"));
     e.count_to(1);
