@@ -13,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
 use serde::{Deserialize, Serialize};
+use tokio::sync::Semaphore;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::membership::NodeId;
 use treewarden_runtime::wire::codec::take_from_bytes;
@@ -22,6 +23,10 @@ use crate::raft_key::{RaftKey, RaftKeyError};
 use crate::state::NodeState;
 use crate::stores::Registry;
 use crate::table::Range;
+
+/// The most concurrent calls of one node to the Raft store. When all ranges open at once, more calls
+/// would delay the renewals of the sessions, and an expired session opens all ranges again.
+const RAFT_CALLS_MAX: usize = 4;
 
 /// The name of a `Stores`, which is that of its first entity type, and one of its ranges.
 pub(crate) type Slot = (String, Range);
@@ -43,6 +48,7 @@ pub(crate) struct Catalog {
     pub(crate) state: Arc<NodeState>,
     pub(crate) registry: Registry,
     pub(crate) backups: Arc<crate::backups::State>,
+    raft_calls: Semaphore,
     /// The entries, if there is no Raft store.
     entries: Mutex<BTreeMap<Slot, Entry>>,
     /// Ranges whose first entry has come from another node since the last [`sync`](Self::sync).
@@ -57,6 +63,7 @@ impl Catalog {
             state,
             registry: Registry::default(),
             backups: Arc::default(),
+            raft_calls: Semaphore::new(RAFT_CALLS_MAX),
             entries: Mutex::default(),
             learned: Mutex::default(),
             synced: Mutex::default(),
@@ -90,6 +97,8 @@ impl Catalog {
             self.announce(slot, new);
             return Ok(Some(new));
         };
+        // The semaphore is never closed.
+        let _permit = self.raft_calls.acquire().await;
         loop {
             let stored = raft_key.read().await?;
             let old = stored
