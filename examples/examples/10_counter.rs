@@ -5,7 +5,7 @@
 
 use axum::{Json, Router, extract::Path, routing::post};
 use serde::{Deserialize, Serialize};
-use treewarden::app::{App, Stored};
+use treewarden::app::{App, IdempotencyKey, Stored};
 
 #[derive(Clone, Default, Serialize, Deserialize, Stored)]
 #[stored(name = "counter", version = 1)]
@@ -26,7 +26,9 @@ impl Counter {
 async fn main() -> std::process::ExitCode {
     App::run("counter", async |app| {
         let counters = app.entities::<Counter>()?;
-        let add = async move |Path(key): Path<String>| counters.of(key).add(1).await.map(Json);
+        let add = async move |Path(key): Path<String>, id: IdempotencyKey| {
+            counters.of(key).add(1).idempotency_key(id).await.map(Json)
+        };
         Ok(Router::new().route("/counters/{key}", post(add)))
     })
     .await
