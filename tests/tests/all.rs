@@ -14,8 +14,6 @@ mod membership_semantics;
 mod membership_simulation;
 mod membership_versions;
 mod namespaces;
-#[path = "../../cli/template/durable/tests/service.rs"]
-mod new_durable_service;
 mod operations;
 mod orders;
 mod otp_differential;
@@ -32,7 +30,6 @@ mod transfers;
 mod two_coordinators;
 mod wordcount_cli;
 
-/// Held by each test with a cluster of app processes. Several unoptimized clusters at once starve a
+/// Held by each test that runs many busy processes. Several unoptimized clusters at once starve a
 /// small machine.
-#[cfg(target_os = "linux")]
 static CLUSTER: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());

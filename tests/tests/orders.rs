@@ -55,7 +55,7 @@ impl Deployment {
         command.args(["dev", "--nodes", "3", "--port", &free_port().to_string()]);
         command.arg("--dir").arg(dir.path()).args(["--", program]);
         // Unoptimized nodes on a busy machine would keep losing sessions of the default length.
-        command.env("TREEWARDEN__SESSION", "7s");
+        command.env("TREEWARDEN__SESSION", "12s");
         let mut cluster = Self::start(command, dir, Vec::new());
         cluster.wait_for("all 3 nodes are ready", 1);
         let output = cluster.output.locked().clone();

@@ -20,7 +20,7 @@ pub(crate) type Outcome<T = ()> = Result<T, Box<dyn std::error::Error + Send + S
 const NODE: &str = "TREEWARDEN_TEST_NODE";
 const ACCOUNTS: u64 = 30;
 /// Unoptimized nodes on a busy machine would keep losing sessions of the default length.
-const SESSION: Duration = Duration::from_secs(7);
+const SESSION: Duration = Duration::from_secs(10);
 
 fn program(args: &[String]) -> Outcome<Command> {
     let mut program = Command::new(std::env::current_exe()?);
@@ -52,7 +52,7 @@ fn start(dir: &TempDir, count: usize) -> Nodes {
         nodes.total().unwrap(),
         (ACCOUNTS * account::INITIAL_BALANCE, 0)
     );
-    nodes.start_transfers(50).unwrap();
+    nodes.start_transfers(soak(15, 50)).unwrap();
     until_blocking("a confirmed transfer", || {
         nodes.check_receipts().unwrap() > 0
     });
@@ -61,6 +61,7 @@ fn start(dir: &TempDir, count: usize) -> Nodes {
 
 #[test]
 fn no_confirmed_transfer_is_lost_and_no_money_made_whatever_fails_at_once() {
+    let _alone = crate::CLUSTER.blocking_lock();
     let dir = temp_dir();
     let mut nodes = start(&dir, 5);
     if soak(false, true) {

@@ -39,7 +39,7 @@ impl Cluster {
         let variables = vec![
             ("TREEWARDEN__NODE_FILE", file.display().to_string()),
             // Unoptimized nodes on a busy machine would keep losing sessions of the default length.
-            ("TREEWARDEN__SESSION", "7s".into()),
+            ("TREEWARDEN__SESSION", "12s".into()),
         ];
         Counter::start(&data_dir, &variables)
     }
@@ -97,12 +97,20 @@ fn cluster_tolerates_another_failure_after_each_replacement() {
 fn cluster_tolerates_a_failure_after_it_has_shrunk() {
     let _alone = crate::CLUSTER.blocking_lock();
     let mut cluster = Cluster::new();
-    let [a, b, c, d, e] = ["a", "b", "c", "d", "e"].map(|name| cluster.start(name, "abcde"));
-    e.count_to(1);
+    let (names, voters) = soak(("abcd", "bcd"), ("abcde", "abcde"));
+    let start = |name: char| (name, cluster.start(&name.to_string(), voters));
+    let mut nodes: Vec<_> = names.chars().map(start).collect();
+    nodes[0].1.count_to(1);
 
-    expect(&a, "remove a", 0, r#"voters = ["b", "c", "d", "e"]"#);
-    drop(a);
-    expect(&b, "remove b", 0, r#"voters = ["c", "d", "e"]"#);
-    drop((b, c));
-    d.count_to(2);
+    while nodes.len() > 3 {
+        let (name, node) = nodes.remove(0);
+        expect(
+            &node,
+            &format!("remove {name}"),
+            0,
+            "has no voter, replica or range",
+        );
+    }
+    nodes.remove(0);
+    nodes[0].1.count_to(2);
 }

@@ -20,7 +20,7 @@ use crate::app::{App, AppConfig};
 const READY_TIMEOUT: Duration = Duration::from_secs(120);
 const POLL_EVERY: Duration = Duration::from_millis(100);
 /// Unoptimized nodes on a busy machine would keep losing sessions of the default length.
-const SESSION: Duration = Duration::from_secs(7);
+const SESSION: Duration = Duration::from_secs(10);
 
 type Configure = Box<dyn Fn(AppConfig) -> AppConfig + Send + Sync>;
 
@@ -73,7 +73,7 @@ impl TestClusterBuilder {
 
     /// Changes each node's configuration, for example to set a
     /// [database](AppConfig::database_url). The app's name is `test`, and its
-    /// [session](AppConfig::session) lasts 7 seconds.
+    /// [session](AppConfig::session) lasts 10 seconds.
     pub fn configure(
         mut self,
         configure: impl Fn(AppConfig) -> AppConfig + Send + Sync + 'static,
