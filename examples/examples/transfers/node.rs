@@ -209,7 +209,7 @@ async fn serve_customers(
             match handle.of(from).pay(to, amount).await {
                 Ok(Some(number)) => println!("receipt {from} {number}"),
                 Ok(None) => {}
-                Err(_) => drop(read(&handle, from).await),
+                Err(_) => _ = read(&handle, from).await,
             }
             slowest.fetch_max(began.elapsed().as_millis() as u64, Ordering::Relaxed);
         });

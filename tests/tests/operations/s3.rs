@@ -1,9 +1,13 @@
 //! Backups in a real S3-compatible server, SeaweedFS.
 
+use std::io::{self, BufRead, BufReader, Write};
+use std::net::TcpStream;
+use std::time::Duration;
+
 use treewarden_test_support::process::{Process, installed, quoted};
 use treewarden_test_support::{free_port, skip, temp_dir, until_blocking};
 
-use super::{Counter, Variables, exchange, treewarden};
+use super::{Counter, Variables, treewarden};
 
 const URL: &str = "s3://backups/counter";
 const IDENTITIES: &str = r#"{"identities": [{"name": "test", "actions": ["Admin", "Read", "List", "Write"],
@@ -14,6 +18,14 @@ struct Server {
     s3: u16,
     /// The port of the server's file API, through which the test changes objects.
     filer: u16,
+}
+
+/// Returns the status line of the response. A server that is starting may never finish a response.
+fn status(port: u16, request: &str) -> io::Result<String> {
+    let (mut stream, mut line) = (TcpStream::connect(("127.0.0.1", port))?, String::new());
+    stream.set_read_timeout(Some(Duration::from_secs(10)))?;
+    stream.write_all(request.as_bytes())?;
+    BufReader::new(stream).read_line(&mut line).map(|_| line)
 }
 
 impl Server {
@@ -46,7 +58,7 @@ impl Server {
             "This creates the bucket, and is not part of a backup.",
         );
         until_blocking("S3 responds", || {
-            exchange(s3, "GET /status HTTP/1.0\r\n\r\n").is_ok()
+            status(s3, "GET /status HTTP/1.0\r\n\r\n").is_ok()
         });
         Some(server)
     }
@@ -57,7 +69,7 @@ impl Server {
             text.len()
         );
         until_blocking("the file is written", || {
-            exchange(self.filer, &request).is_ok_and(|response| response.contains(" 201 "))
+            status(self.filer, &request).is_ok_and(|line| line.contains(" 201 "))
         });
     }
 
