@@ -260,9 +260,12 @@ fn has_logged(log: &LogCapture, text: &str) -> bool {
 /// Tells an entity to add 1, and then asks it to add 1 and to return its total.
 type Client = Box<dyn Fn(u64) -> BoxFuture<'static, Result<u64, String>> + Send + Sync>;
 
+/// Creates the tell and the ask that all versions know.
+type Constructors<M> = (fn(u64) -> M, fn(u64, Reply<u64>) -> M);
+
 fn client<M: Operation>(
     accounts: Entities<u64, M>,
-    (note, add): (fn(u64) -> M, fn(u64, Reply<u64>) -> M),
+    (note, add): Constructors<M>,
 ) -> Client {
     Box::new(move |key| {
         let accounts = accounts.clone();
