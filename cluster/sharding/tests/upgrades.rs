@@ -263,10 +263,7 @@ type Client = Box<dyn Fn(u64) -> BoxFuture<'static, Result<u64, String>> + Send 
 /// Creates the tell and the ask that all versions know.
 type Constructors<M> = (fn(u64) -> M, fn(u64, Reply<u64>) -> M);
 
-fn client<M: Operation>(
-    accounts: Entities<u64, M>,
-    (note, add): Constructors<M>,
-) -> Client {
+fn client<M: Operation>(accounts: Entities<u64, M>, (note, add): Constructors<M>) -> Client {
     Box::new(move |key| {
         let accounts = accounts.clone();
         async move {
