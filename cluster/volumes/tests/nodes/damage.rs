@@ -66,8 +66,21 @@ pub(super) fn filled_cluster(scratch: &TempDir) -> Vec<Part> {
     let parts = start_with(scratch, &["a", "b", "c"], PATIENT);
     parts[0].sees(is_well);
     fill(&parts[0]);
-    parts[0].sees(is_in_step);
+    until_written(&parts[0], scratch);
     parts
+}
+
+/// Waits until the files of all three nodes are complete. Replicas flush only once a second.
+fn until_written(part: &Part, scratch: &TempDir) {
+    part.sees(is_in_step);
+    for node in ["a", "b", "c"] {
+        part.sees(|report| {
+            let files = data_files(&scratch.path().join(node).join("volumes"));
+            let written: u64 = files.iter().map(|(_, bytes)| bytes.len() as u64).sum();
+            let applied: u64 = report.volumes.values().map(|volume| volume.bytes).sum();
+            is_in_step(report) && written == applied
+        });
+    }
 }
 
 #[test]
@@ -190,7 +203,7 @@ fn a_child_that_restarts_in_the_same_process_opens_its_replicas_again() {
     c.sees(is_well);
     // Repairing a block writes a checkpoint.
     fill(c);
-    c.sees(is_in_step);
+    until_written(c, &scratch);
     let (file, _) = data_files(&scratch.path().join("c/volumes")).remove(0);
     fs::write(file, b"x").unwrap();
     c.run(c.volumes.scrub());
