@@ -1,6 +1,6 @@
 //! The server of the `counter` benchmark: a durable counter by key behind HTTP, assembled by hand.
 //!
-//! It uses only the API of the release 8f7e94e, so that this file can also be built there. The
+//! Without its call of `Postgres::store`, this file also builds with the release 8f7e94e. The
 //! arguments are `DIR PORT NODE NODES TYPES [POSTGRES_URL SCHEMA]`. `NODES` is 0 for one plain
 //! store. Node `n` serves HTTP on `PORT + n`, and the cluster on `PORT + 10 + n`.
 
@@ -129,9 +129,11 @@ async fn node(
     let consensus = Consensus::new(node.clone(), config)?;
     let mut tree = Supervisor::one_for_one("app").child(consensus.child());
     let stores = match database {
-        Some((url, schema)) => {
-            Stores::new(move |range| Postgres::at(&*url).schema(&format!("{schema}_{range}")))
-        }
+        Some((url, schema)) => Stores::new(move |range| {
+            Postgres::at(&*url)
+                .schema(&schema)
+                .store(format!("ranges/{range}"))
+        }),
         None => {
             let config = VolumesConfig::new("bench", &consensus, dir.join("volumes"));
             let volumes = Volumes::new(node.clone(), config);

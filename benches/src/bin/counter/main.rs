@@ -24,6 +24,8 @@ Usage: counter [OPTIONS]      (build the program `counter_server` first)
 
   --rounds N        the median of this many rounds counts (default 3)
   --seconds N       how long each round applies load (default 5)
+  --rest N          seconds between the load and the idle rows (default 3); nodes check
+                    their stores during the first minute
   --keys N          the number of counters (default 1000)
   --preload N       requests before the measurement, which lengthen the logs (default 20000)
   --types N         entity types on each node; several types also get reminders (default 1)
@@ -53,6 +55,7 @@ fn parse() -> Result<Option<Plan>, lexopt::Error> {
             Short('h') | Long("help") => return Ok(None),
             Long("rounds") => plan.rounds = parser.value()?.parse()?,
             Long("seconds") => plan.load.seconds = parser.value()?.parse()?,
+            Long("rest") => plan.load.rest = parser.value()?.parse()?,
             Long("keys") => plan.load.keys = parser.value()?.parse()?,
             Long("preload") => plan.load.preload = parser.value()?.parse()?,
             Long("types") => plan.load.types = parser.value()?.parse()?,

@@ -33,6 +33,7 @@ pub(crate) type Measurement = [Option<f64>; ROWS.len()];
 
 pub(crate) struct Load {
     pub(crate) seconds: u64,
+    pub(crate) rest: u64,
     pub(crate) keys: u64,
     pub(crate) preload: u64,
     pub(crate) types: u64,
@@ -44,6 +45,7 @@ impl Default for Load {
     fn default() -> Self {
         Self {
             seconds: 5,
+            rest: 3,
             keys: 1000,
             preload: 20_000,
             types: 1,
@@ -74,7 +76,7 @@ pub(crate) async fn run(program: &Path, setup: Setup, load: &Load) -> io::Result
     let rate = served as f64 / begun.elapsed().as_secs_f64();
     let cpu_each = (servers.cpu_time()? - cpu).as_secs_f64() * 1e6 / served as f64;
 
-    sleep(IDLE_FOR / 2).await;
+    sleep(Duration::from_secs(load.rest)).await;
     let cpu = servers.cpu_time()?;
     sleep(IDLE_FOR).await;
     let idle = (servers.cpu_time()? - cpu).div_duration_f64(IDLE_FOR) / ports.len() as f64;
