@@ -1,5 +1,6 @@
 //! Alerts for what several nodes or regions keep.
 
+use std::path::{Path, PathBuf};
 use std::{fs, net::SocketAddr, sync::Arc, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -52,12 +53,20 @@ async fn start_volumes(folder: &TempDir, systems: &[System; 3]) -> (Vec<Tree>, V
     (trees, handles)
 }
 
+/// Returns the data files of the only replica in a volumes directory.
+fn data_files(dir: &Path) -> Vec<PathBuf> {
+    let replica = fs::read_dir(dir.join("files")).unwrap().next().unwrap();
+    let files = fs::read_dir(replica.unwrap().path()).unwrap().flatten();
+    let files = files.filter(|file| file.file_name().to_string_lossy().starts_with("f-"));
+    files.map(|file| file.path()).collect()
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_damaged_replica_raises_alerts_and_is_restored_from_the_others() {
     let (folder, systems) = (temp_dir(), NODES.map(system));
     let (trees, volumes) = start_volumes(&folder, &systems).await;
     let firing = async |expected: [bool; 3]| {
-        until_async("the alerts of c are as expected", async || {
+        until_async(&format!("the alerts of c are {expected:?}"), async || {
             let mut watch = Watch::new();
             watch.pass(12, &figures(&systems[2]).await);
             let alerts = ["ReplicaDamaged", "ReplicaNotRepaired", "VolumeLogDamaged"];
@@ -65,12 +74,18 @@ async fn a_damaged_replica_raises_alerts_and_is_restored_from_the_others() {
         })
         .await;
     };
+    let dir = folder.path().join("c/copies");
+    // Replicas flush only once a second, and bytes that are still buffered cannot be damaged.
     let in_step = async || {
-        until_async("all replicas have the same data", async || {
+        until_async("c has all data in its files", async || {
             let report = volumes[2].report().await;
+            let length = |file: &PathBuf| fs::metadata(file).map_or(0, |file| file.len());
             report.volumes.get(&0).is_some_and(|volume| {
                 let is_current = |behind: &Option<u64>| *behind == Some(0);
-                volume.bytes > 0 && !volume.is_changing && volume.copies.values().all(is_current)
+                volume.bytes > 0
+                    && !volume.is_changing
+                    && volume.copies.values().all(is_current)
+                    && data_files(&dir).iter().map(length).sum::<u64>() == volume.bytes
             })
         })
         .await;
@@ -84,12 +99,8 @@ async fn a_damaged_replica_raises_alerts_and_is_restored_from_the_others() {
     for tree in &trees[..2] {
         tree.terminate_child("volumes").await.unwrap();
     }
-    let dir = folder.path().join("c/copies");
-    let replica = fs::read_dir(dir.join("files")).unwrap().next().unwrap();
-    for file in fs::read_dir(replica.unwrap().path()).unwrap().flatten() {
-        if file.file_name().to_string_lossy().starts_with("f-") {
-            fs::write(file.path(), b"").unwrap();
-        }
+    for file in data_files(&dir) {
+        fs::write(file, b"").unwrap();
     }
     volumes[2].scrub().await;
     firing([true, true, false]).await;
