@@ -49,6 +49,13 @@ impl Shared {
         Hold { held }
     }
 
+    /// Returns whether a reader needs `segment` or an earlier one.
+    pub(crate) fn is_held(&self, segment: u32) -> bool {
+        let finished: Vec<_> = self.index().finished().collect();
+        let first = self.first_held(&finished);
+        first.is_some_and(|first| first <= segment)
+    }
+
     /// The first segment that somebody holds, if somebody does. Cuts the holds that are beyond their limit.
     pub(crate) fn first_held(&self, finished: &[(u32, u64)]) -> Option<u32> {
         let mut holds = self.holds.locked();

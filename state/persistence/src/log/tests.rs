@@ -197,6 +197,25 @@ fn a_segment_that_is_needed_is_not_retired() {
 }
 
 #[test]
+fn hold_that_is_taken_during_compaction_keeps_the_segment() {
+    let mut written = Written::new(1);
+    written.append(0, 1, 10);
+    written.waste();
+    let mut hold = None;
+    written.tidy(|written| {
+        hold.get_or_insert_with(|| written.log.shared.hold(0, u64::MAX));
+        Vec::new()
+    });
+    assert!(hold.is_some());
+    assert_eq!(written.log.shared.index().oldest, 1);
+
+    drop(hold);
+    written.tidy(|_| Vec::new());
+    assert!(written.log.shared.index().oldest > 1);
+    written.check();
+}
+
+#[test]
 fn nothing_is_lost_whatever_is_written_between_the_steps_of_the_tidier() {
     for_seeds(300, |seed| {
         let mut random = Random::new(seed);

@@ -24,6 +24,8 @@ pub(crate) enum Stopped {
     Read(ReadError),
     /// This journal needs something of the segment that was not written again.
     Needed(Arc<str>),
+    /// A reader has taken a hold on the segment while its live data was copied.
+    Held,
 }
 
 impl From<AppendError> for Stopped {
@@ -77,7 +79,10 @@ pub(super) async fn tidy_in_pieces(
         let Some(segment) = next_to_go(&census, shared.first_held(&lengths)) else {
             break;
         };
-        retire(shared, segment, piece, submit).await?;
+        match retire(shared, segment, piece, submit).await {
+            Err(Stopped::Held) => break,
+            retired => retired?,
+        }
     }
     Ok(())
 }
@@ -91,6 +96,11 @@ pub(crate) async fn retire(
 ) -> Result<(), Stopped> {
     tracing::debug!(segment, "retiring a segment");
     write_again(shared, segment, piece, submit).await?;
+    // A backup that has started in the meantime may have copied an index that refers to the
+    // segment. One that starts after this check finds the new locations.
+    if shared.is_held(segment) {
+        return Err(Stopped::Held);
+    }
     let retire = Write::of_log(Kind::Retired, u64::from(segment) + 1);
     match submit.submit(Transaction::One(retire)).await {
         Err(AppendError::Conflict { journal, .. }) => Err(Stopped::Needed(journal)),

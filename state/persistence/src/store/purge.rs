@@ -75,7 +75,7 @@ impl Store {
     pub async fn purge(&self, timeout: Duration) -> Result<(), PurgeError> {
         let mut waiting_since = Instant::now();
         let last = self.finish_segment().await?;
-        while self.is_held(last) {
+        while self.inner.shared.is_held(last) {
             self.wait_for_readers(last, waiting_since, timeout).await?;
         }
         let last = self.finish_segment().await?;
@@ -103,14 +103,6 @@ impl Store {
         Ok(index.begun().keys().next_back().map_or(0, |new| new - 1))
     }
 
-    /// Returns whether a reader needs `segment` or an earlier one.
-    fn is_held(&self, segment: u32) -> bool {
-        let shared = &self.inner.shared;
-        let finished: Vec<_> = shared.index().finished().collect();
-        let first = shared.first_held(&finished);
-        first.is_some_and(|first| first <= segment)
-    }
-
     /// Waits a moment for the readers of `segment`, or fails after the timeout.
     async fn wait_for_readers(
         &self,
@@ -134,13 +126,14 @@ impl Store {
         let Some((oldest, _)) = oldest.filter(|(oldest, _)| *oldest <= last) else {
             return Ok(Step::Done);
         };
-        if self.is_held(oldest) {
+        if shared.is_held(oldest) {
             return Ok(Step::Retained(oldest));
         }
         match tidy::retire(shared, oldest, PIECE, &mut &self).await {
             Ok(()) => Ok(Step::Retired),
             // A failed commit has undone a copy, which the next attempt repeats.
             Err(Stopped::Needed(_)) => Ok(Step::Retained(oldest)),
+            Err(Stopped::Held) => Ok(Step::Retained(oldest)),
             Err(Stopped::Append(error)) => Err(error.into()),
             Err(Stopped::Read(error)) => Err(error.into()),
         }

@@ -28,7 +28,7 @@ pub(super) fn start(shared: Arc<Shared>, queue: Arc<Queue>) -> watch::Sender<()>
 pub(super) async fn tidy_up(shared: &Shared, submit: &mut impl Submit) {
     match tidy(shared, submit).await {
         // A disk that is full may be full of old segments, but freeing them needs some room as well.
-        Ok(()) | Err(Stopped::Append(AppendError::Closed)) => {}
+        Ok(()) | Err(Stopped::Held | Stopped::Append(AppendError::Closed)) => {}
         Err(Stopped::Append(error)) => {
             tracing::warn!(%error, "failed to compact the log; it will be retried");
         }
