@@ -87,7 +87,7 @@ pub fn run(query: &Query, out: &mut dyn Write) -> Result<(), ActError> {
     Ok(())
 }
 
-/// Writes the keys of an entity type of an `App`, or the events of the entity with `key`. Each is
+/// Writes the keys of a persistent entity type, or the events of the entity with `key`. Each is
 /// one line of JSON.
 pub(crate) fn write_stored(
     addr: &str,

@@ -100,8 +100,8 @@ fn locate(weak: &Weak<Shared>, path: &str, kind: &str) -> Action {
 fn find(shared: &Shared, kind: &str, key: &str) -> Result<String, Failure> {
     let kinds = shared.kinds();
     let found = kinds.iter().find(|other| other.name() == kind);
-    let shard = found.and_then(|kind| kind.shard_of(key));
-    let shard =
+    let shard = found.and_then(|kind| kind.parse_key(key));
+    let (shard, _) =
         shard.ok_or_else(|| Failure::msg(format!("{key:?} is not a valid key of {kind}")))?;
     Ok(report::locate(&shared.state, shard).to_string())
 }

@@ -19,7 +19,7 @@ use crate::report::{self, EntityLocation, Report};
 use crate::shared::Shared;
 use crate::state::NodeState;
 use crate::stores::Stores;
-use crate::{actions, backups, cycles, health, metrics, service};
+use crate::{actions, admin, backups, cycles, health, metrics, service};
 
 /// One node's handle to a set of entity types that are sharded over a cluster. Clones share the
 /// same state.
@@ -46,6 +46,7 @@ impl Sharding {
         metrics::register(&system, &shared);
         health::register(&system, &shared);
         actions::register(&system, &shared);
+        admin::register(&system, &shared);
         backups::register(&system, &shared.catalog);
         Ok(Self {
             shared,
@@ -100,6 +101,8 @@ impl Sharding {
     {
         let (reminders, child) = ShardedReminders::new(self.shared.state.clone(), entities, stores);
         self.children.locked().push(child);
+        let mut by_kind = self.shared.related.reminders.locked();
+        by_kind.insert(entities.kind().to_string(), reminders.erased());
         reminders
     }
 

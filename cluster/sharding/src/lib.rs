@@ -89,6 +89,7 @@
 #![forbid(unsafe_code)]
 
 mod actions;
+mod admin;
 mod allocator;
 mod backups;
 mod catalog;
@@ -117,6 +118,9 @@ mod state;
 mod stores;
 mod table;
 
+#[doc(hidden)]
+pub use admin::internal;
+pub use admin::{Admin, AdminError, EventPage, KeyPage, StoredEvent};
 pub use config::{NameError, ShardingConfig};
 pub use handle::Sharding;
 pub use kind::RemoteKey;

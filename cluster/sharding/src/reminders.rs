@@ -9,16 +9,17 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, watch};
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::backoff::grown;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::{RemoteAskError, RemoteMessage};
 use treewarden_entities::internal::{ReminderCheck, Session};
 use treewarden_entities::{Entities, Reminders, ShardId};
 use treewarden_persistence::actor::Stored;
-use treewarden_runtime::{Actor, Context, Failure, Reply};
+use treewarden_runtime::{Actor, AskError, Context, Failure, Reply};
 use treewarden_supervisor::Child;
 
 use crate::kind::RemoteKey;
@@ -64,6 +65,7 @@ enum Command {
     Cancel(String),
     Remember,
     Forget,
+    CancelAll,
 }
 
 /// The failure of one attempt to execute a command.
@@ -129,6 +131,10 @@ impl<K: RemoteKey, R: Stored + Send + 'static> ShardedReminders<K, R> {
         (Self(schedulers), child)
     }
 
+    pub(crate) fn erased(&self) -> Arc<dyn AnyReminders> {
+        self.0.clone()
+    }
+
     /// Sends `message` to the entity after `delay`, at least once. It replaces a reminder with the
     /// same key and name.
     ///
@@ -164,6 +170,16 @@ impl<K: RemoteKey, R: Stored + Send + 'static> ShardedReminders<K, R> {
     /// Returns an error if the change was not confirmed in time.
     pub async fn cancel(&self, key: &K, name: impl Into<String>) -> Result<bool, Failure> {
         self.0.command(key, Command::Cancel(name.into())).await
+    }
+
+    /// Cancels all reminders of an entity, and [forgets](Self::forget) it. An entity that deletes
+    /// itself calls this first. [`Admin::delete`](crate::Admin::delete) does it automatically.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the change was not confirmed in time.
+    pub async fn cancel_all(&self, key: &K) -> Result<(), Failure> {
+        self.0.command(key, Command::CancelAll).await.map(drop)
     }
 
     /// Activates the entity whenever a node opens its range, even after a restart of the whole
@@ -252,6 +268,28 @@ impl<K: RemoteKey, R: Stored + Send + 'static> Schedulers<K, R> {
         scheduler.ok()?.clone()
     }
 
+    /// Calls the scheduler of a local range, which starts a moment after its store was opened.
+    async fn when_running<F: Future<Output = Result<(), AskError>>>(
+        &self,
+        range: Range,
+        call: impl Fn(Reminders<K, R>) -> F,
+    ) -> Result<(), Failure> {
+        let (started, mut failures) = (Instant::now(), 0);
+        loop {
+            let called = match self.scheduler(range).await {
+                Some(scheduler) => call(scheduler).await,
+                None => Err(AskError::Dead),
+            };
+            let has_time = started.elapsed() < self.state.config.delivery_timeout;
+            if called != Err(AskError::Dead) || !has_time {
+                let failed = |error| format!("failed to change the reminders: {error}");
+                return called.map_err(|error| Failure::msg(failed(error)));
+            }
+            failures += 1;
+            sleep(grown(BACKOFF.0, BACKOFF.1, 2.0, failures)).await;
+        }
+    }
+
     async fn execute(&self, key: &K, command: Command) -> Result<bool, String> {
         let expiry = self.state.expiry.locked().clone();
         let scheduler = self.scheduler(Range::of(ShardId::of(key))).await;
@@ -274,6 +312,7 @@ impl<K: RemoteKey, R: Stored + Send + 'static> Schedulers<K, R> {
             }
             Command::Cancel(name) => scheduler.cancel(key, name).await,
             Command::Remember => scheduler.remember(key).await.map(|()| true),
+            Command::CancelAll => scheduler.cancel_all(key).await.map(|_| true),
             Command::Forget => scheduler.forget(key).await.map(|()| true),
         };
         let done = done.map_err(|error| error.to_string())?;
@@ -282,6 +321,33 @@ impl<K: RemoteKey, R: Stored + Send + 'static> Schedulers<K, R> {
             true => Ok(done),
             false => Err("the session of the owner has expired".into()),
         }
+    }
+}
+
+/// The local schedulers of one entity type, without its key and message types.
+pub(crate) trait AnyReminders: Send + Sync {
+    /// See [`Reminders::cancel_all`].
+    fn cancel_all(&self, range: Range, key: &str) -> BoxFuture<'_, Result<(), Failure>>;
+    /// See [`Reminders::purge`].
+    fn purge(&self, range: Range) -> BoxFuture<'_, Result<(), Failure>>;
+}
+
+impl<K: RemoteKey, R: Stored + Send + 'static> AnyReminders for Schedulers<K, R> {
+    fn cancel_all(&self, range: Range, key: &str) -> BoxFuture<'_, Result<(), Failure>> {
+        let key = K::parse(key).ok_or_else(|| Failure::msg("the key is not valid"));
+        Box::pin(async move {
+            let key = key?;
+            let cancel = |scheduler: Reminders<K, R>| {
+                let key = key.clone();
+                async move { scheduler.cancel_all(&key).await.map(drop) }
+            };
+            self.when_running(range, cancel).await
+        })
+    }
+
+    fn purge(&self, range: Range) -> BoxFuture<'_, Result<(), Failure>> {
+        let purge = |scheduler: Reminders<K, R>| async move { scheduler.purge().await };
+        Box::pin(self.when_running(range, purge))
     }
 }
 

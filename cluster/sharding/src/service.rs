@@ -22,7 +22,7 @@ use crate::kind::expose_types;
 use crate::shared::Shared;
 use crate::stores::Unverified;
 use crate::table::{Owner, Ownership, Table};
-use crate::{backups, catalog, coordinator, health, peers, session};
+use crate::{admin, backups, catalog, coordinator, health, peers, session};
 
 /// The time between two attempts to fetch the assignment or to find a successor.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -59,6 +59,7 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
     let _control = Exposed::new(&state.node, state.control_name(), server)?;
     let _catalog = catalog::expose(&shared.catalog)?;
     let _backups = backups::expose(&shared.catalog)?;
+    let _admin = admin::expose(&shared)?;
     shared.is_running.store(true, Ordering::Relaxed);
     cx.ready();
 

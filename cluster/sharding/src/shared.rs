@@ -12,6 +12,7 @@ use treewarden_cluster::remote::RemoteAskError;
 use treewarden_persistence::storage::Storage;
 use treewarden_runtime::MessageContext;
 
+use crate::admin::Related;
 use crate::allocator::{Availability, Member};
 use crate::catalog::Catalog;
 use crate::control::{Control, Progress, Status};
@@ -33,6 +34,7 @@ pub(crate) struct Shared {
     /// Whether the service task is running.
     pub(crate) is_running: AtomicBool,
     pub(crate) findings: Mutex<Findings>,
+    pub(crate) related: Related,
     rates: Mutex<Rates>,
 }
 
@@ -53,6 +55,7 @@ impl Shared {
             is_leaving: AtomicBool::new(false),
             is_running: AtomicBool::new(false),
             findings: Mutex::default(),
+            related: Related::default(),
             rates: Mutex::default(),
         }
     }

@@ -3,6 +3,7 @@
 mod backups;
 #[cfg(unix)]
 mod cycles;
+mod deletion;
 mod durable;
 mod failures;
 mod floods;

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use futures_util::future::try_join_all;
 use treewarden_cluster::membership::{NodeId, State};
+use treewarden_persistence::storage::{Replicas, StorageError, StorageErrorKind, StorageFuture};
 use treewarden_runtime::Failure;
 
 use crate::group::Status;
@@ -19,6 +20,17 @@ use crate::shared::Shared;
 const REPORT_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a replica may take to catch up, and to write its checkpoint.
 const REPLICA_TIMEOUT: Duration = Duration::from_secs(120);
+
+impl Replicas for Shared {
+    fn purge(&self, timeout: Duration) -> StorageFuture<'_, ()> {
+        Box::pin(async move {
+            everywhere(self, timeout).await.map_err(|error| {
+                let attempt = format!("purge the volumes {}: {error:#}", self.config.name);
+                StorageError::new(StorageErrorKind::Failed, attempt)
+            })
+        })
+    }
+}
 
 pub(crate) async fn everywhere(shared: &Shared, timeout: Duration) -> Result<(), Failure> {
     let members = shared.node.members().into_iter();

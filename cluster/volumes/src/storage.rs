@@ -16,7 +16,7 @@ use tokio::time::{Instant, timeout};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_persistence::storage::{
-    AsyncReader, AsyncStorage, Epoch, FileInfo, FileName, Reader, Storage, StorageError,
+    AsyncReader, AsyncStorage, Epoch, FileInfo, FileName, Reader, Replicas, Storage, StorageError,
     StorageErrorKind, StorageFuture,
 };
 
@@ -502,6 +502,10 @@ impl Storage for VolumeStorage {
 
     fn is_replicated(&self) -> bool {
         true
+    }
+
+    fn replicas(&self) -> Option<Arc<dyn Replicas>> {
+        Some(self.shared.node()?.clone())
     }
 
     fn is_near(&self) -> bool {

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use treewarden_persistence::storage::{
-    DurableEnd, Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind,
+    DurableEnd, Epoch, FileInfo, FileName, Reader, Replicas, Storage, StorageError,
+    StorageErrorKind,
 };
 
 use crate::{
@@ -110,6 +111,10 @@ impl<S: Storage> Storage for FaultyStorage<S> {
 
     fn is_replicated(&self) -> bool {
         self.inner.is_replicated()
+    }
+
+    fn replicas(&self) -> Option<Arc<dyn Replicas>> {
+        self.inner.replicas()
     }
 
     fn release_idle(&mut self, file: &FileName, length: u64) -> Result<(), StorageError> {

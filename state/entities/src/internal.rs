@@ -26,6 +26,7 @@ pub use crate::key_type::{KeyCheck, KeyEvidence};
 #[cfg(feature = "persistence")]
 pub use crate::reminders::ReminderCheck;
 pub use crate::session::{ReplyGuard, Session};
+pub use crate::suspension::Suspension;
 
 /// A message with its key and context. If it expects a reply, the reply is in the message.
 #[non_exhaustive]

@@ -63,6 +63,7 @@ mod restarter;
 mod running;
 mod session;
 mod stragglers;
+mod suspension;
 mod tell;
 #[cfg_attr(not(feature = "persistence"), allow(dead_code))]
 mod ticket;

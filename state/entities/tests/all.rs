@@ -21,3 +21,4 @@ mod sleep;
 #[cfg(feature = "persistence")]
 mod stored_data;
 mod stragglers;
+mod suspension;

@@ -31,7 +31,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::RemoteMessage;
-use treewarden_entities::internal::{Envelope, OpenShardError, Shards};
+use treewarden_entities::internal::{Envelope, OpenShardError, Shards, Suspension};
 use treewarden_entities::{Entities, Key, ShardId};
 use treewarden_runtime::Failure;
 
@@ -111,8 +111,12 @@ pub(crate) struct Counts {
 /// A [`ShardedKind`] without its key and message types.
 pub(crate) trait AnyKind: Send + Sync {
     fn name(&self) -> &str;
-    /// Returns the shard of the key with this text form, or `None` if the text is not a key.
-    fn shard_of(&self, key: &str) -> Option<ShardId>;
+    /// Returns the shard and the canonical text of a key, or `None` if the text is not a key.
+    fn parse_key(&self, key: &str) -> Option<(ShardId, String)>;
+    /// Returns whether its entities are known to have journals named `TYPE/KEY`.
+    fn has_named_journals(&self) -> bool;
+    /// Stops a local entity, and returns the future that [ends](Suspension::end) its suspension.
+    fn suspend(&self, key: &str) -> BoxFuture<'_, Option<BoxFuture<'static, bool>>>;
     /// Accepts messages from other nodes until the result is dropped.
     fn expose(&self, all: &[Arc<dyn AnyKind>]) -> Result<Exposed, Failure>;
     fn message_type(&self) -> MessageType;
@@ -216,8 +220,20 @@ impl<K: RemoteKey, M: RemoteMessage> AnyKind for ShardedKind<K, M> {
         self.name()
     }
 
-    fn shard_of(&self, key: &str) -> Option<ShardId> {
-        K::parse(key).map(|key| ShardId::of(&key))
+    fn parse_key(&self, key: &str) -> Option<(ShardId, String)> {
+        K::parse(key).map(|key| (ShardId::of(&key), key.text().into_owned()))
+    }
+
+    fn has_named_journals(&self) -> bool {
+        self.shards().has_named_journals()
+    }
+
+    fn suspend(&self, key: &str) -> BoxFuture<'_, Option<BoxFuture<'static, bool>>> {
+        let key = K::parse(key);
+        Box::pin(async move {
+            let suspension = Suspension::start(&self.attached().0, &key?).await?;
+            Some(Box::pin(suspension.end()) as _)
+        })
     }
 
     fn expose(&self, all: &[Arc<dyn AnyKind>]) -> Result<Exposed, Failure> {

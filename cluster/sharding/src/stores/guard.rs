@@ -292,7 +292,7 @@ impl Stores {
         first: Range,
     ) -> Result<(), KeyTypeError> {
         let inspect = async || {
-            if self.0.has_fixed_key_types.load(Ordering::Relaxed) {
+            if self.is_of_app() {
                 return Ok(());
             }
             let probes = &catalog.registry.probes;

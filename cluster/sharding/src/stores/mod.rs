@@ -26,7 +26,7 @@ use treewarden_base::backoff::grown;
 use treewarden_base::lease::Token;
 use treewarden_base::sync::MutexExt;
 use treewarden_entities::ShardId;
-use treewarden_persistence::storage::{Storage, StorageError, StorageErrorKind};
+use treewarden_persistence::storage::{Replicas, Storage, StorageError, StorageErrorKind};
 use treewarden_persistence::{OpenError, Store, StoreOptions};
 use treewarden_runtime::Failure;
 
@@ -75,7 +75,7 @@ struct Inner {
     ranges: Vec<RangeStore>,
     guard: std::sync::Mutex<Option<Arc<Guard>>>,
     works: std::sync::Mutex<Vec<Arc<Work>>>,
-    has_fixed_key_types: AtomicBool,
+    is_of_app: AtomicBool,
 }
 
 /// The state of one range's store on this node.
@@ -137,17 +137,33 @@ impl Stores {
             ranges,
             guard: Default::default(),
             works: Default::default(),
-            has_fixed_key_types: Default::default(),
+            is_of_app: Default::default(),
         }))
     }
 
-    /// Declares that the key types of these stores cannot change, as in an app. A starting node then
-    /// need not search all stores for a previous key type.
+    /// Declares that an app manages these stores. Their key types cannot change, so a starting node
+    /// need not search all stores for a previous one. The app lists and deletes their entities.
     #[doc(hidden)]
     #[must_use]
-    pub fn with_fixed_key_types(self) -> Self {
-        self.0.has_fixed_key_types.store(true, Ordering::Relaxed);
+    pub fn of_app(self) -> Self {
+        self.0.is_of_app.store(true, Ordering::Relaxed);
         self
+    }
+
+    pub(crate) fn is_of_app(&self) -> bool {
+        self.0.is_of_app.load(Ordering::Relaxed)
+    }
+
+    /// Returns the system that keeps copies of a range's files, or an error if it cannot be purged.
+    pub(crate) fn replicas(&self, range: Range) -> Result<Option<Arc<dyn Replicas>>, String> {
+        let storage = (self.0.probe)(range.0);
+        match storage.replicas() {
+            None if storage.is_replicated() => Err(format!(
+                "the storage of range {range} is replicated, but does not implement \
+                 Storage::replicas; forward that method in your storage"
+            )),
+            replicas => Ok(replicas),
+        }
     }
 
     /// Returns whether the stores of all these ranges are open on this node.

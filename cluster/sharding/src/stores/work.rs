@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
-use tokio::sync::watch;
+use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout_at};
 use treewarden_base::backoff::grown;
@@ -34,6 +34,8 @@ pub(super) struct Work {
 /// The tasks of one range.
 #[derive(Default)]
 pub(super) struct Working {
+    /// The fencing token of the ownership, once all entity types have opened the range.
+    token: Option<Token>,
     is_leaving: watch::Sender<bool>,
     graceful: JoinSet<()>,
     others: JoinSet<()>,
@@ -151,6 +153,7 @@ impl Stores {
         let mut working = self.local(range).working.locked();
         // A type may have abandoned an earlier ownership since the last work was stopped.
         working.is_leaving.send_replace(false);
+        working.token = Some(token);
         let retrying = self.clone().retry_failed_opens(range, token);
         working.others.spawn(retrying);
         for work in self.0.works.locked().clone() {
@@ -161,6 +164,22 @@ impl Stores {
             };
             tasks.spawn(self.clone().keep_working(range, token, work, leaving));
         }
+    }
+
+    /// Returns the store of a range that this node owns, for a caller that is not an entity.
+    pub(crate) async fn open_if_owned(&self, range: Range) -> Result<Store, String> {
+        const MOVING: &str = "the range is moving";
+        let (send, opened) = oneshot::channel();
+        {
+            let mut working = self.local(range).working.locked();
+            let (stores, token) = (self.clone(), working.token.ok_or(MOVING)?);
+            while working.others.try_join_next().is_some() {}
+            // As work of the range, this cannot open the store again after the range has left.
+            let opening = async move { drop(send.send(stores.of_range(range, token).await)) };
+            working.others.spawn(opening);
+        }
+        let opened = opened.await.map_err(|_| MOVING)?;
+        opened.map_err(|error| error.to_string())
     }
 
     async fn keep_working(self, range: Range, token: Token, work: Arc<Work>, leaving: Leaving) {

@@ -228,12 +228,15 @@ where
             Stage::Waiting | Stage::Retrying | Stage::Down => return false,
             Stage::Passivated => {
                 let has_work = next.is_some() || resident.has_queue();
-                return has_work && !self.has_expired() && self.start(resident, token);
+                return has_work
+                    && !self.has_expired()
+                    && !resident.is_suspended()
+                    && self.start(resident, token);
             }
             Stage::Idle(_) => {}
         }
         if let Some(extra) = &mut resident.extra
-            && let Some(reason) = extra.ends.take()
+            && let Some(reason) = extra.take_end()
         {
             // Otherwise the message that caused the activation would cause the next one.
             if mem::take(&mut extra.stopped_at_start)
@@ -302,7 +305,7 @@ where
 
     /// Activates an entity without a message.
     pub(super) fn wake(&mut self, resident: &mut Resident<E>, token: Token) {
-        if matches!(resident.stage, Stage::Passivated) {
+        if matches!(resident.stage, Stage::Passivated) && !resident.is_suspended() {
             self.start(resident, token);
             self.serve(resident, token, None);
         }

@@ -70,6 +70,10 @@ pub enum Control<K, M> {
     Inspect(u64, K, Reply<EntityState>),
     /// Adds the hot keys with their counts to the list, and replies with the total count.
     Busiest(Arc<Mutex<Vec<(K, u64)>>>, Reply<u64>),
+    /// Starts the suspension with this ID, or checks whether its entity has stopped.
+    Suspend(u64, K, u64, Reply<Option<bool>>),
+    /// Ends the suspension with this ID.
+    Resume(u64, K, u64, Option<Reply<bool>>),
     /// Opens a shard.
     Open(ShardId, Token, Reply<Result<(), OpenShardError>>),
     /// Closes a shard.

@@ -26,6 +26,7 @@ mod queue;
 mod requests;
 mod resident;
 mod shards;
+mod suspension;
 
 use std::future::Future;
 use std::mem;
@@ -227,6 +228,13 @@ where
                 reply.send(messages);
             }
             Control::Inspect(hash, key, reply) => reply.send(self.inspect(hash, &key)),
+            Control::Suspend(hash, key, id, reply) => reply.send(self.suspend(hash, &key, id)),
+            Control::Resume(hash, key, id, reply) => {
+                let was_suspended = self.end_suspension(hash, &key, id);
+                if let Some(reply) = reply {
+                    reply.send(was_suspended);
+                }
+            }
             Control::Open(shard, token, reply) => reply.send(self.open(shard, token)),
             Control::Close(shard, deadline, reply) => self.close(shard, deadline, reply, cx),
             Control::CutOff(shard) => self.cut_off(shard),

@@ -57,6 +57,8 @@ pub(super) struct Extra<E: Entity> {
     pub(super) failed_at: Option<Work>,
     /// Whether the entity asked to stop during its activation.
     pub(super) stopped_at_start: bool,
+    /// The ID of the suspension that keeps it stopped.
+    pub(super) suspended_by: Option<u64>,
     /// Whether its gate is closed.
     pub(super) is_full: bool,
     /// Whether it is in the run queue.
@@ -113,6 +115,12 @@ impl<E: Entity> Resident<E> {
         extra.is_some_and(|extra| !extra.queue.is_empty())
     }
 
+    #[inline]
+    pub(super) fn is_suspended(&self) -> bool {
+        let extra = self.extra.as_deref();
+        extra.is_some_and(|extra| extra.suspended_by.is_some())
+    }
+
     /// Returns whether the entity can handle a queued message or run a requested stop now.
     pub(super) fn is_runnable(&self) -> bool {
         let must_stop = || {
@@ -121,8 +129,8 @@ impl<E: Entity> Resident<E> {
                 .is_some_and(|extra| extra.ends.is_some())
         };
         match self.stage {
-            Stage::Idle(_) => self.has_queue() || must_stop(),
-            Stage::Passivated => self.has_queue(),
+            Stage::Idle(_) => self.has_queue() || must_stop() || self.is_suspended(),
+            Stage::Passivated => self.has_queue() && !self.is_suspended(),
             Stage::Waiting | Stage::Retrying | Stage::Down => false,
         }
     }
@@ -134,6 +142,13 @@ impl<E: Entity> Resident<E> {
 }
 
 impl<E: Entity> Extra<E> {
+    /// Returns the reason if the entity must stop before its next message.
+    #[inline]
+    pub(super) fn take_end(&mut self) -> Option<EndReason> {
+        let suspended = self.suspended_by.map(|_| EndReason::Stopped);
+        self.ends.take().or(suspended)
+    }
+
     pub(super) fn set_rest_timer(&mut self, rest_timer: Timer) {
         self.cancel_rest_timer();
         self.rest_timer = Some(rest_timer);
@@ -152,6 +167,7 @@ impl<E: Entity> Extra<E> {
             && self.failures.is_empty()
             && self.rests_until.is_none()
             && self.ends.is_none()
+            && self.suspended_by.is_none()
             && !self.is_full
             && !self.is_scheduled
     }
@@ -169,6 +185,7 @@ impl<E: Entity> Default for Extra<E> {
             ends: None,
             failed_at: None,
             stopped_at_start: false,
+            suspended_by: None,
             is_full: false,
             is_scheduled: false,
         }

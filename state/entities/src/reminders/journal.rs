@@ -101,6 +101,10 @@ pub(super) async fn truncate(journal: &Journal, machine: &mut Machine) -> Result
     if let Some(sequence) = machine.log.next_truncation() {
         let payload = record::empty_snapshot(machine.last_id());
         let snapshot = NewEvent::new(SNAPSHOT, VERSION, &payload);
+        // The store keeps two snapshots, and those of an earlier release contain the reminders.
+        if machine.log.is_purging() && sequence > 1 && journal.first_sequence() <= sequence {
+            journal.save_snapshot(sequence - 1, snapshot).await?;
+        }
         journal.save_snapshot(sequence, snapshot).await?;
         journal.delete_to(sequence).await?;
         machine.log.truncated();

@@ -31,6 +31,8 @@ pub(super) struct Log {
     /// The size of what a recovery reads, once the current compaction is complete.
     bytes: u64,
     compaction: Option<Compaction>,
+    /// Whether a purge waits for a compaction to start.
+    is_purge_due: bool,
 }
 
 #[derive(Debug)]
@@ -41,6 +43,7 @@ struct Compaction {
     slots: std::ops::Range<usize>,
     /// The start of the remembered keys that remain to be copied, or `None` when all are copied.
     keys: Option<Bound<Box<str>>>,
+    is_purge: bool,
 }
 
 impl Log {
@@ -52,6 +55,7 @@ impl Log {
             unwritten_bytes: 0,
             bytes: 0,
             compaction: None,
+            is_purge_due: false,
         }
     }
 
@@ -99,20 +103,32 @@ impl Log {
     }
 
     pub(super) fn is_compacting(&self) -> bool {
-        self.compaction.is_some()
+        self.compaction.is_some() || self.is_purge_due
+    }
+
+    /// Requests a compaction, however little garbage there is.
+    pub(super) fn purge(&mut self) {
+        self.is_purge_due = self.sequence > 0 || !self.is_durable();
+    }
+
+    /// Returns whether the compaction that [`purge`](Self::purge) has requested is unfinished.
+    pub(super) fn is_purging(&self) -> bool {
+        self.is_purge_due || self.compaction.as_ref().is_some_and(|it| it.is_purge)
     }
 
     /// Copies one step of the live state, if a third of the journal is garbage.
     pub(super) fn compact(&mut self, table: &Table, keys: &BTreeSet<Box<str>>, live_bytes: u64) {
+        let has_garbage = self.bytes > live_bytes + live_bytes / 2 + self.step_bytes;
         let mut compaction = match self.compaction.take() {
             Some(compaction) => compaction,
-            None if self.bytes <= live_bytes + live_bytes / 2 + self.step_bytes => return,
+            None if !has_garbage && !self.is_purge_due => return,
             None => {
                 self.bytes = 0;
                 Compaction {
                     sequence: self.sequence + self.unwritten.len() as u64,
                     slots: 0..table.slots(),
                     keys: Some(Bound::Unbounded),
+                    is_purge: std::mem::take(&mut self.is_purge_due),
                 }
             }
         };

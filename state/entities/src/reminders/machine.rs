@@ -180,6 +180,18 @@ impl Machine {
         self.withdraw(id)
     }
 
+    /// Removes all reminders of an entity, and forgets it. Returns the number of reminders.
+    pub(super) fn cancel_all(&mut self, key: &str) -> usize {
+        let own = self.records().filter(|record| record.key() == key);
+        let ids: Vec<_> = own.map(|record| record.id).collect();
+        for id in &ids {
+            self.delete(*id);
+            self.withdraw(*id);
+        }
+        self.remember(key, false);
+        ids.len()
+    }
+
     pub(super) fn remember(&mut self, key: &str, is_remembered: bool) {
         if self.mark(key, is_remembered) {
             self.log.push(Encoded::remembered(key, is_remembered));

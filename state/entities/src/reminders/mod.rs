@@ -260,6 +260,29 @@ impl<K: Key, R: Stored + Send + 'static> Reminders<K, R> {
         self.ask(|reply| Command::Cancel(key, name, reply)).await
     }
 
+    /// Removes all reminders and dead letters of an entity, and [forgets](Self::forget) it. Returns
+    /// the number of reminders. Call it when you delete the entity.
+    ///
+    /// It takes time in proportion to all reminders in the journal.
+    ///
+    /// # Errors
+    ///
+    /// See the [errors of all changes](Self#errors-of-changes).
+    pub async fn cancel_all(&self, key: &K) -> Result<usize, AskError> {
+        let key = key.text().into_owned();
+        self.ask(|reply| Command::CancelAll(key, reply)).await
+    }
+
+    /// Deletes the records of all finished reminders from the journal. Call it before
+    /// [`Store::purge`], which removes their bytes from the disk.
+    ///
+    /// # Errors
+    ///
+    /// See the [errors of all changes](Self#errors-of-changes).
+    pub async fn purge(&self) -> Result<(), AskError> {
+        self.ask(Command::Purge).await
+    }
+
     /// Activates the entity with this key after each start of the process, without a message.
     ///
     /// Use this for entities that do background work.

@@ -37,6 +37,9 @@ pub(super) enum Command {
     Set(Record, Duration, Reply<()>),
     /// Holds the text of the key, and the name.
     Cancel(String, String, Reply<bool>),
+    /// Holds the text of the key.
+    CancelAll(String, Reply<usize>),
+    Purge(Reply<()>),
     /// Sets whether an entity is activated after each start.
     Remember(String, bool, Reply<()>),
     Pending(Reply<Vec<Reminder>>),
@@ -62,6 +65,8 @@ pub(super) struct Scheduler<K, M, R> {
     outcomes: Arc<Outcomes>,
     registration: Option<Registration>,
     replies: Vec<HeldReply>,
+    /// The callers that wait for a compaction.
+    purges: Vec<Reply<()>>,
     timer: Option<(Instant, Timer)>,
     /// While this is set, changes are refused, so the unwritten events stay bounded.
     is_disk_full: bool,
@@ -87,6 +92,7 @@ where
             outcomes,
             registration: None,
             replies: Vec::new(),
+            purges: Vec::new(),
             timer: None,
             is_disk_full: false,
         }
@@ -145,7 +151,11 @@ where
         }
         written?;
         self.outcomes.confirm();
-        journal::truncate(&self.outcomes.journal, &mut self.machine).await
+        journal::truncate(&self.outcomes.journal, &mut self.machine).await?;
+        if !self.machine.log.is_purging() {
+            self.purges.drain(..).for_each(|reply| reply.send(()));
+        }
+        Ok(())
     }
 
     /// Commits, dispatches the due reminders, and sets the timer for the next step.
@@ -269,6 +279,14 @@ where
             }
             Command::Cancel(key, name, reply) => {
                 self.change(reply, |machine, _| machine.cancel(&key, &name));
+            }
+            Command::CancelAll(key, reply) => {
+                self.change(reply, |machine, _| machine.cancel_all(&key));
+            }
+            Command::Purge(reply) if self.is_disk_full => reply.refuse(AskError::Refused),
+            Command::Purge(reply) => {
+                self.machine.log.purge();
+                self.purges.push(reply);
             }
             Command::Remember(key, is_remembered, reply) => {
                 self.change(reply, |machine, _| machine.remember(&key, is_remembered));

@@ -207,7 +207,7 @@ fn hold_that_is_taken_during_compaction_keeps_the_segment() {
         Vec::new()
     });
     assert!(hold.is_some());
-    assert_eq!(written.log.shared.index().oldest, 1);
+    assert_eq!(written.log.shared.index().oldest, 0);
 
     drop(hold);
     written.tidy(|_| Vec::new());

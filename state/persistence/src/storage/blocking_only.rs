@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{DurableEnd, Epoch, FileInfo, FileName, Reader, Storage, StorageError};
+use super::{DurableEnd, Epoch, FileInfo, FileName, Reader, Replicas, Storage, StorageError};
 
 /// Hides the asynchronous methods of a storage or a reader from an
 /// [inline](crate::StoreOptions::inline) store. A simulation makes progress inside blocking calls,
@@ -72,6 +72,10 @@ impl Storage for BlockingOnly<Box<dyn Storage>> {
 
     fn is_replicated(&self) -> bool {
         self.0.is_replicated()
+    }
+
+    fn replicas(&self) -> Option<Arc<dyn Replicas>> {
+        self.0.replicas()
     }
 
     fn reader(&self) -> Arc<dyn Reader> {

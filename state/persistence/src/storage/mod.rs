@@ -25,6 +25,7 @@ mod simulated;
 
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
 pub use self::asynchronous::{AsyncReader, AsyncStorage, StorageFuture};
 pub(crate) use self::blocking_only::BlockingOnly;
@@ -218,6 +219,12 @@ pub trait Storage: Send + 'static {
         false
     }
 
+    /// Returns the system that replicates the files, if it keeps copies of removed ones. A storage
+    /// that wraps another one must forward this call. The default is `None`.
+    fn replicas(&self) -> Option<Arc<dyn Replicas>> {
+        None
+    }
+
     /// Releases the resources that an idle writer does not need, such as open files and the
     /// preallocated space after the first `length` bytes of `file`. The default does nothing.
     ///
@@ -241,6 +248,13 @@ pub trait Storage: Send + 'static {
     fn as_async(&mut self) -> Option<&mut dyn AsyncStorage> {
         None
     }
+}
+
+/// The system that replicates the files of one or more [storages](Storage::replicas).
+pub trait Replicas: Send + Sync + 'static {
+    /// Removes the bytes of all removed files from the disks of all nodes. Each node has `timeout`
+    /// for that.
+    fn purge(&self, timeout: Duration) -> StorageFuture<'_, ()>;
 }
 
 /// Reads the files of a [`Storage`].
@@ -323,6 +337,10 @@ impl Storage for Box<dyn Storage> {
 
     fn is_replicated(&self) -> bool {
         (**self).is_replicated()
+    }
+
+    fn replicas(&self) -> Option<Arc<dyn Replicas>> {
+        (**self).replicas()
     }
 
     fn release_idle(&mut self, file: &FileName, length: u64) -> Result<(), StorageError> {

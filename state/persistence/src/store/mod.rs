@@ -292,7 +292,9 @@ impl Store {
     }
 
     /// Whether it takes no appends any more, because it was closed.
-    pub(crate) fn is_closed(&self) -> bool {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_closed(&self) -> bool {
         self.inner.queue.is_closed()
     }
 

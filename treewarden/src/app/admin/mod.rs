@@ -2,19 +2,19 @@
 //!
 //! Each request goes to the owners of the ranges, which read their stores. No entity is activated.
 
-mod actions;
 mod inspect;
-mod json;
 mod purge;
 
 use std::fmt;
 use std::sync::Arc;
 
 use treewarden_runtime::Failure;
+use treewarden_sharding::internal::{Operations, entity_actions, purge_action};
+pub use treewarden_sharding::{AdminError, EventPage, KeyPage, StoredEvent};
 use treewarden_volumes::Volumes;
 
-pub use self::inspect::{EventPage, KeyPage, StoredEvent};
 use super::App;
+use super::entity::delete;
 use super::shared::Shared;
 
 /// The operations on all stored data of an app. Clones are cheap.
@@ -22,18 +22,6 @@ use super::shared::Shared;
 pub struct Admin {
     shared: Arc<Shared>,
     volumes: Option<Volumes>,
-}
-
-/// The reason why a list, an inspection or a purge has failed.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum AdminError {
-    /// The size of the page is not from 1 to 1,000.
-    #[error("a page can have 1 to 1000 entries, not {0}")]
-    InvalidLimit(usize),
-    /// A range or a replica did not respond, or has reported an error. A retry is safe.
-    #[error("{0}; a retry is safe")]
-    Unavailable(String),
 }
 
 fn unavailable(operation: &str, cause: &Failure) -> AdminError {
@@ -55,10 +43,47 @@ impl App {
 pub(super) fn install(app: &mut App) {
     let admin = Arc::new(app.admin());
     app.registry.layout = Some(app.layout());
-    let entity_types = app.registry.entity_types.keys().copied().collect();
-    actions::offer(&admin, entity_types);
+    let entity_types: Vec<_> = app.registry.entity_types.keys().copied().collect();
+    let weak = Arc::downgrade(&admin);
+    admin.shared.system.actions().add(move || {
+        let path = format!("app/{}", weak.upgrade()?.shared.name);
+        let mut actions = vec![purge_action(&weak, &path)];
+        for name in &entity_types {
+            actions.extend(entity_actions(&weak, name));
+        }
+        Some(actions)
+    });
     inspect::serve(&mut app.range_services);
     purge::serve(&mut app.range_services, admin);
+}
+
+impl Operations for Admin {
+    async fn keys(
+        self: Arc<Self>,
+        kind: String,
+        after: Option<String>,
+        limit: usize,
+    ) -> Result<KeyPage, AdminError> {
+        inspect::keys(&self.shared, &kind, after.as_deref(), limit).await
+    }
+
+    async fn events(
+        self: Arc<Self>,
+        kind: String,
+        key: String,
+        from: u64,
+        limit: usize,
+    ) -> Result<EventPage, AdminError> {
+        inspect::events(&self.shared, &kind, key, from, limit).await
+    }
+
+    async fn delete(self: Arc<Self>, kind: String, key: String) -> Result<(), Failure> {
+        Ok(delete(&self.shared, &kind, &key).await?)
+    }
+
+    async fn purge(self: Arc<Self>) -> Result<(), AdminError> {
+        Admin::purge(&self).await
+    }
 }
 
 impl fmt::Debug for Admin {

@@ -2,23 +2,17 @@
 //! so they are purged from the top: the journals of messaging, the stores, and then the volumes.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use futures_util::future::try_join_all;
 use tokio::sync::Semaphore;
 use treewarden_persistence::Store;
 use treewarden_runtime::Failure;
+use treewarden_sharding::internal::{CONCURRENT_PURGES, READER_TIMEOUT, STEP_TIMEOUT};
 
 use super::{Admin, AdminError, unavailable};
 use crate::app::ranges::{Range, RangeServices};
 
 const PURGE: &str = "admin/purge";
-/// The number of stores that are purged at a time.
-const CONCURRENT_STORES: usize = 16;
-/// How long a purge waits for a read model or a backup that needs an old log file.
-const READER_TIMEOUT: Duration = Duration::from_secs(60);
-/// The time limit for one store, and for the volumes of one node.
-const STEP_TIMEOUT: Duration = Duration::from_secs(3600);
 
 impl Admin {
     /// Removes the data of all entities that were deleted before this call from the app's disks,
@@ -42,7 +36,7 @@ impl Admin {
     }
 
     async fn purge_layers(&self) -> Result<(), Failure> {
-        let permits = Semaphore::new(CONCURRENT_STORES);
+        let permits = Semaphore::new(CONCURRENT_PURGES);
         let mut stores = Vec::new();
         for home in self.shared.homes()? {
             stores.push(self.purge_store(home, &permits));

@@ -102,7 +102,7 @@ impl Cluster {
             consensus,
             volumes,
             sharding,
-            stores: stores.with_fixed_key_types(),
+            stores: stores.of_app(),
         })
     }
 

@@ -25,7 +25,6 @@ pub(super) use self::parts::Layout;
 use self::parts::{Parts, Target};
 pub use self::postgres::{PostgresReadModel, PostgresTarget};
 pub use self::status::ReadModelStatus;
-pub(super) use self::view::{Merge, RowId};
 pub use self::view::{Page, View};
 use super::config::check_name;
 use super::deployment::Deployment;

@@ -1,6 +1,5 @@
 //! [`View`]: a read model with up to one row for each entity, kept in the entity's own store.
 
-mod paging;
 mod projection;
 mod row;
 mod table;
@@ -14,11 +13,10 @@ use std::sync::Arc;
 use futures_util::future::try_join_all;
 use serde::Serialize;
 use treewarden_runtime::Failure;
+use treewarden_sharding::internal::Merge;
 
-pub(in crate::app) use self::paging::Merge;
 use self::projection::{Update, ViewTarget};
-use self::row::RowData;
-pub(in crate::app) use self::row::RowId;
+use self::row::{RowData, RowId};
 use self::table::Table;
 use super::{ReadModel, ReadModelError, ReadModelOptions, parse_key};
 use crate::app::ranges::Range;
@@ -148,7 +146,7 @@ async fn page(
     after: Option<&str>,
     limit: usize,
 ) -> Result<(Vec<RowData>, Option<String>), Failure> {
-    let mut merge = Merge::new(view.layout.homes(), after, limit);
+    let mut merge = Merge::<_, RowId>::new(view.layout.homes(), after, limit);
     while let Some(requests) = merge.requests() {
         let ask = |(home, request)| async move { view.call(home, "ids", &request).await };
         merge.add(try_join_all(requests.into_iter().map(ask)).await?);

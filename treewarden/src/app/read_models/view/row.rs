@@ -15,10 +15,16 @@ const KEY_BYTES_MAX: usize = 800;
 
 /// Identifies a row. IDs are ordered by their slots.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(in crate::app) struct RowId {
+pub(super) struct RowId {
     /// The text of the key. A long one is cut, and ends with its hash.
-    pub(in crate::app) slot: String,
-    pub(in crate::app) range: Range,
+    pub(super) slot: String,
+    pub(super) range: Range,
+}
+
+impl AsRef<str> for RowId {
+    fn as_ref(&self) -> &str {
+        &self.slot
+    }
 }
 
 impl RowId {

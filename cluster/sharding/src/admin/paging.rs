@@ -5,27 +5,23 @@
 
 use std::collections::BTreeSet;
 
-use super::row::RowId;
-use crate::app::ranges::Range;
-
 /// Asks a store for up to this many IDs after this position.
 type Request = (Option<String>, usize);
 
-pub(in crate::app) struct Merge {
+/// Merges the sorted IDs `T` of the stores `S`. The text of an ID is its position.
+#[derive(Debug)]
+pub struct Merge<S, T> {
     limit: usize,
     /// The number of IDs that the next requests ask for.
     share: usize,
     /// The stores that may have more IDs within the page, and the position of each.
-    open: Vec<(Range, Option<String>)>,
-    found: BTreeSet<RowId>,
+    open: Vec<(S, Option<String>)>,
+    found: BTreeSet<T>,
 }
 
-impl Merge {
-    pub(in crate::app) fn new(
-        homes: impl Iterator<Item = Range>,
-        after: Option<&str>,
-        limit: usize,
-    ) -> Self {
+impl<S: Copy, T: Ord + AsRef<str>> Merge<S, T> {
+    /// Starts a page of up to `limit` IDs after the position `after`.
+    pub fn new(homes: impl Iterator<Item = S>, after: Option<&str>, limit: usize) -> Self {
         let open: Vec<_> = homes.map(|home| (home, after.map(Into::into))).collect();
         Self {
             limit,
@@ -37,31 +33,33 @@ impl Merge {
     }
 
     /// Returns the requests of the next round, or `None` if the page is complete.
-    pub(in crate::app) fn requests(&self) -> Option<Vec<(Range, Request)>> {
-        let request =
-            |(home, after): &(Range, Option<String>)| (*home, (after.clone(), self.share));
+    pub fn requests(&self) -> Option<Vec<(S, Request)>> {
+        let request = |(home, after): &(S, Option<String>)| (*home, (after.clone(), self.share));
         (!self.open.is_empty()).then(|| self.open.iter().map(request).collect())
     }
 
     /// Takes the responses of a round, in the order of its requests.
-    pub(in crate::app) fn add(&mut self, responses: Vec<Vec<RowId>>) {
+    pub fn add(&mut self, responses: Vec<Vec<T>>) {
         for ((_, after), ids) in self.open.iter_mut().zip(responses) {
             let last = ids.last().filter(|_| ids.len() >= self.share);
-            *after = last.map(|id| id.slot.clone());
+            *after = last.map(|id| id.as_ref().to_owned());
             self.found.extend(ids);
         }
         let beyond = self.found.iter().nth(self.limit);
-        let is_within = |slot: &String| beyond.is_none_or(|beyond| *slot < beyond.slot);
+        let is_within = |slot: &String| beyond.is_none_or(|beyond| **slot < *beyond.as_ref());
         let open = &mut self.open;
         open.retain(|(_, after)| after.as_ref().is_some_and(is_within));
         self.share = (4 * self.share).min(self.limit + 1);
     }
 
     /// Returns the IDs of the page, and the position after which the next page starts.
-    pub(in crate::app) fn finish(self) -> (Vec<RowId>, Option<String>) {
+    pub fn finish(self) -> (Vec<T>, Option<String>) {
         let has_more = self.found.len() > self.limit;
         let ids: Vec<_> = self.found.into_iter().take(self.limit).collect();
-        let next = ids.last().filter(|_| has_more).map(|id| id.slot.clone());
+        let next = ids
+            .last()
+            .filter(|_| has_more)
+            .map(|id| id.as_ref().to_owned());
         (ids, next)
     }
 }

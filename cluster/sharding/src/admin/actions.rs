@@ -1,0 +1,144 @@
+//! The operator's actions: `keys`, `events` and `delete` of each entity type, and `purge`.
+//!
+//! A page has one line of JSON for each entry. If there is another page, its last line is
+//! `next: VALUE`, with the value that requests it.
+
+use std::sync::{Arc, Weak};
+
+use serde_json::Value;
+use treewarden_runtime::{Action, ActionOrder, Failure};
+
+use super::pages::PAGE_MAX;
+use super::{AdminError, EventPage, KeyPage, StoredEvent};
+
+/// The operations behind the actions, of a sharding or of an app.
+pub trait Operations: Send + Sync + 'static {
+    /// See [`Admin::keys`](super::Admin::keys).
+    fn keys(
+        self: Arc<Self>,
+        kind: String,
+        after: Option<String>,
+        limit: usize,
+    ) -> impl Future<Output = Result<KeyPage, AdminError>> + Send;
+
+    /// See [`Admin::events`](super::Admin::events).
+    fn events(
+        self: Arc<Self>,
+        kind: String,
+        key: String,
+        from: u64,
+        limit: usize,
+    ) -> impl Future<Output = Result<EventPage, AdminError>> + Send;
+
+    /// See [`Admin::delete`](super::Admin::delete).
+    fn delete(
+        self: Arc<Self>,
+        kind: String,
+        key: String,
+    ) -> impl Future<Output = Result<(), Failure>> + Send;
+
+    /// See [`Admin::purge`](super::Admin::purge).
+    fn purge(self: Arc<Self>) -> impl Future<Output = Result<(), AdminError>> + Send;
+}
+
+/// Returns the actions of one entity type.
+pub fn entity_actions<O: Operations>(admin: &Weak<O>, kind: &str) -> [Action; 3] {
+    let (path, name) = (format!("entities/{kind}"), kind.to_owned());
+    let effect = "Lists the keys of the stored entities. Changes nothing.";
+    let list = move |admin, value| keys(admin, name.clone(), value);
+    let list = action(admin, (&path, "keys", effect), list);
+
+    let effect = "Shows the stored events of an entity. Changes nothing.";
+    let name = kind.to_owned();
+    let show = move |admin, value| events(admin, name.clone(), value);
+    let show = action(admin, (&path, "events", effect), show);
+
+    let effect = "Permanently deletes an entity, with its events, snapshots and timers.";
+    let name = kind.to_owned();
+    let erase = move |admin, key| delete(admin, name.clone(), key);
+    let erase = action(admin, (&path, "delete", effect), erase);
+    [
+        list.input("nothing, or the last key of the previous page", ""),
+        show.input("its key", ""),
+        erase.input("its key", ""),
+    ]
+}
+
+/// Returns the action `purge` for the subject `path`.
+pub fn purge_action<O: Operations>(admin: &Weak<O>, path: &str) -> Action {
+    let effect = "Removes deleted data from the disks of all nodes. Rewrites all live data.";
+    action(admin, (path, "purge", effect), |admin, _| async move {
+        admin.purge().await?;
+        Ok("the deleted data has been purged".into())
+    })
+}
+
+fn action<O: Operations, F>(
+    admin: &Weak<O>,
+    (path, verb, effect): (&str, &'static str, &str),
+    act: impl Fn(Arc<O>, String) -> F + Send + Sync + 'static,
+) -> Action
+where
+    F: Future<Output = Result<String, Failure>> + Send + 'static,
+{
+    let admin = admin.clone();
+    Action::new(path, verb, effect, move |order: ActionOrder| {
+        let acting = admin.upgrade().map(|admin| act(admin, order.value));
+        async move {
+            match acting {
+                Some(acting) => acting.await,
+                None => Err(Failure::msg("the service has stopped")),
+            }
+        }
+    })
+}
+
+/// The value is empty, or a key with or without JSON quotes.
+async fn keys<O: Operations>(
+    admin: Arc<O>,
+    kind: String,
+    value: String,
+) -> Result<String, Failure> {
+    let after = Some(value).filter(|value| !value.is_empty());
+    let after = after.map(|value| serde_json::from_str::<String>(&value).unwrap_or(value));
+    let page = admin.keys(kind, after, PAGE_MAX).await?;
+    let keys = page.keys.into_iter();
+    let lines = keys.map(|key| Value::from(key).to_string());
+    Ok(text(lines.collect(), page.next.map(Value::from)))
+}
+
+/// The value is a key, or the JSON array of a key and a sequence number.
+async fn events<O: Operations>(
+    admin: Arc<O>,
+    kind: String,
+    value: String,
+) -> Result<String, Failure> {
+    let (key, from) = serde_json::from_str::<(String, u64)>(&value).unwrap_or((value, 1));
+    let page = admin.events(kind.clone(), key.clone(), from, PAGE_MAX);
+    let page = page.await?;
+    if page.events.is_empty() && from <= 1 {
+        return Err(Failure::msg(format!("{kind} has no stored entity {key:?}")));
+    }
+    let lines = page.events.iter().map(StoredEvent::to_json).collect();
+    let next = page.next.map(|next| vec![Value::from(key), next.into()]);
+    Ok(text(lines, next.map(Value::Array)))
+}
+
+async fn delete<O: Operations>(
+    admin: Arc<O>,
+    kind: String,
+    key: String,
+) -> Result<String, Failure> {
+    let stored = admin.clone().events(kind.clone(), key.clone(), 1, 1).await;
+    admin.delete(kind, key).await?;
+    // An entity whose events are damaged can be deleted too.
+    Ok(match stored.is_ok_and(|page| page.events.is_empty()) {
+        true => "the entity had no stored events; its timers are cancelled".into(),
+        false => "the entity is deleted; the action purge removes its bytes from the disks".into(),
+    })
+}
+
+fn text(mut lines: Vec<String>, next: Option<Value>) -> String {
+    lines.extend(next.map(|next| format!("next: {next}")));
+    lines.join("\n")
+}

@@ -1,0 +1,88 @@
+//! Sends an operation to the owner of a range, and retries it while the range moves.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep, timeout_at};
+use treewarden_base::backoff::grown;
+
+use super::owner::{self, Failed, Operation, Request, Response};
+use super::{AdminError, STEP_TIMEOUT};
+use crate::shared::Shared;
+use crate::table::Range;
+
+/// The first and the longest pause between two attempts.
+const BACKOFF: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(200));
+
+pub(super) async fn call(
+    shared: &Arc<Shared>,
+    kind: &str,
+    range: Range,
+    operation: Operation,
+) -> Result<Response, AdminError> {
+    let delivery_timeout = shared.state.config.delivery_timeout.min(STEP_TIMEOUT);
+    let (started, mut failures) = (Instant::now(), 0);
+    let (action, limit) = match operation {
+        Operation::Keys(..) => ("list the keys", delivery_timeout),
+        Operation::Events(..) => ("read an entity", delivery_timeout),
+        Operation::Delete(_) => ("delete an entity", delivery_timeout),
+        Operation::Purge => ("purge the store", STEP_TIMEOUT),
+    };
+    let mut unavailable_since = None;
+    let cause = loop {
+        let attempt = attempt(shared, kind, range, &operation, started + limit);
+        let cause = match timeout_at(started + limit, attempt).await {
+            Ok(Ok(response)) => return Ok(response),
+            Ok(Err(Failed::NotStarted(cause))) => cause,
+            // A second deletion could remove an entity that was created after the first.
+            Ok(Err(Failed::Interrupted(cause))) if !matches!(operation, Operation::Delete(_)) => {
+                cause
+            }
+            Ok(Err(Failed::Interrupted(cause) | Failed::Error(cause))) => break cause,
+            Err(_) => break format!("its owner did not finish within {limit:?}"),
+        };
+        failures += 1;
+        let retry_at = Instant::now() + grown(BACKOFF.0, BACKOFF.1, 2.0, failures);
+        let since = *unavailable_since.get_or_insert(Instant::now());
+        if retry_at >= (since + delivery_timeout).min(started + limit) {
+            break cause;
+        }
+        sleep(retry_at - Instant::now()).await;
+    };
+    let error = format!("failed to {action} of {kind} in range {range}: {cause}");
+    Err(AdminError::Unavailable(error))
+}
+
+async fn attempt(
+    shared: &Arc<Shared>,
+    kind: &str,
+    range: Range,
+    operation: &Operation,
+    deadline: Instant,
+) -> Result<Response, Failed> {
+    let state = &shared.state;
+    let owner = state.table().place(range).owner.clone();
+    let owner = owner.ok_or_else(|| Failed::NotStarted("the range has no owner".into()))?;
+    if owner.node.name == state.name {
+        return owner::execute(shared, kind, range, operation.clone()).await;
+    }
+    let limit = deadline.saturating_duration_since(Instant::now());
+    let remote = owner::on(state, &owner.node);
+    let ask = remote.ask(|reply| Request {
+        kind: kind.to_owned(),
+        range: range.0,
+        operation: operation.clone(),
+        limit,
+        reply,
+    });
+    let reply = tokio::select! {
+        reply = ask.deadline(deadline).into_future() => reply,
+        () = state.until_lost(&owner) => {
+            return Err(Failed::Interrupted(format!("node {owner} has lost its session")));
+        }
+    };
+    reply.map_err(|error| match error.is_safe_to_retry() {
+        true => Failed::NotStarted(format!("node {owner}: {error}")),
+        false => Failed::Interrupted(format!("node {owner}: {error}")),
+    })?
+}

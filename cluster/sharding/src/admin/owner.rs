@@ -1,0 +1,192 @@
+//! Executes an operation on the owner of a range.
+
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use tokio::time::timeout;
+use treewarden_base::sync::MutexExt;
+use treewarden_cluster::membership::NodeId;
+use treewarden_cluster::remote::{RemoteMessage, RemoteRef};
+use treewarden_entities::internal::Session;
+use treewarden_persistence::{Expected, Store};
+use treewarden_runtime::{Actor, Context, Failure, Reply};
+
+use super::READER_TIMEOUT;
+use super::pages::{EventPage, stored_events, stored_keys};
+use crate::control::Exposed;
+use crate::kind::AnyKind;
+use crate::shared::Shared;
+use crate::state::NodeState;
+use crate::stores::Stores;
+use crate::table::{RANGES, Range};
+
+/// New variants go to the end.
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) enum Operation {
+    /// Holds the key after which the page starts, and the limit.
+    Keys(Option<String>, usize),
+    /// Holds the key, the first sequence number and the limit.
+    Events(String, u64, usize),
+    Delete(String),
+    /// Purges the store, including the other entity types in it.
+    Purge,
+}
+
+/// Each operation fills at most one field.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Response {
+    pub(super) keys: Vec<String>,
+    pub(super) events: EventPage,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) enum Failed {
+    /// The operation has had no effect, and may succeed on the next owner.
+    NotStarted(String),
+    /// The owner has changed, and the operation may have had an effect.
+    Interrupted(String),
+    Error(String),
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Request {
+    pub(super) kind: String,
+    pub(super) range: u16,
+    pub(super) operation: Operation,
+    /// How long the caller waits. A deletion must not start after its caller has given up.
+    pub(super) limit: Duration,
+    pub(super) reply: Reply<Result<Response, Failed>>,
+}
+
+impl RemoteMessage for Request {
+    const NAME: &'static str = "treewarden/sharding-admin";
+    const VERSION: u32 = 1;
+}
+
+fn target(state: &NodeState) -> String {
+    format!("sharding/{}/$admin", state.config.name)
+}
+
+pub(super) fn on(state: &NodeState, node: &NodeId) -> RemoteRef<Request> {
+    state.node.remote(node, &target(state))
+}
+
+/// Serves the requests of all nodes until the result is dropped.
+pub(crate) fn expose(shared: &Arc<Shared>) -> Result<Exposed, Failure> {
+    let state = &shared.state;
+    let (system, name) = (state.node.system(), state.control_name() + "/admin");
+    let server = treewarden_cluster::internal::spawn(system, &name, Server(shared.clone()));
+    Exposed::new(&state.node, target(state), server)
+}
+
+struct Server(Arc<Shared>);
+
+impl Actor for Server {
+    type Msg = Request;
+    type Error = Infallible;
+
+    async fn handle(&mut self, request: Request, _: &mut Context<Self>) -> Result<(), Infallible> {
+        let shared = self.0.clone();
+        tokio::spawn(async move {
+            let range = Range(request.range);
+            let executing = execute(&shared, &request.kind, range, request.operation);
+            let result = timeout(request.limit, executing).await;
+            let late = |_| Err(Failed::Error("its owner did not finish in time".into()));
+            request.reply.send(result.unwrap_or_else(late));
+        });
+        Ok(())
+    }
+}
+
+pub(super) async fn execute(
+    shared: &Shared,
+    name: &str,
+    range: Range,
+    operation: Operation,
+) -> Result<Response, Failed> {
+    let kind = shared.kinds().into_iter().find(|kind| kind.name() == name);
+    let stores = kind.as_ref().and_then(|kind| kind.stores());
+    let (Some(kind), Some(stores), true) = (&kind, stores, range.index() < RANGES) else {
+        let error = "the version of its owner has no store for it";
+        return Err(Failed::Error(error.into()));
+    };
+    let session = shared.state.expiry.locked().clone();
+    let store = stores.open_if_owned(range).await;
+    let store = store.map_err(Failed::NotStarted)?;
+    let mut response = Response::default();
+    let done = match operation {
+        Operation::Keys(after, limit) => {
+            response.keys = stored_keys(&store, name, after.as_deref(), limit);
+            Ok(())
+        }
+        Operation::Events(key, from, limit) => {
+            let page = stored_events(&store, &format!("{name}/{key}"), from, limit).await;
+            page.map(|page| response.events = page)
+        }
+        Operation::Delete(key) => match kind.suspend(&key).await {
+            None => return Err(Failed::NotStarted("the range is moving".into())),
+            Some(end_suspension) => {
+                let deleted = delete(shared, &**kind, range, &store, &key).await;
+                let was_stopped = end_suspension.await;
+                let restarted = || Failure::msg("the entity has moved during its deletion");
+                deleted.and_then(|()| was_stopped.then_some(()).ok_or_else(restarted))
+            }
+        },
+        Operation::Purge => purge(shared, stores, range, &store).await,
+    };
+    // Reads are not fenced by the store, so a former owner would return stale data.
+    let has_moved = !session.is_valid() || store.is_closed();
+    match done {
+        _ if has_moved => Err(Failed::Interrupted("the range has moved".into())),
+        Ok(()) => Ok(response),
+        Err(error) => Err(Failed::Error(format!("{error:#}"))),
+    }
+}
+
+/// Deletes the data of a suspended entity. The reminders go first, so that none can create the
+/// entity again after a failure.
+async fn delete(
+    shared: &Shared,
+    kind: &dyn AnyKind,
+    range: Range,
+    store: &Store,
+    key: &str,
+) -> Result<(), Failure> {
+    let (related, journal) = (&shared.related, format!("{}/{key}", kind.name()));
+    let reminders = related.reminders.locked().get(kind.name()).cloned();
+    if let Some(reminders) = reminders {
+        reminders.cancel_all(range, key).await?;
+    }
+    let timers = related.timers.locked().get(kind.name()).cloned();
+    let timers = timers.and_then(|name| name(key));
+    let timers = format!("$timers/{}", timers.as_ref().unwrap_or(&journal));
+    // The writes of an incarnation that has panicked may still be queued.
+    store.transaction().commit().await?;
+    let mut transaction = store.transaction();
+    for journal in [journal, timers].map(|name| store.journal(name)) {
+        // Without a deletion, the store keeps the format that earlier releases can open.
+        if journal.last_sequence() > 0 {
+            transaction = transaction.delete(&journal, Expected::Any);
+        }
+    }
+    transaction.commit().await?;
+    Ok(())
+}
+
+async fn purge(
+    shared: &Shared,
+    stores: &Stores,
+    range: Range,
+    store: &Store,
+) -> Result<(), Failure> {
+    for kind in stores.kinds() {
+        let reminders = shared.related.reminders.locked().get(&kind).cloned();
+        let journal = store.journal(format!("$reminders/{kind}"));
+        if let Some(reminders) = reminders.filter(|_| journal.last_sequence() > 0) {
+            reminders.purge(range).await?;
+        }
+    }
+    Ok(store.purge(READER_TIMEOUT).await?)
+}

@@ -1,0 +1,288 @@
+//! Listing, inspecting, deleting and purging the entities of a cluster that is assembled by hand.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use treewarden_cluster::Node;
+use treewarden_cluster::remote::RemoteMessage;
+use treewarden_consensus::{Consensus, ConsensusConfig};
+use treewarden_entities::{Entities, Kind};
+use treewarden_persistence::actor::{CodecError, Effects, EventSourced, PersistentOptions, Stored};
+use treewarden_persistence::storage::{SimulatedDisk, Storage};
+use treewarden_persistence::timers::Timers;
+use treewarden_runtime::{ActionOrder, Failure, Init, Reply};
+use treewarden_sharding::{AdminError, ShardedReminders, Sharding, Stores};
+use treewarden_supervisor::{Supervisor, Tree};
+use treewarden_test_support::temp_dir;
+use treewarden_volumes::{Volumes, VolumesConfig};
+
+use crate::lab::{Counter, Lab, SAFETY_NET, soon, start_node, until};
+
+const LATER: Duration = Duration::from_secs(24 * 3600);
+/// An event with this text can be written, but not read.
+const UNREADABLE: &str = "unreadable";
+
+struct Diary(Timers<Msg>);
+
+#[derive(Serialize, Deserialize)]
+enum Msg {
+    /// Also sets a timer.
+    Write(String, Reply<()>),
+    /// Returns the notes and the number of timers.
+    Read(Reply<(Vec<String>, usize)>),
+    Crash,
+}
+
+impl RemoteMessage for Msg {
+    const NAME: &'static str = "test/diary";
+    const VERSION: u32 = 1;
+}
+
+struct Note(String);
+
+impl From<Note> for Msg {
+    fn from(_: Note) -> Self {
+        Self::Crash
+    }
+}
+
+impl Stored for Note {
+    fn format(&self) -> (&'static str, u32) {
+        ("note", 1)
+    }
+
+    fn encode(&self, into: &mut Vec<u8>) -> Result<(), CodecError> {
+        into.extend(self.0.as_bytes());
+        Ok(())
+    }
+
+    fn decode(_: &str, _: u32, bytes: &[u8]) -> Result<Self, CodecError> {
+        match str::from_utf8(bytes)? {
+            UNREADABLE => Err("the test cannot read this note".into()),
+            text => Ok(Self(text.into())),
+        }
+    }
+}
+
+impl EventSourced for Diary {
+    type Msg = Msg;
+    type Event = Note;
+    type State = Vec<String>;
+    type Error = Failure;
+
+    fn apply(notes: &mut Vec<String>, note: &Note) {
+        notes.push(note.0.clone());
+    }
+
+    async fn handle(
+        &mut self,
+        msg: Msg,
+        notes: &Vec<String>,
+        cx: &mut Effects<'_, Self>,
+    ) -> Result<(), Failure> {
+        match msg {
+            Msg::Write(text, reply) => {
+                cx.timer(&mut self.0, &*text, LATER)?;
+                cx.persist(Note(text));
+                cx.reply(reply, ());
+            }
+            Msg::Read(reply) => cx.reply(reply, (notes.clone(), self.0.pending().len())),
+            Msg::Crash => return Err(Failure::msg("the test crashes on purpose")),
+        }
+        Ok(())
+    }
+}
+
+struct Part {
+    node: Arc<Node>,
+    sharding: Sharding,
+    diaries: Entities<u64, Msg>,
+    reminders: ShardedReminders<u64, Note>,
+    tree: Tree,
+}
+
+impl Part {
+    async fn start<S: Storage>(
+        lab: &Lab,
+        node: Arc<Node>,
+        storage: impl Fn(u16) -> S + Send + Sync + 'static,
+    ) -> Self {
+        let config = lab.config(&Arc::default()).hand_over_within(SAFETY_NET);
+        let sharding = Sharding::new(node.clone(), config).unwrap();
+        let stores = Stores::new(storage);
+        let (of_timers, locator) = (stores.clone(), sharding.clone());
+        let make = move |key: u64, init: Init<Msg>| {
+            let token = treewarden_base::lease::Token(locator.locate(&key).token);
+            let stores = of_timers.clone();
+            async move {
+                let store = stores.store(treewarden_entities::ShardId::of(&key), token);
+                let (store, name) = (store.await?, format!("diary-{key}"));
+                let timers = Timers::load(&store, &name, init.myself(), |_| Msg::Crash);
+                Ok(Diary(timers.await?))
+            }
+        };
+        let options = PersistentOptions::new();
+        let kind = Kind::persistent_in("diaries", stores.by_shard(), options, make);
+        let diaries = sharding.kind_with_stores(kind, &stores).unwrap();
+        sharding.timers_named(&diaries, |key| format!("diary-{key}"));
+        let reminders = sharding.reminders(&diaries, &stores);
+        let tree = Supervisor::one_for_one("diaries").child(sharding.child());
+        Self {
+            tree: tree.start(node.system()).await.unwrap(),
+            node,
+            sharding,
+            diaries,
+            reminders,
+        }
+    }
+
+    async fn write(&self, key: u64, text: &str) {
+        let writing = self.diaries.ask(&key, |to| Msg::Write(text.into(), to));
+        soon(writing).await.unwrap();
+    }
+
+    async fn read(&self, key: u64) -> (Vec<String>, usize) {
+        soon(self.diaries.ask(&key, Msg::Read)).await.unwrap()
+    }
+
+    async fn act(&self, subject: &str, verb: &str, value: &str) -> String {
+        let actions = self.node.system().actions().all();
+        let mut actions = actions.iter();
+        let action = actions.find(|action| *action.path == *subject && action.verb == verb);
+        let order = ActionOrder::by("test").value(value);
+        soon(action.unwrap().act(order)).await.unwrap()
+    }
+}
+
+/// Starts `a`, which has no ranges and sends every request to `b`.
+async fn client_and_owner() -> (Part, Part) {
+    let lab = Lab::calm();
+    let disks: Arc<Vec<_>> = Arc::new((0..256).map(SimulatedDisk::seeded).collect());
+    let storage = move |range: u16| disks[usize::from(range)].storage();
+    let a = Part::start(&lab, start_node("a", None).await, storage.clone()).await;
+    let b = Part::start(&lab, start_node("b", Some(&a.node)).await, storage).await;
+    until(async || a.sharding.report().nodes.contains_key("b").then_some(())).await;
+    assert_eq!(a.sharding.drain(SAFETY_NET).await, 0);
+    (a, b)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn entities_are_listed_inspected_and_deleted_through_any_node() {
+    let (a, b) = client_and_owner().await;
+    for key in 1..=12 {
+        a.write(key, "a").await;
+        let note = Note("later".into());
+        a.reminders.set(&key, "later", LATER, note).await.unwrap();
+    }
+    a.write(3, "b").await;
+    let admin = a.sharding.admin();
+    let first = admin.keys("diaries", None, 5).await.unwrap();
+    assert_eq!(first.keys, ["1", "10", "11", "12", "2"]);
+    let rest = admin.keys("diaries", first.next.as_deref(), 7).await;
+    let rest = rest.unwrap();
+    assert_eq!(rest.keys, ["3", "4", "5", "6", "7", "8", "9"]);
+    assert_eq!(rest.next, None);
+    let page = admin.events("diaries", "3", 2, 10).await.unwrap();
+    assert_eq!(page.events.len(), 1);
+    assert_eq!(page.events[0].payload, "b");
+
+    admin.delete("diaries", "3").await.unwrap();
+    b.sharding.admin().delete("diaries", "4").await.unwrap();
+    a.act("entities/diaries", "delete", "5").await;
+    admin.delete("diaries", "99").await.unwrap();
+    for key in [3, 4, 5] {
+        assert_eq!(a.read(key).await, (vec![], 0));
+        assert!(!a.reminders.cancel(&key, "later").await.unwrap());
+    }
+    assert_eq!(a.read(6).await, (vec!["a".into()], 1));
+    assert!(a.reminders.cancel(&6, "later").await.unwrap());
+    a.write(3, "c").await;
+    assert_eq!(a.read(3).await, (vec!["c".into()], 1));
+    let listed = a.act("entities/diaries", "keys", "2").await;
+    assert_eq!(listed, "\"3\"\n\"6\"\n\"7\"\n\"8\"\n\"9\"");
+
+    // An entity that cannot recover is deleted too.
+    a.write(7, UNREADABLE).await;
+    a.diaries.tell(&7, Msg::Crash).await.unwrap();
+    let reading = a.diaries.ask(&7, Msg::Read);
+    assert!(reading.timeout(Duration::from_millis(200)).await.is_err());
+    admin.delete("diaries", "7").await.unwrap();
+    assert_eq!(a.read(7).await, (vec![], 0));
+    soon(async { tokio::join!(a.tree.shutdown(), b.tree.shutdown()) }).await;
+}
+
+#[tokio::test]
+async fn unsupported_and_unanswered_requests_are_errors() {
+    let lab = Lab::calm();
+    let config = lab.config(&Arc::default());
+    let config = config.delivery_timeout(Duration::from_millis(50));
+    let sharding = Sharding::new(start_node("a", None).await, config).unwrap();
+    let stores = Stores::new(|range| SimulatedDisk::seeded(range.into()).storage());
+    let make = |_: u64, _| async { Ok(crate::durable::Ledger("a")) };
+    let kind = Kind::persistent_in("ledgers", stores.by_shard(), PersistentOptions::new(), make);
+    sharding.kind_with_stores(kind, &stores).unwrap();
+    let counter = move |key: &u64| Counter::new(lab.record.clone(), "a".into(), *key);
+    let kind = Kind::new("counters", counter);
+    sharding.kind_with_stores(kind, &stores).unwrap();
+
+    let admin = sharding.admin();
+    for (kind, key, expected) in [
+        ("carts", "1", "is not part of this sharding"),
+        ("counters", "1", "writes its own journals"),
+        ("ledgers", "alice", "is not a valid key"),
+    ] {
+        let error = admin.delete(kind, key).await.unwrap_err();
+        assert!(matches!(&error, AdminError::Unsupported(text) if text.contains(expected)));
+    }
+    let error = admin.keys("ledgers", None, 0).await.unwrap_err();
+    assert_eq!(error, AdminError::InvalidLimit(0));
+    // The sharding has not started, so no range has an owner.
+    let errors = [
+        admin.keys("ledgers", None, 10).await.unwrap_err(),
+        admin.delete("ledgers", "1").await.unwrap_err(),
+        admin.purge().await.unwrap_err(),
+    ];
+    for error in errors {
+        assert!(matches!(error, AdminError::Unavailable(_)), "{error}");
+    }
+}
+
+fn has_bytes(path: &Path, text: &str) -> bool {
+    match std::fs::read_dir(path) {
+        Ok(entries) => entries.flatten().any(|it| has_bytes(&it.path(), text)),
+        Err(_) => String::from_utf8_lossy(&std::fs::read(path).unwrap_or_default()).contains(text),
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn purge_removes_events_timers_and_reminders_from_the_volumes() {
+    const SECRETS: [&str; 2] = ["a secret event", "a secret reminder"];
+    let (dir, node) = (temp_dir(), start_node("a", None).await);
+    let voters = ConsensusConfig::new(["a"], dir.path().join("voter"));
+    let consensus = Consensus::new(node.clone(), voters).unwrap();
+    let config = VolumesConfig::new("diaries", &consensus, dir.path().join("volumes"));
+    let volumes = Volumes::new(node.clone(), config.replicas(1).volumes(2));
+    let tree = Supervisor::one_for_one("app").children([consensus.child(), volumes.child()]);
+    let tree = tree.start(node.system()).await.unwrap();
+    let storage = move |range| volumes.storage(format!("diaries/{range}"));
+    let a = Part::start(&Lab::calm(), node, storage).await;
+    let range = |key: u64| a.sharding.locate(&key).range;
+    let neighbor = (2..).find(|key| range(*key) == range(1)).unwrap();
+    for (key, [event, reminder]) in [(1, SECRETS), (neighbor, ["kept", "kept too"])] {
+        a.write(key, event).await;
+        let note = Note(reminder.into());
+        a.reminders.set(&key, "later", LATER, note).await.unwrap();
+    }
+    a.sharding.admin().delete("diaries", "1").await.unwrap();
+    assert!(SECRETS.iter().all(|text| has_bytes(dir.path(), text)));
+
+    a.act("sharding/test", "purge", "").await;
+    assert!(!SECRETS.iter().any(|text| has_bytes(dir.path(), text)));
+    assert!(has_bytes(dir.path(), "kept too"));
+    assert_eq!(a.read(neighbor).await, (vec!["kept".into()], 1));
+    assert!(a.reminders.cancel(&neighbor, "later").await.unwrap());
+    soon(a.tree.shutdown()).await;
+    soon(tree.shutdown()).await;
+}
