@@ -410,6 +410,8 @@ impl Journal {
         }
         let [newest, older] = self.snapshots;
         self.snapshots = match (newest, older) {
+            // Compaction has copied it in the same frame as the state that replaces it.
+            (Some(newest), _) if newest.is_state && new.sequence < newest.sequence => return,
             (Some(newest), older) if new.sequence < newest.sequence => {
                 let older = older.filter(|older| older.sequence > new.sequence);
                 [Some(newest), Some(older.unwrap_or(new))]

@@ -187,6 +187,24 @@ fn the_copy_of_a_snapshot_does_not_replace_one_that_was_saved_beside_it() {
 }
 
 #[test]
+fn copy_of_a_state_that_was_replaced_beside_it_is_not_kept() {
+    let state = |byte| Transaction::One(write(0, Kind::State, 0, &[byte]));
+    let mut written = Written::new(1);
+    written.commit(&state(1)).unwrap();
+    written.waste();
+    let mut new = Some(state(2));
+    written.tidy(|_| new.take().into_iter().collect());
+    assert!(new.is_none());
+    for _ in 0..2 {
+        let index = written.log.shared.index().clone();
+        let kept = index.journal(index.find("a").unwrap()).unwrap().snapshots;
+        assert_eq!(kept.map(|it| it.map(|it| it.sequence)), [Some(2), None]);
+        written.disk.cut_power();
+        written.log = open(&written.disk);
+    }
+}
+
+#[test]
 fn a_segment_that_is_needed_is_not_retired() {
     let mut written = Written::new(1);
     written.append(0, 1, 10);

@@ -327,9 +327,9 @@ async fn write(journal: Journal, folded: &Folded, body: Body) -> Result<(), Appe
         rest = later;
     }
     for (sequence, snapshot) in body.snapshots.iter().rev() {
-        if !summary.is_state || *sequence != summary.end() {
+        if !summary.is_state {
             journal.save_snapshot(*sequence, event(snapshot)).await?;
-        } else if journal.last_sequence() < *sequence {
+        } else if *sequence == summary.end() && journal.last_sequence() < *sequence {
             if journal.last_sequence() < sequence - 1 {
                 journal.skip_to(sequence - 1, false).await?;
             }
