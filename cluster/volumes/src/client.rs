@@ -16,6 +16,8 @@ use crate::shared::Shared;
 const ATTEMPT_MAX: Duration = Duration::from_secs(3);
 /// The timeout of the probe that precedes a call to a node whose last call got no response.
 const GREET_MAX: Duration = Duration::from_millis(200);
+/// How often a call that has no response checks whether its node has been replaced.
+const REPLACED_CHECK: Duration = Duration::from_millis(100);
 /// How long a call waits for a majority. After a failure, the writer must reopen its store.
 pub(crate) const CALL_TIMEOUT: Duration = Duration::from_secs(60);
 /// The shortest and the longest pause between two rounds.
@@ -86,7 +88,7 @@ impl Shared {
     }
 
     /// Returns the node to ask first: this node for a read that its replica can serve now, and
-    /// otherwise the last known leader.
+    /// otherwise the leader, as far as it is known.
     fn first(&self, volume: u16, call: &Call) -> Option<String> {
         if let Call::Read { seen, .. } = *call
             && self
@@ -95,7 +97,29 @@ impl Shared {
         {
             return Some(self.node.id().name.to_string());
         }
-        self.leader(volume)
+        self.elected(volume).or_else(|| self.leader(volume))
+    }
+
+    /// Returns the node that leads according to the replica on this node.
+    fn elected(&self, volume: u16) -> Option<String> {
+        self.node_of(volume, self.hosted(volume)?.replica.leader()?)
+    }
+
+    /// Waits until `node` is unreachable, or until another node has been elected. A paused or cut
+    /// off node sends no error, so a call to it would otherwise wait for its whole timeout.
+    async fn until_replaced(&self, node: &str, volume: u16, is_read: bool) -> NotServed {
+        let before = self.elected(volume);
+        loop {
+            sleep(REPLACED_CHECK).await;
+            if let Err(why) = self.remote(node) {
+                return NotServed::Unknown { why: why.into() };
+            }
+            // Any replica serves reads.
+            let leader = self.elected(volume).filter(|now| now != node && !is_read);
+            if leader.is_some() && leader != before {
+                return NotServed::Elsewhere { leader };
+            }
+        }
     }
 
     /// Returns the nodes with replicas in reverse order of preference. This node is asked first.
@@ -125,11 +149,22 @@ impl Shared {
             greeted.map_err(|error| unknown(error.to_string()))?;
             self.suspects.locked().remove(node);
         }
-        let served = match call {
-            Call::Writes(commands) if !self.accepts_batches(node, &remote).await => {
-                write_each(commands, |call| send(&remote, volume, call)).await
+        let sending = async {
+            match call {
+                Call::Writes(commands) if !self.accepts_batches(node, &remote).await => {
+                    write_each(commands, |call| send(&remote, volume, call)).await
+                }
+                _ => send(&remote, volume, call.clone()).await,
             }
-            _ => send(&remote, volume, call.clone()).await,
+        };
+        let is_read = matches!(call, Call::Read { .. });
+        let served = tokio::select! {
+            biased;
+            served = sending => served,
+            refusal = self.until_replaced(node, volume, is_read) => {
+                self.suspects.locked().insert(node.to_owned());
+                Err(SendError::Refused(refusal))
+            }
         };
         served.map_err(|error| match error {
             SendError::Refused(refusal) => refusal,

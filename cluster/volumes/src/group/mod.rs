@@ -291,9 +291,13 @@ impl<R: AsyncRuntime> Replica<R> {
     }
 
     pub(crate) fn leads(&self) -> bool {
+        self.leader() == Some(self.0.me)
+    }
+
+    /// Returns the ID of the leader, if this replica knows one.
+    pub(crate) fn leader(&self) -> Option<u64> {
         let server = self.0.group.raft.server_metrics();
-        let server = server.borrow_watched();
-        server.current_leader == Some(self.0.me)
+        server.borrow_watched().current_leader
     }
 
     /// Returns whether this replica leads, and a majority has responded within `silent_max`.
