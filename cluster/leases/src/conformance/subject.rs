@@ -129,8 +129,16 @@ impl<'s> Bench<'s> {
 
     /// Acquires a lease that must be free.
     pub(super) async fn take(&self, asker: &Asker, name: &str) -> Grant {
-        let taken = self.ask(asker, name, self.ttl).await;
-        taken.unwrap_or_else(|| panic!("{} did not get {name:?}, which is free", asker.owner))
+        for _ in 0..super::TRIES {
+            let started = Instant::now();
+            match self.ask(asker, name, self.ttl).await {
+                Some(grant) => return grant,
+                // An attempt that has timed out may still lock the lease on a slow server.
+                None if started.elapsed() >= self.ttl / 8 => self.run_out().await,
+                None => break,
+            }
+        }
+        panic!("{} did not get {name:?}, which is free", asker.owner)
     }
 
     /// Asserts that a lease is refused, because another owner has held it since `grant`.
