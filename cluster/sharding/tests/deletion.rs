@@ -4,12 +4,16 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::TryFutureExt;
 use serde::{Deserialize, Serialize};
+use treewarden_base::lease::Token;
 use treewarden_cluster::Node;
 use treewarden_cluster::remote::RemoteMessage;
 use treewarden_consensus::{Consensus, ConsensusConfig};
-use treewarden_entities::{Entities, Kind};
-use treewarden_persistence::actor::{CodecError, Effects, EventSourced, PersistentOptions, Stored};
+use treewarden_entities::{Entities, Kind, ShardId};
+use treewarden_persistence::actor::{
+    CodecError, Effects, EventSourced, PersistentOptions, StateEffects, StateStored, Stored,
+};
 use treewarden_persistence::storage::{SimulatedDisk, Storage};
 use treewarden_persistence::timers::Timers;
 use treewarden_runtime::{ActionOrder, Failure, Init, Reply};
@@ -18,7 +22,7 @@ use treewarden_supervisor::{Supervisor, Tree};
 use treewarden_test_support::temp_dir;
 use treewarden_volumes::{Volumes, VolumesConfig};
 
-use crate::lab::{Counter, Lab, SAFETY_NET, soon, start_node, until};
+use crate::lab::{Counter, Lab, SAFETY_NET, drain, soon, start_node, until};
 
 const LATER: Duration = Duration::from_secs(24 * 3600);
 /// An event with this text can be written, but not read.
@@ -40,6 +44,7 @@ impl RemoteMessage for Msg {
     const VERSION: u32 = 1;
 }
 
+#[derive(Clone, Default)]
 struct Note(String);
 
 impl From<Note> for Msg {
@@ -95,10 +100,38 @@ impl EventSourced for Diary {
     }
 }
 
+/// Like a [`Diary`], but it stores only its latest note.
+struct Profile(Timers<Msg>);
+
+impl StateStored for Profile {
+    type Msg = Msg;
+    type State = Note;
+    type Error = Failure;
+
+    async fn handle(
+        &mut self,
+        msg: Msg,
+        note: &Note,
+        cx: &mut StateEffects<'_, Self>,
+    ) -> Result<(), Failure> {
+        match msg {
+            Msg::Write(text, reply) => {
+                cx.timer(&mut self.0, &*text, LATER)?;
+                cx.persist(Note(text));
+                cx.reply(reply, ());
+            }
+            Msg::Read(reply) => cx.reply(reply, (vec![note.0.clone()], self.0.pending().len())),
+            Msg::Crash => unreachable!("no test crashes a profile"),
+        }
+        Ok(())
+    }
+}
+
 struct Part {
     node: Arc<Node>,
     sharding: Sharding,
     diaries: Entities<u64, Msg>,
+    profiles: Entities<u64, Msg>,
     reminders: ShardedReminders<u64, Note>,
     tree: Tree,
 }
@@ -113,16 +146,19 @@ impl Part {
         let sharding = Sharding::new(node.clone(), config).unwrap();
         let stores = Stores::new(storage);
         let (of_timers, locator) = (stores.clone(), sharding.clone());
-        let make = move |key: u64, init: Init<Msg>| {
-            let token = treewarden_base::lease::Token(locator.locate(&key).token);
-            let stores = of_timers.clone();
+        let timers = move |key: u64, name: String, init: Init<Msg>| {
+            let (stores, token) = (of_timers.clone(), Token(locator.locate(&key).token));
             async move {
-                let store = stores.store(treewarden_entities::ShardId::of(&key), token);
-                let (store, name) = (store.await?, format!("diary-{key}"));
+                let store = stores.store(ShardId::of(&key), token).await?;
                 let timers = Timers::load(&store, &name, init.myself(), |_| Msg::Crash);
-                Ok(Diary(timers.await?))
+                Ok::<_, Failure>(timers.await?)
             }
         };
+        let load = timers.clone();
+        let make = move |key, init| load(key, format!("profiles/{key}"), init).map_ok(Profile);
+        let kind = Kind::state_stored_in("profiles", stores.by_shard(), make);
+        let profiles = sharding.kind_with_stores(kind, &stores).unwrap();
+        let make = move |key, init| timers(key, format!("diary-{key}"), init).map_ok(Diary);
         let options = PersistentOptions::new();
         let kind = Kind::persistent_in("diaries", stores.by_shard(), options, make);
         let diaries = sharding.kind_with_stores(kind, &stores).unwrap();
@@ -134,6 +170,7 @@ impl Part {
             node,
             sharding,
             diaries,
+            profiles,
             reminders,
         }
     }
@@ -164,7 +201,7 @@ async fn client_and_owner() -> (Part, Part) {
     let a = Part::start(&lab, start_node("a", None).await, storage.clone()).await;
     let b = Part::start(&lab, start_node("b", Some(&a.node)).await, storage).await;
     until(async || a.sharding.report().nodes.contains_key("b").then_some(())).await;
-    assert_eq!(a.sharding.drain(SAFETY_NET).await, 0);
+    drain(&a.sharding).await;
     (a, b)
 }
 
@@ -198,6 +235,8 @@ async fn entities_are_listed_inspected_and_deleted_through_any_node() {
     }
     assert_eq!(a.read(6).await, (vec!["a".into()], 1));
     assert!(a.reminders.cancel(&6, "later").await.unwrap());
+    a.reminders.cancel_all(&8).await.unwrap();
+    assert!(!a.reminders.cancel(&8, "later").await.unwrap());
     a.write(3, "c").await;
     assert_eq!(a.read(3).await, (vec!["c".into()], 1));
     let listed = a.act("entities/diaries", "keys", "2").await;
@@ -206,11 +245,46 @@ async fn entities_are_listed_inspected_and_deleted_through_any_node() {
     // An entity that cannot recover is deleted too.
     a.write(7, UNREADABLE).await;
     a.diaries.tell(&7, Msg::Crash).await.unwrap();
-    let reading = a.diaries.ask(&7, Msg::Read);
-    assert!(reading.timeout(Duration::from_millis(200)).await.is_err());
+    soon(a.diaries.ask(&7, Msg::Read)).await.unwrap_err();
     admin.delete("diaries", "7").await.unwrap();
     assert_eq!(a.read(7).await, (vec![], 0));
     soon(async { tokio::join!(a.tree.shutdown(), b.tree.shutdown()) }).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn states_that_are_deleted_during_a_move_stay_deleted_after_a_power_failure() {
+    let lab = Lab::calm();
+    let disks: Arc<Vec<_>> = Arc::new((0..256).map(SimulatedDisk::seeded).collect());
+    let shared = disks.clone();
+    let storage = move |range: u16| shared[usize::from(range)].storage();
+    let a = Part::start(&lab, start_node("a", None).await, storage.clone()).await;
+    for key in 10..30 {
+        let writing = a.profiles.ask(&key, |to| Msg::Write("a".into(), to));
+        soon(writing).await.unwrap();
+    }
+    let b = Part::start(&lab, start_node("b", Some(&a.node)).await, storage.clone()).await;
+    until(async || a.sharding.report().nodes.contains_key("b").then_some(())).await;
+    let admin = a.sharding.admin();
+    let deleting = async {
+        for key in 10..28 {
+            // A deletion that a move interrupts returns an error, and is repeated.
+            until(async || admin.delete("profiles", &key.to_string()).await.ok()).await;
+        }
+    };
+    tokio::join!(drain(&a.sharding), deleting);
+    disks.iter().for_each(SimulatedDisk::cut_power);
+    soon(async { tokio::join!(a.tree.shutdown(), b.tree.shutdown()) }).await;
+    tokio::join!(a.node.shutdown(), b.node.shutdown());
+
+    let c = Part::start(&lab, start_node("c", None).await, storage).await;
+    let listed = c.sharding.admin().keys("profiles", None, 100).await;
+    assert_eq!(listed.unwrap().keys, ["28", "29"]);
+    for key in 10..30 {
+        let (note, timers) = if key < 28 { ("", 0) } else { ("a", 1) };
+        let read = soon(c.profiles.ask(&key, Msg::Read)).await;
+        assert_eq!(read, Ok((vec![note.into()], timers)), "key {key}");
+    }
+    soon(c.tree.shutdown()).await;
 }
 
 #[tokio::test]

@@ -23,7 +23,7 @@ use treewarden_supervisor::{Supervisor, Tree};
 use treewarden_test_support::temp_dir;
 use treewarden_volumes::{Volumes, VolumesConfig};
 
-use crate::lab::{Lab, SAFETY_NET, healthy, problem, soon, until};
+use crate::lab::{Lab, SAFETY_NET, drain, healthy, problem, soon, until};
 
 #[cfg(unix)]
 use treewarden_test_support::postgres as server;
@@ -135,14 +135,16 @@ async fn writes_across_a_move<S: Storage>(
 
     let (_b, _, _, tree_of_b) = start("b", Some(a.local_addr())).await;
     until(async || sharding.report().nodes.contains_key("b").then_some(())).await;
-    let draining = tokio::spawn(async move { sharding.drain(SAFETY_NET).await });
+    let draining = tokio::spawn(async move {
+        drain(&sharding).await;
+    });
     let mut count = 1;
     while !draining.is_finished() {
         write(count).await;
         count += 1;
         tokio::time::sleep(std::time::Duration::from_millis(5)).await;
     }
-    assert_eq!(draining.await.unwrap(), 0);
+    draining.await.unwrap();
     write(count).await;
     all_have("b", count + 1).await;
     soon(tree_of_a.shutdown()).await;

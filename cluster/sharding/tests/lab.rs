@@ -427,6 +427,16 @@ pub(crate) async fn start_node(name: &str, seed: Option<&Node>) -> Arc<Node> {
     Arc::new(Node::start(&System::new(name), config).await.unwrap())
 }
 
+/// Moves all ranges away. One drain returns at once while the node does not know its successor.
+pub(crate) async fn drain(sharding: &Sharding) {
+    soon(async {
+        while sharding.drain(SAFETY_NET).await > 0 {
+            tokio::task::yield_now().await;
+        }
+    })
+    .await;
+}
+
 /// Waits for a health problem whose description contains `text`.
 #[track_caller]
 pub(crate) fn problem(node: &Node, text: &str) -> impl Future<Output = HealthProblem> {

@@ -232,8 +232,7 @@ impl Cluster {
 
 impl Part {
     async fn drain(&self) {
-        // A drain returns at once while this node does not know its successor.
-        until(async || (self.sharding.drain(SAFETY_NET).await == 0).then_some(())).await;
+        crate::lab::drain(&self.sharding).await;
     }
 
     async fn stop(self) {

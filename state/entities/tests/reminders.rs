@@ -454,8 +454,8 @@ async fn journal_is_compacted_when_the_reminders_exceed_one_append() {
     );
 }
 
-#[tokio::test(start_paused = true)]
-async fn journal_of_release_8f7e94e_with_a_snapshot_is_recovered() {
+/// Returns a disk with overdue reminders for the key 1, in the format of the release 8f7e94e.
+async fn disk_of_release_8f7e94e() -> SimulatedDisk {
     let number = |number: u64| number.to_le_bytes().to_vec();
     let text = |text: &str| [number(text.len() as u64), text.into()].concat();
     // The id, key, name, due time, format, version and message of an overdue reminder.
@@ -476,9 +476,40 @@ async fn journal_of_release_8f7e94e_with_a_snapshot_is_recovered() {
     journal.save_snapshot(2, snapshot).await.unwrap();
     journal.delete_to(2).await.unwrap();
     store.close().await.unwrap();
+    disk
+}
 
+#[tokio::test(start_paused = true)]
+async fn journal_of_release_8f7e94e_with_a_snapshot_is_recovered() {
+    let disk = disk_of_release_8f7e94e().await;
     let app = App::on(Model::Plain, &disk).await;
     sleep(SECOND).await;
     assert_eq!(app.pending().await, 0);
     assert_eq!(app.stop().await, ["kept", "later"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn purge_removes_finished_reminders_and_the_snapshot_of_release_8f7e94e() {
+    let disk = disk_of_release_8f7e94e().await;
+    let app = App::on(Model::Plain, &disk).await;
+    sleep(SECOND).await;
+    for (key, name) in [(2, "cancelled"), (2, "cancelled too"), (3, "pending")] {
+        let set = app.reminders.set(&key, name, HOUR, note(name));
+        set.await.unwrap();
+    }
+    assert_eq!(app.reminders.cancel_all(&2).await, Ok(2));
+    app.reminders.purge().await.unwrap();
+
+    let journal = app.store.journal("$reminders/readers");
+    assert_eq!(journal.first_sequence(), journal.last_sequence());
+    let mut at_most = u64::MAX;
+    while let Some(snapshot) = journal.snapshot(at_most).await.unwrap() {
+        assert!(!String::from_utf8_lossy(&snapshot.payload).contains("kept"));
+        at_most = snapshot.sequence - 1;
+    }
+    app.stop().await;
+
+    let app = App::on(Model::Plain, &disk).await;
+    sleep(2 * HOUR).await;
+    assert_eq!(app.stop().await, ["pending"]);
 }

@@ -174,17 +174,22 @@ impl Admin {
     }
 
     /// Deletes an entity with its events, state, snapshots, [timers](Sharding::timers_named) and
-    /// reminders. It succeeds if the entity does not exist, or fails to recover.
+    /// reminders. It also succeeds for an entity that does not exist or cannot recover.
     ///
-    /// An active entity is stopped after its current handler. Its queued messages wait, and the
-    /// next one finds the default state. The first deletion in a store upgrades it to file format
-    /// 2, which earlier releases refuse to open.
+    /// An active entity is stopped after its current handler, so that handler must not wait for
+    /// this call. Its stashed messages become dead letters. Its queued messages wait, and the next
+    /// one finds the default state.
+    ///
+    /// The first deletion in a store upgrades it to file format 2, which earlier releases refuse to
+    /// open.
     ///
     /// # Errors
     ///
-    /// Fails if the type is not persistent, if `key` is not one of its keys, or if the deletion is
-    /// not confirmed within the [delivery timeout](crate::ShardingConfig::delivery_timeout). The
-    /// entity or only its reminders may then be deleted, so repeat the call.
+    /// Fails if the type is not persistent, or if `key` is not one of its keys.
+    ///
+    /// Returns [`AdminError::Unavailable`] if the range moves during the deletion, or if its owner
+    /// does not confirm it within the [delivery timeout](crate::ShardingConfig::delivery_timeout).
+    /// The deletion may then be complete, or may have removed only the reminders. Repeat the call.
     pub async fn delete(&self, kind: &str, key: &str) -> Result<(), AdminError> {
         let (range, key) = self.locate(kind, key)?;
         let deleted = client::call(&self.0, kind, range, Operation::Delete(key));

@@ -263,7 +263,8 @@ impl<K: Key, R: Stored + Send + 'static> Reminders<K, R> {
     /// Removes all reminders and dead letters of an entity, and [forgets](Self::forget) it. Returns
     /// the number of reminders. Call it when you delete the entity.
     ///
-    /// It takes time in proportion to all reminders in the journal.
+    /// A reminder that is already in the entity's queue is not delivered. The call searches all
+    /// reminders of the journal, so its duration grows with their number.
     ///
     /// # Errors
     ///

@@ -252,8 +252,12 @@ pub trait Storage: Send + 'static {
 
 /// The system that replicates the files of one or more [storages](Storage::replicas).
 pub trait Replicas: Send + Sync + 'static {
-    /// Removes the bytes of all removed files from the disks of all nodes. Each node has `timeout`
-    /// for that.
+    /// Erases the files that were removed before this call from the disks of all nodes.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a node cannot be reached, or takes longer than `timeout`. Copies of the files may
+    /// then remain, and a retry is safe.
     fn purge(&self, timeout: Duration) -> StorageFuture<'_, ()>;
 }
 
