@@ -23,6 +23,7 @@ pub mod adopting;
 pub mod by_hand;
 pub mod embed;
 pub mod service;
+pub mod transfers;
 pub mod web;
 
 // The word count is as large as all other examples together, so it is a separate crate.

@@ -379,7 +379,7 @@ fn examples_of_app_stay_short() {
     let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples/examples");
     let read = |file: &str| std::fs::read_to_string(examples.join(file)).unwrap();
     assert!(read("10_counter.rs").lines().count() <= 40);
-    assert!(read("transfers/account.rs").lines().count() <= 60);
+    assert!(read("../src/transfers/account.rs").lines().count() <= 60);
     let orders = read("orders/main.rs");
     let setup = orders.lines().skip_while(|line| !line.starts_with("use "));
     assert!(setup.filter(|line| !line.is_empty()).count() <= 30);

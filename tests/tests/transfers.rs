@@ -1,20 +1,11 @@
 //! Nodes as real processes with durable state, using the accounts of the example `transfers`.
 
-#[path = "../../examples/examples/transfers/account.rs"]
-mod account;
-#[path = "../../examples/examples/transfers/node.rs"]
-mod node;
-#[path = "../../examples/examples/transfers/nodes.rs"]
-mod nodes;
-
 use std::process::Command;
 use std::time::Duration;
 
+use treewarden_examples::transfers::nodes::{self, Nodes};
+use treewarden_examples::transfers::{Outcome, account, node};
 use treewarden_test_support::{TempDir, soak, temp_dir, until_blocking};
-
-use self::nodes::Nodes;
-
-pub(crate) type Outcome<T = ()> = Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
 /// Holds the arguments of a node, whose process is this test binary.
 const NODE: &str = "TREEWARDEN_TEST_NODE";

@@ -5,17 +5,14 @@
 
 mod certificate;
 mod grpc;
-#[path = "../../src/bin/remote/load.rs"]
-mod load;
 mod ractor_node;
-#[path = "../../src/bin/remote/server.rs"]
-mod server;
 
 use std::error::Error;
 use std::time::Duration;
 
 use load::Figure;
 use server::Server;
+use treewarden_workloads::remote::{load, server};
 
 const USAGE: &str =
     "remote-peers measure SYSTEM WORKLOAD BYTES MILLIS; the benchmark `remote` calls this";

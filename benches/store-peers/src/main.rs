@@ -4,15 +4,12 @@
 //! socket.
 
 mod fjall;
-#[path = "../../src/bin/durable/group.rs"]
-mod group;
-#[path = "../../src/bin/durable/load.rs"]
-mod load;
 mod postgres;
 mod redb;
 mod sqlite;
 
 use load::{Job, Outcome};
+use treewarden_workloads::durable::{group, load};
 
 fn main() -> Outcome {
     let args: Vec<String> = std::env::args().skip(1).collect();

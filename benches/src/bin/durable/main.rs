@@ -19,8 +19,6 @@
 //! A run that is interrupted leaves its directory behind, `durable-` and a number.
 
 mod cli;
-mod group;
-mod load;
 mod measure;
 #[path = "../../memory.rs"]
 #[allow(dead_code, reason = "others use the rest")]
@@ -31,6 +29,7 @@ mod systems;
 use std::process::ExitCode;
 
 use cli::Request;
+use treewarden_workloads::durable::{group, load};
 
 fn main() -> ExitCode {
     let request = match cli::parse(std::env::args_os().skip(1)) {

@@ -21,18 +21,17 @@
 //! `least-window` also keeps to the window of links.
 
 mod cli;
-mod load;
 mod measure;
 #[expect(dead_code, reason = "the peak is for other benchmarks")]
 #[path = "../../memory.rs"]
 mod memory;
 mod report;
-mod server;
 mod systems;
 
 use std::process::ExitCode;
 
 use cli::Request;
+use treewarden_workloads::remote::{load, server};
 
 fn main() -> ExitCode {
     let request = match cli::parse(std::env::args_os().skip(1)) {

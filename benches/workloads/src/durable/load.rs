@@ -7,10 +7,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-pub(crate) type Outcome<T = ()> = Result<T, Box<dyn Error + Send + Sync>>;
+pub type Outcome<T = ()> = Result<T, Box<dyn Error + Send + Sync>>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Task {
+pub enum Task {
     /// So many writers append to a journal of their own, and wait for each answer.
     Append,
     /// So many callers ask one persistent actor, which writes an event for each of them.
@@ -24,7 +24,7 @@ pub(crate) enum Task {
 impl Task {
     const ALL: [Self; 4] = [Self::Append, Self::Actor, Self::Load, Self::Read];
 
-    pub(crate) fn name(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         match self {
             Self::Append => "append",
             Self::Actor => "actor",
@@ -36,20 +36,20 @@ impl Task {
 
 /// One measurement, by a process of its own.
 #[derive(Clone, Debug)]
-pub(crate) struct Job {
-    pub(crate) task: Task,
+pub struct Job {
+    pub task: Task,
     /// Writers, callers or events.
-    pub(crate) count: usize,
+    pub count: usize,
     /// The size of an event.
-    pub(crate) bytes: usize,
-    pub(crate) time: Duration,
-    pub(crate) directory: PathBuf,
+    pub bytes: usize,
+    pub time: Duration,
+    pub directory: PathBuf,
 }
 
 impl Job {
     /// As arguments of a program.
     #[allow(dead_code, reason = "only the benchmark itself starts programs")]
-    pub(crate) fn to_args(&self) -> [String; 5] {
+    pub fn to_args(&self) -> [String; 5] {
         [
             self.task.name().to_owned(),
             self.count.to_string(),
@@ -59,7 +59,7 @@ impl Job {
         ]
     }
 
-    pub(crate) fn from_args(args: &[String]) -> Outcome<Self> {
+    pub fn from_args(args: &[String]) -> Outcome<Self> {
         let [task, count, bytes, millis, directory] = args else {
             return Err("a job is: TASK COUNT BYTES MILLIS DIRECTORY".into());
         };
@@ -76,7 +76,7 @@ impl Job {
 
 /// What a figure is about, in the order of the report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Unit {
+pub enum Unit {
     Appends,
     WallTime,
     ProcessorTime,
@@ -93,7 +93,7 @@ impl Unit {
         Self::DiskBytes,
     ];
 
-    pub(crate) fn name(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         match self {
             Self::Appends => "appends/s",
             Self::WallTime => "ms",
@@ -104,10 +104,10 @@ impl Unit {
     }
 }
 
-pub(crate) type Figure = (Unit, f64);
+pub type Figure = (Unit, f64);
 
 /// A line for each figure.
-pub(crate) fn print(figures: &[Figure]) {
+pub fn print(figures: &[Figure]) {
     for (unit, value) in figures {
         println!("{} {value}", unit.name());
     }
@@ -115,14 +115,14 @@ pub(crate) fn print(figures: &[Figure]) {
 
 /// What such a line says.
 #[allow(dead_code, reason = "only the benchmark itself reads them")]
-pub(crate) fn parse(line: &str) -> Option<Figure> {
+pub fn parse(line: &str) -> Option<Figure> {
     let (name, value) = line.split_once(' ')?;
     let unit = Unit::ALL.into_iter().find(|unit| unit.name() == name)?;
     Some((unit, value.parse().ok()?))
 }
 
 /// Bytes that don't compress and differ from event to event, so that no store gains by that, and each event can be recognized.
-pub(crate) struct Payloads {
+pub struct Payloads {
     pool: Vec<u8>,
     bytes: usize,
 }
@@ -130,7 +130,7 @@ pub(crate) struct Payloads {
 impl Payloads {
     const STARTS: u64 = 1 << 20;
 
-    pub(crate) fn of(bytes: usize) -> Self {
+    pub fn of(bytes: usize) -> Self {
         let mut state = 0x9E37_79B9_7F4A_7C15_u64;
         let mut pool = Vec::with_capacity(Self::STARTS as usize + bytes + 8);
         while pool.len() < Self::STARTS as usize + bytes {
@@ -142,21 +142,21 @@ impl Payloads {
         Self { pool, bytes }
     }
 
-    pub(crate) fn get(&self, journal: usize, sequence: u64) -> &[u8] {
+    pub fn get(&self, journal: usize, sequence: u64) -> &[u8] {
         let start = (sequence * 100_003 + journal as u64 * 7_919) % Self::STARTS;
         &self.pool[start as usize..][..self.bytes]
     }
 }
 
 /// Makes sure that the events of journal 0 come back as they were written, all and in order.
-pub(crate) struct Check {
+pub struct Check {
     payloads: Payloads,
     seen: u64,
     is_wrong: bool,
 }
 
 impl Check {
-    pub(crate) fn new(bytes: usize) -> Self {
+    pub fn new(bytes: usize) -> Self {
         Self {
             payloads: Payloads::of(bytes),
             seen: 0,
@@ -164,12 +164,12 @@ impl Check {
         }
     }
 
-    pub(crate) fn see(&mut self, payload: &[u8]) {
+    pub fn see(&mut self, payload: &[u8]) {
         self.seen += 1;
         self.is_wrong |= payload != self.payloads.get(0, self.seen);
     }
 
-    pub(crate) fn end(&self, expected: usize) -> Outcome {
+    pub fn end(&self, expected: usize) -> Outcome {
         match self.seen == expected as u64 && !self.is_wrong {
             true => Ok(()),
             false => Err(format!("{} events came back, or other ones", self.seen).into()),
@@ -177,7 +177,7 @@ impl Check {
     }
 }
 
-pub(crate) fn runtime() -> std::io::Result<tokio::runtime::Runtime> {
+pub fn runtime() -> std::io::Result<tokio::runtime::Runtime> {
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
     runtime.enable_time().build()
 }
@@ -186,7 +186,7 @@ pub(crate) fn runtime() -> std::io::Result<tokio::runtime::Runtime> {
 const WARM_UP: Duration = Duration::from_millis(750);
 
 /// Answered appends per second. `append` gets the number of the writer and the sequence of the event.
-pub(crate) async fn rate<F, Fut>(job: &Job, append: F) -> Outcome<Figure>
+pub async fn rate<F, Fut>(job: &Job, append: F) -> Outcome<Figure>
 where
     F: Fn(usize, u64) -> Fut + Clone + Send + 'static,
     Fut: Future<Output = Outcome> + Send,
@@ -221,7 +221,7 @@ where
 }
 
 /// Time that all threads of a process have spent on a processor. `None` where the kernel keeps no such account.
-pub(crate) fn processor_ms(process: &str) -> Option<f64> {
+pub fn processor_ms(process: &str) -> Option<f64> {
     let threads = fs::read_dir(format!("/proc/{process}/task")).ok()?;
     let run_ns = threads.flatten().filter_map(|thread| {
         let account = fs::read_to_string(thread.path().join("schedstat")).ok()?;
@@ -231,7 +231,7 @@ pub(crate) fn processor_ms(process: &str) -> Option<f64> {
 }
 
 /// Bytes in the files of a directory. What is reserved and still full of zeros doesn't count.
-pub(crate) fn bytes_in(directory: &Path) -> Outcome<u64> {
+pub fn bytes_in(directory: &Path) -> Outcome<u64> {
     let mut bytes = 0;
     for entry in fs::read_dir(directory)? {
         let path = entry?.path();

@@ -11,14 +11,14 @@ use tokio::sync::oneshot;
 use super::load::{self, Check, Figure, Job, Outcome, Payloads, Task, Unit};
 
 #[allow(dead_code, reason = "the plain file has no keys")]
-pub(crate) struct Event {
-    pub(crate) journal: u32,
-    pub(crate) sequence: u64,
-    pub(crate) payload: Vec<u8>,
+pub struct Event {
+    pub journal: u32,
+    pub sequence: u64,
+    pub payload: Vec<u8>,
 }
 
 /// A store that one thread uses.
-pub(crate) trait Database: Sized + Send + 'static {
+pub trait Database: Sized + Send + 'static {
     /// Opens what the job needs: something new, or what was loaded before.
     fn open(job: &Job) -> Outcome<Self>;
 
@@ -43,7 +43,7 @@ pub(crate) trait Database: Sized + Send + 'static {
 /// How many events are written at once when the time doesn't matter.
 const LOADED_AT_ONCE: usize = 1000;
 
-pub(crate) fn measure<D: Database>(job: &Job) -> Outcome<Vec<Figure>> {
+pub fn measure<D: Database>(job: &Job) -> Outcome<Vec<Figure>> {
     match job.task {
         Task::Append => Ok(vec![append::<D>(job)?]),
         Task::Actor => Err("this system has no actors".into()),

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use treewarden::app::{Context, Stored};
 
 /// The initial balance of each account.
-pub(crate) const INITIAL_BALANCE: u64 = 1000;
+pub const INITIAL_BALANCE: u64 = 1000;
 
 #[derive(Clone, Default, Serialize, Deserialize, Stored)]
 #[stored(name = "account", version = 1)]

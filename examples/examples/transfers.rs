@@ -20,20 +20,14 @@
 //! Start reading at `account.rs`, which has the entity, and `node.rs`, which sets up one node.
 //! `nodes.rs` controls the processes, and this file runs the rounds.
 
-mod account;
-mod node;
-mod nodes;
-
 use std::path::PathBuf;
 use std::process::{Command, ExitCode};
 use std::time::Duration;
 
 use lexopt::prelude::*;
 use treewarden_base::random::{Random, fresh_seed};
-
-use self::nodes::Nodes;
-
-pub(crate) type Outcome<T = ()> = Result<T, Box<dyn std::error::Error + Send + Sync>>;
+use treewarden_examples::transfers::nodes::{self, Nodes};
+use treewarden_examples::transfers::{Outcome, account, node};
 
 const HELP: &str = "\
 transfers: moves money between accounts while their nodes are killed, drained and added

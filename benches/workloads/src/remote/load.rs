@@ -5,16 +5,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-pub(crate) const LARGE_BYTES: usize = 64 * 1024 * 1024;
-pub(crate) const ASK_BYTES: usize = 16;
+pub const LARGE_BYTES: usize = 64 * 1024 * 1024;
+pub const ASK_BYTES: usize = 16;
 
 /// Into how many turns the asks with and without something beside them are cut, so that a machine that becomes slower does so for both.
 const TURNS: u32 = 4;
 
-pub(crate) type Fut<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
+pub type Fut<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
 /// One end of a connection to the server.
-pub(crate) trait Client: Send + Sync {
+pub trait Client: Send + Sync {
     /// Sends so many messages of so many bytes, and resolves when the server has handled all.
     fn tell_all(&self, bytes: usize, count: u64) -> Fut<'_, ()>;
     /// One round trip with so many bytes each way.
@@ -35,7 +35,7 @@ pub(crate) trait Client: Send + Sync {
 
 /// What was measured once.
 #[derive(Debug)]
-pub(crate) enum Figure {
+pub enum Figure {
     /// Messages for each second.
     Rate(f64),
     /// A round trip, in microseconds.
@@ -49,7 +49,7 @@ pub(crate) enum Figure {
 }
 
 /// Puts one workload on a connection, from tasks of the runtime: that is where users of any of the systems are.
-pub(crate) async fn measure(
+pub async fn measure(
     client: &Arc<dyn Client>,
     workload: &str,
     bytes: usize,

@@ -13,7 +13,7 @@ use treewarden_base::sync::MutexExt;
 use super::Outcome;
 
 /// The first three nodes are the Raft voters.
-pub(crate) const NAMES: [&str; 5] = ["a", "b", "c", "d", "e"];
+pub const NAMES: [&str; 5] = ["a", "b", "c", "d", "e"];
 /// The timeout of every wait.
 const TIMEOUT: Duration = Duration::from_secs(300);
 /// The number of log lines of each node that are printed after a timeout.
@@ -26,7 +26,8 @@ struct Running {
     addr: String,
 }
 
-pub(crate) struct Nodes {
+/// The node processes of one cluster.
+pub struct Nodes {
     /// Creates the command for a node from its arguments.
     program: fn(&[String]) -> Outcome<Command>,
     running: BTreeMap<&'static str, Running>,
@@ -37,7 +38,8 @@ pub(crate) struct Nodes {
 }
 
 impl Nodes {
-    pub(crate) fn new(
+    /// Creates a cluster without nodes. `program` builds the command that starts a node.
+    pub fn new(
         program: fn(&[String]) -> Outcome<Command>,
         parent: &Path,
         accounts: u64,
@@ -53,7 +55,8 @@ impl Nodes {
         })
     }
 
-    pub(crate) fn start(&mut self, name: &'static str) -> Outcome {
+    /// Starts the process of a node.
+    pub fn start(&mut self, name: &'static str) -> Outcome {
         let directory = self.directory.display().to_string();
         let mut args = vec![name.to_owned(), directory, self.accounts.to_string()];
         args.extend(self.running.values().map(|other| other.addr.clone()));
@@ -84,7 +87,7 @@ impl Nodes {
     }
 
     /// Waits until every node sees that all nodes own ranges and that no range is moving.
-    pub(crate) fn wait_for_all(&mut self) -> Outcome {
+    pub fn wait_for_all(&mut self) -> Outcome {
         let (begun, all) = (Instant::now(), self.running.len().to_string());
         let names: Vec<_> = self.running.keys().copied().collect();
         for name in names {
@@ -118,7 +121,7 @@ impl Nodes {
     }
 
     /// Waits until every volume has all its replicas.
-    pub(crate) fn wait_for_replicas(&mut self) -> Outcome {
+    pub fn wait_for_replicas(&mut self) -> Outcome {
         let begun = Instant::now();
         let first = *self.running.keys().next().ok_or("no node is running")?;
         while self.node(first)?.ask("degraded", "degraded")? != "0" {
@@ -130,14 +133,16 @@ impl Nodes {
         Ok(())
     }
 
-    pub(crate) fn kill(&mut self, name: &str) -> Outcome {
+    /// Kills the process of a node.
+    pub fn kill(&mut self, name: &str) -> Outcome {
         let mut running = self.running.remove(name).ok_or("the node is not running")?;
         running.child.kill()?;
         running.child.wait()?;
         Ok(())
     }
 
-    pub(crate) fn drain(&mut self, name: &str) -> Outcome {
+    /// Drains a node, and waits for its process to exit.
+    pub fn drain(&mut self, name: &str) -> Outcome {
         let mut running = self.running.remove(name).ok_or("the node is not running")?;
         running.send("drain")?;
         match running.child.wait()?.success() {
@@ -149,7 +154,7 @@ impl Nodes {
     /// Pauses one node, partitions another, and kills a third and deletes its replicas. The faults
     /// end after `lasts`. If a majority of the voters is left, they also last until the failover is
     /// complete.
-    pub(crate) fn storm(&mut self, struck: [&'static str; 3], lasts: Duration) -> Outcome {
+    pub fn storm(&mut self, struck: [&'static str; 3], lasts: Duration) -> Outcome {
         let [paused, cut, lost] = struck;
         let addrs: Vec<_> = self
             .running
@@ -193,7 +198,7 @@ impl Nodes {
     }
 
     /// Kills all nodes, and starts them again.
-    pub(crate) fn black_out(&mut self) -> Outcome {
+    pub fn black_out(&mut self) -> Outcome {
         let names: Vec<_> = self.running.keys().copied().collect();
         names.iter().try_for_each(|name| self.kill(name))?;
         names.iter().try_for_each(|name| self.start(name))
@@ -201,7 +206,7 @@ impl Nodes {
 
     /// Returns the number of confirmed transfers. It fails if one is missing from its journal, or
     /// if an account has used a number twice, which means that it had two histories.
-    pub(crate) fn check_receipts(&mut self) -> Outcome<usize> {
+    pub fn check_receipts(&mut self) -> Outcome<usize> {
         let mut given: BTreeMap<String, BTreeSet<u64>> = BTreeMap::new();
         let receipts = self.receipts.locked().clone();
         for (account, number) in receipts
@@ -231,7 +236,7 @@ impl Nodes {
     }
 
     /// Returns the longest wait of a customer since the last call, in milliseconds.
-    pub(crate) fn slowest(&mut self) -> Outcome<u64> {
+    pub fn slowest(&mut self) -> Outcome<u64> {
         let mut slowest = 0;
         for running in self.running.values_mut() {
             slowest = slowest.max(running.ask("slowest", "slowest")?.parse()?);
@@ -241,14 +246,15 @@ impl Nodes {
 
     /// Starts transfers on the nodes that run none yet. `rate` is the total per second for five
     /// nodes.
-    pub(crate) fn start_transfers(&mut self, rate: u32) -> Outcome {
+    pub fn start_transfers(&mut self, rate: u32) -> Outcome {
         for running in self.running.values_mut() {
             running.send(&format!("pay {}", rate / NAMES.len() as u32))?;
         }
         Ok(())
     }
 
-    pub(crate) fn stop_transfers(&mut self) -> Outcome {
+    /// Stops the transfers on all nodes.
+    pub fn stop_transfers(&mut self) -> Outcome {
         for running in self.running.values_mut() {
             running.ask("stop", "stopped")?;
         }
@@ -257,7 +263,7 @@ impl Nodes {
 
     /// Waits until no money is in flight, and returns the total balance and the number of
     /// transfers.
-    pub(crate) fn total(&mut self) -> Outcome<(u64, u64)> {
+    pub fn total(&mut self) -> Outcome<(u64, u64)> {
         let (begun, mut before) = (Instant::now(), None);
         loop {
             let sums = self.count()?;

@@ -33,7 +33,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Runs a node until it is drained or its standard input ends, which happens when the parent
 /// process exits. The arguments are `NAME DIRECTORY ACCOUNTS [SEED]...`.
-pub(crate) fn run(args: &[String], session: Option<Duration>) -> Outcome {
+pub fn run(args: &[String], session: Option<Duration>) -> Outcome {
     let [name, directory, accounts, seeds @ ..] = args else {
         return Err("usage of a node: NAME DIRECTORY ACCOUNTS [SEED]...".into());
     };

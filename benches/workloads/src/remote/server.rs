@@ -5,15 +5,15 @@ use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
 
 /// A server process. It ends with this.
-pub(crate) struct Server {
+pub struct Server {
     process: Child,
     /// What it said of itself.
-    pub(crate) hello: String,
+    pub hello: String,
 }
 
 impl Server {
     /// Starts this program with `args`, and waits for its first line.
-    pub(crate) fn start(args: &[&str]) -> Result<Self, Box<dyn Error>> {
+    pub fn start(args: &[&str]) -> Result<Self, Box<dyn Error>> {
         let mut process = Command::new(std::env::current_exe()?)
             .args(args)
             .stdin(Stdio::piped())
@@ -37,7 +37,7 @@ impl Drop for Server {
 }
 
 /// Where both sides run: two workers each, whatever the machine has, unless tokio's own variable says otherwise.
-pub(crate) fn runtime() -> std::io::Result<tokio::runtime::Runtime> {
+pub fn runtime() -> std::io::Result<tokio::runtime::Runtime> {
     let mut builder = tokio::runtime::Builder::new_multi_thread();
     if std::env::var_os("TOKIO_WORKER_THREADS").is_none() {
         builder.worker_threads(2);
@@ -46,7 +46,7 @@ pub(crate) fn runtime() -> std::io::Result<tokio::runtime::Runtime> {
 }
 
 /// Resolves when the standard input has ended: the one who started this process is gone.
-pub(crate) async fn until_the_input_ends() {
+pub async fn until_the_input_ends() {
     let _ =
         tokio::task::spawn_blocking(|| std::io::copy(&mut std::io::stdin(), &mut std::io::sink()))
             .await;
