@@ -6,9 +6,10 @@
 //! Its strategy decides which siblings are restarted too. If children fail too often, the supervisor gives up and fails
 //! itself, and the supervisor above it decides what happens next.
 //!
-//! Children can be actors, tasks, plain futures, blocking functions, other supervisors, and anything that implements
-//! [`ChildKind`]. They can [use each other](Child::using), and [wait](Child::waits_for) for what they need. In a program that exists,
-//! [`Tree::spawn`] takes the place of `tokio::spawn`.
+//! Children can be actors, tasks, plain futures, blocking functions, other supervisors, and
+//! anything that implements [`ChildKind`]. They can [use each other](Child::using), and
+//! [wait](Child::waits_for) for what they need. In an existing program, [`Tree::spawn`] takes the
+//! place of `tokio::spawn`.
 //!
 //! ```
 //! use std::time::Duration;
@@ -62,7 +63,7 @@
 //! | references | stay valid when the actor or the supervisors above it restart |
 //! | messages | a child that failed keeps its queued messages; siblings restarted with it lose theirs to the dead letters. You can change both |
 //! | limits | never more restarts than the [intensity](Supervisor::intensity) allows |
-//! | shutdown | takes priority over everything, even a start that hangs; [reports](ShutdownReport) who did not stop in time |
+//! | shutdown | takes priority over everything, even a start that hangs; [reports](ShutdownReport) the children that did not stop in time |
 //! | handles | dropping a [`Tree`] stops nothing; [`System::shutdown`](treewarden_runtime::System::shutdown) stops its trees |
 //! | runtime | when the tokio runtime is dropped, everything in it is dropped; [`Tree::wait`] then returns `Killed` |
 //!
@@ -93,7 +94,7 @@
 //! | `process` | OS processes as children (Unix) |
 //! | `config` | [settings](crate::config) of a program and its tree, from TOML and the environment |
 //! | `ractor` | actors of the ractor crate as children |
-//! | `unstable-machines` | the pure machine as public items, for tests. It may change with any version |
+//! | `unstable-machines` | the sans-I/O state machine as public items, for tests. It may change with any version |
 
 #![forbid(unsafe_code)]
 // A struct with public fields can grow only if nobody can write it as a literal.

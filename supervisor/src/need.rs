@@ -15,7 +15,8 @@ const PROBE_TIME_MAX: Duration = Duration::from_secs(10);
 
 type Probe = dyn Fn() -> Pin<Box<dyn Future<Output = bool> + Send>> + Send + Sync;
 
-/// Something without which a child cannot run: a sibling, or whatever a function can look for. See [`Child::waits_for`](crate::Child::waits_for).
+/// A dependency of a child: a sibling, or a condition that a probe checks. See
+/// [`Child::waits_for`](crate::Child::waits_for).
 ///
 /// For a breaker there is `treewarden::protection::need`.
 #[derive(Clone)]
@@ -26,7 +27,8 @@ pub struct Need {
 }
 
 impl Need {
-    /// A sibling that starts before the child. It is there while it runs. An id says the same: `waits_for("database")`.
+    /// A sibling that starts before the child. It is available while it runs. A plain ID is
+    /// equivalent: `waits_for("database")`.
     pub fn child(id: impl Into<Arc<str>>) -> Self {
         Need {
             name: id.into(),
@@ -34,7 +36,8 @@ impl Need {
         }
     }
 
-    /// Something that `probe` looks for. It is there if that says so within ten seconds. `name` is shown to people.
+    /// Creates a dependency that is available if `probe` returns true within ten seconds. `name`
+    /// identifies it to operators.
     ///
     /// ```
     /// use tokio::net::TcpStream;

@@ -162,7 +162,7 @@ pub(crate) fn actors_by_number<M: Send + 'static>(
         .collect()
 }
 
-/// Partitions that run. Cheap to clone; clones are the same partitions.
+/// A handle to running partitions. Cheap to clone; clones are the same partitions.
 pub struct Partitions<M> {
     inner: Arc<Inner<M>>,
 }

@@ -81,8 +81,11 @@ impl ShutdownPlan {
         self
     }
 
-    /// Something to be done in the present phase, dropped at its deadline. If it panics it was not done, and the plan goes on. Before the first phase: in a phase of its own without a name, and
-    /// with all the time that it needs.
+    /// Adds an action to the current phase. It is dropped at the phase's deadline. If it panics, it
+    /// counts as unfinished and the plan continues.
+    ///
+    /// An action that is added before the first phase runs in a separate, unnamed phase without a
+    /// deadline.
     pub fn action(
         self,
         name: impl Into<Arc<str>>,
@@ -91,9 +94,12 @@ impl ShutdownPlan {
         self.step(name.into(), Step::Action(Box::pin(action)))
     }
 
-    /// A child of the tree, by the ids that lead to it, to be stopped in the present phase, as its specification says. The order to stop has
-    /// been given when the phase is over, even if the child has not ended by then; the shutdown of the tree waits for it. One that does not
-    /// run is stopped already. One that the tree does not know is [reported](PhaseReport::not_found).
+    /// Stops a child in the current phase, according to its specification. The child is named by
+    /// its path of IDs.
+    ///
+    /// By the end of the phase the stop has been requested, even if the child has not exited; the
+    /// shutdown of the tree waits for it. A child that is not running counts as stopped. An unknown
+    /// child is [reported](PhaseReport::not_found).
     pub fn child(self, path: impl Into<Arc<str>>) -> Self {
         self.step(path.into(), Step::Child)
     }
@@ -108,11 +114,13 @@ impl ShutdownPlan {
         self
     }
 
-    /// Goes through the phases, and then shuts down the tree, which has the deadlines of its children.
+    /// Runs the phases, and then shuts down the tree with the deadlines of its children.
     ///
-    /// If the tree has ended already the phases are gone through all the same, because actions may concern other things than it.
+    /// The phases run even if the tree has already exited, because their actions may affect other
+    /// things.
     ///
-    /// Not cancel safe: when it is dropped, what is under way is dropped and the rest is not begun.
+    /// This method is not cancel safe. Dropping the future cancels the current actions and skips
+    /// the rest.
     pub async fn run(self, tree: &Tree) -> PlanReport {
         let mut phases = Vec::new();
         for phase in self.phases {
@@ -211,7 +219,7 @@ impl fmt::Debug for ShutdownPlan {
     }
 }
 
-/// How a plan went.
+/// The result of a shutdown plan.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct PlanReport {
@@ -221,15 +229,15 @@ pub struct PlanReport {
     pub tree: ShutdownReport,
 }
 
-/// How a phase went.
+/// The result of one phase.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PhaseReport {
-    /// Which.
+    /// The name of the phase.
     pub name: Arc<str>,
     /// How long it took.
     pub took: Duration,
-    /// What was not done at its deadline, or panicked, in the order of the plan.
+    /// The steps that missed the deadline or panicked, in the order of the plan.
     pub unfinished: Vec<Arc<str>>,
     /// The children that the tree does not know: the plan or the tree has changed, or there is a typo. A temporary child that has ended is
     /// not known either.

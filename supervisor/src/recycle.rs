@@ -9,8 +9,9 @@ const AGE_MIN: Duration = Duration::from_secs(1);
 
 type Measure = dyn Fn() -> u64 + Send + Sync;
 
-/// When a child gets a new incarnation though it has not failed: for state that grows, connections that grow stale, libraries that leak. What is said first is
-/// reached first counts. See [`Child::recycle`](crate::Child::recycle).
+/// The policy for restarting a healthy child periodically, to limit growing state, stale
+/// connections or leaks. The first limit that is reached applies. See
+/// [`Child::recycle`](crate::Child::recycle).
 ///
 /// ```
 /// use std::time::Duration;
@@ -37,7 +38,7 @@ pub(crate) enum Memory {
 }
 
 impl Recycle {
-    /// Never, until something is added.
+    /// Creates a policy without limits, which never recycles.
     pub fn new() -> Self {
         Self::default()
     }
@@ -48,14 +49,16 @@ impl Recycle {
         self
     }
 
-    /// After so many messages, for actors. They are looked at once a second, so it can be some more.
+    /// Recycles an actor after this many messages. The count is checked once a second, so it can be
+    /// exceeded.
     pub fn messages(mut self, messages: u64) -> Self {
         self.messages = Some(messages.max(1));
         self
     }
 
-    /// When `measure` returns more than this, asked once a second. It must not block. Rust does not know how much memory an actor holds, but the actor may:
-    /// let it write the size of its cache into an atomic that both have.
+    /// Recycles the child when `measure` returns more than this. The function is called once a
+    /// second. It must not block. Rust does not know how much memory an actor holds, but the actor
+    /// may: let it write the size of its cache into a shared atomic.
     pub fn memory(
         mut self,
         bytes_max: u64,
@@ -65,7 +68,8 @@ impl Recycle {
         self
     }
 
-    /// When the process of a [`Child::process`](crate::Child::process) holds more memory than this (its resident set, on Linux), looked at once a second.
+    /// Recycles a [`Child::process`](crate::Child::process) when its memory (the resident set, on
+    /// Linux) exceeds this limit. It is checked once a second.
     #[cfg(all(unix, feature = "process"))]
     pub fn process_memory(mut self, bytes_max: u64) -> Self {
         self.memory = Some((bytes_max, Memory::Own));

@@ -8,7 +8,7 @@ use treewarden_runtime::{ExitReason, Suspect};
 
 use crate::machine::{Exceeded, Mark, Report};
 
-/// Something that happened to a child of a tree.
+/// A lifecycle event of a child in a tree.
 #[derive(Clone, Debug)]
 #[allow(clippy::exhaustive_structs, reason = "released with public fields")]
 pub struct TreeEvent {
@@ -104,11 +104,11 @@ pub struct Stall {
     pub reason: Option<ExitReason>,
 }
 
-/// How the shutdown of a tree went.
+/// The result of a tree's shutdown.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct ShutdownReport {
-    /// Why the tree ended. `Shutdown`, unless it had come to an end of its own before.
+    /// Why the tree ended. `Shutdown`, unless it had already exited for another reason.
     pub reason: ExitReason,
     /// How long the shutdown took.
     pub took: Duration,
@@ -116,7 +116,8 @@ pub struct ShutdownReport {
     pub stalled: Vec<Stall>,
     /// The children that ended for another reason than having been stopped, with that reason.
     pub ended_badly: Vec<(Arc<str>, ExitReason)>,
-    /// The children over which a supervisor gave up, with the limit that was exceeded: why the tree ended, unless it was told to.
+    /// The children that made a supervisor give up, each with the exceeded limit. They explain an
+    /// exit of the tree that was not requested.
     pub gave_up: Vec<(Arc<str>, Exceeded)>,
 }
 

@@ -31,7 +31,8 @@ pub(crate) fn begins(tree: &Tree) {
     let _ = BEGUN.try_with(|begun| begun.locked().push(tree.clone()));
 }
 
-/// Runs a program that is a tree, from its start to its exit code. `start` starts the tree, and whatever belongs to it.
+/// Runs a supervision tree as the whole program, and returns the exit code. `start` starts the
+/// tree, and whatever belongs to it.
 ///
 /// ```no_run
 /// use std::process::ExitCode;
@@ -52,13 +53,14 @@ pub(crate) fn begins(tree: &Tree) {
 /// | what happens | what follows | exit code |
 /// |---|---|---|
 /// | `start` fails | what had been started is stopped | 2 if a setting or specification is wrong, or the failure is [permanent](Failure::permanent); else 1, and another start may help |
-/// | `SIGTERM` or Ctrl-C | all trees that `start` has started are stopped, the last one first. A start that is under way is given up | 0 |
-/// | another signal meanwhile | all is killed | 1 |
-/// | the tree ends by itself | | 0 if it has ended in order, else 1 |
+/// | `SIGTERM` or Ctrl-C | all trees that `start` has started are stopped, the last one first. A start in progress is cancelled | 0 |
+/// | another signal during the shutdown | everything is killed | 1 |
+/// | the tree ends by itself | | 0 if the exit was orderly, else 1 |
 ///
-/// Why the program ends is said on standard error. A `start` that returns `Ok(None)` has nothing to run: the exit code is 0.
+/// The reason for the exit is written to standard error. A `start` that returns `Ok(None)` has
+/// nothing to run: the exit code is 0.
 ///
-/// What is said of signals at [`terminated`](crate::terminated) holds here, too.
+/// Signals are handled as described for [`terminated`](crate::terminated).
 ///
 /// # Panics
 ///

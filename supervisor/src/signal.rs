@@ -4,7 +4,7 @@ use std::io;
 
 use crate::program;
 
-/// Which signal came.
+/// The signal that was received.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Signal {
     /// Ctrl-C at a terminal (`SIGINT`).
@@ -34,14 +34,14 @@ pub enum Signal {
 /// # }
 /// ```
 ///
-/// A kill lands at the next await; code that blocks its thread is waited for even so, unless the
-/// program ends with `std::process::exit`.
+/// A kill takes effect at the next await; code that blocks its thread is waited for even so, unless
+/// the program ends with `std::process::exit`.
 ///
 /// From the first signal on, the children of all trees count as ending with the program: one that
-/// ends in order by itself (an OS process also by `SIGTERM`) is not restarted, even if it is
+/// exits normally on its own (an OS process also by `SIGTERM`) is not restarted, even if it is
 /// permanent. So a server among the children may wait for the same signal, and a service manager
-/// may send it to all processes of a service. One that crashes is restarted as ever: what still
-/// drains may need it.
+/// may send it to all processes of a service. One that crashes is restarted as usual, because
+/// children that are still draining may need it.
 ///
 /// If this process was started with the signals ignored or blocked, that is undone.
 ///

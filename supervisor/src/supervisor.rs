@@ -172,8 +172,9 @@ impl Supervisor {
         crate::tree::start(self, system).await
     }
 
-    /// [`start`](Self::start) that does not wait until the children have started, so that the tree can be stopped
-    /// meanwhile. If a child fails to start, the tree ends: [`Tree::wait`] tells.
+    /// Like [`start`](Self::start), but does not wait for the children to start, so the tree can be
+    /// stopped in the meantime. If a child fails to start, the tree exits, and [`Tree::wait`]
+    /// returns the reason.
     ///
     /// # Errors
     ///

@@ -126,7 +126,7 @@ impl Tree {
     ///
     /// # Errors
     ///
-    /// If there is no such child, or it is no supervisor.
+    /// If there is no such child, or it is not a supervisor.
     pub fn supervisor(&self, path: &str) -> Result<Tree, LookupError> {
         let found = self
             .cell
@@ -245,7 +245,7 @@ impl Tree {
         }
     }
 
-    /// How many children of which sort there are.
+    /// Returns the number of children of each type.
     ///
     /// # Errors
     ///
@@ -282,8 +282,10 @@ impl Tree {
         self.cell.log.subscribe()
     }
 
-    /// The tree as it is now. Its supervisors are read in slices and go on meanwhile: a child that is there the whole time is in it, one
-    /// that comes or goes at most once.
+    /// Returns a snapshot of the tree.
+    ///
+    /// Its supervisors are read in slices and keep running. A child that exists throughout is
+    /// included, and one that is added or removed in the meantime is included at most once.
     #[must_use]
     pub fn inspect(&self) -> TreeSnapshot {
         Inspect::inspect(&*self.cell)
@@ -371,7 +373,7 @@ impl ChildHandle {
     ///
     /// # Errors
     ///
-    /// If it is gone, is no actor, or takes messages of another type.
+    /// If it is gone, is not an actor, or takes messages of another type.
     pub fn actor<M: Send + 'static>(&self) -> Result<ActorRef<M>, LookupError> {
         let found = self
             .cell

@@ -1,4 +1,4 @@
-//! Requests and answers. If an actor does not answer, the client gets a 503, 504, 502 or 500: `AskError` knows which.
+//! The HTTP API. If an ask fails, its `AskError` becomes a 503, 504, 502 or 500 response.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use treewarden::{http::RequestLayer, prelude::*};
 
 use crate::stock::{Amounts, NotSold, StockClient, StockMsg};
 
-/// How long a request may take. Whatever is asked for it has what is left of that.
+/// The deadline of a request. Each ask inherits the remaining time.
 const REQUEST_TIME_MAX: Duration = Duration::from_secs(5);
 
 pub fn routes(stock: ActorRef<StockMsg>) -> Router {

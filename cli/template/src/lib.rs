@@ -1,11 +1,11 @@
-//! A service on Treewarden that sells what is in its stock.
+//! A Treewarden service that sells items from a stock.
 //!
 //! | file | subject |
 //! |---|---|
-//! | `lib` | what can be set, and the tree |
-//! | `stock` | the actor that has the stock |
-//! | `http` | requests and answers |
-//! | `main` | the process: its arguments, its log, its end |
+//! | `lib` | the configuration and the supervision tree |
+//! | `stock` | the actor that owns the stock |
+//! | `http` | the HTTP API |
+//! | `main` | arguments, logging and shutdown |
 
 pub mod http;
 pub mod stock;
@@ -19,21 +19,22 @@ use treewarden::{
     prelude::*,
 };
 
-/// In logs, metrics, and the paths of the tree.
+/// The name of the service in logs, metrics and actor paths.
 pub const NAME: &str = env!("CARGO_PKG_NAME");
 
-/// What can be set, beside the limits of the tree: see `settings.toml`.
+/// The configuration of the service, in addition to that of its tree. See `settings.toml`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Settings {
-    /// Where requests come in.
+    /// The address of the HTTP server.
     pub listen: SocketAddr,
-    /// Where metrics and health are asked for. The page for people is at the next port, on this machine alone.
+    /// The address of the metrics and health probes. The dashboard uses the next port, on loopback.
     pub operate: SocketAddr,
-    /// How long it goes on serving after SIGTERM: longer than a load balancer takes to notice.
+    /// How long the server keeps serving after SIGTERM. A load balancer must notice within this
+    /// time.
     #[serde(with = "config::time")]
     pub notice: Duration,
-    /// What is logged.
+    /// The log level filter.
     pub log: String,
 }
 
@@ -48,7 +49,8 @@ impl Default for Settings {
     }
 }
 
-/// Children start in this order, and stop in reverse: the server leaves first, without breaking a connection.
+/// Children start in this order, and stop in reverse: the server stops first, without breaking a
+/// connection.
 pub fn tree(config: &Config<Settings>, system: &System) -> Supervisor {
     let edge = Operate::attach(system).edge(NAME).notice(config.notice);
     let server = edge.using("stock");

@@ -1,5 +1,6 @@
-//! `my-service [--show] [FILE]`: serves until SIGTERM or Ctrl-C. FILE has settings, as `settings.toml`; variables of the environment count before it.
-//! `--show` prints all settings, and starts nothing.
+//! `my-service [--show] [FILE]`: serves until SIGTERM or Ctrl-C. FILE is a configuration file like
+//! `settings.toml`; environment variables override it. `--show` prints all settings, and starts
+//! nothing.
 
 use std::process::ExitCode;
 

@@ -1,10 +1,10 @@
-//! The actor that has the stock. It handles one message at a time, so nothing is sold twice.
+//! The actor that owns the stock. It handles one message at a time, so nothing is sold twice.
 
 use std::collections::BTreeMap;
 
 use treewarden::prelude::*;
 
-/// How many there are of each.
+/// The number of units of each item.
 pub type Amounts = BTreeMap<String, u32>;
 
 /// Why nothing was sold.
@@ -14,16 +14,17 @@ pub enum NotSold {
     SoldOut,
 }
 
-/// Its state outlives a crash of the actor. What must outlive the process belongs in a database or a store.
+/// Returns the child. Its state survives a crash of the actor. Data that must survive the process
+/// belongs in a database or a store.
 pub struct Stock(Kept<Amounts>);
 
 pub fn child() -> Child {
     let amounts = [("cup", 20), ("pot", 3), ("tea", 100)];
     let amounts = amounts.map(|(item, amount)| (item.to_owned(), amount));
     Child::keeping("stock", Amounts::from(amounts), Stock)
-        // Whoever finds it full is answered at once, with 503.
+        // If the mailbox is full, the client gets a 503 immediately.
         .mailbox(Mailbox::bounded(1024).overflow(Overflow::Refuse))
-        // What it has taken is handled before it stops.
+        // Queued messages are handled before the actor stops.
         .drain(true)
 }
 
@@ -34,7 +35,7 @@ impl Stock {
         self.0.clone()
     }
 
-    /// Sells one, and says how many are left.
+    /// Sells one unit, and returns how many are left.
     #[ask]
     pub fn sell(&mut self, item: String) -> Result<u32, NotSold> {
         let amount = self.0.get_mut(&item).ok_or(NotSold::Unknown)?;

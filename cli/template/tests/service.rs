@@ -1,4 +1,4 @@
-//! What the service promises.
+//! Tests of the service's behavior.
 
 use std::{sync::mpsc, time::Duration};
 

@@ -95,7 +95,8 @@ pub struct Pace {
 }
 
 impl Default for Pace {
-    /// Two seconds to settle, 16 starts at once, a minute to start, ten seconds to be seen, one second after the first failure.
+    /// Settles for two seconds, and allows 16 concurrent starts of up to a minute each. A result
+    /// has ten seconds to become visible, and the first backoff is one second.
     fn default() -> Self {
         Self {
             settling: Duration::from_secs(2),

@@ -328,7 +328,7 @@ impl<M> Hash for RemoteRef<M> {
     }
 }
 
-/// So that it is told things like a local actor, through a [`Recipient`].
+/// Lets a [`Recipient`] send to a remote actor as to a local one.
 impl<T: Send + 'static, M: RemoteMessage + From<T>> Deliver<T> for RemoteRef<M> {
     fn try_deliver(&self, message: T) -> Result<(), TellError<()>> {
         self.try_tell(M::from(message))

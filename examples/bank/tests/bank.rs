@@ -1,4 +1,4 @@
-//! The bank as a person uses it.
+//! Tests of the bank's command line.
 
 use std::process::{Command, Output};
 
@@ -13,7 +13,7 @@ impl Data {
         bank.output().expect("it starts")
     }
 
-    /// What it prints when all is well.
+    /// Returns the output of a successful command.
     fn ok(&self, arguments: &[&str]) -> String {
         let output = self.run(arguments);
         let errors = String::from_utf8_lossy(&output.stderr);
@@ -21,7 +21,7 @@ impl Data {
         String::from_utf8(output.stdout).expect("it is text")
     }
 
-    /// What it says when the request makes no sense.
+    /// Returns the error message for an invalid request.
     fn refused(&self, arguments: &[&str]) -> String {
         let output = self.run(arguments);
         assert_eq!(output.status.code(), Some(2), "{arguments:?}");

@@ -11,7 +11,7 @@ use std::{
 use treewarden::chaos::Experiment;
 use treewarden_test_support::{TempDir, free_port, soak, temp_dir};
 
-/// So many times as short.
+/// The factor by which durations are shortened.
 const FAST: u32 = 10;
 
 /// The shop, which ends with its test.
@@ -37,7 +37,7 @@ impl Shop {
             said.any(|line| line.contains("the shop is open")),
             "it ended"
         );
-        // The rest has to be read by somebody.
+        // Drain the remaining output of the process.
         std::thread::spawn(move || said.for_each(drop));
         let pages = ports.map(|port| format!("127.0.0.1:{port}"));
         Self {

@@ -1,4 +1,4 @@
-//! Promises that need a clock of their own, or a part of the shop that fails when it is told to.
+//! Tests that need a paused clock, or an injected failure in a component of the shop.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -52,7 +52,8 @@ async fn a_bank_that_fails_once_is_asked_again_and_one_that_is_down_soon_not_at_
     with_tea(&shop, 1).await;
     bank.set_down(true);
     let paying = tokio::spawn(checkout(shop.clone(), 1));
-    // No time passes while somebody is at work: it has been refused by then, and the retry waits.
+    // The paused clock advances only when all tasks are idle. By then the call has been refused,
+    // and its retry is waiting.
     for _ in 0..200 {
         tokio::task::yield_now().await;
     }
@@ -78,7 +79,7 @@ async fn a_bank_that_fails_once_is_asked_again_and_one_that_is_down_soon_not_at_
     tree.shutdown().await;
 }
 
-/// Stands before the catalogue, and takes nothing more after an order until it is let go on.
+/// A proxy for the catalogue, which stops taking messages after an order until it is resumed.
 struct Busy {
     catalogue: ActorRef<CatalogueMsg>,
     goes_on: Arc<Semaphore>,

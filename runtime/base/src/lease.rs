@@ -29,13 +29,14 @@ impl fmt::Display for Token {
     }
 }
 
-/// Why there is no lease.
+/// The reason why a lease request failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum LeaseError {
     /// Another owner holds the lease. Retry later.
     Held,
-    /// There was no answer, and the lease may have been granted. Ask again as the same owner: if it was, that gives the same token.
+    /// There was no response, and the lease may have been granted. Retry as the same owner, which
+    /// returns the same token in that case.
     Unknown {
         /// What happened.
         why: String,
@@ -61,7 +62,7 @@ impl fmt::Display for LeaseError {
 
 impl std::error::Error for LeaseError {}
 
-/// An answer that is still to come.
+/// The future of a lease request.
 pub type LeaseFuture<'l, T> = Pin<Box<dyn Future<Output = Result<T, LeaseError>> + Send + 'l>>;
 
 /// Grants leases.

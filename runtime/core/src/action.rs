@@ -14,18 +14,18 @@ use treewarden_base::sync::MutexExt;
 
 use crate::Failure;
 
-/// What comes of an action: what was done, in words.
+/// The future of an action, which resolves to a description of the result.
 pub type Acting = Pin<Box<dyn Future<Output = Result<String, Failure>> + Send>>;
 
 type Act = dyn Fn(ActionOrder) -> Acting + Send + Sync;
 
-/// Who wants something done, and with which value.
+/// An operator's request to run an action.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct ActionOrder {
-    /// Who, for those who read about it later.
+    /// The operator's name, for the event log.
     pub by: String,
-    /// What was entered for [`Action::input`]; empty without one.
+    /// The value entered for [`Action::input`]. It is empty if the action takes none.
     pub value: String,
 }
 
@@ -38,17 +38,17 @@ impl ActionOrder {
         }
     }
 
-    /// The same with a value.
+    /// Sets the value.
     pub fn value(mut self, value: impl Into<String>) -> Self {
         self.value = value.into();
         self
     }
 
-    /// The value as a whole number between two bounds.
+    /// Parses the value as an integer between two bounds.
     ///
     /// # Errors
     ///
-    /// It is none, or lies beyond a bound. The error names both.
+    /// Fails if the value is not an integer or is out of bounds. The error names both bounds.
     pub fn number(&self, min: u64, max: u64) -> Result<u64, Failure> {
         let number = self.value.trim().parse::<u64>().ok();
         number
@@ -66,19 +66,20 @@ impl ActionOrder {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ActionInput {
-    /// What it is, with its bounds: `workers, from 1 to 64`.
+    /// A description of the value and its bounds, such as `workers, from 1 to 64`.
     pub label: String,
-    /// What it is now.
+    /// The current value.
     pub now: String,
 }
 
-/// One thing that can be done to one part of a system at this moment.
+/// An operator action that is currently available for one component of a system.
 #[derive(Clone)]
 #[non_exhaustive]
 pub struct Action {
-    /// To whom, as in [events](crate::SystemEvent::path): the path of a child, `node`, `member/b`, `breaker/card provider`.
+    /// The target, named as in [events](crate::SystemEvent::path): the path of a child, `node`,
+    /// `member/b`, `breaker/card provider`.
     pub path: Arc<str>,
-    /// What, in one word: `resize`.
+    /// The one-word name of the action, such as `resize`.
     pub verb: &'static str,
     /// A sentence that tells the confirming operator what the action will and will not do.
     pub effect: String,
@@ -90,7 +91,10 @@ pub struct Action {
 }
 
 impl Action {
-    /// Something that can be done. `act` may be dropped before it is through, so it leaves to a task what has to be done as a whole.
+    /// Creates an action.
+    ///
+    /// The future of `act` may be dropped before it completes, so it should spawn a task for work
+    /// that must not be interrupted.
     pub fn new<F>(
         path: impl Into<Arc<str>>,
         verb: &'static str,
@@ -110,7 +114,7 @@ impl Action {
         }
     }
 
-    /// The same with a value that has to be entered.
+    /// Makes the action require a value.
     pub fn input(mut self, label: impl Into<String>, now: impl ToString) -> Self {
         self.input = Some(ActionInput {
             label: label.into(),
@@ -126,11 +130,11 @@ impl Action {
         self
     }
 
-    /// Does it, and says what was done.
+    /// Runs the action, and returns a description of the result.
     ///
     /// # Errors
     ///
-    /// It could not be done, or the value makes no sense; the error says what to do about it.
+    /// Fails if the action fails or the value is invalid. The error includes the remedy.
     pub fn act(&self, order: ActionOrder) -> Acting {
         (self.act)(order)
     }
@@ -144,21 +148,21 @@ impl fmt::Debug for Action {
 
 type Offer = dyn Fn() -> Option<Vec<Action>> + Send + Sync;
 
-/// What parts of one [`System`](crate::System) offer to people.
+/// The operator actions that the components of one [`System`](crate::System) have registered.
 #[derive(Default)]
 pub struct Actions {
     offers: Mutex<Vec<Arc<Offer>>>,
 }
 
 impl Actions {
-    /// Offers something for as long as `offer` returns it. `None` says that its subject is gone, for good.
+    /// Registers a source of actions. It is removed permanently when `offer` returns `None`.
     ///
-    /// `offer` must not block, and should hold its subject weakly.
+    /// `offer` must not block, and should hold only a weak reference to its subject.
     pub fn add(&self, offer: impl Fn() -> Option<Vec<Action>> + Send + Sync + 'static) {
         self.offers.locked().push(Arc::new(offer));
     }
 
-    /// All that can be done now, in the order in which it was offered.
+    /// Returns all available actions, in the order of their registration.
     pub fn all(&self) -> Vec<Action> {
         // Others' code runs without the lock.
         let offers = self.offers.locked().clone();

@@ -26,11 +26,12 @@ use crate::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum AskError {
-    /// The mailbox was full and its policy is to refuse or drop; or it sheds load, and expected not to get to a request
-    /// of this class in time; or the request would have waited for room for ever, because actors wait for each other in a
-    /// circle. The request was not handled.
+    /// The request was not handled, for one of three reasons. The mailbox was full and its policy
+    /// is to refuse or drop. Or it sheds load, and did not expect to reach a request of this class
+    /// in time. Or waiting for capacity would have deadlocked a cycle of actors.
     Refused,
-    /// The deadline passed while the request waited in the mailbox, or for room in it. It was dropped and not handled.
+    /// The deadline passed while the request waited in the mailbox, or for mailbox capacity. It was
+    /// dropped and not handled.
     Expired,
     /// The deadline passed before an answer came. The request may have been handled.
     Timeout,
@@ -41,8 +42,9 @@ pub enum AskError {
     CrashedBeforeHandling,
     /// The actor crashed or was killed while handling this request. It may have been partly handled.
     CrashedWhileHandling,
-    /// The overloaded mailbox discarded the request after it had been queued: it had waited too long, or a more critical
-    /// message needed the room. It was not handled. Retrying at once adds to the overload.
+    /// The overloaded mailbox discarded the request after it had been queued: it had waited too
+    /// long, or a more critical message needed its slot. It was not handled. Retrying at once adds
+    /// to the overload.
     Shed,
     /// The actor received the request, and dropped the reply without answering.
     NoReply,
@@ -139,8 +141,8 @@ impl std::error::Error for AskError {}
 /// Without a [`timeout`](Self::timeout) or [`deadline`](Self::deadline) it waits until there is an answer, or until
 /// there can be none: because the actor ended, crashed in the handler, or dropped the reply.
 ///
-/// Cancel safety: if you drop the future before the request is queued, the request is taken back. If you drop it later,
-/// the request is still handled, and its answer discarded and counted
+/// Cancel safety: if you drop the future before the request is queued, the request is withdrawn. If
+/// you drop it later, the request is still handled, and its answer discarded and counted
 /// ([`ReplyDiscarded`](crate::DeadLetterReason::ReplyDiscarded)).
 #[must_use = "nothing is asked before the future is polled"]
 pub struct Ask<'a, M: Send + 'static, T: Send + 'static, F> {

@@ -21,9 +21,9 @@ use crate::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum DeadLetterReason {
-    /// The mailbox was full and drops what comes last.
+    /// The mailbox was full, and its policy drops the newest message.
     DroppedNewest,
-    /// The mailbox was full and drops what waited longest.
+    /// The mailbox was full, and its policy drops the oldest message.
     DroppedOldest,
     /// Its deadline had passed when its turn came.
     Expired,
@@ -35,16 +35,17 @@ pub enum DeadLetterReason {
     GroupRestart,
     /// It answers an ask whose caller had gone away. The request itself was handled.
     ReplyDiscarded,
-    /// It came from a monitor, timer or stream of an incarnation that is no more, or from a timer that was cancelled; or a handler stashed it
-    /// that had been given up.
+    /// The message came from a cancelled timer, or from a monitor, timer or stream of an
+    /// incarnation that has exited. Or an abandoned handler stashed it.
     Stale,
-    /// It was published to a subscriber that had no room for it, or was gone.
+    /// The message was published to a subscriber that was full or gone.
     SlowSubscriber,
     /// It was stashed when its incarnation ended, and not kept.
     Stashed,
-    /// Its mailbox was overloaded and gave it up: it had waited too long, or a more critical one needed its room.
+    /// An overloaded mailbox shed the message, because it had waited too long or a more critical
+    /// message needed its slot.
     Shed,
-    /// Its mailbox was full, its key had the most messages there, and another key needed room.
+    /// Its mailbox was full, its key had the most messages there, and another key needed a slot.
     OverShare,
 }
 
@@ -113,7 +114,7 @@ pub struct DeadLetter {
     pub path: Arc<str>,
     /// The type of the message.
     pub message_type: &'static str,
-    /// Why.
+    /// The reason why the message was not handled.
     pub reason: DeadLetterReason,
     /// The context that travelled with it.
     pub context: Option<MessageContext>,

@@ -120,31 +120,32 @@ impl MessageContext {
         Self::default()
     }
 
-    /// The same context with a deadline: after it the message is not handled any more, but becomes a dead letter.
+    /// Sets a deadline. After the deadline, the message becomes a dead letter instead of being
+    /// handled.
     pub fn with_deadline(mut self, deadline: Instant) -> Self {
         self.deadline = Some(deadline);
         self
     }
 
-    /// The same context with a criticality.
+    /// Sets the criticality.
     pub fn with_criticality(mut self, criticality: Criticality) -> Self {
         self.criticality = criticality;
         self
     }
 
-    /// The same context as attempt number `attempt`; the first is 0.
+    /// Sets the attempt number. The first `attempt` is 0.
     pub fn with_attempt(mut self, attempt: u32) -> Self {
         self.attempt = attempt;
         self
     }
 
-    /// The same context with a request id.
+    /// Sets the request ID.
     pub fn with_request_id(mut self, id: NonZeroU64) -> Self {
         self.request_id = Some(id);
         self
     }
 
-    /// The same context with a W3C `traceparent`.
+    /// Sets the W3C `traceparent`.
     pub fn with_trace_parent(mut self, parent: impl Into<Arc<str>>) -> Self {
         self.trace_parent = Some(parent.into());
         self
@@ -175,8 +176,9 @@ impl MessageContext {
         self
     }
 
-    /// Runs `future` as a part of the request that this context describes: asks that are first polled in it inherit the context, as those in
-    /// the handler of a message do. For requests that come from elsewhere than from a message, and for tasks that a handler spawns:
+    /// Runs `future` as a part of the request that this context describes: asks that are first
+    /// polled in it inherit the context, as those in the handler of a message do. Use it for
+    /// requests that do not originate in a message, and for tasks that a handler spawns:
     ///
     /// ```
     /// # use treewarden_runtime::{ActorRef, MessageContext, Reply};
@@ -290,19 +292,21 @@ impl MessageContext {
         }
     }
 
-    /// What an ask made at this point would inherit: the context of the message whose handler is polled on this thread. `None`
-    /// outside a handler, and in that of a message without a context. For those who pass a request on by other means than
-    /// an ask.
+    /// Returns the context that an ask would inherit here: that of the message whose handler is
+    /// being polled on this thread.
+    ///
+    /// Returns `None` outside a handler, or if the message has no context. Use it to forward a
+    /// request by other means than an ask.
     pub fn inherited() -> Option<Self> {
         scope::inherited().map(|context| (*context).clone())
     }
 
-    /// When the message loses its worth.
+    /// Returns the deadline of the message.
     pub fn deadline(&self) -> Option<Instant> {
         self.deadline
     }
 
-    /// How much the message matters.
+    /// Returns the criticality of the message.
     pub fn criticality(&self) -> Criticality {
         self.criticality
     }
@@ -329,7 +333,8 @@ impl MessageContext {
 }
 
 impl Clone for MessageContext {
-    /// What is said of the message; a reserved slot and a receipt stay with the message itself, and so does whether its sender waits.
+    /// Copies the metadata. A reserved slot, a receipt and the flag for a waiting sender stay with
+    /// the original message.
     fn clone(&self) -> Self {
         Self {
             deadline: self.deadline,

@@ -10,13 +10,13 @@ use crate::{envelope::MessageContext, system::System};
 /// How much attention an event needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Severity {
-    /// The usual course of things: a child was started, or was stopped.
+    /// Normal operation, such as the start or stop of a child.
     Debug,
-    /// Worth knowing beside others: something is over, or has changed.
+    /// A notable change, or the end of a condition.
     Info,
-    /// Something went wrong, and is taken care of.
+    /// A failure that is being handled.
     Warn,
-    /// Something went wrong that is not taken care of here.
+    /// A failure that this component does not handle.
     Error,
 }
 
@@ -43,15 +43,15 @@ impl fmt::Display for Severity {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct SystemEvent {
-    /// To whom: the path of a child, `member/b`, `breaker/card provider`, ...
+    /// The subject: the path of a child, `member/b`, `breaker/card provider`, ...
     pub path: Arc<str>,
-    /// What, as `subject.verb`: `child.exited`, `member.down`.
+    /// The type of the event, as `subject.verb`: `child.exited`, `member.down`.
     pub kind: &'static str,
     /// How much attention the event needs.
     pub severity: Severity,
-    /// Why, in one word for filters: `panicked`, `left`. Empty if there is nothing to say.
+    /// A one-word reason for filters, such as `panicked` or `left`. It may be empty.
     pub reason: &'static str,
-    /// What happened, in words. It may quote errors, and so what users sent.
+    /// A description of the event. It may quote errors, and therefore user input.
     pub text: String,
     /// The incarnation of the child; 0 if there is none.
     pub incarnation: u64,
@@ -76,28 +76,31 @@ impl SystemEvent {
         }
     }
 
-    /// The same with another severity.
+    /// Sets the severity.
     pub fn severity(mut self, severity: Severity) -> Self {
         self.severity = severity;
         self
     }
 
-    /// The same with a reason.
+    /// Sets the reason.
     pub fn reason(mut self, reason: &'static str) -> Self {
         self.reason = reason;
         self
     }
 }
 
-/// Hears of everything that happens in a [`System`].
+/// A receiver of all events of a [`System`].
 pub trait EventSink: Any + Send + Sync {
-    /// Takes it down. Called from anywhere, also with locks of supervisors held: it must not block, nor call the system.
+    /// Records an event.
+    ///
+    /// It can be called from any thread, even while a supervisor holds a lock, so it must not block
+    /// or call the system.
     fn record(&self, event: SystemEvent);
 }
 
 impl System {
-    /// Tells all events from now on to the sink that `make` returns, unless there is one already. Returns the sink that the system has: it
-    /// keeps the first for good.
+    /// Installs the sink that `make` returns, unless the system already has one. Returns the
+    /// installed sink, which is never replaced.
     pub fn event_sink_or(&self, make: impl FnOnce() -> Arc<dyn EventSink>) -> &Arc<dyn EventSink> {
         self.event_sink().get_or_init(make)
     }

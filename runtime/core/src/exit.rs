@@ -21,7 +21,7 @@ pub enum ExitReason {
     Panicked(Panic),
     /// It was killed at an await. Its state was dropped, and its cleanup did not run.
     Killed,
-    /// A handler blocked its thread for too long, and was given up.
+    /// A handler blocked its thread for too long, and was abandoned.
     Hung,
     /// It was a supervisor that gave up, because its children failed too often.
     Escalated(Failure),
@@ -75,10 +75,10 @@ impl fmt::Display for ExitReason {
     }
 }
 
-/// What is known of a panic.
+/// The details of a panic.
 ///
-/// The message is always there. The place and the backtrace can only be learnt from a panic hook, and a hook belongs to
-/// the whole process; so they are there if the application asked for them with
+/// The message is always available. The location and the backtrace need a process-wide panic hook,
+/// so they are available only if the application has called
 /// [`record_panic_locations`](crate::record_panic_locations).
 #[derive(Clone)]
 pub struct Panic {
@@ -106,14 +106,13 @@ impl Panic {
         }
     }
 
-    /// The panic that `payload`, caught by [`std::panic::catch_unwind`] on this thread just now, stands for.
-    ///
-    /// For those who host children of a kind of their own.
+    /// Creates the details from a `payload` that [`std::panic::catch_unwind`] has just caught on
+    /// this thread. Use it to implement a custom kind of child.
     pub fn from_payload(payload: Box<dyn std::any::Any + Send>) -> Self {
         crate::panics::describe(payload)
     }
 
-    /// The text that was given to `panic!`, or a note that the payload was no text.
+    /// The text that was given to `panic!`, or a note that the payload was not a string.
     pub fn message(&self) -> &str {
         &self.known.message
     }
@@ -123,7 +122,7 @@ impl Panic {
         self.known.location.as_deref()
     }
 
-    /// The backtrace, if locations are recorded and the standard library's switch asks for backtraces.
+    /// The backtrace, if locations are recorded and backtraces are enabled in the environment.
     pub fn backtrace(&self) -> Option<&Backtrace> {
         self.known.backtrace.as_deref()
     }
@@ -149,9 +148,10 @@ impl fmt::Debug for Panic {
 /// The message has been moved into the handler and is gone; this is what is known of it. It is never delivered again.
 #[derive(Clone, Debug)]
 pub struct Suspect {
-    /// Which message it was: the number of messages whose handling had begun at this address, itself included.
+    /// The position of the message among all messages that this address has started to handle,
+    /// counted from 1.
     pub sequence: u64,
-    /// What [`Actor::label`](crate::Actor::label) said of it.
+    /// The [`Actor::label`](crate::Actor::label) of the message.
     pub label: &'static str,
     /// The context that travelled with it.
     pub context: Option<Arc<MessageContext>>,

@@ -8,7 +8,7 @@ use std::{backtrace::Backtrace, error::Error, fmt, panic::Location, sync::Arc};
 
 /// Why something failed: an error, its chain of causes, and where it entered Treewarden.
 ///
-/// Cloning costs one increment. A backtrace is captured when the standard library's own switch asks for it
+/// Cloning costs one increment. A backtrace is captured when the environment enables backtraces
 /// (`RUST_BACKTRACE` or `RUST_LIB_BACKTRACE`), and costs nothing otherwise.
 ///
 /// ```
@@ -36,13 +36,13 @@ struct Inner {
 }
 
 impl Failure {
-    /// A failure that is no more than a sentence.
+    /// Creates a failure from a message.
     #[track_caller]
     pub fn msg(text: impl Into<String>) -> Self {
         Self::boxed(text.into().into())
     }
 
-    /// A failure from an error that is boxed already.
+    /// Creates a failure from a boxed error.
     #[track_caller]
     pub fn boxed(error: Box<dyn Error + Send + Sync>) -> Self {
         match error.downcast::<AsError>() {
@@ -104,7 +104,7 @@ impl Failure {
         self.inner.location
     }
 
-    /// The backtrace; its status says whether one was asked for.
+    /// Returns the backtrace. Its status shows whether one was captured.
     pub fn backtrace(&self) -> &Backtrace {
         &self.inner.backtrace
     }
@@ -151,7 +151,7 @@ impl fmt::Debug for AsError {
 }
 
 impl From<Failure> for Box<dyn Error + Send + Sync> {
-    /// For code that has boxed errors. As a [`Failure`] again, it is the same one.
+    /// Converts a failure into a boxed error. Converting it back yields the same [`Failure`].
     fn from(failure: Failure) -> Self {
         Box::new(AsError(failure))
     }

@@ -12,9 +12,11 @@ use crate::{
     failure::Failure,
 };
 
-/// Ends one incarnation of an actor as a failure, after the message in the handler. What is queued waits for the next incarnation.
+/// A handle that fails one incarnation of an actor after its current message. Queued messages wait
+/// for the next incarnation.
 ///
-/// For work that goes on when the handler has returned, and whose failure makes the actor's state worthless.
+/// Use it for background work that outlives a handler, and whose failure invalidates the actor's
+/// state.
 pub struct FailureHandle<M> {
     cell: Weak<Cell<M>>,
     incarnation: u64,
@@ -27,7 +29,7 @@ impl<A: Actor> Context<A> {
         self.cell.core.is_stopping()
     }
 
-    /// What ends this incarnation from outside its handlers.
+    /// Returns a handle that fails this incarnation from outside its handlers.
     pub fn failure_handle(&self) -> FailureHandle<A::Msg> {
         FailureHandle {
             cell: Arc::downgrade(&self.cell),
@@ -37,7 +39,8 @@ impl<A: Actor> Context<A> {
 }
 
 impl<M: Send + 'static> Init<M> {
-    /// What ends the incarnation that is being built. If its factory then returns `None`, the start has failed with that failure.
+    /// Returns a handle that fails the incarnation that is being built. If its factory then returns
+    /// `None`, the start has failed with that failure.
     pub fn failure_handle(&self) -> FailureHandle<M> {
         FailureHandle {
             cell: Arc::downgrade(&self.myself.cell),

@@ -75,11 +75,11 @@ pub struct GroupEvent {
     pub member: ActorId,
     /// Its path.
     pub path: Arc<str>,
-    /// What it did.
+    /// Whether the actor joined or left.
     pub change: GroupChange,
 }
 
-/// What a member did.
+/// A change of a group membership.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum GroupChange {
     /// It joined.
@@ -89,7 +89,7 @@ pub enum GroupChange {
 }
 
 impl Groups {
-    /// Makes `member` a member. False: it is one already.
+    /// Adds `member` to a group. Returns false if it is already a member.
     ///
     /// # Errors
     ///
@@ -123,14 +123,15 @@ impl Groups {
         Ok(true)
     }
 
-    /// Ends a membership. False: it was no member.
+    /// Removes a member from a group. Returns false if it was not a member.
     pub fn leave<M: Send + 'static>(&self, group: &str, member: &ActorRef<M>) -> bool {
         let has_left = self.remove(group, member.id());
         self.groups_of.remove(member.id(), group);
         has_left
     }
 
-    /// The members, in the order in which they joined. None, if there is no such group. Some may just be restarting.
+    /// Returns the members in the order in which they joined, including those that are restarting.
+    /// The list is empty if the group does not exist.
     ///
     /// # Errors
     ///
@@ -147,7 +148,8 @@ impl Groups {
             .collect())
     }
 
-    /// Who joins and leaves from now on. A listener that is more than 1024 events behind misses the oldest, and is told how many.
+    /// Subscribes to future joins and leaves. A listener that is more than 1024 events behind
+    /// misses the oldest, and is told how many.
     pub fn subscribe(&self, group: impl Into<Arc<str>>) -> broadcast::Receiver<GroupEvent> {
         self.forget_the_unheard();
         let name = group.into();

@@ -21,8 +21,8 @@
 //! |---|---|
 //! | `wire` | replies that can be serialized, for actors on other nodes |
 //! | `tower` | an ask as a tower `Service` |
-//! | `http` | a tower layer that takes deadline, criticality and trace of a request along; includes `tower` |
-//! | `axum`, `tonic` | errors of actors as answers of axum, and as a status of tonic; include `http` |
+//! | `http` | a tower layer that propagates the deadline, criticality and trace of a request; includes `tower` |
+//! | `axum`, `tonic` | errors of actors as axum responses, and as a status of tonic; include `http` |
 //! | `metrics` | reports what [`Observed`] measures, and the state of [`protection`]s, to a recorder of the `metrics` crate |
 
 mod action;

@@ -13,9 +13,9 @@ use treewarden_base::sync::MutexExt;
 /// The type of a metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum MetricKind {
-    /// It rises and falls.
+    /// A value that can increase and decrease.
     Gauge,
-    /// It only rises, from 0 at the start.
+    /// A value that starts at 0 and only increases.
     Counter,
 }
 
@@ -28,13 +28,13 @@ pub enum MetricKind {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct MetricFamily {
-    /// Without a prefix.
+    /// The name of the metric, without a prefix.
     pub name: Cow<'static, str>,
-    /// One line that says what it is.
+    /// A one-line description of the metric.
     pub help: &'static str,
-    /// Whether it can fall.
+    /// Whether the metric is a gauge or a counter.
     pub kind: MetricKind,
-    /// By labels.
+    /// The samples, one for each label set.
     pub samples: Vec<Sample>,
 }
 
@@ -42,7 +42,7 @@ pub struct MetricFamily {
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct Sample {
-    /// Names and values.
+    /// The names and values of the labels.
     pub labels: Vec<(&'static str, Cow<'static, str>)>,
     /// The value.
     pub value: f64,
@@ -67,7 +67,7 @@ impl MetricFamily {
         }
     }
 
-    /// The same with one more sample.
+    /// Adds a sample, and returns the family.
     pub fn sample(
         mut self,
         labels: impl IntoIterator<Item = (&'static str, Cow<'static, str>)>,

@@ -21,7 +21,7 @@ use crate::{
     exit::ExitReason,
 };
 
-/// What a monitor tells of its subject.
+/// An event that a monitor reports about its subject.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum MonitorEvent {
@@ -69,9 +69,9 @@ pub(crate) trait Watcher: Send + Sync {
     fn is_over(&self) -> bool;
 }
 
-/// Hears of the ends of one address, outside an actor. Made by [`ActorRef::monitor`](crate::ActorRef::monitor).
-///
-/// Dropping it ends the monitoring.
+/// A monitor that reports the exits of one address to code outside an actor.
+/// [`ActorRef::monitor`](crate::ActorRef::monitor) creates it, and dropping it stops the
+/// monitoring.
 #[derive(Debug)]
 pub struct Monitor {
     inbox: Arc<Inbox>,
@@ -244,14 +244,15 @@ impl Watcher for ReservationWatcher {
     }
 }
 
-/// Ends a monitoring that an actor began with [`Context::monitor`](crate::Context::monitor).
+/// A handle that cancels a monitor created by [`Context::monitor`](crate::Context::monitor).
 ///
-/// Dropping it does not: monitorings end with the incarnation that made them.
+/// Dropping the handle does not cancel the monitor, which lasts until the incarnation that created
+/// it exits.
 #[derive(Clone)]
 pub struct MonitorHandle(pub(crate) Arc<MonitorReservation>);
 
 impl MonitorHandle {
-    /// No event of this monitoring is put into the mailbox any more; one that lies there already is still handled.
+    /// Cancels the monitor. An event that is already in the mailbox is still handled.
     pub fn cancel(&self) {
         self.0.state.locked().cancelled = true;
     }

@@ -21,9 +21,9 @@ use crate::{
 mod meters;
 pub(crate) mod own_parent;
 
-/// An actor whose handlers are seen: around the one that is given.
+/// A wrapper that adds tracing spans and metrics to the handlers of an actor.
 ///
-/// To everyone else it is the actor: it has its messages, its labels, its address and its reasons to end.
+/// It is transparent: it has the messages, labels, address and exit reasons of the inner actor.
 ///
 /// Each handler runs in a span `handle` (level `INFO`, target `treewarden::handle`) without a parent, with the fields
 ///
@@ -39,19 +39,21 @@ pub(crate) mod own_parent;
 /// | `otel.kind` | of messages with a trace parent: `server`: asked by another node; `consumer`: told, so that its sender did not wait; not set: asked on this node |
 /// | `otel.status_code` | `ERROR` if the handler returned one. The log has the failure |
 ///
-/// An ask in the handler carries those of the context on, to other nodes as well. With a layer that gives identities to spans, as that
-/// of `treewarden-operate`, its `trace_parent` is the span of the handler that asks, so that spans nest; otherwise it is that of the request.
+/// An ask in the handler propagates the fields of the context, also to other nodes. With a layer
+/// that assigns span IDs, such as that of `treewarden-operate`, its `trace_parent` is the span of
+/// the handler that asks, so that spans nest; otherwise it is that of the request.
 ///
 /// With the feature `metrics`, a recorder of the crate of that name gets, for each type of actor and label of message:
 ///
 /// | name | kind | labels |
 /// |---|---|---|
-/// | `actor.messages` | counter | `actor`, `message`, `outcome`: `handled`, `failed` (an error), `panicked`, `cut` (killed, cancelled or given up) |
+/// | `actor.messages` | counter | `actor`, `message`, `outcome`: `handled`, `failed` (an error), `panicked`, `cut` (killed, cancelled or abandoned) |
 /// | `actor.message.process.duration` | histogram, seconds | `actor`, `message` |
 /// | `actor.starts` | counter, incarnations that were started | `actor` |
 ///
-/// The application installs subscriber and recorder; without a recorder nothing is recorded. The recorder of the time when
-/// the instance is made is the one that is used. How full mailboxes are is in [`System::snapshot`](crate::System::snapshot).
+/// The application installs subscriber and recorder; without a recorder nothing is recorded. An
+/// instance uses the recorder that was installed when it was created. Mailbox fill levels are in
+/// [`System::snapshot`](crate::System::snapshot).
 ///
 /// ```
 /// use treewarden_runtime::{Actor, Context, Failure, Observed, System};
@@ -84,7 +86,7 @@ pub struct Observed<A: Actor> {
 }
 
 impl<A: Actor> Observed<A> {
-    /// The same actor, observed.
+    /// Wraps an actor to observe its handlers.
     pub fn new(actor: A) -> Self {
         Self {
             actor,

@@ -24,14 +24,14 @@ mod meters;
 /// The path of the node that pictures protections in a [`Snapshot`](crate::Snapshot). No actor can have it.
 const PATH: &str = "protections";
 
-/// What a protection lets pass at present, from good to bad.
+/// Which calls a protection currently admits, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Passage {
-    /// Whatever comes.
+    /// All calls are admitted.
     Free,
-    /// Some of what comes: it probes, or it is at its limit.
+    /// Some calls are admitted, because the protection is probing or at its limit.
     Limited,
-    /// Nothing.
+    /// No call is admitted.
     Blocked,
 }
 
@@ -39,9 +39,9 @@ pub enum Passage {
 #[derive(Clone, Copy, Debug, PartialEq)]
 #[non_exhaustive]
 pub enum MetricValue {
-    /// Rises and falls.
+    /// A value that can increase and decrease.
     Gauge(f64),
-    /// Only rises.
+    /// A value that only increases.
     Count(u64),
 }
 
@@ -55,20 +55,21 @@ pub use MetricValue as Figure;
 pub struct ProtectionSnapshot {
     /// The name that it was given.
     pub name: Arc<str>,
-    /// What it is, in `snake_case`: `breaker`, `limiter`, ... Metrics begin with it.
+    /// The type of the protection, in `snake_case`: `breaker`, `limiter`, ... It is the prefix of
+    /// the metric names.
     pub kind: &'static str,
     /// Its state in words: `open`, `at its limit`, ...
     pub state: Cow<'static, str>,
-    /// What it lets pass.
+    /// Which calls it admits.
     pub passage: Passage,
     /// How long it has been in this state, if it knows.
     pub since: Option<Duration>,
-    /// Its numbers, by names in `snake_case`.
+    /// Its metrics, with names in `snake_case`.
     pub figures: Vec<(&'static str, MetricValue)>,
 }
 
 impl ProtectionSnapshot {
-    /// A protection without numbers.
+    /// Creates a snapshot without metrics.
     pub fn new(
         name: impl Into<Arc<str>>,
         kind: &'static str,
@@ -104,7 +105,7 @@ impl ProtectionSnapshot {
         self.metric(name, value)
     }
 
-    /// Whether it holds anything back.
+    /// Returns whether the protection restricts any calls.
     pub fn is_degraded(&self) -> bool {
         self.passage != Passage::Free
     }
@@ -166,10 +167,10 @@ impl Shown {
     }
 }
 
-/// The protections of one [`System`](crate::System) that can be seen.
+/// The registered protections of one [`System`](crate::System).
 ///
-/// [`System::snapshot`](crate::System::snapshot) pictures those that hold something back, below a root `protections`.
-/// [`snapshot`](Self::snapshot) has all of them.
+/// [`System::snapshot`](crate::System::snapshot) lists those that restrict calls, below a root
+/// `protections`. [`snapshot`](Self::snapshot) has all of them.
 #[derive(Default)]
 pub struct Protections {
     all: Mutex<All>,
@@ -183,9 +184,11 @@ struct All {
 }
 
 impl Protections {
-    /// Shows a protection for as long as `look` returns what it is like now. `None` says that it is gone, for good.
+    /// Registers a protection, whose current state `look` returns. It is removed permanently when
+    /// `look` returns `None`.
     ///
-    /// `look` must not block, and should hold the protection weakly. Give each a name of its own.
+    /// `look` must not block, and should hold only a weak reference to the protection. Give each
+    /// protection a unique name.
     ///
     /// ```
     /// use std::sync::Arc;

@@ -9,11 +9,12 @@ use std::{
 
 use treewarden_base::sync::MutexExt;
 
-/// Travels with a message, and is told once what became of it: whether its handler returned `Ok`.
+/// A callback that travels with a message and is called once with its outcome. Use it to
+/// acknowledge messages, as links to other nodes do.
 ///
-/// For those who acknowledge messages, such as links to other nodes. It says *handled* when the handler has returned `Ok`; whatever else
-/// becomes of the message (it is dropped from the queue, expires, its handler fails, panics or is killed) says *not handled*. It is called on
-/// whatever thread that happens, and must not block.
+/// The outcome is *handled* if the handler returned `Ok`. It is *not handled* if the message is
+/// dropped or expires, or if its handler fails, panics or is killed. The callback runs on the
+/// thread where that happens, and must not block.
 pub struct Receipt {
     tell: Mutex<Option<Tell>>,
     pub(crate) tag: Option<Arc<dyn Any + Send + Sync>>,

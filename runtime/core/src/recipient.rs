@@ -6,7 +6,7 @@ use tokio::sync::mpsc;
 
 use crate::{reference::ActorRef, tell::TellError};
 
-/// Anything that takes a `T`: an actor whose messages are made from it.
+/// A type-erased receiver of `T`, such as an actor whose messages convert from that type.
 ///
 /// It costs one dynamic call for each message, and a boxed future for a [`tell`](Self::tell).
 pub struct Recipient<T> {
@@ -52,17 +52,18 @@ where
     }
 }
 
-/// What else can be behind a [`Recipient`]: a reference to another node, for example.
+/// A custom target of a [`Recipient`], such as a reference to an actor on another node.
 pub trait Deliver<T>: Send + Sync + 'static {
-    /// Takes it without waiting.
+    /// Sends a message without waiting.
     ///
     /// # Errors
     ///
-    /// Why it was not taken. It is lost to the caller then.
+    /// Returns the reason why the message was rejected. The message is not returned.
     fn try_deliver(&self, message: T) -> Result<(), TellError<()>>;
-    /// Takes it, and waits for room. Dropping the future either leaves the message queued, or drops it.
+    /// Sends a message, and waits for capacity. Dropping the future either leaves the message
+    /// queued, or drops it.
     fn deliver(&self, message: T) -> RecipientTell<'_>;
-    /// A text for people that says who it is.
+    /// Returns a human-readable name of the target.
     fn path(&self) -> Arc<str>;
 }
 
@@ -118,7 +119,8 @@ impl<T: Send + 'static> Receive<T> for mpsc::Sender<T> {
 }
 
 impl<T: Send + 'static> From<mpsc::Sender<T>> for Recipient<T> {
-    /// The sending end of a tokio channel. Clones of it are equal; another one made of the same channel is not.
+    /// Creates a recipient from the sender of a tokio channel. Its clones are equal, but two
+    /// recipients created from the same channel are not.
     fn from(sender: mpsc::Sender<T>) -> Self {
         Self {
             target: Arc::new(sender),
@@ -136,7 +138,8 @@ impl<T: Send + 'static> Recipient<T> {
         }
     }
 
-    /// Anything that can [deliver](Deliver). Clones of it are equal; another one made of the same thing is not.
+    /// Creates a recipient from a [`Deliver`] target. Its clones are equal, but two recipients
+    /// created from the same target are not.
     #[must_use]
     pub fn of(target: impl Deliver<T>) -> Self {
         Self {

@@ -54,7 +54,8 @@ pub struct ActorRef<M> {
 }
 
 impl<M: Send + 'static> ActorRef<M> {
-    /// Queues `message` if there is room. Never waits; a message that is not accepted is handed back.
+    /// Queues `message` if the mailbox has capacity. Never waits; a message that is not accepted is
+    /// handed back.
     ///
     /// Senders waiting in [`tell`](Self::tell) have priority: while there are any, this is refused.
     #[inline(always)]
@@ -77,19 +78,21 @@ impl<M: Send + 'static> ActorRef<M> {
         pushed.map_err(|rejected| self.cell.tell_error(rejected))
     }
 
-    /// Queues `message`. If the mailbox is full and its policy is to wait, the returned future waits for room.
+    /// Queues `message`. If the mailbox is full and its policy is to wait, the returned future
+    /// waits for capacity.
     ///
-    /// If there is room, the message is queued by this call, before any await. Waiting senders are served in order. The
-    /// messages of one sender arrive in the order in which it sent them, under the policies that keep order.
+    /// If there is capacity, the message is queued by this call, before any await. Waiting senders
+    /// are served in order. The messages of one sender arrive in the order in which it sent them,
+    /// under the policies that keep order.
     ///
-    /// A loop that tells and never has to wait gives way to other tasks at least once in 1024 messages. So a future that is polled
-    /// only once may be pending though its message is queued.
+    /// A loop that tells and never has to wait yields to other tasks at least once in 1024
+    /// messages. So a future that is polled only once may be pending though its message is queued.
     ///
     /// An actor that tells itself in its own handler, while its mailbox is full, gets the message back
     /// ([`TellError::Full`]), because it would wait forever.
     ///
-    /// Cancel safety: when you drop the future, the message is either already queued, or taken back and dropped. To get
-    /// it back, use [`Tell::cancel`].
+    /// Cancel safety: when you drop the future, the message is either already queued, or withdrawn
+    /// and dropped. To get it back, use [`Tell::cancel`].
     #[inline(always)]
     pub fn tell(&self, message: M) -> Tell<'_, M> {
         Tell::new(&self.cell, Envelope::bare(message))
@@ -225,7 +228,7 @@ impl<M> ActorRef<M> {
         self.cell.core.state()
     }
 
-    /// Whether the address has ended for good.
+    /// Returns whether the address is permanently gone.
     pub fn is_gone(&self) -> bool {
         self.state() == AddressState::Gone
     }

@@ -155,16 +155,16 @@ impl std::error::Error for NameTaken {}
 pub enum LookupError {
     /// The name is not registered.
     NotFound {
-        /// What was looked for.
+        /// The requested name or path.
         name: Arc<str>,
     },
-    /// What has it is no actor, or one that takes messages of another type.
+    /// The target is not an actor, or has another message type.
     OtherType {
-        /// What was looked for.
+        /// The requested name or path.
         name: Arc<str>,
         /// The type of messages that was asked for.
         expected: &'static str,
-        /// The type of messages that it takes, or what it is.
+        /// The actual message type, or the kind of the target if it is not an actor.
         found: &'static str,
     },
 }

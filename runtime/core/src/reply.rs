@@ -65,7 +65,7 @@ impl<T: Send + 'static> Reply<T> {
         }
     }
 
-    /// Answers with an error of the runtime, for those who pass asks on to somewhere else.
+    /// Fails the ask with a runtime error. Use it when forwarding asks.
     pub fn refuse(mut self, error: AskError) {
         self.right.refuse(Err(error));
     }
@@ -80,7 +80,8 @@ impl<T: Send + 'static> Reply<T> {
         }
     }
 
-    /// Whether the asker has gone away, so that an answer would be dropped. Costly answers can be spared.
+    /// Returns whether the caller has stopped waiting, so that a reply would be dropped. Use it to
+    /// skip expensive work.
     pub fn is_abandoned(&self) -> bool {
         self.right.is_abandoned()
     }

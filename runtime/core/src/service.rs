@@ -14,8 +14,9 @@ use crate::reply::Reply;
 
 /// An actor as a [`tower_service::Service`]: made by [`ActorRef::service`]. Clones share the actor.
 ///
-/// It is always ready: a call waits for room in the mailbox as an ask does, and tower's limits bound how many wait. A call has no deadline
-/// of its own; put tower's timeout around it, or let it inherit one.
+/// It is always ready: a call waits for mailbox capacity as an ask does, and tower's limits bound
+/// how many wait. A call has no deadline of its own; put tower's timeout around it, or let it
+/// inherit one.
 pub struct AskService<M, Request, Answer, F> {
     target: ActorRef<M>,
     question: Arc<F>,
@@ -23,7 +24,8 @@ pub struct AskService<M, Request, Answer, F> {
 }
 
 impl<M: Send + 'static> ActorRef<M> {
-    /// This actor as a tower service. `question` makes the message of a request and of the reply that it is to be answered with.
+    /// Returns this actor as a tower service. `question` builds the message from a request and its
+    /// reply channel.
     ///
     /// ```
     /// # use treewarden_runtime::{Actor, Context, Failure, Reply, System};

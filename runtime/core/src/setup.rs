@@ -14,17 +14,17 @@ use treewarden_base::sync::MutexExt;
 
 use crate::system::System;
 
-/// One setting of a part.
+/// The value of one setting of a component.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Setting {
-    /// Whether it is so.
+    /// A boolean flag.
     Flag(bool),
-    /// How many.
+    /// A count.
     Count(u64),
-    /// How long.
+    /// A duration.
     Time(Duration),
-    /// When.
+    /// A point in time.
     Moment(SystemTime),
     /// A name, or another word.
     Text(Cow<'static, str>),
@@ -32,19 +32,20 @@ pub enum Setting {
     List(Vec<String>),
 }
 
-/// How one part of a system is set up. What is not known is not there.
+/// The configuration of one component of a system. Unknown settings are omitted.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct Setup {
-    /// What it is: `child`, `node`, `singleton`, ...
+    /// The type of the component: `child`, `node`, `singleton`, ...
     pub kind: &'static str,
-    /// Which one, as in [events](crate::SystemEvent::path): the path of a child, `member/b`, `singleton/cron`.
+    /// The name of the component, as in [events](crate::SystemEvent::path): the path of a child,
+    /// `member/b`, `singleton/cron`.
     pub path: Arc<str>,
     settings: Vec<(&'static str, Setting)>,
 }
 
 impl Setup {
-    /// A part of which nothing is known yet.
+    /// Creates the entry of a component, without settings.
     pub fn new(kind: &'static str, path: impl Into<Arc<str>>) -> Self {
         Self {
             kind,
@@ -53,8 +54,10 @@ impl Setup {
         }
     }
 
-    /// Who asks whom, for parts that know it of themselves: an actor that calls another, or something outside. `timeout` is how long it waits in
-    /// all, and `attempts` how often it tries, the first time included. It stays known as long as the system exists.
+    /// Describes a call from one component to an actor or an external system.
+    ///
+    /// `timeout` is the total time that the caller waits, and `attempts` includes the first
+    /// attempt. The entry is kept as long as the system exists.
     ///
     /// ```
     /// use std::time::Duration;
@@ -70,13 +73,13 @@ impl Setup {
         Self::new("call", from).with("to", to.into())
     }
 
-    /// The same with one more setting.
+    /// Adds a setting to the entry.
     pub fn with(mut self, name: &'static str, setting: impl Into<Setting>) -> Self {
         self.settings.push((name, setting.into()));
         self
     }
 
-    /// The same with one more setting, if there is one.
+    /// Adds a setting to the entry if it has a value.
     pub fn with_some(self, name: &'static str, setting: Option<impl Into<Setting>>) -> Self {
         match setting {
             Some(setting) => self.with(name, setting),
@@ -92,12 +95,12 @@ impl Setup {
             .map(|(_, setting)| setting)
     }
 
-    /// Whether it says that this is so.
+    /// Returns whether the flag with this name is set.
     pub fn is(&self, name: &str) -> bool {
         matches!(self.get(name), Some(Setting::Flag(true)))
     }
 
-    /// The number of this name.
+    /// Returns the number with this name.
     pub fn count(&self, name: &str) -> Option<u64> {
         match self.get(name)? {
             Setting::Count(count) => Some(*count),
@@ -105,7 +108,7 @@ impl Setup {
         }
     }
 
-    /// The time span of this name.
+    /// Returns the duration with this name.
     pub fn time(&self, name: &str) -> Option<Duration> {
         match self.get(name)? {
             Setting::Time(time) => Some(*time),
@@ -113,7 +116,7 @@ impl Setup {
         }
     }
 
-    /// The moment of this name.
+    /// Returns the point in time with this name.
     pub fn moment(&self, name: &str) -> Option<SystemTime> {
         match self.get(name)? {
             Setting::Moment(moment) => Some(*moment),
@@ -121,7 +124,7 @@ impl Setup {
         }
     }
 
-    /// The text of this name; empty if there is none.
+    /// Returns the text with this name, or an empty string.
     pub fn text(&self, name: &str) -> &str {
         match self.get(name) {
             Some(Setting::Text(text)) => text,
@@ -129,7 +132,7 @@ impl Setup {
         }
     }
 
-    /// The names of this name; none if there is no such setting.
+    /// Returns the list with this name, or an empty list.
     pub fn list(&self, name: &str) -> &[String] {
         match self.get(name) {
             Some(Setting::List(names)) => names,
@@ -182,16 +185,18 @@ impl From<Vec<String>> for Setting {
 
 type Read = dyn Fn() -> Option<Vec<Setup>> + Send + Sync;
 
-/// What parts of one [`System`] say of how they are set up.
+/// The configuration that the components of one [`System`] report.
 #[derive(Default)]
 pub struct Setups {
     sources: Mutex<Vec<Arc<Read>>>,
 }
 
 impl Setups {
-    /// Tells how something is set up for as long as `read` returns it. `None` says that its subject is gone, for good.
+    /// Registers a source of configuration entries. It is removed permanently when `read` returns
+    /// `None`.
     ///
-    /// `read` is called in a thread that may block for a moment, and should hold its subject weakly.
+    /// `read` runs on a thread that may block briefly, and should hold only a weak reference to its
+    /// subject.
     pub fn add(&self, read: impl Fn() -> Option<Vec<Setup>> + Send + Sync + 'static) {
         self.sources.locked().push(Arc::new(read));
     }

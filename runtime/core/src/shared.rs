@@ -65,10 +65,11 @@ pub trait SharedState: Sized + Send + Sync + 'static {
     /// The error type of both.
     type Error: Into<Failure> + Send;
 
-    /// Handles a message that only reads, beside other reads. An error or a panic fails the actor.
+    /// Handles a message that only reads, concurrently with other reads. An error or a panic fails
+    /// the actor.
     fn read(&self, message: Self::Read) -> impl Future<Output = Result<(), Self::Error>> + Send;
 
-    /// Handles a message that changes something, alone. As [`Actor::handle`].
+    /// Handles a message that changes the state, with exclusive access. As [`Actor::handle`].
     fn write(
         &mut self,
         message: Self::Write,
@@ -106,18 +107,20 @@ pub trait SharedState: Sized + Send + Sync + 'static {
 /// A message to a [`Shared`] actor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Access<R, W> {
-    /// It only reads, and runs beside other reads.
+    /// A read, which runs concurrently with other reads.
     Read(R),
-    /// It changes something, and runs alone.
+    /// A write, which has exclusive access to the state.
     Write(W),
 }
 
-/// An actor whose reads run side by side, and whose writes run alone, in the order of the mailbox. See [`SharedState`].
+/// An actor whose reads run concurrently, and whose writes run alone, in the order of the mailbox.
+/// See [`SharedState`].
 ///
-/// - Up to 16 reads run [at a time](Self::reads_max). One more waits in the handler, so that the mailbox fills, and senders feel it.
+/// - Up to 16 reads run [at a time](Self::reads_max). One more waits in the handler, so that the
+///   mailbox fills, and senders get backpressure.
 /// - A write waits until the reads before it have ended; the reads after it wait for the write.
-/// - What holds for [tasks](Context::pipe) holds for reads: their asks inherit the context of the message, an orderly stop waits for them, and those of an
-///   incarnation that failed are dropped.
+/// - Reads follow the rules for [tasks](Context::pipe): their asks inherit the context of the
+///   message, an orderly stop waits for them, and those of an incarnation that failed are dropped.
 pub struct Shared<S> {
     state: Arc<S>,
     reads: Arc<Semaphore>,

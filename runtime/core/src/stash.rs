@@ -21,7 +21,7 @@ use crate::scope;
 /// How many messages a stash holds, unless said otherwise.
 const CAPACITY: usize = 1024;
 
-/// What a stash is like; see [`Context::set_stash`].
+/// The configuration of a stash; see [`Context::set_stash`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Stash {
     capacity: usize,
@@ -29,7 +29,8 @@ pub struct Stash {
 }
 
 impl Stash {
-    /// One that holds so many messages. When its incarnation fails, they become dead letters.
+    /// Creates a configuration with this capacity. Stashed messages become dead letters if the
+    /// incarnation fails.
     #[must_use]
     pub fn bounded(capacity: usize) -> Self {
         Self {
@@ -38,8 +39,8 @@ impl Stash {
         }
     }
 
-    /// When the incarnation ends they are kept, and handled by the next one before anything else. A message of the stash that crashes
-    /// the handler is gone, like any other.
+    /// Keeps the stashed messages when the incarnation exits. The next incarnation handles them
+    /// first. A message of the stash that crashes the handler is gone, like any other.
     #[must_use]
     pub fn kept_across_restarts(mut self) -> Self {
         self.is_kept = true;
@@ -59,7 +60,7 @@ impl Default for Stash {
 pub struct StashFull<M> {
     /// The message.
     pub message: M,
-    /// How many it holds.
+    /// The capacity of the stash.
     pub capacity: usize,
 }
 
@@ -84,15 +85,16 @@ impl<M> fmt::Display for StashFull<M> {
 impl<M> std::error::Error for StashFull<M> {}
 
 impl<A: Actor> Context<A> {
-    /// Says what this actor's stash is like: in [`Actor::started`], usually. What is in it stays, also beyond a smaller bound.
+    /// Configures this actor's stash, usually in [`Actor::started`]. Stashed messages are kept,
+    /// even if they exceed the new capacity.
     pub fn set_stash(&mut self, stash: Stash) {
         if !scope::is_given_up() {
             self.cell.with_stash(|stashed| stashed.config = stash);
         }
     }
 
-    /// Sets the message that is being handled aside. What travelled with it (deadline, receipt) waits with it: it can expire, and
-    /// it counts as handled when it has been handled.
+    /// Sets the message that is being handled aside. Its context (deadline, receipt) waits with it:
+    /// it can expire, and it counts as handled when it has been handled.
     ///
     /// ```
     /// use treewarden_runtime::{Actor, Context, Failure};

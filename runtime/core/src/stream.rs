@@ -25,12 +25,14 @@ use crate::reference::ActorRef;
 use crate::tell::TellError;
 
 impl<A: Actor> Context<A> {
-    /// Lets a stream flow into this actor. `message` makes a message of each item, and of `None` at the end of the stream; it must not
-    /// block.
+    /// Forwards the items of a stream to this actor. `message` makes a message of each item, and of
+    /// `None` at the end of the stream; it must not block.
     ///
-    /// A full mailbox holds the stream back if its overflow policy lets senders wait. What does not fit under another policy is a dead
-    /// letter, and so is what finds the actor stopped or gone. The stream is dropped when the incarnation ends; what it has put into the
-    /// mailbox by then is not handled by the next one. A stream that panics has ended.
+    /// A full mailbox applies backpressure to the stream if its overflow policy lets senders wait.
+    /// Under another policy, an item that does not fit becomes a dead letter, as does an item for
+    /// an actor that is stopped or gone. The stream is dropped when the incarnation ends; what it
+    /// has put into the mailbox by then is not handled by the next one. A stream that panics has
+    /// ended.
     ///
     /// ```
     /// # use treewarden_runtime::{Actor, Context, Failure, of_receiver};
@@ -83,19 +85,19 @@ impl<A: Actor> Context<A> {
     }
 }
 
-/// A stream that flows into an actor. Dropping this changes nothing.
+/// A handle to a stream that is attached to an actor. Dropping the handle has no effect.
 #[derive(Clone)]
 pub struct Attachment {
     attached: Arc<OwnedTask>,
 }
 
 impl Attachment {
-    /// Drops the stream. What is in the mailbox already is still handled, the end is not told.
+    /// Drops the stream. Queued items are still handled, and no end-of-stream message is sent.
     pub fn detach(&self) {
         self.attached.abort();
     }
 
-    /// Whether the stream still flows.
+    /// Returns whether the stream is still attached.
     #[must_use]
     pub fn is_active(&self) -> bool {
         self.attached.is_running()
@@ -173,7 +175,8 @@ impl<T> Stream for ReceiverStream<T> {
     }
 }
 
-/// An actor as a [`Sink`]: made by [`ActorRef::sink`]. It is ready when its last message has found room; closing it leaves the actor alone.
+/// An actor as a [`Sink`]: made by [`ActorRef::sink`]. It is ready when its last message has been
+/// queued; closing it does not stop the actor.
 pub struct ActorSink<M, F> {
     target: ActorRef<M>,
     message: F,
@@ -183,7 +186,7 @@ pub struct ActorSink<M, F> {
 type Telling<M> = Pin<Box<dyn Future<Output = Result<(), TellError<M>>> + Send>>;
 
 impl<M: Send + 'static> ActorRef<M> {
-    /// This actor as a sink for whatever `message` makes messages of.
+    /// Returns this actor as a sink, whose items `message` converts into messages.
     ///
     /// ```
     /// # use treewarden_runtime::{Actor, Context, Failure, System};

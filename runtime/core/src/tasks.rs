@@ -40,14 +40,15 @@ use crate::{
 const TASKS_MAX: usize = 64;
 
 impl<A: Actor> Context<A> {
-    /// Starts `work`, and goes on with other messages meanwhile. Its output comes back as the message that `message` makes of it, before what
-    /// waits in the mailbox.
+    /// Runs `work` in a task while the actor handles other messages. `message` converts its output
+    /// into a message, which is handled before those in the mailbox.
     ///
-    /// If `work` panics, this actor fails. It is dropped when the incarnation ends, unless that ends in order: then it is waited for, within the
-    /// child's `shutdown` time.
+    /// If `work` panics, this actor fails. It is dropped when the incarnation ends, unless the exit
+    /// is orderly: then it is waited for, within the child's `shutdown` time.
     ///
-    /// This waits only when the actor has its [greatest number](Self::set_tasks_max) of tasks already, until one of them has ended. So a task must
-    /// not wait for an answer of its own actor: with all the others doing the same, none would end.
+    /// This waits only when the actor has its [maximum number](Self::set_tasks_max) of tasks
+    /// already, until one of them has ended. So a task must not wait for an answer of its own
+    /// actor: with all the others doing the same, none would end.
     ///
     /// Cancel safe: `work` is dropped if it was not started.
     ///
@@ -90,7 +91,7 @@ impl<A: Actor> Context<A> {
         });
     }
 
-    /// The same for work whose panic is not to end this actor: `message` gets it.
+    /// Runs work in a task, and passes a panic to `message` instead of failing this actor.
     pub async fn try_pipe<F>(
         &mut self,
         work: F,
@@ -102,10 +103,11 @@ impl<A: Actor> Context<A> {
         self.start(place, work, |output| Ok(Some(message(output))));
     }
 
-    /// The same for work that blocks its thread, on the threads that tokio has for that; those of its own [dispatcher](crate::Dispatcher), if the
-    /// actor has one.
+    /// Runs blocking work on tokio's blocking pool, and delivers its output as a message. It uses
+    /// the pool of the actor's [dispatcher](crate::Dispatcher), if there is one.
     ///
-    /// Work that blocks cannot be dropped. So also the end of an incarnation that failed waits for it.
+    /// Blocking work cannot be cancelled, so even a failed incarnation waits for it before it
+    /// exits.
     pub async fn pipe_blocking<T: Send + 'static>(
         &mut self,
         work: impl FnOnce() -> T + Send + 'static,
@@ -130,7 +132,8 @@ impl<A: Actor> Context<A> {
         self.start(place, work, |output| output.map(|()| None));
     }
 
-    /// How many tasks this actor has at a time, at least 1; 64 unless said otherwise. What runs already goes on.
+    /// Sets the maximum number of concurrent tasks of this actor, at least 1. The default is 64.
+    /// Running tasks continue.
     pub fn set_tasks_max(&mut self, tasks_max: usize) {
         let tasks = self.cell.core.tasks();
         tasks.max.store(tasks_max.max(1), Ordering::Relaxed);

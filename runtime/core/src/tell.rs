@@ -27,9 +27,10 @@ pub enum TellError<M> {
     /// The mailbox is full, or it sheds load and expects not to get to a message of this class in time.
     ///
     /// [`try_tell`](crate::ActorRef::try_tell) returns this under every policy that does not drop,
-    /// [`tell`](crate::ActorRef::tell) only if the policy is to refuse, or if it would wait for ever: if an actor tells itself in its own
-    /// handler, or if actors wait in their handlers for room in each other's mailboxes, in a circle. That is found after some seconds
-    /// and told to the log, and one of them gets its message back.
+    /// [`tell`](crate::ActorRef::tell) only if the policy is to refuse, or if it would wait for
+    /// ever: if an actor tells itself in its own handler, or if actors wait in their handlers for
+    /// capacity in each other's mailboxes. Such a deadlock is detected after some seconds and
+    /// logged, and one of them gets its message back.
     Full(M),
     /// The message alone weighs more than the mailbox may hold, so it can never be accepted.
     TooHeavy(M),

@@ -22,7 +22,7 @@ use crate::sharded_map::ShardedMap;
 use crate::system::System;
 use crate::tell::TellError;
 
-/// What happens when a subscriber has no room for a message.
+/// The policy for a subscriber whose mailbox is full.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SlowSubscriber {
     /// The publisher waits for the subscriber, so one slow subscriber slows all publishers.
@@ -33,7 +33,7 @@ pub enum SlowSubscriber {
     Unsubscribe,
 }
 
-/// A subject that messages of type `T` are published about. Clones are the same topic.
+/// A publish-subscribe topic for messages of type `T`. Clones are the same topic.
 ///
 /// ```
 /// # use treewarden_runtime::{Actor, Context, Failure, SlowSubscriber, System};
@@ -81,12 +81,12 @@ struct Subscriber<T> {
     missed: AtomicU64,
 }
 
-/// What became of a message that was published.
+/// The result of publishing a message.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Published {
     /// How many subscribers took it.
     pub delivered: usize,
-    /// How many missed it because they had no room, or were stopped.
+    /// The number of subscribers that missed it because they were full or stopped.
     pub missed: usize,
     /// How many were unsubscribed, because they were too slow or are gone.
     pub unsubscribed: usize,
@@ -99,8 +99,8 @@ impl<T: Clone + Send + 'static> Topic<T> {
         &self.inner.name
     }
 
-    /// Lets `recipient` hear of what is published from now on. It is unsubscribed by itself when it is gone, at the latest when
-    /// something is published.
+    /// Subscribes `recipient` to future messages. A recipient that is gone is unsubscribed
+    /// automatically, at the latest by the next publish.
     pub fn subscribe(&self, recipient: Recipient<T>, slow: SlowSubscriber) -> Subscription<T> {
         Subscription {
             topic: self.inner.clone(),
@@ -114,8 +114,11 @@ impl<T: Clone + Send + 'static> Topic<T> {
         self.inner.subscribers.locked().all.len()
     }
 
-    /// Tells every subscriber. Those that have room are told before this is first suspended, in the order in which they subscribed; then
-    /// those that are to be waited for, all at the same time. When it is dropped before it is done, the ones that were still waited for miss the message.
+    /// Sends a message to every subscriber.
+    ///
+    /// Subscribers with capacity receive it before the future first yields, in the order in which
+    /// they subscribed. The future then waits concurrently for the full subscribers whose policy is
+    /// to wait. If it is dropped, those that are still full miss the message.
     pub async fn publish(&self, message: T) -> Published {
         let subscribers: Vec<_> = {
             let subscribers = self.inner.subscribers.locked();
@@ -231,14 +234,15 @@ impl<T> fmt::Debug for Topic<T> {
     }
 }
 
-/// One subscriber's place at a topic. Dropping it does not end the subscription.
+/// A subscription to a topic. Dropping it does not end the subscription.
 pub struct Subscription<T> {
     topic: Arc<Inner<T>>,
     subscriber: Arc<Subscriber<T>>,
 }
 
 impl<T> Subscription<T> {
-    /// Ends it. False: it had ended before. What is in the mailbox already is still handled.
+    /// Ends the subscription, or returns false if it had already ended. Queued messages are still
+    /// handled.
     pub fn unsubscribe(&self) -> bool {
         self.topic.remove(&self.subscriber)
     }

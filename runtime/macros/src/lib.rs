@@ -88,8 +88,9 @@ use proc_macro::TokenStream;
 /// - The other arguments are the fields of the message, in order. They must be owned values, because the message outlives
 ///   the call.
 /// - Documentation, `cfg`, `deprecated` and visibility are copied from the method.
-/// - An error becomes the actor's error with `?`, and the [`Failure`](../treewarden_runtime/struct.Failure.html) names the
-///   line at which the method says what it returns.
+/// - An error becomes the actor's error with `?`, and the
+///   [`Failure`](../treewarden_runtime/struct.Failure.html) names the line at which the method
+///   declares its return type.
 ///
 /// # Arguments
 ///
@@ -100,14 +101,15 @@ use proc_macro::TokenStream;
 /// | `message = Name` | the name of the enum | `CounterMsg` for a `Counter` |
 /// | `client = Name` | the name of the client | `CounterClient` |
 /// | `error = Type` | `Actor::Error` | `Failure` |
-/// | `vis = pub` | the visibility of the enum and of the client. It has to reach as far as that of the actor | the widest of the methods that are messages |
+/// | `vis = pub` | the visibility of the enum and of the client. It must be at least as wide as that of the actor | the widest of the methods that are messages |
 /// | `derive(Clone, Debug)` | what the enum derives | nothing |
 /// | `crate = path` | where the facade is, if not at `::treewarden` | |
 ///
 /// # Generics
 ///
-/// The parameters and `where` clauses of the block go along. The enum and the client have those parameters that the
-/// messages name, so an actor can have others that its users never see:
+/// The parameters and `where` clauses of the block are copied to the generated code. The enum and
+/// the client have those parameters that the messages name, so an actor can have others that its
+/// users never see:
 ///
 /// ```
 /// use std::{collections::HashMap, hash::Hash};
@@ -145,7 +147,8 @@ use proc_macro::TokenStream;
 ///
 /// # By hand
 ///
-/// The client is for those who only talk. Everything else goes through its `actor_ref()`, and takes messages:
+/// The client only sends messages. Everything else goes through its `actor_ref()`, and takes
+/// messages:
 ///
 /// ```
 /// use treewarden::{prelude::*, runtime::{Criticality, MessageContext}};

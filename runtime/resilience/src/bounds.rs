@@ -3,7 +3,8 @@
 use std::fmt::{self, Debug};
 use std::ops::RangeInclusive;
 
-/// A value given to a builder lies outside its bounds. Nothing was built; correct the named field and build again.
+/// A value given to a builder is out of bounds. Nothing was built; correct the named field and
+/// build again.
 ///
 /// ```
 /// use treewarden_resilience::backoff::BackoffConfig;

@@ -9,7 +9,7 @@ use treewarden_base::random::{SharedRandom, fresh_seed};
 pub struct Dice(SharedRandom);
 
 impl Dice {
-    /// Values that follow from `seed` alone.
+    /// Creates a generator that is determined by `seed`.
     #[must_use]
     pub fn seeded(seed: u64) -> Self {
         Dice(SharedRandom::new(seed))

@@ -15,11 +15,11 @@
 //! | keep to an agreed rate | [`rate`] |
 //! | limit how much of the process one dependency can use | [`bulkhead`] |
 //! | cut tail latency with a second request | [`hedge`] |
-//! | return a lesser answer instead of none | [`fallback`] |
+//! | return a degraded response instead of an error | [`fallback`] |
 //! | stop when the caller has stopped waiting | [`timeout`] |
 //! | switch off optional features under pressure | [`degradation`] |
 //! | execute a repeated request only once | [`idempotency`] |
-//! | see which of them hold something back | [`status`] |
+//! | see which policies are restricting calls | [`status`] |
 //!
 //! # Combining them
 //!
@@ -30,8 +30,8 @@
 //! - Each retry asks the breaker again. If it rejects the call, the operation ends at once, unless
 //!   it is told to wait.
 //! - A call that the breaker rejects takes no place in the bulkhead.
-//! - The timeout is *inside* the breaker. Outside, it would cancel the call, which teaches the
-//!   breaker nothing, so a dependency that hangs would never open it. The throttle is no different.
+//! - The timeout is *inside* the breaker. Outside, it would cancel the call, which the breaker does
+//!   not count, so a dependency that hangs would never open it. The throttle is no different.
 //! - A cancelled call releases its queue position, permits, probes and unused retries.
 //!
 //! ```

@@ -10,9 +10,10 @@ use treewarden_runtime::{ActorRef, DeadLetter, DeadLetterReason, ExitReason, Sys
 
 use crate::call_site::{CallSite, deadline, in_time, shown};
 
-/// How the next incarnation at this address ends, from the call on; or, if the address is gone already, how it ended.
+/// Waits for the next exit at this address, and returns its reason. If the address is already gone,
+/// returns the last exit reason.
 ///
-/// The monitor is made by the call, so whatever ends the actor may come between the call and the await.
+/// The call itself creates the monitor, so the actor may exit between the call and the await.
 ///
 /// ```
 /// use std::time::Duration;
@@ -64,7 +65,7 @@ pub fn expect_end<M: Send + 'static>(
     }
 }
 
-/// Sees the dead letters of a system from when it was made.
+/// A probe that receives the dead letters of a system from its creation on.
 ///
 /// ```
 /// use std::time::Duration;
@@ -88,14 +89,14 @@ pub struct DeadLetterProbe {
 }
 
 impl DeadLetterProbe {
-    /// Begins to watch.
+    /// Creates a probe for future dead letters.
     pub fn new(system: &System) -> Self {
         Self {
             feed: system.dead_letters().subscribe(),
         }
     }
 
-    /// The next dead letter with this reason. Those with others are passed over.
+    /// Returns the next dead letter with this reason, and skips all others.
     ///
     /// # Panics
     ///
@@ -123,7 +124,7 @@ impl DeadLetterProbe {
         }
     }
 
-    /// That there is no dead letter for this time, of whatever reason.
+    /// Asserts that no dead letter occurs during this time, for any reason.
     ///
     /// # Panics
     ///
@@ -161,9 +162,10 @@ impl fmt::Debug for DeadLetterProbe {
     }
 }
 
-/// Lets everything happen that follows without time passing, and one millisecond of timers.
+/// Runs all tasks that are ready, and the timers of the next millisecond.
 ///
-/// Under a paused clock the clock moves only when no task has anything to do, so this returns when all is quiet.
+/// A paused clock advances only when all tasks are idle, so with one this returns when the system
+/// is idle.
 pub async fn settle() {
     tokio::time::sleep(Duration::from_millis(1)).await;
 }

@@ -17,14 +17,14 @@ static SECOND: LazyLock<Dispatch> = LazyLock::new(|| Dispatch::new(NoSubscriber:
 
 /// Sends all log events and spans of this thread to a subscriber until the guard is dropped, whatever other tests of the same process do.
 ///
-/// For tests on one thread, as `#[tokio::test]` makes them. Use it instead of `tracing::subscriber::set_default`, which can miss what another test
-/// met first.
+/// For tests on one thread, as `#[tokio::test]` makes them. Use it instead of
+/// `tracing::subscriber::set_default`, which can miss call sites that another test reached first.
 pub fn subscribe(subscriber: impl Subscriber + Send + Sync + 'static) -> DefaultGuard {
     LazyLock::force(&SECOND);
     tracing::subscriber::set_default(subscriber)
 }
 
-/// Keeps what this thread logs, for as long as it lives.
+/// Captures the log events of this thread until it is dropped.
 ///
 /// ```
 /// use treewarden_testkit::LogCapture;
@@ -41,7 +41,7 @@ pub struct LogCapture {
 }
 
 impl LogCapture {
-    /// Keeps what is at least as important as `level`.
+    /// Captures the events that are at least as severe as `level`.
     pub fn start(level: Level) -> Self {
         let lines = Arc::default();
         let _guard = subscribe(Keeper(level, Arc::clone(&lines)));
@@ -53,7 +53,7 @@ impl LogCapture {
         std::mem::take(&mut *self.lines.locked())
     }
 
-    /// The same, without taking it away.
+    /// Returns the captured events without removing them.
     pub fn lines(&self) -> Vec<Logged> {
         self.lines.locked().clone()
     }
@@ -69,9 +69,9 @@ impl fmt::Debug for LogCapture {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Logged {
-    /// How important it is.
+    /// The level of the event.
     pub level: Level,
-    /// The module that logged it, if it set nothing else.
+    /// The target of the event, which is its module by default.
     pub target: String,
     /// Its text.
     pub message: String,

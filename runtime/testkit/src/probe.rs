@@ -7,13 +7,13 @@ use treewarden_runtime::{Actor, ActorRef, Context, Failure, Recipient, System};
 
 use crate::call_site::{CallSite, deadline, in_time, shown};
 
-/// An actor that keeps what it is sent until the test asks for it.
+/// An actor that records its messages for a test to inspect.
 ///
 /// Give its [`actor_ref`](Self::actor_ref) or a [`recipient`](Self::recipient) to whatever is tested. An ask is answered
 /// by taking its message and using the [`Reply`](treewarden_runtime::Reply) in it.
 ///
-/// What is not expected in time panics, with the line of the test and what came instead. Time is tokio's: under a paused
-/// clock, waiting for what never comes takes no time at all.
+/// An expectation that is not met in time panics, with the line of the test and what came instead.
+/// Time is tokio's: under a paused clock, a timeout takes no time at all.
 ///
 /// ```
 /// use std::time::Duration;
@@ -138,7 +138,7 @@ impl<M: fmt::Debug + Send + 'static> Probe<M> {
         }
     }
 
-    /// The next message that `fits`. Those before it are passed over.
+    /// The next message that `fits`. Earlier messages are skipped.
     ///
     /// # Panics
     ///
@@ -155,8 +155,8 @@ impl<M: fmt::Debug + Send + 'static> Probe<M> {
         })
     }
 
-    /// What `part` takes out of the next message from which it takes anything. It hands back, as an error, those that it
-    /// does not want; they are passed over.
+    /// Returns the value that `part` extracts from the next message that it accepts. `part` returns
+    /// an unwanted message as an error, and that message is skipped.
     ///
     /// # Panics
     ///
@@ -182,7 +182,7 @@ impl<M: fmt::Debug + Send + 'static> Probe<M> {
         }
     }
 
-    /// Exactly these messages, in this order, with no other between.
+    /// Asserts that exactly these messages arrive, in this order.
     ///
     /// # Panics
     ///
@@ -214,7 +214,7 @@ impl<M: fmt::Debug + Send + 'static> Probe<M> {
         }
     }
 
-    /// That no message comes for this time.
+    /// Asserts that no message arrives during this time.
     ///
     /// # Panics
     ///

@@ -23,7 +23,7 @@ use super::{ChildContext, ChildKind};
 
 type Function = dyn Fn(&BlockingContext) -> Result<(), Failure> + Send + Sync;
 
-/// What a blocking function knows of its supervisor.
+/// Connects a blocking function to its supervisor.
 pub struct BlockingContext {
     stop: Receiver<Infallible>,
     reporter: Mutex<IncarnationReporter>,
@@ -33,26 +33,31 @@ pub struct BlockingContext {
 }
 
 impl BlockingContext {
-    /// Says that the function is up: later siblings may start. Only the first call counts.
+    /// Reports that the function has started, so that later siblings may start. Only the first call
+    /// counts.
     pub fn ready(&self) {
         self.reporter.locked().started();
     }
 
-    /// Whether it is to stop. It then has the time of its [`Shutdown`](crate::Shutdown) to return.
+    /// Returns whether the function should stop. It then has the time of its
+    /// [`Shutdown`](crate::Shutdown) to return.
     #[must_use]
     pub fn is_cancelled(&self) -> bool {
         self.stop.try_recv() == Err(TryRecvError::Disconnected)
     }
 
-    /// A channel that nothing is ever sent through, and that is disconnected when the function is to stop: for a
-    /// `crossbeam_channel::select!` beside channels of one's own.
+    /// Returns a channel that carries no messages, and is disconnected when the function should
+    /// stop. Use it in a `crossbeam_channel::select!` with your own channels.
     #[must_use]
     pub fn cancelled(&self) -> &Receiver<Infallible> {
         &self.stop
     }
 
-    /// Says that it is ready, and works off what comes through the channel, until it is to stop, the channel is disconnected, or an item
-    /// fails. What waits in the channel stays there, for the next incarnation; the item that failed or panicked is gone.
+    /// Reports that the function is ready, and processes the items of the channel until the
+    /// function should stop, the channel is disconnected, or an item fails.
+    ///
+    /// Queued items stay in the channel for the next incarnation. An item that failed or panicked
+    /// is lost.
     ///
     /// # Errors
     ///

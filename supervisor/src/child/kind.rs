@@ -18,7 +18,7 @@ use treewarden_runtime::{
 use crate::machine::{Restart, Shutdown};
 use crate::tree_log::TreeLog;
 
-/// Where a child lives, and whom it reports to.
+/// The location of a child in its tree, and the observer that it reports to.
 #[derive(Clone)]
 pub struct ChildContext {
     pub(crate) system: System,
@@ -28,7 +28,7 @@ pub struct ChildContext {
     pub(crate) log: TreeLog,
 }
 
-/// Where a child lives, and whom it reports to.
+/// The location of a child in its tree, and the observer that it reports to.
 #[deprecated(since = "0.1.0", note = "renamed to `ChildContext`")]
 pub type ChildPlace = ChildContext;
 
@@ -59,7 +59,8 @@ impl ChildContext {
         &self.path
     }
 
-    /// Whom to tell what happened to an incarnation. It may be told from any thread, and never blocks.
+    /// Returns the observer for the lifecycle events of an incarnation. It can be called from any
+    /// thread, and never blocks.
     #[must_use]
     pub fn observer(&self) -> &Arc<dyn Observer> {
         &self.observer
@@ -72,18 +73,21 @@ impl fmt::Debug for ChildContext {
     }
 }
 
-/// Something that can be supervised.
+/// A kind of child that a supervisor can run.
 ///
-/// The supervisor gives one order after the other, from its own task; no order may block. For each
-/// [`start`](Self::start) the kind reports to the [observer](ChildContext::observer), with the same incarnation number:
-/// `Started`, `Ignored` or `StartFailed`; and after `Started`, once, `Exited`. `Exited` and `StartFailed` say that
-/// everything of the incarnation has been cleaned up: the next one may start at once.
+/// The supervisor calls these methods one at a time from its own task, and none of them may block.
+/// For each [`start`](Self::start) the kind reports to the [observer](ChildContext::observer), with
+/// the same incarnation number: `Started`, `Ignored` or `StartFailed`; and after `Started`, once,
+/// `Exited`. `Exited` and `StartFailed` mean that everything of the incarnation has been cleaned
+/// up: the next one may start at once.
 pub trait ChildKind: Send + 'static {
-    /// What it is, for people: `actor`, `task`, ...
+    /// Returns a human-readable name of the kind: `actor`, `task`, ...
     fn kind(&self) -> Cow<'static, str>;
 
-    /// How the next incarnation is supervised, told before each start: when it will be restarted, and how long it has to stop. For kinds of which
-    /// something can be left that has to be stopped when an incarnation has ended by itself.
+    /// Receives the restart and shutdown policies of the next incarnation, before each start.
+    ///
+    /// Implement it if an incarnation that exits on its own can leave something behind that must be
+    /// stopped.
     fn configure(&mut self, restart: Restart, shutdown: Shutdown) {
         let _ = (restart, shutdown);
     }
@@ -95,8 +99,10 @@ pub trait ChildKind: Send + 'static {
     /// it starts.
     fn stop(&mut self);
 
-    /// Ask the incarnation to end because the next one is to follow, in its own time: whatever it has in hand is to be finished, and whatever waits is for the
-    /// next one. It reports `Exited` as after a [`stop`](Self::stop), which it is unless written out.
+    /// Asks the incarnation to exit without a deadline, so that the next one can replace it.
+    ///
+    /// It should finish its current work, leave queued work to the next incarnation, and report
+    /// `Exited`. The default implementation performs a [`stop`](Self::stop).
     fn renew(&mut self) {
         self.stop();
     }
@@ -118,8 +124,8 @@ pub trait ChildKind: Send + 'static {
     /// Make dead letters of the messages that wait. For kinds with a mailbox.
     fn discard_queue(&mut self) {}
 
-    /// The child has been removed, or its supervisor has ended for good; no order follows. Nothing runs just now,
-    /// unless it was killed and did not end.
+    /// Reports that the child was removed or its supervisor has exited permanently. No further call
+    /// follows. No incarnation is running, unless one was killed and did not exit.
     fn retire(&mut self) {}
 
     /// Adds what it knows to its node of a snapshot: path, kind, state, restarts and exits are filled in already.
@@ -137,27 +143,29 @@ pub trait ChildKind: Send + 'static {
         (node.queued, node.totals) = (queued, totals);
     }
 
-    /// Whether the address of the child is gone though nobody has retired it: then nobody else says what became of a
-    /// [`start`](Self::start). For kinds with an address, which can go with the runtime of its dispatcher.
+    /// Returns whether the child's address is gone without having been retired, in which case the
+    /// outcome of a [`start`](Self::start) is never reported. An address can disappear with the
+    /// runtime of its dispatcher.
     #[doc(hidden)]
     fn is_gone(&self) -> bool {
         false
     }
 
-    /// The orders of its address. For kinds with one, so that messages can be made to go wrong on purpose.
+    /// Returns the control handle of the child's address, if it has one, for fault injection.
     #[doc(hidden)]
     fn host(&self) -> Option<HostHandle> {
         None
     }
 
-    /// What lies at this path below the child; empty for the child itself. For kinds with an address, or with children.
+    /// Looks up a path below the child. An empty path means the child itself. For kinds with an
+    /// address, or with children.
     fn find(&self, path_below: &str) -> Option<Found> {
         let _ = path_below;
         None
     }
 }
 
-/// Something that was found in a tree by its path.
+/// The result of looking up a path in a tree.
 pub struct Found {
     what: Box<dyn Any + Send>,
     message_type: &'static str,

@@ -104,10 +104,12 @@ impl Child {
         child
     }
 
-    /// An actor whose state outlives it: each incarnation goes on with what the one before has left. `make` makes the actor around it.
+    /// Creates an actor whose state survives restarts. `make` builds each incarnation from the
+    /// state that the previous one left.
     ///
-    /// What a handler had changed before it failed stays changed, and the next message may meet it. So change last what belongs together, and keep nothing
-    /// that can be the reason of a crash. It ends with the process; what must not is for a store.
+    /// Changes that a handler made before it failed remain visible to the next message. Therefore
+    /// make related changes together at the end of a handler, and keep no data that can cause a
+    /// crash. The state is lost when the process exits, so use a store for durable data.
     ///
     /// If this specification is started twice, the second actor starts when the first has ended.
     ///
@@ -341,8 +343,9 @@ impl Child {
     /// [`ProcessFailed`]. It is asked to stop with `SIGTERM` and killed with `SIGKILL`, together with its whole process
     /// group. No process is left behind when this process ends, however it ends: see [`Process::reaper`].
     ///
-    /// The child has ended when nothing is left of its group. What outlives the process itself has the time of
-    /// [`shutdown`](Self::shutdown) to stop, also after a crash, and is killed then: see [`GroupKilled`].
+    /// The child has ended when nothing is left of its group. Any process that outlives the group's
+    /// leader has the time of [`shutdown`](Self::shutdown) to stop, also after a crash, and is
+    /// killed then: see [`GroupKilled`].
     #[cfg(all(unix, feature = "process"))]
     pub fn process(id: impl Into<Arc<str>>, process: Process) -> Self {
         Self::custom(id, move |context| {
@@ -411,13 +414,16 @@ impl Child {
         self
     }
 
-    /// Has restarts of this child wait while something is not there that it needs: a sibling, by its id, or what a [probe](Need::probe) looks for. Can
-    /// be said several times. Default: restarts wait for nothing.
+    /// Delays restarts of this child while a dependency is unavailable. The dependency is a
+    /// sibling's ID or a [probe](Need::probe). Call it once for each dependency. By default there
+    /// are none.
     ///
-    /// While the child waits, it uses up neither the [intensity](Supervisor::intensity) nor its [backoff](Self::backoff). It is looked again within a
-    /// second. Its messages wait, too. Events and snapshots say what it waits for.
+    /// While the child waits, it uses up neither the [intensity](Supervisor::intensity) nor its
+    /// [backoff](Self::backoff). The dependency is checked again within a second. Its messages
+    /// wait, too. Events and snapshots say what it waits for.
     ///
-    /// Only restarts wait: a first start fails if something is missing, and what runs is not stopped when something goes away.
+    /// Only restarts wait: the first start fails if a dependency is missing, and a running child is
+    /// not stopped when one becomes unavailable.
     ///
     /// ```
     /// use treewarden_supervisor::{Child, Supervisor};
@@ -432,14 +438,16 @@ impl Child {
         self
     }
 
-    /// Gives it a new incarnation from time to time, though it has not failed: after an age, a number of messages, or when it holds too much memory. Default:
-    /// never.
+    /// Restarts the child periodically, although it has not failed: after an age, a number of
+    /// messages, or when it holds too much memory. Default: never.
     ///
-    /// - **Nothing is lost.** An actor handles its message to the end, waits for its [tasks](treewarden_runtime::Context::pipe), and ends. What is queued or
-    ///   stashed is for the next incarnation. A task is [told](TaskContext::cancelled), and takes the time it needs. A plain future is dropped at its next
-    ///   await: do not use it if it must finish something.
+    /// - **Nothing is lost.** An actor handles its message to the end, waits for its
+    ///   [tasks](treewarden_runtime::Context::pipe), and ends. What is queued or stashed is kept
+    ///   for the next incarnation. A task is [told](TaskContext::cancelled), and takes the time it
+    ///   needs. A plain future is dropped at its next await: do not use it if it must finish
+    ///   something.
     /// - **Never two at a time** under one supervisor, and ages differ by up to a tenth: a pool keeps all its workers but one.
-    /// - It counts for no limit, and not as a restart.
+    /// - Recycling does not count as a restart, or toward any limit.
     pub fn recycle(mut self, recycle: Recycle) -> Self {
         self.spec.extras_mut().recycle = Some(recycle);
         self

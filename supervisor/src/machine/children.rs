@@ -46,7 +46,7 @@ impl ChildKey {
 /// Where the bits of a [`ChildKey`] are expected.
 pub(crate) const NO_CHILD: u64 = u64::MAX;
 
-/// What a child does just now.
+/// The current state of a child.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Status {
     /// No incarnation runs and none is due (OTP: `undefined`).
@@ -59,7 +59,7 @@ pub enum Status {
     Running,
     /// An incarnation was told to stop.
     Stopping,
-    /// An incarnation has ended, and the supervisor has not come round to it yet.
+    /// An incarnation has ended, and the supervisor has not handled its exit yet.
     Ended,
     /// The child failed and is about to be started again (OTP: `restarting`).
     Restarting,

@@ -257,7 +257,7 @@ pub struct ChildInfo {
     pub id: Arc<str>,
     /// The key.
     pub key: ChildKey,
-    /// What it does just now.
+    /// The current state of the child.
     pub status: Status,
     /// Worker or supervisor.
     pub role: ChildRole,
@@ -381,21 +381,22 @@ pub enum Report<R> {
         /// How often it has failed in a row.
         failures_in_a_row: u32,
     },
-    /// A child is not restarted before something is there that it [needs](crate::Child::waits_for).
+    /// The restart of a child is waiting for a [dependency](crate::Child::waits_for).
     Waiting {
         /// Its id.
         id: Arc<str>,
-        /// What is not there.
+        /// The unavailable dependency.
         need: Arc<str>,
     },
-    /// What a child waited for is there: it is restarted, and that counts for no limit.
+    /// A child's dependencies are available again. It is restarted, which counts toward no limit.
     WaitOver {
         /// Its id.
         id: Arc<str>,
-        /// What it waited for last.
+        /// The dependency that it waited for last.
         need: Arc<str>,
     },
-    /// A child ends in its own time, so that a new incarnation can begin ([`Child::recycle`](crate::Child::recycle)).
+    /// A child is exiting gracefully, to be replaced by a new incarnation
+    /// ([`Child::recycle`](crate::Child::recycle)).
     Renewing {
         /// Its id.
         id: Arc<str>,
@@ -411,7 +412,7 @@ pub enum Report<R> {
         /// The incarnation.
         generation: u64,
     },
-    /// A child was to stop, but ended for another reason than that (OTP: `shutdown_error`).
+    /// A child was asked to stop, but exited for another reason (OTP: `shutdown_error`).
     StoppedBadly {
         /// Its id.
         id: Arc<str>,
@@ -431,7 +432,7 @@ pub enum Report<R> {
         /// Whether it was starting; otherwise it was stopping.
         starting: bool,
     },
-    /// A child has not even ended by being killed: it blocks its thread.
+    /// A child has not exited after a kill, because it blocks its thread.
     Hung {
         /// Its id.
         id: Arc<str>,
@@ -440,7 +441,8 @@ pub enum Report<R> {
         /// Whether it is left behind; otherwise it is waited for.
         abandoned: bool,
     },
-    /// A handler of an actor takes longer than its budget. Told by the watchdog, which decides by itself what to do.
+    /// A handler of an actor takes longer than its budget. The watchdog reports this, and decides
+    /// how to respond.
     Overran {
         /// The id of the actor.
         id: Arc<str>,

@@ -11,19 +11,19 @@ use super::Limit;
 pub enum Exceeded {
     /// The [intensity](crate::Supervisor::intensity) of the supervisor, which counts all its children together.
     Intensity {
-        /// So many restarts were allowed.
+        /// The number of restarts that were allowed.
         restarts: u32,
-        /// Within this time.
+        /// The period in which restarts are counted.
         period: Duration,
     },
     /// [`Backoff::max_consecutive`](crate::Backoff::max_consecutive) of the child.
     Consecutive {
-        /// So many failures in a row were allowed.
+        /// The number of consecutive failures that were allowed.
         failures: u32,
     },
     /// [`Backoff::give_up_after`](crate::Backoff::give_up_after) of the child.
     Time {
-        /// For so long it was allowed to fail without a healthy run.
+        /// How long the child was allowed to fail without a healthy run.
         unhealthy: Duration,
     },
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::{AutoShutdown, Intensity, Strategy};
 
-/// With what reason a supervisor that gave up ends.
+/// The exit reason of a supervisor that gives up.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Escalation {
     /// As a failure: a *transient* supervisor is restarted by its parent. The default here.

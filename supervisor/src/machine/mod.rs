@@ -1,4 +1,4 @@
-//! The decisions of a supervisor, without anything that acts: no task, no clock, no random source.
+//! The sans-I/O state machine of a supervisor. It has no task, clock or random source.
 //!
 //! A [`Machine`] is told what happened ([`Event`]) and when (`now`, the time since an arbitrary epoch, never going
 //! back), and says what to do ([`Command`]). The order of calls:
@@ -17,19 +17,19 @@
 //!
 //! What happens to one child costs the same however many siblings it has; group restarts and shutdown cost the size
 //! of the group.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `restart`, `restarting`, `groups` | the policy ([`Restart::decide`]), how a restart is carried out, and what it does to siblings |
-//! | `starting`, `stopping`, `ending` | one child, and all of them |
-//! | `needs` | restarts that wait for what a child needs |
-//! | `renewal` | new incarnations of children that have not failed |
-//! | `own_restart` | who is told at once that a child does not come back |
-//! | `deadlines` | those who are late |
-//! | `endurance` | how many crashes it takes until a whole tree gives up |
-//! | `extras` | what few children have |
-//! | `administration`, `changing` | calls, and other specifications at run time |
-//! | `invariants` | what holds whenever the machine waits, checked in debug builds |
+
+// | file | subject |
+// |---|---|
+// | `restart`, `restarting`, `groups` | the policy ([`Restart::decide`]), how a restart is carried out, and what it does to siblings |
+// | `starting`, `stopping`, `ending` | one child, and all of them |
+// | `needs` | restarts that wait for what a child needs |
+// | `renewal` | new incarnations of children that have not failed |
+// | `own_restart` | who is told at once that a child does not come back |
+// | `deadlines` | those who are late |
+// | `endurance` | how many crashes it takes until a whole tree gives up |
+// | `extras` | what few children have |
+// | `administration`, `changing` | calls, and other specifications at run time |
+// | `invariants` | what holds whenever the machine waits, checked in debug builds |
 
 mod administration;
 mod backoff;

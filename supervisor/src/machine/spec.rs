@@ -17,7 +17,7 @@ pub enum ChildRole {
     Supervisor,
 }
 
-/// What becomes of the messages that wait in a child's mailbox when it is restarted. (OTP always loses them.)
+/// What happens to a child's queued messages when it is restarted. (OTP always loses them.)
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum QueueFate {
     /// They wait for the next incarnation.
@@ -122,7 +122,8 @@ pub enum SpecError {
         /// What it waits for.
         need: Arc<str>,
     },
-    /// A permanent child is always restarted, so it never ends for good and cannot be significant.
+    /// A permanent child is always restarted, so it never exits permanently and cannot be
+    /// significant.
     SignificantAndPermanent {
         /// The id of the child.
         id: Arc<str>,

@@ -7,10 +7,10 @@ use std::cmp::Ordering;
 use std::collections::VecDeque;
 use std::time::Duration;
 
-/// When a pool grows and shrinks by itself. See [`Workers::scale_by_load`](super::Workers::scale_by_load).
+/// The autoscaling policy of a pool. See [`Workers::scale_by_load`](super::Workers::scale_by_load).
 ///
-/// The load of a pool is what its workers have to do: asks through its router that are not answered, or messages queued, whichever is more, of all
-/// workers together.
+/// The load of a pool is the pending work of its workers: asks through its router that are not
+/// answered, or messages queued, whichever is more, of all workers together.
 ///
 /// ```
 /// use std::time::Duration;
@@ -35,8 +35,10 @@ pub struct Autoscale {
 const TOLERANCE: f64 = 0.1;
 
 impl Autoscale {
-    /// At least `min` workers (at least one) and at most `max`. One request at a time for each; the load is looked at every second; at least three seconds
-    /// pass from one change to growth, and a minute to a shrink.
+    /// Creates a policy for `min` to `max` workers, and at least one.
+    ///
+    /// By default, it targets one request per worker and samples the load every second. After a
+    /// change, it waits at least three seconds before growing, and a minute before shrinking.
     pub fn between(min: usize, max: usize) -> Self {
         let min = min.max(1);
         Autoscale {
@@ -56,19 +58,20 @@ impl Autoscale {
         self
     }
 
-    /// How often the load is looked at.
+    /// Sets how often the load is sampled.
     pub fn every(mut self, every: Duration) -> Self {
         self.every = every.max(Duration::from_millis(1));
         self
     }
 
-    /// How long it rests after a change before it grows (again).
+    /// Sets the cooldown after a change before the pool grows.
     pub fn grow_pause(mut self, pause: Duration) -> Self {
         self.grow_pause = pause;
         self
     }
 
-    /// How long fewer workers must have been enough before it shrinks, and how long it rests after a change before it does.
+    /// Sets how long fewer workers must have been enough before the pool shrinks. It is also the
+    /// cooldown after a change.
     pub fn cool_down(mut self, cool_down: Duration) -> Self {
         self.cool_down = cool_down;
         self

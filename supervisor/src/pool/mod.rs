@@ -120,7 +120,7 @@ impl Pool {
         self.router(Router::builder(routing))
     }
 
-    /// A router that is not all defaults.
+    /// Sets a custom router configuration.
     pub fn router(mut self, router: RouterBuilder) -> Self {
         self.router = router;
         self
@@ -208,7 +208,7 @@ impl<M: Send + 'static> Workers<M> {
         &self.inner.router
     }
 
-    /// How many workers there are, those that leave not counted.
+    /// Returns the number of workers, excluding those that are draining.
     #[must_use]
     pub fn count(&self) -> usize {
         self.inner.workers.locked().len()

@@ -4,8 +4,9 @@ use std::error::Error;
 use std::fmt;
 use std::sync::Arc;
 
-/// Why a child is not given what it [uses](crate::Child::using). It is the error in [`StartError::Impossible`](crate::StartError::Impossible) when a tree
-/// is built, and in the exit reason when a child starts later.
+/// The reason why a [dependency](crate::Child::using) of a child cannot be resolved. It is the
+/// error in [`StartError::Impossible`](crate::StartError::Impossible) when a tree is built, and in
+/// the exit reason when a child starts later.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum SiblingError {
@@ -13,7 +14,7 @@ pub enum SiblingError {
     Missing {
         /// The name.
         name: Arc<str>,
-        /// What it could have meant, the nearest first; empty if that is not known.
+        /// The candidate names, nearest first. It is empty if they are unknown.
         present: Vec<Arc<str>>,
     },
     /// It starts after the child.
@@ -26,7 +27,7 @@ pub enum SiblingError {
         /// Its name.
         name: Arc<str>,
     },
-    /// It takes other messages, or is no actor, or no supervisor.
+    /// The dependency has another message type, or is not the expected actor or supervisor.
     OtherType {
         /// Its name.
         name: Arc<str>,

@@ -32,10 +32,12 @@ use crate::pool::{Pool, Workers};
 use crate::tree::Tree;
 
 impl Child {
-    /// A child that uses others: it gets them at each start, right after a restart, too.
+    /// Creates a child that depends on other children. It receives references to them at each
+    /// start, including restarts.
     ///
-    /// Name those that start before it: siblings, what is below them (`"pipeline/parser"`), or children of the supervisors above. What the
-    /// factory takes decides as what they are given:
+    /// Name children that start before it: siblings, their descendants (`"pipeline/parser"`), or
+    /// children of the supervisors above. The factory's parameter type selects the type of each
+    /// reference:
     ///
     /// | named by | given as |
     /// |---|---|
@@ -44,8 +46,8 @@ impl Child {
     /// | its [`PartitionSupervisor`] | [`Partitions`] |
     /// | a tuple of up to six of these | a tuple |
     ///
-    /// A name that is not there, that starts later, or that takes other messages is an error of [`Supervisor::start`](crate::Supervisor::start), before
-    /// anything has started.
+    /// A name that does not exist, that starts later, or that takes other messages is an error of
+    /// [`Supervisor::start`](crate::Supervisor::start), before anything has started.
     ///
     /// ```
     /// use treewarden_runtime::{Actor, ActorRef, Context, Failure, System};

@@ -10,7 +10,8 @@ use treewarden_runtime::{Actor, Failure, Init};
 use super::Siblings;
 use crate::child::{BlockingContext, Child, TaskContext, TaskFuture};
 
-/// A child that uses others: say what it is. See [`Child::using`].
+/// A builder for a child with dependencies, whose methods select the kind of child. See
+/// [`Child::using`].
 #[derive(Clone)]
 #[must_use = "say what kind of child it is"]
 pub struct Using<S> {
@@ -24,7 +25,7 @@ impl<S> Using<S> {
         }
     }
 
-    /// [`Child::actor`], whose factory is given what the actor uses.
+    /// Like [`Child::actor`], but the factory receives the dependencies.
     ///
     /// ```
     /// # use treewarden_runtime::{Actor, ActorRef, Context, Failure};
@@ -74,7 +75,7 @@ impl<S> Using<S> {
         })
     }
 
-    /// [`Child::task`], whose factory is given what the task uses.
+    /// Like [`Child::task`], but the factory receives the dependencies.
     #[track_caller]
     pub fn task<Given, F, Fut, E>(self, id: impl Into<Arc<str>>, factory: F) -> Child
     where
@@ -101,7 +102,7 @@ impl<S> Using<S> {
         })
     }
 
-    /// [`Child::future`], whose factory is given what the future uses.
+    /// Like [`Child::future`], but the factory receives the dependencies.
     #[track_caller]
     pub fn future<Given, F, Fut>(self, id: impl Into<Arc<str>>, mut factory: F) -> Child
     where
@@ -124,7 +125,7 @@ impl<S> Using<S> {
         })
     }
 
-    /// [`Child::blocking`], whose function is given what it uses.
+    /// Like [`Child::blocking`], but the function receives the dependencies.
     #[track_caller]
     pub fn blocking<Given, F, E>(self, id: impl Into<Arc<str>>, function: F) -> Child
     where

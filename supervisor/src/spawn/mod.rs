@@ -64,8 +64,8 @@ impl Tree {
     ///   first, see `spawn_with_token` (feature `cancellation`).
     ///
     /// Several may have the same name; the later ones get a number. If the supervisor has ended or
-    /// is [full](crate::Supervisor::children_max), nothing is started: the log says so, and
-    /// [`Spawned`] does.
+    /// is [full](crate::Supervisor::children_max), nothing is started: both the log and [`Spawned`]
+    /// report it.
     #[track_caller]
     pub fn spawn<F, Fut>(&self, name: impl Into<Arc<str>>, mut make: F) -> Spawned
     where
@@ -78,8 +78,9 @@ impl Tree {
         })
     }
 
-    /// The same for a future that takes a [`CancellationToken`](tokio_util::sync::CancellationToken) (feature `cancellation`). When the tree stops, the
-    /// token is cancelled, and the future has five seconds to return. Then it is dropped, and the report of the shutdown names it.
+    /// Spawns a future that takes a [`CancellationToken`](tokio_util::sync::CancellationToken)
+    /// (feature `cancellation`). When the tree stops, the token is cancelled, and the future has
+    /// five seconds to return. Then it is dropped, and the report of the shutdown names it.
     ///
     /// ```
     /// use tokio_util::sync::CancellationToken;
@@ -149,8 +150,9 @@ pub(crate) struct Address {
     pub(crate) path: OnceLock<Arc<str>>,
 }
 
-/// A child that was [spawned](Tree::spawn); what `JoinHandle` is for tasks. As a future it resolves when the child has ended for good, however often it was
-/// restarted before, with its last exit reason. Dropping it changes nothing.
+/// A child that was [spawned](Tree::spawn); the equivalent of a task's `JoinHandle`. As a future it
+/// resolves when the child has exited permanently, however often it was restarted before, with its
+/// last exit reason. Dropping it changes nothing.
 #[derive(Debug)]
 pub struct Spawned {
     end: oneshot::Receiver<ExitReason>,
@@ -165,7 +167,7 @@ impl Spawned {
         let _ = self.tree.cell.post(Message::Abort(self.address.clone()));
     }
 
-    /// Whether it has ended for good.
+    /// Returns whether the child has exited permanently.
     #[must_use]
     pub fn is_finished(&self) -> bool {
         !self.end.is_empty() || self.end.is_terminated()

@@ -182,7 +182,7 @@ impl Gate {
     }
 }
 
-/// Datagrams behind a gate.
+/// A datagram transport whose traffic passes through a gate.
 #[doc(hidden)]
 #[derive(Debug)]
 pub struct GatedDatagrams<T> {

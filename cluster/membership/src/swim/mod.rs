@@ -98,6 +98,6 @@ pub use metadata::{CORDON, Metadata, MetadataError, RECORD_BYTES_MAX, Record};
 pub use notice::{
     NOTICE_BYTES_MAX, NOTICE_NAME_BYTES_MAX, NOTICES_OF_ONES_OWN_MAX, Notice, NoticeError,
 };
-/// The random numbers of the machine: pseudo-random, from a seed.
+/// The seeded pseudo-random number generator of the state machine.
 #[doc(hidden)]
 pub use treewarden_base::random::Random as Rng;

@@ -72,7 +72,8 @@ impl<M: RemoteMessage> ClusterRef<M> {
     }
 }
 
-/// So that local and remote actors are told things in the same way; also through a [`Recipient`](treewarden_runtime::Recipient).
+/// Lets a [`Recipient`](treewarden_runtime::Recipient) send to local and remote actors in the same
+/// way.
 impl<T: Send + 'static, M: RemoteMessage + From<T>> Deliver<T> for ClusterRef<M> {
     fn try_deliver(&self, message: T) -> Result<(), TellError<()>> {
         self.try_tell(M::from(message)).map_err(plain)

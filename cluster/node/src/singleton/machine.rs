@@ -53,7 +53,7 @@ impl SingletonConfig {
 }
 
 impl Default for SingletonConfig {
-    /// For any member, with a margin of 2 s, which fits the timing of a LAN.
+    /// Makes every member a candidate, with a margin of 2 seconds, which suits a LAN.
     fn default() -> Self {
         Self::new(Duration::from_secs(2))
     }

@@ -24,7 +24,7 @@ use super::{Arriving, Boxed, Connection, Transport};
 /// On a slow link, no write takes longer than this.
 const WRITE_TIME_MAX: Duration = Duration::from_millis(100);
 
-/// Links behind a gate.
+/// A transport whose links pass through a gate.
 #[derive(Debug)]
 #[doc(hidden)]
 pub struct GatedLinks<T> {
@@ -33,7 +33,7 @@ pub struct GatedLinks<T> {
 }
 
 impl<T> GatedLinks<T> {
-    /// Behind this gate.
+    /// Wraps a transport so that its links pass through this gate.
     pub fn new(inner: T, gate: Gate) -> Self {
         Self { inner, gate }
     }

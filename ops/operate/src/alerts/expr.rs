@@ -184,7 +184,7 @@ impl fmt::Display for Series {
     }
 }
 
-/// In the language of Prometheus.
+/// Formats the expression as PromQL.
 impl fmt::Display for Expr {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -104,10 +104,11 @@ pub(super) fn trace_state(headers: &HeaderMap) -> impl Iterator<Item = &str> {
     values.filter_map(|value| value.to_str().ok())
 }
 
-/// Takes what is known of the request or message that is being handled along to another service: what is left of its deadline
-/// (`grpc-timeout`), its criticality (`priority`) and its trace (`traceparent`). Outside of one it does nothing.
+/// Propagates the context of the current request or message to another service: the time until its
+/// deadline (`grpc-timeout`), its criticality (`priority`) and its trace (`traceparent`). Without a
+/// current context, it does nothing.
 ///
-/// The layer of this module reads them there, whether the request is one of gRPC or not.
+/// The layer of this module reads these headers, for both gRPC and plain HTTP requests.
 pub fn outgoing_headers(headers: &mut HeaderMap) {
     let Some(context) = MessageContext::inherited() else {
         return;

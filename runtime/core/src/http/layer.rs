@@ -21,8 +21,9 @@ use crate::{Criticality, MessageContext, scoped::Scoped};
 
 type BoxError = Box<dyn Error + Send + Sync>;
 
-/// Gives each request a context that the asks made for it inherit, and turns errors of the service into answers. For axum's routers, tonic's
-/// services, and whatever else speaks HTTP through tower. [The module](crate::http) says which headers count.
+/// A tower layer that gives each request a context, which its asks inherit, and converts errors of
+/// the service into responses. It works with axum routers, tonic services and any other tower HTTP
+/// service. [The module](crate::http) lists the headers that it reads.
 ///
 /// **A caller can ask for less than the layer gives, never for more**: a shorter deadline, a lower criticality.
 #[derive(Clone, Copy, Debug)]
@@ -40,7 +41,7 @@ impl Default for RequestLayer {
 }
 
 impl RequestLayer {
-    /// No deadline but that of the caller, and the default criticality.
+    /// Creates a layer with the default criticality, which applies only the caller's deadline.
     #[must_use]
     pub fn new() -> Self {
         Self {
@@ -51,30 +52,36 @@ impl RequestLayer {
         }
     }
 
-    /// How long a request may take, until its answer begins. Asks in it end by then, and what still waits in a mailbox is not begun.
+    /// Sets how long a request may take until its response starts. At that deadline its asks fail,
+    /// and those that are still queued are not handled.
     #[must_use]
     pub fn timeout(mut self, timeout: Duration) -> Self {
         self.timeout = Some(timeout);
         self
     }
 
-    /// How long the handler may go on after the deadline, to say what became of the request. Then it is dropped, as if the client had gone
-    /// away, and the answer is 504. Default: 1 s.
+    /// Sets how long the handler may continue after the deadline, to report the outcome of the
+    /// request. The default is 1 second.
+    ///
+    /// The handler is then dropped, as if the client had disconnected, and the response is 504.
     #[must_use]
     pub fn grace(mut self, time_max: Duration) -> Self {
         self.grace = time_max;
         self
     }
 
-    /// How much these requests matter. For a route of its own: `post(pay).layer(requests.criticality(Criticality::Critical))`.
+    /// Sets the criticality of the requests. To set it for a single route, write
+    /// `post(pay).layer(requests.criticality(Criticality::Critical))`.
     #[must_use]
     pub fn criticality(mut self, criticality: Criticality) -> Self {
         self.criticality = criticality;
         self
     }
 
-    /// Lets callers say that a request matters more than the layer thinks. For services behind services of yours: a browser or a stranger who
-    /// says so of each request would be served before all others.
+    /// Lets callers raise the criticality of a request above that of the layer.
+    ///
+    /// Use it only for internal services. An untrusted client could mark every request as critical,
+    /// and would be served before all others.
     #[must_use]
     pub fn trust_priority(mut self) -> Self {
         self.trusts_priority = true;
@@ -174,7 +181,7 @@ where
 }
 
 pin_project! {
-    /// The answer to a request in a [`RequestLayer`].
+    /// The response future of a request in a [`RequestLayer`].
     pub struct Answering<F> {
         // None: nobody handles it, or nobody does any more.
         #[pin]

@@ -1,8 +1,8 @@
-//! Asks behind HTTP and gRPC (feature `http`): what a request brings along reaches the actors, and
-//! what they can't do becomes an answer that clients and proxies understand.
+//! HTTP and gRPC integration (feature `http`). The context of a request is propagated to the
+//! actors, and their errors become responses that clients and proxies understand.
 //!
 //! With axum (feature `axum`) a reference, a router or a pool is the state, and the errors of asks
-//! and tells are answers:
+//! and tells convert into responses:
 //!
 //! ```
 //! # use treewarden_runtime::{ActorRef, AskError, Reply};
@@ -14,8 +14,8 @@
 //! }
 //! ```
 //!
-//! With tonic (feature `tonic`) the same errors become a `Status` with `?`. [`RequestLayer`] goes
-//! around either:
+//! With tonic (feature `tonic`) the same errors become a `Status` with `?`. [`RequestLayer`] wraps
+//! either kind of service:
 //!
 //! ```
 //! use std::time::Duration;
@@ -29,13 +29,13 @@
 //!
 //! | header | becomes | |
 //! |---|---|---|
-//! | `grpc-timeout`, `connect-timeout-ms`, `x-envoy-expected-rq-timeout-ms` | the deadline | the earliest holds, with that of the layer |
+//! | `grpc-timeout`, `connect-timeout-ms`, `x-envoy-expected-rq-timeout-ms` | the deadline | the earliest applies, including that of the layer |
 //! | `priority` (RFC 9218) | the criticality: `u=0` to `u=2` critical, `u=3` default, `u=4` to `u=7` sheddable | it can only lower that of the layer, unless the callers are [trusted](RequestLayer::trust_priority) |
-//! | `traceparent` | the trace | unless a layer further outside has begun a span |
+//! | `traceparent` | the trace | unless an outer layer has started a span |
 //!
 //! All asks that are made while the request is handled inherit them, and those of the actors in
-//! turn. Headers that make no sense are passed over. [`outgoing_headers`] writes the same for a
-//! request to another service.
+//! turn. Invalid headers are ignored. [`outgoing_headers`] writes the same headers for a request to
+//! another service.
 
 #[cfg(feature = "axum")]
 mod axum;

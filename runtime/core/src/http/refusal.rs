@@ -15,9 +15,11 @@ pub(super) const RETRY_AFTER_SECS: HeaderValue = HeaderValue::from_static("1");
 pub(super) const PUSHBACK_MS: &str = "1000";
 pub(super) const PUSHBACK: &str = "grpc-retry-pushback-ms";
 
-/// Why a request has no answer, as clients and proxies understand it. It is made from the errors of asks, tells, routers and work queues.
+/// The reason why a request failed, in the terms of HTTP and gRPC.
 ///
-/// Answers that axum makes of them have it among their [extensions](::http::Extensions), for layers that want to write another text.
+/// The errors of asks, tells, routers and work queues convert into it. The axum response for such
+/// an error carries it in its [extensions](::http::Extensions), so that a layer can replace the
+/// text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Refusal {
@@ -29,14 +31,14 @@ pub enum Refusal {
     TooLate,
     /// The actor is stopped, or its node can't be reached. 502; `UNAVAILABLE`.
     Gone,
-    /// It is longer than the mailbox may hold. 413; `RESOURCE_EXHAUSTED`.
+    /// The message is larger than the mailbox may hold. 413; `RESOURCE_EXHAUSTED`.
     TooLarge,
     /// The actor failed while it handled the request, or never answered. 500; `INTERNAL`.
     Failed,
 }
 
 impl Refusal {
-    /// The status of an answer over HTTP.
+    /// Returns the HTTP status code of the response.
     #[must_use]
     pub fn status(self) -> StatusCode {
         match self {
@@ -48,7 +50,7 @@ impl Refusal {
         }
     }
 
-    /// The status of an answer over gRPC, as a number.
+    /// Returns the numeric gRPC status code of the response.
     #[must_use]
     pub fn grpc_code(self) -> u8 {
         match self {
@@ -59,7 +61,7 @@ impl Refusal {
         }
     }
 
-    /// What is said with it. It names no part of the service.
+    /// Returns the text of the response, which names no component of the service.
     #[must_use]
     pub fn text(self) -> &'static str {
         match self {

@@ -74,7 +74,7 @@ impl Mailbox {
         }
     }
 
-    /// What happens to the next message when the mailbox is full.
+    /// Sets the policy for a message that arrives when the mailbox is full.
     #[must_use]
     pub fn overflow(mut self, overflow: Overflow) -> Self {
         self.policy = Policy::BuiltIn(overflow);
@@ -101,9 +101,8 @@ impl Mailbox {
         self
     }
 
-    /// Lets the senders named by a key (tenants, users, connections) take turns, instead of an
-    /// overflow policy, so that one of them that floods the mailbox neither delays the others nor
-    /// takes their room.
+    /// Enables fair queuing by a key, such as a tenant, user or connection, instead of an overflow
+    /// policy. A key that floods the mailbox neither delays the others nor takes their capacity.
     ///
     /// Keys take turns message by message; in a mailbox that [weighs](Self::weigh), about byte by
     /// byte. When the mailbox is full, the newest message of the key with the most queued becomes a
@@ -240,8 +239,8 @@ impl fmt::Debug for Mailbox {
     }
 }
 
-/// A mailbox weighs, or names the keys of, messages of one type and was given to an actor that receives another. Nothing was
-/// spawned.
+/// The error for a mailbox whose weight or key function takes another message type than the actor.
+/// Nothing was spawned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WeighsOtherMessages {
     /// The type that the function given to [`Mailbox::weigh`] or [`Mailbox::fair_by`] takes.

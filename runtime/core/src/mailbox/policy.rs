@@ -17,7 +17,8 @@ use crate::envelope::Criticality;
 /// What happens to a message that finds the mailbox full.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Overflow {
-    /// The sender waits for room (backpressure). [`try_tell`](crate::ActorRef::try_tell) hands the message back.
+    /// The sender waits for capacity (backpressure). [`try_tell`](crate::ActorRef::try_tell) hands
+    /// the message back.
     #[default]
     Wait,
     /// The message is handed back to the sender at once, even by sends that could wait.
@@ -32,19 +33,21 @@ pub enum Overflow {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum OnFull {
-    /// Let the sender wait in line.
+    /// Make the sender wait for capacity.
     Wait,
     /// Hand the message back.
     Refuse,
     /// Drop the message that arrives.
     DropNewest,
-    /// Drop as many of the oldest messages as the new one needs room. While other senders wait in line this is read as
-    /// [`Wait`](OnFull::Wait), because the message would overtake them.
+    /// Drop as many of the oldest messages as needed to fit the new one. While other senders are
+    /// waiting, this acts as [`Wait`](OnFull::Wait), because the message would overtake them.
     DropOldest,
 }
 
-/// How full a mailbox is, and what it gave up: [`ActorRef::mailbox_load`](crate::ActorRef::mailbox_load), and what a policy
-/// sees at the moment a message found the mailbox full.
+/// The fill level of a mailbox, and its counts of refused and shed messages.
+///
+/// [`ActorRef::mailbox_load`](crate::ActorRef::mailbox_load) returns it, and an overflow policy
+/// receives it when the mailbox is full.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct MailboxLoad {
@@ -56,15 +59,15 @@ pub struct MailboxLoad {
     pub weight_bytes: usize,
     /// The most bytes that may be queued; `usize::MAX` if the mailbox doesn't weigh.
     pub weight_bytes_max: usize,
-    /// Senders that wait in line; not counted in a plain mailbox ([`ActorRef::mailbox_load`](crate::ActorRef::mailbox_load)
-    /// says 0 there).
+    /// The number of waiting senders. A plain mailbox does not count them, so
+    /// [`ActorRef::mailbox_load`](crate::ActorRef::mailbox_load) reports 0.
     pub senders_waiting: usize,
     /// How long the oldest message has waited, in a mailbox that [sheds](crate::Mailbox::shed) and is not empty.
     pub oldest_waited: Option<Duration>,
     /// How many messages were refused on arrival since the beginning, by class, in a mailbox that sheds or is fair.
     pub refused: ByClass,
-    /// How many messages were queued and then given up since the beginning, by class, in a mailbox that sheds or is fair.
-    /// Each of them is a dead letter as well.
+    /// How many messages were queued and then shed in total, by class, in a mailbox that sheds or
+    /// is fair. Each of them is a dead letter as well.
     pub shed: ByClass,
 }
 
@@ -102,11 +105,11 @@ impl MailboxLoad {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct ByClass {
-    /// Of those that are the first to be given up.
+    /// The count of sheddable messages, which are shed first.
     pub sheddable: u64,
-    /// Of those that say nothing else.
+    /// The count of messages with the default criticality.
     pub default: u64,
-    /// Of those that are the last to be given up.
+    /// The count of critical messages, which are shed last.
     pub critical: u64,
 }
 
@@ -145,9 +148,9 @@ impl ByClass {
 
 /// A custom overflow policy, for [`Mailbox::overflow_policy`](super::Mailbox::overflow_policy).
 ///
-/// Called by the sender's thread, with no lock held, once for each send that found the mailbox full. If there is room by
-/// the time the answer arrives, the message is queued whatever the answer was. A panic propagates to the sender, whose
-/// message is lost with it.
+/// Called by the sender's thread, with no lock held, once for each send that found the mailbox
+/// full. If capacity has become free when the policy returns, the message is queued regardless of
+/// its decision. A panic propagates to the sender, whose message is lost with it.
 pub trait OverflowPolicy: Send + Sync + 'static {
     /// Decides about one message that found the mailbox full.
     fn on_full(&self, load: &MailboxLoad) -> OnFull;

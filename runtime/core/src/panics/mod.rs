@@ -38,16 +38,18 @@ thread_local! {
     static HELD: Cell<Option<Held>> = const { Cell::new(None) };
 }
 
-/// Records where each panic of this process happens, so that exit reasons can tell.
+/// Records where each panic of this process happens, so that exit reasons include the location.
 ///
-/// This installs a panic hook, which is process-wide, in front of the one that is there. Calling it again does nothing.
-/// Backtraces are captured only if the standard library's own switch (`RUST_BACKTRACE`) asks for them.
+/// This installs a panic hook, which is process-wide, in front of the existing hook. Calling it
+/// again does nothing. Backtraces are captured only if the standard library's own switch
+/// (`RUST_BACKTRACE`) asks for them.
 ///
-/// A panic in an actor is then reported once: by an event of `tracing` (level `ERROR`) with the path of the actor and, if there
-/// is a backtrace, those of its frames that are neither of the standard library nor of tokio nor of Treewarden. If no subscriber wants
-/// that event, the same is printed to standard error. The hook that was there before is not called for it.
+/// A panic in an actor is then reported once: by an event of `tracing` (level `ERROR`) with the
+/// path of the actor and, if there is a backtrace, those of its frames that are neither of the
+/// standard library nor of tokio nor of Treewarden. If no subscriber wants that event, the same is
+/// printed to standard error. The previous hook is not called for it.
 ///
-/// It is called as ever for panics outside of actors, and for all if `RUST_BACKTRACE` is `full`.
+/// It is still called for panics outside of actors, and for all if `RUST_BACKTRACE` is `full`.
 pub fn record_panic_locations() {
     static INSTALLED: Once = Once::new();
     INSTALLED.call_once(|| {

@@ -34,8 +34,8 @@ impl Published {
 }
 
 impl Protections {
-    /// Tells the recorder of the crate `metrics` what all protections are like now. Call it before each scrape, or
-    /// every few seconds; nothing is recorded in between.
+    /// Reports the current state of all protections to the recorder of the `metrics` crate. Call it
+    /// before each scrape, or every few seconds; nothing is recorded in between.
     ///
     /// The names begin with the kind, and the only label is `name`:
     ///
@@ -44,8 +44,8 @@ impl Protections {
     /// | `breaker.state`, `limiter.state`, ... | gauge | the [`Passage`](super::Passage): 0 free, 1 limited, 2 blocked |
     /// | `breaker.opened`, `limiter.in_flight`, ... | by the [`MetricValue`] | each number |
     ///
-    /// The gauges of a protection that is gone are set to 0 once. Of two with the same kind and name, gauges show the one
-    /// that is worse off, and counters add up.
+    /// The gauges of a protection that is gone are set to 0 once. Of two with the same kind and
+    /// name, gauges show the one in the worse state, and counters add up.
     pub fn publish(&self) {
         let mut living = Vec::new();
         for shown in self.shown() {

@@ -9,11 +9,11 @@ use std::time::Duration;
 use tokio::time::Instant;
 use treewarden_base::backoff;
 
-/// When a worker that fails is left out, and for how long.
+/// The policy for temporarily ejecting workers that fail (outlier detection).
 ///
-/// What counts as a failure is an ask through the router that ends with a timeout, a crash, a lost link or a dropped reply, and
-/// what is [reported](super::Router::report). An ask that is refused, shed or expired does not count: that is overload, and fewer
-/// workers would make it worse.
+/// A failure is an ask through the router that ends with a timeout, a crash, a lost link or a
+/// dropped reply, or a failure that is [reported](super::Router::report). An ask that is refused,
+/// shed or expired does not count: that is overload, and fewer workers would make it worse.
 ///
 /// ```
 /// use std::time::Duration;
@@ -31,8 +31,10 @@ pub struct Ejection {
 }
 
 impl Ejection {
-    /// After so many failures in a row (at least one): for ten seconds the first time, twice as long each time up to five
-    /// minutes, and at most half of the workers.
+    /// Creates a policy that ejects a worker after this many consecutive failures, at least one.
+    ///
+    /// The first ejection lasts ten seconds, and each further one twice as long, up to five
+    /// minutes. At most half of the workers are ejected.
     #[must_use]
     pub fn after(failures: u32) -> Self {
         Self {
@@ -52,8 +54,11 @@ impl Ejection {
         self
     }
 
-    /// The share of all workers, from 0 to 1, that may be left out together; rounded down, so that of two at a half one may,
-    /// and of one none. Those that were ejected by hand count.
+    /// Sets the share of all workers, from 0 to 1, that may be ejected at a time, including manual
+    /// ejections.
+    ///
+    /// The count is rounded down: at 0.5, one of two workers can be ejected, but a single worker
+    /// cannot.
     #[must_use]
     pub fn share_max(mut self, share: f64) -> Self {
         self.share_max = share.clamp(0.0, 1.0);

@@ -5,13 +5,13 @@ use std::fmt;
 use super::send::Unrouted;
 use crate::{ask::AskError, tell::TellError};
 
-/// A message that a router did not pass on. It is handed back.
+/// The error of a tell through a router. It contains the message, which was not sent.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum RouteError<M> {
-    /// No worker can be given anything now: there are none, or all are restarting, stopped or ejected.
+    /// No worker is eligible: there are none, or all are restarting, stopped or ejected.
     NobodyEligible(M),
-    /// Those that are eligible have no room: for [`try_tell`](super::Router::try_tell), and for
-    /// [`tell`](super::Router::tell) where the policy of the mailbox is to refuse.
+    /// All eligible workers are full. This is returned for [`try_tell`](super::Router::try_tell),
+    /// and for [`tell`](super::Router::tell) where the policy of the mailbox is to refuse.
     Full(M),
     /// The message weighs more than the mailbox of the chosen worker may hold.
     TooHeavy(M),
@@ -73,9 +73,10 @@ impl<M> std::error::Error for RouteError<M> {}
 /// Why an ask through a router has no answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum RoutedAskError {
-    /// No worker can be given anything now, or, in a [`gather`](super::Router::gather), this one can't. The message was not even made.
+    /// No worker is eligible, or in a [`gather`](super::Router::gather), this worker is not. The
+    /// message was not created.
     NotEligible,
-    /// A worker was asked, and this came of it.
+    /// The ask to the chosen worker failed.
     Failed(AskError),
 }
 

@@ -30,11 +30,12 @@ pub enum Need {
     All,
 }
 
-/// An ask of all workers. Await it; nothing is sent before.
+/// A scatter-gather request to all workers. Nothing is sent before it is awaited.
 ///
-/// It resolves as soon as there are enough answers, or as soon as there cannot be enough any more. The requests that are not
-/// answered by then are still handled, and their answers discarded. A worker that is not eligible is not asked, and counts as one that
-/// failed. One that asks through its own router is not asked itself either.
+/// It resolves as soon as there are enough answers, or as soon as there cannot be enough any more.
+/// The requests that are not answered by then are still handled, and their answers discarded. A
+/// worker that is not eligible is not asked, and counts as one that failed. A worker that asks
+/// through its own router is not asked itself either.
 #[must_use = "nothing is asked before it is awaited"]
 pub struct Gather<'a, M, T, F, R = Router<M>> {
     router: &'a R,
@@ -57,19 +58,21 @@ impl<'a, M, T, F, R> Gather<'a, M, T, F, R> {
         }
     }
 
-    /// One answer is enough: the first.
+    /// Completes at the first reply.
     pub fn first(self) -> Self {
         self.quorum(1)
     }
 
-    /// So many answers are enough, at least one: the first ones.
+    /// Completes after this many replies, at least one.
     pub fn quorum(mut self, answers: usize) -> Self {
         self.need = Need::Some(answers.max(1));
         self
     }
 
-    /// All workers have to answer, those that are not eligible as well. The default. If some do not, it resolves when all others have,
-    /// because their answers may be of use.
+    /// Requires a reply from all workers, including ineligible ones. This is the default.
+    ///
+    /// If some workers fail, the request still waits for all others, because their replies may be
+    /// useful.
     pub fn all(mut self) -> Self {
         self.need = Need::All;
         self
@@ -88,12 +91,12 @@ impl<'a, M, T, F, R> Gather<'a, M, T, F, R> {
     }
 }
 
-/// What came of a [`Gather`]. `W` says who, and `E` why not.
+/// The result of a [`Gather`]. `W` identifies a worker, and `E` is the error of an ask.
 #[derive(Clone, Debug)]
 pub struct Gathered<T, W = Arc<str>, E = RoutedAskError> {
     /// The answers, in the order in which they came.
     pub answers: Vec<T>,
-    /// The workers, by path, of which it is known that there is no answer, and why.
+    /// The paths of the workers that are known to have failed, each with its error.
     pub failures: Vec<(W, E)>,
 }
 
@@ -109,9 +112,9 @@ impl<T, W, E> Default for Gathered<T, W, E> {
 /// There were not enough answers.
 #[derive(Clone, Debug)]
 pub struct TooFew<T, W = Arc<str>, E = RoutedAskError> {
-    /// How many would have been enough.
+    /// The required number of replies.
     pub needed: usize,
-    /// What there is.
+    /// The replies and failures so far.
     pub gathered: Gathered<T, W, E>,
 }
 

@@ -130,7 +130,8 @@ impl RouterBuilder {
         self
     }
 
-    /// Lots that follow from `seed` alone, for tests. Default: they differ from router to router.
+    /// Derives the router's random choices from `seed`, for tests. By default, each router has a
+    /// different seed.
     pub fn seed(mut self, seed: u64) -> Self {
         self.seed = Some(seed);
         self
@@ -169,8 +170,8 @@ impl<M: Send + 'static> Router<M> {
         Router::builder(routing).build()
     }
 
-    /// Adds a worker, unless it is already there. Workers whose address has ended are forgotten: at once while there are few, and else
-    /// before there are twice as many.
+    /// Adds a worker, unless it is already there. Workers whose address has ended are removed
+    /// immediately from a small router, and otherwise before the number of workers has doubled.
     pub fn add(&self, worker: ActorRef<M>) {
         let mut gone = Vec::new();
         let mut roster = self.roster();
@@ -201,7 +202,7 @@ impl<M: Send + 'static> Router<M> {
         Some(Leaving(removed))
     }
 
-    /// The workers, and what is known of them.
+    /// Returns the workers with their current state.
     #[must_use]
     pub fn workers(&self) -> Vec<WorkerLoad<M>> {
         let balancer = self.balancer();
@@ -281,8 +282,8 @@ impl<M: Send + 'static> Router<M> {
         Ok(tell(self, None, message).await?)
     }
 
-    /// Passes `message` on to the worker that `key` belongs to, and waits there if it has no room. While that worker is not eligible, the
-    /// key belongs to another one.
+    /// Sends `message` to the worker that `key` belongs to, and waits if that worker is full. While
+    /// that worker is not eligible, the key belongs to another one.
     ///
     /// # Errors
     ///
@@ -335,11 +336,11 @@ impl<M: Send + 'static> Router<M> {
         RoutedAsk::new(self, Some(hash_of(key)), question)
     }
 
-    /// Passes a clone of `message` on to every worker that is eligible, and says how many took it. Those that have no room are
-    /// waited for, all at once: none of them delays another. So it takes as long as the slowest of them, or until that one stops;
-    /// a timeout around it is safe.
+    /// Sends a clone of `message` to every eligible worker, and returns how many accepted it. The
+    /// router waits for all full workers concurrently, so none delays another. So it takes as long
+    /// as the slowest of them, or until that one stops; a timeout around it is safe.
     ///
-    /// Cancel safety: dropping the future leaves out those that have no room yet.
+    /// Cancel safety: dropping the future skips the workers that are still full.
     pub async fn broadcast(&self, message: M) -> Broadcast
     where
         M: Clone,
@@ -425,8 +426,8 @@ impl<M: Send + 'static> Leaving<M> {
         &self.0.reference
     }
 
-    /// Waits until all asks have ended that were made of it through the router. Messages that were told may still be queued; for those
-    /// there is [`ActorRef::drain`].
+    /// Waits until all asks to this worker through the router have completed. Tells may still be
+    /// queued; use [`ActorRef::drain`] for those.
     pub async fn answered(&self) {
         self.0.measured.answered().await;
     }
@@ -438,7 +439,7 @@ impl<M: Send + 'static> fmt::Debug for Leaving<M> {
     }
 }
 
-/// A worker of a router, as it is now.
+/// The current state of a worker in a router.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct WorkerLoad<M> {
@@ -448,16 +449,17 @@ pub struct WorkerLoad<M> {
     pub in_flight: usize,
     /// Messages in its mailbox, from wherever they come.
     pub queued: usize,
-    /// How long an answer is expected to take, under [`Routing::PowerOfTwo`] and once there was one.
+    /// The expected reply time. It is known only with [`Routing::PowerOfTwo`], after the first
+    /// reply.
     pub latency: Option<Duration>,
     /// Whether it may be given anything.
     pub is_eligible: bool,
-    /// Whether it is left out for a time.
+    /// Whether the worker is currently ejected.
     pub is_ejected: bool,
 }
 
 impl<M> WorkerLoad<M> {
-    /// What it has to do, as [`Routing::LeastLoaded`] sees it.
+    /// Returns the worker's load, as [`Routing::LeastLoaded`] computes it.
     #[must_use]
     pub fn outstanding(&self) -> usize {
         self.in_flight.max(self.queued)

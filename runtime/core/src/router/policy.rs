@@ -11,28 +11,31 @@ use std::time::Duration;
 
 use treewarden_base::random::{self, Random};
 
-/// How a [`Router`](super::Router) chooses among its workers. Messages with a key go by the key, whatever is said here.
+/// How a [`Router`](super::Router) chooses among its workers. Messages with a key are always routed
+/// by that key.
 #[derive(Clone, Copy, Debug, PartialEq)]
 #[non_exhaustive]
 pub enum Routing {
-    /// One after the other. For equal workers and equal messages.
+    /// Chooses the workers in turn. Use it for uniform workers and messages.
     RoundRobin,
-    /// The one with the least to do: asks made through this router that are not answered yet, or messages queued, whichever is
-    /// more. Reads all loads for each message; those that are equal take turns.
+    /// Chooses the worker with the lowest load: its pending asks through this router or its queued
+    /// messages, whichever is more. It reads all loads for each message, and breaks ties in turn.
     LeastLoaded,
-    /// Of two drawn at random, the one that should answer sooner: its latency times what it has to do (Mitzenmacher, "The
-    /// Power of Two Choices in Randomized Load Balancing", 1996; Finagle's `p2c_peak_ewma`). For workers that are not equally
-    /// fast, and for many. Latency is known from asks alone; without any, what is queued decides.
+    /// Picks two workers at random, and chooses the one with the lower product of latency and load
+    /// (Mitzenmacher, "The Power of Two Choices in Randomized Load Balancing", 1996; Finagle's
+    /// `p2c_peak_ewma`). Use it for many workers, or for workers of different speeds. Only asks
+    /// measure latency; without asks, the queue length decides.
     PowerOfTwo(PeakEwma),
     /// By key, with rendezvous hashing (Thaler and Ravishankar, 1998): a key stays with its worker while that one can take
     /// messages, and when a worker comes or goes only its own keys move. A message without a key goes to one drawn at random.
     Rendezvous,
 }
 
-/// How latencies are averaged: a worse one counts at once, and a better one slowly.
+/// The peak-EWMA averaging of latencies: an increase applies immediately, and a decrease gradually.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PeakEwma {
-    /// After so long without news, what is known of a latency counts for a third (1/e). So a worker that was slow is tried again.
+    /// The time without a sample after which a latency estimate has decayed to about a third (1/e),
+    /// so that a slow worker is tried again.
     pub decay: Duration,
 }
 

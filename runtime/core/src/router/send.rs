@@ -233,20 +233,21 @@ where
     counts
 }
 
-/// What became of a [`broadcast`](Router::broadcast).
+/// The result of a [`broadcast`](Router::broadcast).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Broadcast {
-    /// How many workers have it in their mailbox.
+    /// The number of workers that accepted the message.
     pub told: usize,
-    /// How many do not: they were not eligible, stopped meanwhile, or refused it.
+    /// The number of workers that were ineligible, stopped in the meantime, or rejected the
+    /// message.
     pub missed: usize,
 }
 
 /// An ask through a router. Await it; nothing is chosen or sent before.
 ///
-/// Without a timeout or deadline it waits until there is an answer or until there can be none. It is made once: an ask that
-/// failed is not made again of another worker. That is what retries are for, and
-/// [`is_safe_to_retry`](crate::RoutedAskError::is_safe_to_retry) says when.
+/// Without a timeout or deadline it waits until there is an answer or until there can be none. A
+/// failed ask is not retried on another worker. Use
+/// [`is_safe_to_retry`](crate::RoutedAskError::is_safe_to_retry) to decide whether to retry it.
 #[must_use = "nothing is asked before it is awaited"]
 pub struct RoutedAsk<'a, M, T, F, R = Router<M>> {
     router: &'a R,

@@ -10,8 +10,8 @@ const GROUPS_MAX: usize = 64;
 /// The group of those that are told apart no more.
 const OTHER: &str = "other";
 
-/// The group of the children of the supervisor at this path: the path, with `*` for each dynamic child in it, as they come and go in any
-/// number.
+/// Returns the group name for the children of the supervisor at this path. Each dynamic child in
+/// the path is replaced by `*`, because their number is unbounded.
 ///
 /// ```
 /// use treewarden_runtime::group_of;
@@ -38,12 +38,12 @@ fn is_dynamic(segment: &str) -> bool {
     })
 }
 
-/// What has been counted in some groups: at most 64 by name, and all further ones together.
+/// Counters by group. Up to 64 groups are kept by name, and all further ones are summed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TotalsByGroup(Vec<(Arc<str>, Totals)>);
 
 impl TotalsByGroup {
-    /// All that has been counted below this node.
+    /// Returns the counters of everything below this node.
     pub fn below(node: Arc<dyn Inspect>) -> Self {
         let mut all = Self::default();
         for slice in Reader::below(node) {
@@ -76,12 +76,12 @@ impl TotalsByGroup {
         }
     }
 
-    /// Each group with what it has counted.
+    /// Iterates over the groups with their counters.
     pub fn iter(&self) -> impl Iterator<Item = (&Arc<str>, &Totals)> {
         self.0.iter().map(|(group, totals)| (group, totals))
     }
 
-    /// All together.
+    /// Returns the sum of all groups.
     pub fn sum(&self) -> Totals {
         let mut sum = Totals::default();
         for (_, totals) in self.iter() {

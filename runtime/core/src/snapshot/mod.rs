@@ -12,10 +12,12 @@ use crate::{exit::ExitReason, mailbox::ByClass};
 
 /// All trees and single actors of a [`System`](crate::System) at about one moment.
 ///
-/// It is taken slice by slice while everything goes on, so nodes may be seen at slightly different times. A node that is there the
-/// whole time is in it, one that comes or goes meanwhile is in it at most once. `Display` draws it as text.
+/// It is taken slice by slice while the system keeps running, so nodes may be seen at slightly
+/// different times. A node that exists throughout is included, and one that starts or stops in the
+/// meantime is included at most once. `Display` draws it as text.
 ///
-/// It holds everything of everybody. For sums, a part of a tree or the busiest nodes, [`Reader`] is cheaper.
+/// It holds all details of every node. For sums, a part of a tree or the busiest nodes, [`Reader`]
+/// is cheaper.
 #[derive(Clone, Debug)]
 pub struct Snapshot {
     /// The name of the system.
@@ -31,29 +33,30 @@ pub struct Snapshot {
 pub struct TreeSnapshot {
     /// Its path, for example `/app/counter`.
     pub path: Arc<str>,
-    /// What it is: `actor`, `task`, `supervisor (one_for_one)`, ...
+    /// The kind of the node: `actor`, `task`, `supervisor (one_for_one)`, ...
     pub kind: Cow<'static, str>,
     /// `running`, `restarting`, `stopped`, ...
     pub state: Cow<'static, str>,
-    /// How many messages wait, for those who have a mailbox.
+    /// The number of queued messages, if the node has a mailbox.
     pub queue_depth: Option<usize>,
-    /// How many messages were taken into a handler, for those who have a mailbox.
+    /// The number of messages passed to a handler, if the node has a mailbox.
     pub handled: Option<u64>,
-    /// How many messages its mailbox refused on arrival or gave up later, by class; none unless it sheds or is fair.
+    /// How many messages its mailbox refused on arrival or shed later, by class; none unless it
+    /// sheds or is fair.
     pub shed: ByClass,
     /// How often it was restarted.
     pub restarts: u64,
     /// How its last incarnations ended, the newest last.
     pub last_exits: Vec<ExitReason>,
-    /// How long ago the newest of them was, for those who are supervised.
+    /// The time since the latest exit, if the node is supervised.
     pub since_last_exit: Option<Duration>,
-    /// What it supervises, in start order.
+    /// The node's children, in start order.
     pub children: Vec<TreeSnapshot>,
 }
 
-/// A node that can be pictured. Supervisors and actors implement it.
+/// A node that can appear in a snapshot. Supervisors and actors implement it.
 pub trait Inspect: Send + Sync {
-    /// The node and what is below it, now. It must not block.
+    /// Returns the current state of the node and its descendants. It must not block.
     fn inspect(&self) -> TreeSnapshot;
 
     /// Returns the metrics of this node alone. The default derives them from
@@ -69,7 +72,7 @@ pub trait Inspect: Send + Sync {
         Slice::below(&self.inspect())
     }
 
-    /// Whether something may be below it.
+    /// Returns whether the node can have children.
     fn is_parent(&self) -> bool {
         true
     }

@@ -15,7 +15,8 @@ use crate::{
     mailbox::{ByClass, MailboxLoad},
 };
 
-/// How many incarnations ended otherwise than in order, by reason: at their start, by themselves, or when they were to stop.
+/// The number of abnormal exits by reason, whether they occurred during the start, at run time or
+/// during the stop.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Exits {
@@ -25,7 +26,7 @@ pub struct Exits {
     pub panicked: u64,
     /// They were killed.
     pub killed: u64,
-    /// A handler blocked its thread, and was given up.
+    /// A handler blocked its thread, and was abandoned.
     pub hung: u64,
     /// They were supervisors that gave up.
     pub escalated: u64,
@@ -34,7 +35,7 @@ pub struct Exits {
 }
 
 impl Exits {
-    /// One more. An orderly end is not counted.
+    /// Counts an exit, unless it was orderly.
     pub fn note(&mut self, reason: &ExitReason) {
         match reason {
             ExitReason::Normal | ExitReason::Shutdown => {}
@@ -47,7 +48,7 @@ impl Exits {
         }
     }
 
-    /// Each with its label.
+    /// Returns each count with its label.
     pub fn by_reason(&self) -> [(&'static str, u64); 6] {
         [
             ("failed", self.failed),
@@ -60,7 +61,7 @@ impl Exits {
     }
 }
 
-/// Counts since the beginning, which can be added up.
+/// Cumulative counters, which can be summed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Totals {
@@ -68,7 +69,8 @@ pub struct Totals {
     pub handled: u64,
     /// Restarts.
     pub restarts: u64,
-    /// Messages that a mailbox refused on arrival or gave up later, by class; none unless it sheds or is fair.
+    /// Messages that a mailbox refused on arrival or shed later, by class; none unless it sheds or
+    /// is fair.
     pub shed: ByClass,
     /// Ends of children. Counted by their supervisor, so they are in [`Slice::left`] and not with the children.
     pub exits: Exits,
@@ -106,11 +108,11 @@ pub struct NodeReading {
     pub state: Cow<'static, str>,
     /// How many messages wait, for those who have a mailbox.
     pub queued: Option<usize>,
-    /// How many messages may wait, for those who have a bounded mailbox.
+    /// The capacity of the node's mailbox, if it has a bounded one.
     pub capacity: Option<usize>,
     /// How long the oldest message has waited, in a mailbox that sheds and is not empty.
     pub oldest_waited: Option<Duration>,
-    /// What it has counted, over all its incarnations.
+    /// The node's counters, over all its incarnations.
     pub totals: Totals,
 }
 
@@ -132,7 +134,7 @@ impl NodeReading {
         }
     }
 
-    /// What a snapshot of the node says.
+    /// Derives the metrics from a snapshot of the node.
     pub fn of(node: &TreeSnapshot) -> Self {
         Self {
             queued: node.queue_depth,
@@ -146,7 +148,7 @@ impl NodeReading {
         }
     }
 
-    /// Fills in what its mailbox says.
+    /// Adds the metrics of the node's mailbox.
     pub fn set_mailbox(&mut self, load: &MailboxLoad) {
         self.queued = Some(load.len);
         self.capacity = Some(load.capacity).filter(|most| *most != usize::MAX);
@@ -164,10 +166,10 @@ pub struct Slice {
     pub depth: usize,
     /// The nodes, in no particular order.
     pub nodes: Vec<NodeReading>,
-    /// What those have counted that were in this slice and have left the supervisor, and in the first slice what the supervisor itself has
-    /// counted of all its children.
+    /// The counters of the children that were in this slice and have been removed. The first slice
+    /// also has the supervisor's own counters for all its children.
     pub left: Totals,
-    /// What had been counted below those that have left.
+    /// The counters of the descendants of removed children.
     pub left_below: TotalsByGroup,
     /// Those among the nodes that have nodes below them.
     parents: Vec<Arc<dyn Inspect>>,
@@ -175,7 +177,7 @@ pub struct Slice {
 }
 
 impl Slice {
-    /// An empty one, for those who implement [`Inspect::read`].
+    /// Creates an empty slice, for implementations of [`Inspect::read`].
     pub fn of(path: Arc<str>) -> Self {
         Self {
             path,
@@ -188,24 +190,26 @@ impl Slice {
         }
     }
 
-    /// One of the nodes has nodes below it, which are read later.
+    /// Records that a node has children, which are read later.
     pub fn add_parent(&mut self, parent: Arc<dyn Inspect>) {
         self.parents.push(parent);
     }
 
-    /// There may be more, from this place on.
+    /// Records the position at which the next slice starts.
     pub fn set_next(&mut self, from: usize) {
         self.next = Some(from);
     }
 
-    /// What all have counted that are in this slice, or were. The next reading finds no less.
+    /// Returns the totals of the current and removed nodes of this slice. They never decrease
+    /// between readings.
     pub fn totals(&self) -> Totals {
         let mut totals = self.totals_here();
         totals += self.left_below.sum();
         totals
     }
 
-    /// The same without what was below those that have left: what belongs to the [group](super::group_of) of this supervisor.
+    /// Returns the totals of this supervisor's [group](super::group_of), which exclude the
+    /// descendants of removed children.
     pub fn totals_here(&self) -> Totals {
         let mut totals = self.left;
         for node in &self.nodes {
@@ -274,13 +278,14 @@ impl Reader {
         }
     }
 
-    /// Reads no deeper: 0 is what is directly below. What lies deeper is missing in sums, too.
+    /// Limits the depth, where 0 reads only the direct children. Deeper nodes are also omitted from
+    /// sums.
     pub fn depth_max(mut self, most: usize) -> Self {
         self.depth_max = most;
         self
     }
 
-    /// The sums of all that is there, and of all that was. They never fall.
+    /// Returns the totals of all current and removed nodes. They never decrease.
     pub fn totals(self) -> Totals {
         let mut totals = Totals::default();
         for slice in self {
@@ -289,7 +294,7 @@ impl Reader {
         totals
     }
 
-    /// The `most` nodes for which `by` is greatest, the greatest first.
+    /// Returns up to `most` nodes with the greatest value of `by`, in descending order.
     pub fn top<K: Ord>(self, most: usize, by: impl Fn(&NodeReading) -> K) -> Vec<NodeReading> {
         let mut top = Vec::new();
         for slice in self {

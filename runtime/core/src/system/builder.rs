@@ -17,7 +17,7 @@ use crate::{
 /// How many handlers may be given up at a time, unless said otherwise.
 const HUNG_MAX: usize = 8;
 
-/// Makes a [`System`] that is not all defaults.
+/// A builder for a [`System`] with a custom configuration.
 #[derive(Debug)]
 pub struct SystemBuilder {
     name: Arc<str>,
@@ -38,7 +38,7 @@ impl SystemBuilder {
         }
     }
 
-    /// How many handlers can be given up and not have come back at a time; see
+    /// Sets how many abandoned handlers may still be running at a time; see
     /// [`HandlerBudget::give_up`](crate::HandlerBudget::give_up). Each holds a thread. Default: 8.
     pub fn hung_max(mut self, handlers: usize) -> Self {
         self.hung_max = handlers;
@@ -59,8 +59,8 @@ impl SystemBuilder {
         self
     }
 
-    /// What the random choices of the shells begin with, such as the jitter of a backoff. Without it they differ from
-    /// process to process.
+    /// Sets the seed of the system's random choices, such as the jitter of a backoff. By default,
+    /// each process has a different seed.
     pub fn seed(mut self, seed: u64) -> Self {
         self.seed = Some(seed);
         self
@@ -83,7 +83,7 @@ impl SystemBuilder {
         self.task_scheduler(scheduler)
     }
 
-    /// The system. Nothing is spawned or installed.
+    /// Creates the system. Nothing is spawned or installed.
     pub fn build(self) -> System {
         System {
             inner: Arc::new(Inner {

@@ -116,7 +116,7 @@ impl System {
         &self.inner.name
     }
 
-    /// How many handlers were given up and have not returned yet.
+    /// Returns the number of abandoned handlers that have not returned yet.
     pub fn hung(&self) -> usize {
         self.inner.watchdog.hung()
     }
@@ -149,7 +149,7 @@ impl System {
         &self.inner.groups
     }
 
-    /// The breakers, limiters and other guards of calls that can be seen.
+    /// Returns the registered circuit breakers, limiters and other protections.
     pub fn protections(&self) -> &Protections {
         &self.inner.protections
     }
@@ -164,12 +164,12 @@ impl System {
         &self.inner.health
     }
 
-    /// What parts of this system offer to people.
+    /// Returns the operator actions that the components of this system have registered.
     pub fn actions(&self) -> &Actions {
         &self.inner.actions
     }
 
-    /// How parts of this system are set up.
+    /// Returns the configuration that the components of this system report.
     pub fn setups(&self) -> &Setups {
         &self.inner.setups
     }
@@ -215,8 +215,8 @@ impl System {
         &self.inner.dead_letters
     }
 
-    /// The current state of all trees and single actors, and of the [protections](Self::protections) that hold something
-    /// back. Print it to see what is running.
+    /// The current state of all trees and single actors, and of the
+    /// [protections](Self::protections) that restrict calls. Print it to see what is running.
     pub fn snapshot(&self) -> Snapshot {
         Snapshot {
             system: self.inner.name.clone(),

@@ -191,7 +191,8 @@ impl System {
 }
 
 impl System {
-    /// What people can do at this path: to a child of a tree, and to whatever was [offered](Self::actions) for it.
+    /// Returns the operator actions at this path: those of a supervised child, and those
+    /// [registered](Self::actions) for the path.
     pub fn actions_at(&self, path: &str) -> Vec<Action> {
         let roots = self.inner.roots.that_may_have(path);
         let children = roots.into_iter().flat_map(|root| root.actions(path));

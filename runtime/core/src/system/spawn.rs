@@ -84,7 +84,7 @@ impl SpawnOptions {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum SpawnError {
-    /// Its name belongs to another.
+    /// Another actor has this name.
     NameTaken(NameTaken),
     /// Its mailbox weighs messages of another type.
     WeighsOtherMessages(WeighsOtherMessages),
@@ -93,9 +93,9 @@ pub enum SpawnError {
         /// The name.
         name: Arc<str>,
     },
-    /// The operating system gave no thread.
+    /// The operating system failed to create a thread.
     NoThread {
-        /// What it said.
+        /// The operating system's error.
         cause: Arc<str>,
     },
 }

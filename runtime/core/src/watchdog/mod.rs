@@ -66,14 +66,15 @@ impl HandlerBudget {
         }
     }
 
-    /// Like [`cancel`](Self::cancel), and gives up a handler that blocks its thread: its incarnation ends as
-    /// [`ExitReason::Hung`](crate::ExitReason::Hung), and the next one runs on its own thread. The old handler keeps
-    /// its thread and state until it returns.
+    /// Like [`cancel`](Self::cancel), and abandons a handler that blocks its thread: its
+    /// incarnation ends as [`ExitReason::Hung`](crate::ExitReason::Hung), and the next one runs on
+    /// its own thread. The old handler keeps its thread and state until it returns.
     ///
-    /// What the old handler then does through its [`Context`](crate::Context) and its replies, on its thread, has no
-    /// effect: its asker gets [`CrashedWhileHandling`](crate::AskError::CrashedWhileHandling), at the latest when the
-    /// handler answers. Other effects (sends, writes, locks) cannot be undone, so use this only for handlers that may
-    /// be cut off anywhere.
+    /// What the old handler then does through its [`Context`](crate::Context) and its replies, on
+    /// its thread, has no effect: its asker gets
+    /// [`CrashedWhileHandling`](crate::AskError::CrashedWhileHandling), at the latest when the
+    /// handler answers. Other effects (sends, writes, locks) cannot be undone, so use this only for
+    /// handlers that may be interrupted at any point.
     #[must_use]
     pub fn give_up(limit: Duration) -> Self {
         Self {
@@ -88,11 +89,12 @@ impl HandlerBudget {
 pub struct Overrun {
     /// The label of its message; see [`Actor::label`](crate::Actor::label).
     pub label: &'static str,
-    /// For how long it had been at work when this was noticed. It may have been a little longer.
+    /// How long the handler had been running when the overrun was detected. The true time may be
+    /// slightly longer.
     pub elapsed: Duration,
-    /// Where it was.
+    /// Whether the handler was awaiting or blocking.
     pub whereabouts: OverrunLocation,
-    /// What was done.
+    /// The watchdog's response.
     pub measure: Measure,
     /// The line at which the child was specified.
     pub specified_at: &'static Location<'static>,
@@ -107,17 +109,18 @@ pub enum OverrunLocation {
     Blocking,
 }
 
-/// What the watchdog did about it.
+/// The watchdog's response to an overrun.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Measure {
-    /// It was reported, no more.
+    /// The handler was only reported.
     Reported,
     /// It is cancelled.
     Cancelled,
-    /// It was given up.
+    /// The handler was abandoned.
     GivenUp,
-    /// It was not given up, because too many have been already, or there is no thread.
+    /// The handler was not abandoned, because the limit on abandoned handlers is reached or no
+    /// thread is available.
     NotGivenUp,
 }
 

@@ -16,8 +16,9 @@ use super::{Inner, Item, pull::WorkerId};
 
 /// An item that a worker holds. It dereferences to the item.
 ///
-/// Call [`done`](Self::done) when the work is finished. If you drop it before, the worker counts as crashed. If the
-/// worker ends before anyone has looked at the item, it returns to the head of the queue, and nothing is counted.
+/// Call [`done`](Self::done) when the work is finished. If you drop it before, the worker counts as
+/// crashed. If the worker ends before the item was accessed, it returns to the head of the queue,
+/// and nothing is counted.
 #[must_use = "dropping it counts as a crash: say when it is done"]
 pub struct Work<T: Send + 'static> {
     /// `None`: it is settled.

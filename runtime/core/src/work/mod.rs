@@ -189,7 +189,7 @@ impl<T> fmt::Debug for WorkQueueBuilder<T> {
 /// An item that was not accepted. It is handed back.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum PushError<T> {
-    /// There is no room. [`try_push`](WorkQueue::try_push) alone says so.
+    /// The queue is full. Only [`try_push`](WorkQueue::try_push) returns this.
     Full(T),
     /// The queue is closed.
     Closed(T),
@@ -224,33 +224,33 @@ impl<T> fmt::Debug for PushError<T> {
 
 impl<T> std::error::Error for PushError<T> {}
 
-/// What became of the items of a [`WorkQueue`].
+/// The item counters of a [`WorkQueue`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct WorkCounts {
-    /// How many wait now.
+    /// The number of queued items.
     pub waiting: usize,
-    /// How many workers have now, or have on their way.
+    /// The number of items that workers hold, or that are in transit to them.
     pub held: usize,
-    /// How many were done.
+    /// The number of completed items.
     pub done: u64,
-    /// How often a worker crashed with one, or dropped it.
+    /// How often a worker crashed with an item, or dropped it.
     pub crashed: u64,
-    /// How often one of those was put back to be given out again.
+    /// How often such an item was queued again.
     pub redelivered: u64,
-    /// How many of those were not.
+    /// The number of such items that were not queued again.
     pub lost: u64,
 }
 
 impl<T: Send + 'static> WorkQueue<T> {
-    /// At most `capacity` items wait (at least 1: a 0 is read as 1), besides those that were given back or crashed with, and none is
-    /// given out twice.
+    /// Creates a queue for `capacity` items, which never redelivers an item. A capacity of 0 counts
+    /// as 1. Items that are returned, or requeued after a crash, can exceed it.
     #[must_use]
     pub fn new(capacity: usize) -> Self {
         Self::builder(capacity).build()
     }
 
-    /// A queue that is not all defaults.
+    /// Returns a builder for a queue with a custom configuration.
     pub fn builder(capacity: usize) -> WorkQueueBuilder<T> {
         WorkQueueBuilder {
             capacity,
@@ -259,7 +259,7 @@ impl<T: Send + 'static> WorkQueue<T> {
         }
     }
 
-    /// Adds an item, and waits while there is no room. Waiting producers are served in order.
+    /// Adds an item, and waits while the queue is full. Waiting producers are served in order.
     ///
     /// # Errors
     ///
@@ -276,7 +276,8 @@ impl<T: Send + 'static> WorkQueue<T> {
         }
     }
 
-    /// Adds an item if there is room. Never waits, and does not overtake those who do.
+    /// Adds an item if the queue has capacity. It never waits, and does not overtake waiting
+    /// producers.
     ///
     /// # Errors
     ///
@@ -336,7 +337,7 @@ impl<T: Send + 'static> WorkQueue<T> {
         }
     }
 
-    /// What became of the items.
+    /// Returns the item counters.
     #[must_use]
     pub fn counts(&self) -> WorkCounts {
         let state = self.inner.state.locked();

@@ -10,9 +10,9 @@ const HOUR: Duration = Duration::from_secs(3600);
 /// How a delay is randomised. `grown` is the delay without jitter, already under the cap.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum Jitter {
-    /// Exactly `grown`. Callers that failed together come back together.
+    /// Exactly `grown`. Callers that failed together retry together.
     None,
-    /// Anything from nothing to `grown`. The least work in total; some attempts follow at once.
+    /// A random delay from zero to `grown`. The least work in total; some attempts follow at once.
     #[default]
     Full,
     /// Half of `grown`, and anything up to as much again. Keeps a minimal pause.
@@ -50,14 +50,14 @@ impl BackoffConfig {
         self
     }
 
-    /// What no delay exceeds: from `first` up to 24 hours.
+    /// Sets the maximum delay, from `first` up to 24 hours.
     #[must_use]
     pub fn cap(mut self, cap: Duration) -> Self {
         self.cap = cap;
         self
     }
 
-    /// By what each delay is longer than the one before: 1 (constant) to 100.
+    /// Sets the growth factor of the delays, from 1 (constant) to 100.
     #[must_use]
     pub fn factor(mut self, factor: f64) -> Self {
         self.factor = factor;
@@ -71,7 +71,7 @@ impl BackoffConfig {
         self
     }
 
-    /// The backoff, if every value lies in its bounds.
+    /// Validates the configuration, and creates the backoff.
     pub fn build(self) -> Result<Backoff, ConfigError> {
         let bounds = Bounds("backoff");
         bounds.within("first", self.first, Duration::ZERO..=HOUR)?;

@@ -22,7 +22,7 @@ impl Backoff {
         }
     }
 
-    /// What no delay exceeds.
+    /// Returns the maximum delay.
     #[must_use]
     pub fn cap(&self) -> Duration {
         self.0.cap
@@ -66,7 +66,7 @@ impl Delays {
         self.failures
     }
 
-    /// Begins again with the first delay, as after a success.
+    /// Resets the sequence to the first delay, as after a success.
     pub fn reset(&mut self) {
         *self = self.backoff.delays();
     }

@@ -48,7 +48,8 @@ pub(super) struct Slow {
 }
 
 impl Default for BreakerConfig {
-    /// The last 100 calls, at least 20; 50 % failed; slow calls off; open for 5 s to 60 s; 5 probes with a patience of 30 s.
+    /// The last 100 calls, at least 20; 50 % failed; slow calls off; open for 5 s to 60 s; 5 probes
+    /// with a timeout of 30 s.
     fn default() -> Self {
         Self {
             window: WindowLength::Calls(100),
@@ -65,14 +66,14 @@ impl Default for BreakerConfig {
 }
 
 impl BreakerConfig {
-    /// Judges the last `calls` calls: 1 to 65536. One byte each.
+    /// Uses a sliding window of the last `calls` calls, from 1 to 65536. Each takes one byte.
     #[must_use]
     pub fn last_calls(mut self, calls: u32) -> Self {
         self.window = WindowLength::Calls(calls);
         self
     }
 
-    /// Judges the calls of the last `window`: 100 ms to 10 minutes, forgotten in steps of a tenth.
+    /// Uses a sliding time `window`, from 100 ms to 10 minutes. It advances in steps of a tenth.
     #[must_use]
     pub fn last_time(mut self, window: Duration) -> Self {
         self.window = WindowLength::Time(window);
@@ -110,21 +111,22 @@ impl BreakerConfig {
         self
     }
 
-    /// What the doubled wait never exceeds: `open_for` (no doubling) to an hour.
+    /// Sets the maximum of the doubled wait, from `open_for` (no doubling) to an hour.
     #[must_use]
     pub fn open_for_max(mut self, open_for_max: Duration) -> Self {
         self.open_for_max = open_for_max;
         self
     }
 
-    /// Calls admitted in half-open, which all must come back: 1 to 1023.
+    /// Sets the number of probes in the half-open state, from 1 to 1023. All of them must complete.
     #[must_use]
     pub fn probes(mut self, probes: u32) -> Self {
         self.probes = probes;
         self
     }
 
-    /// Begins another round when probes have not come back after this: 1 ms to an hour. Should exceed the calls' own time-out.
+    /// Sets the time after which unfinished probes are replaced by a new round, from 1 ms to an
+    /// hour. It should exceed the timeout of the calls.
     #[must_use]
     pub fn probe_timeout(mut self, probe_timeout: Duration) -> Self {
         self.probe_timeout = probe_timeout;
@@ -139,14 +141,15 @@ impl BreakerConfig {
         self.probe_timeout(probe_timeout)
     }
 
-    /// Is told of each change of state, in the thread that caused it, without a lock. Must not block.
+    /// Sets a listener for state changes. It runs on the thread that caused the change, without a
+    /// lock, and must not block.
     #[must_use]
     pub fn on_transition(mut self, listener: impl Fn(Transition) + Send + Sync + 'static) -> Self {
         self.listener = Some(Arc::new(listener));
         self
     }
 
-    /// The breaker, closed, if every value lies in its bounds.
+    /// Validates the configuration, and creates the breaker, which is initially closed.
     pub fn build(self) -> Result<Breaker, ConfigError> {
         let bounds = Bounds("breaker");
         let (window, min_calls_max) = match self.window {

@@ -109,14 +109,14 @@ impl Breaker {
     ///
     /// # Errors
     ///
-    /// Beyond its bounds; nothing has changed.
+    /// Fails if the value is out of bounds. Nothing is changed then.
     pub fn set_failure_ratio(&self, ratio: f64) -> Result<(), ConfigError> {
         check_failure_ratio(ratio)?;
         self.failure_ratio.store(ratio.to_bits(), Ordering::Relaxed);
         Ok(())
     }
 
-    /// What the window holds at `now`.
+    /// Returns the counts in the window at `now`.
     #[must_use]
     pub fn counts(&self, now: Instant) -> Counts {
         self.window.counts(|| self.ms(now))
@@ -137,7 +137,7 @@ impl Breaker {
         }
     }
 
-    /// Leave to make one call at `now`, or the reason why not.
+    /// Returns a permit for one call at `now`, or the reason for the rejection.
     #[inline]
     pub fn try_acquire(&self, now: Instant) -> Result<Permit<'_>, Rejected> {
         self.try_acquire_with(|| now)

@@ -1,4 +1,5 @@
-//! Stops calling what keeps failing, and finds out with a few probes when it works again.
+//! A circuit breaker, which stops calls to a failing dependency and detects its recovery with a few
+//! probes.
 //!
 //! **Source.** Nygard, "Release It!" (2007), with the windows, the slow-call ratio and the limited
 //! probes of Resilience4j. Here the wait grows with each failed round of probes, as Envoy's
@@ -6,18 +7,18 @@
 //!
 //! **States.** *Closed*: calls pass, their outcomes are counted. *Open*: calls are rejected until
 //! the wait is over. *Half-open*: `probes` calls pass; as soon as their failures reach the ratio it
-//! opens again, for twice as long; when all are back below the ratio it closes. *Forced open* and
-//! *forced closed* are an operator's, and last until [`Breaker::release`].
+//! opens again, for twice as long; if all complete with failures below the ratio, it closes.
+//! *Forced open* and *forced closed* are set by an operator, and last until [`Breaker::release`].
 //!
 //! **Rules.**
 //! - Only a bad outcome opens a breaker: a success never does, even if it brings the calls to the
 //!   minimum.
-//! - An outcome counts for the period in which its call was admitted. What comes back after a
-//!   change of state is ignored.
-//! - A permit that is dropped without an outcome is given back and counts as nothing: cancelled is
-//!   not failed.
-//! - A permit that never comes back (a hung probe) blocks nothing for ever: after `probe_timeout`
-//!   a new round begins.
+//! - An outcome counts for the period in which its call was admitted. An outcome that arrives after
+//!   a change of state is ignored.
+//! - A permit that is dropped without an outcome is released and not counted, because a
+//!   cancellation is not a failure.
+//! - A permit that is never returned (a hung probe) does not block the breaker permanently: after
+//!   `probe_timeout` a new round begins.
 //! - A retry around an open breaker ends at once, unless it is told to wait
 //!   ([`Rejected::wait_for_probe`]).
 //! - No call is let through by chance: half-open admits exactly `probes` calls in each round.
@@ -33,7 +34,8 @@
 //! **When not to use it.** With a single call a minute: the window is always stale. For errors that
 //! are the caller's own fault: classify them as success ([`Breaker::call_with`]). In front of many
 //! independent backends behind one name: one breaker for each, or the healthy ones are cut off with
-//! the sick one. All callers that opened together probe together: the breaker itself has no jitter.
+//! the failing one. All callers that opened together probe together: the breaker itself has no
+//! jitter.
 //!
 //! ```
 //! use std::time::Instant;

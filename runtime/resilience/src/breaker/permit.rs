@@ -5,9 +5,11 @@ use std::time::Instant;
 use super::Breaker;
 use super::window::Outcome;
 
-/// Leave to make one call. Say how it ended with [`success`](Permit::success) or [`failure`](Permit::failure).
+/// A permit for one call. Report the outcome with [`success`](Permit::success) or
+/// [`failure`](Permit::failure).
 ///
-/// Dropped without either, as by a cancelled future, the call counts as not made, and a probe's place is free again.
+/// If it is dropped without an outcome, for example by a cancelled future, the call is not counted,
+/// and a probe's slot is released.
 #[must_use = "a permit that is dropped counts as a call that was not made"]
 #[derive(Debug)]
 pub struct Permit<'a> {
@@ -30,7 +32,7 @@ pub(super) enum Role {
 }
 
 impl Permit<'_> {
-    /// The call succeeded, or failed by no fault of what was called.
+    /// Records that the call succeeded, or failed through no fault of the dependency.
     #[inline]
     pub fn success(self, now: Instant) {
         self.finish(false, || now);
@@ -41,7 +43,7 @@ impl Permit<'_> {
         self.finish(true, || now);
     }
 
-    /// As the two above; `now` is called only if the time is needed.
+    /// Records a success or a failure. `now` is called only if the time is needed.
     #[inline]
     pub fn finish(mut self, failed: bool, now: impl Fn() -> Instant) {
         let role = std::mem::replace(&mut self.role, Role::Uncounted);

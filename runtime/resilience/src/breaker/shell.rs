@@ -19,7 +19,8 @@ impl Breaker {
         self.call_with(Result::is_err, call).await
     }
 
-    /// As [`call`](Breaker::call); `is_failure` says whether what was called is to blame. A bad request, for instance, is not its failure.
+    /// As [`call`](Breaker::call); `is_failure` returns whether the dependency caused the error. A
+    /// bad request, for instance, is not its failure.
     pub async fn call_with<T, E>(
         &self,
         is_failure: impl FnOnce(&Result<T, E>) -> bool,
@@ -33,7 +34,7 @@ impl Breaker {
     }
 }
 
-/// A guarded call gave no value.
+/// The error of a call through a circuit breaker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CallError<E> {
     /// The call was not made.

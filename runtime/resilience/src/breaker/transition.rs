@@ -3,14 +3,14 @@
 use std::fmt;
 use std::time::Instant;
 
-/// What a breaker does with calls.
+/// The state of a circuit breaker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum State {
     /// Calls pass and are counted.
     Closed,
     /// Calls are rejected. When the wait is over the next call makes it half-open; until then it stays open, however long.
     Open,
-    /// A few calls pass, and decide.
+    /// A few probes are admitted, and their outcomes decide the next state.
     HalfOpen,
     /// Calls are rejected until an operator releases it.
     ForcedOpen,
@@ -40,11 +40,11 @@ pub enum Cause {
     SlowCalls,
     /// The wait was over, and a call came.
     WaitOver,
-    /// All probes came back, and few enough of them were bad.
+    /// All probes completed, and few enough of them were bad.
     ProbesPassed,
     /// Too many probes were bad.
     ProbesFailed,
-    /// Probes did not come back in time; another round begins.
+    /// The probes timed out, and another round starts.
     ProbesLost,
     /// An operator asked for it.
     Operator,
@@ -54,7 +54,8 @@ pub enum Cause {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Transition {
-    /// Counted from 1 for each breaker. Listeners are called without a lock, so that two threads may tell 7 before 6.
+    /// Counted from 1 for each breaker. Listeners are called without a lock, so that two threads
+    /// may report 7 before 6.
     pub number: u64,
     /// The state before.
     pub from: State,

@@ -46,7 +46,7 @@ impl BudgetConfig {
         self
     }
 
-    /// The budget, if every value lies in its bounds.
+    /// Validates the configuration, and creates the budget.
     pub fn build(self) -> Result<Budget, ConfigError> {
         let bounds = Bounds("budget");
         bounds.within("ratio", self.ratio, 0.0..=10.0)?;

@@ -40,7 +40,8 @@ impl Budget {
 
     /// Asks for one retry. If it is not made after all, [give it back](Budget::give_back).
     ///
-    /// Refused, nothing changed: give up, and hand the error of the last attempt on.
+    /// After a refusal the budget is unchanged: stop retrying, and return the error of the last
+    /// attempt.
     pub fn withdraw(&self, now: Instant) -> Result<(), BudgetExhausted> {
         let mut window = self.window.locked();
         if self.allowance(window.sums(now)) < 1.0 {

@@ -1,4 +1,5 @@
-//! A limit on retries as a share of first attempts, so that retries never become the load.
+//! A retry budget: a limit on retries as a share of first attempts, so that retries never become
+//! the load.
 //!
 //! **Source.** Finagle's `RetryBudget` (tokens earned by requests, spent by retries, both forgotten after a while, and a small
 //! reserve for quiet times); Envoy's retry budget; "Addressing Cascading Failures" in the SRE book. The hazard is in Bronson
@@ -7,8 +8,8 @@
 //! **Defaults.** Retries up to 20 % of the requests of the last 10 s, and one a second besides. (Finagle reserves ten a
 //! second, which in a small service is no limit at all.)
 //!
-//! **Giving back.** A retry that was granted and is not made, because its caller left, goes back ([`Budget::give_back`]);
-//! [`retry`](crate::retry) sees to that.
+//! **Giving back.** A retry that was granted and is not made, because its caller was cancelled, is
+//! refunded ([`Budget::give_back`]); [`retry`](crate::retry) does this automatically.
 //!
 //! **Sharing.** One budget serves every caller below one point of a tree, behind an `Arc`. Where layers retry inside
 //! layers, share one budget and let only the outermost layer earn

@@ -36,14 +36,14 @@ impl BulkheadConfig {
         self
     }
 
-    /// At most so many (up to a million) wait in the queue.
+    /// Sets the maximum number of queued callers, up to a million.
     #[must_use]
     pub fn waiting_max(mut self, waiting_max: u32) -> Self {
         self.waiting_max = waiting_max;
         self
     }
 
-    /// The pool, if every value lies in its bounds.
+    /// Validates the configuration, and creates the pool.
     pub fn build(self) -> Result<Bulkhead, ConfigError> {
         let bounds = Bounds("bulkhead");
         check_permits(self.permits)?;

@@ -50,7 +50,7 @@ pub(super) enum Entry {
     Waiting(Ticket),
 }
 
-/// The pool did not let the call in; nothing was taken.
+/// The reason why the bulkhead rejected a call. No permit was taken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Full {
@@ -61,12 +61,12 @@ pub enum Full {
     },
     /// The weight is above that of the whole pool: it would wait for ever. Split the call.
     TooHeavy {
-        /// What was asked for.
+        /// The requested weight.
         weight: u64,
-        /// What the pool has at most.
+        /// The maximum weight of the pool.
         weight_max: u64,
     },
-    /// Its turn did not come in time.
+    /// The call timed out in the queue.
     TimedOut,
 }
 

@@ -1,4 +1,5 @@
-//! A pool of permits, so that one dependency or one subtree cannot take all that the process has.
+//! A bulkhead: a pool of permits that keeps one dependency or subtree from using all resources of
+//! the process.
 //!
 //! **Source.** Nygard, "Release It!" (bulkheads), as a counting semaphore with two measures: how
 //! many calls, and how many bytes (or any other weight) they hold.
@@ -6,9 +7,9 @@
 //! **Rules.**
 //! - First come, first served: not even a light request overtakes a heavy one, so none starves.
 //! - The queue is bounded: further callers are rejected immediately.
-//! - A caller that leaves the queue, by cancellation or a time-out, leaves no hole; what was
-//!   granted to it meanwhile is passed on.
-//! - A permit gives back what it took when it is dropped.
+//! - A caller that leaves the queue, by cancellation or a time-out, frees its slot. A permit that
+//!   it was granted in the meantime goes to the next caller.
+//! - Dropping a permit releases its capacity.
 //! - The number of permits can be [changed](Bulkhead::set_permits) at any time.
 //!
 //! **Defaults.** None for the permits. There is no queue, and weight is not counted.

@@ -54,19 +54,19 @@ impl Bulkhead {
         Ok(())
     }
 
-    /// A reference that does not keep it.
+    /// Returns a weak reference to the bulkhead.
     #[must_use]
     pub fn downgrade(&self) -> WeakBulkhead {
         WeakBulkhead(Arc::downgrade(&self.0))
     }
 
-    /// How many may be in at once.
+    /// Returns the maximum number of concurrent calls.
     #[must_use]
     pub fn permits(&self) -> u32 {
         self.occupancy().permits
     }
 
-    /// Permits that are free. Those who wait may be owed them already.
+    /// Returns the number of free permits. Queued callers may already be entitled to them.
     #[must_use]
     pub fn permits_left(&self) -> u32 {
         self.0.locked().queue.permits_left()
@@ -100,9 +100,11 @@ impl Bulkhead {
         Ok(self.permit(weight))
     }
 
-    /// Waits in the queue for its turn. Takes its place in the queue when it is first polled, and errs then if it cannot.
+    /// Waits in the queue for its turn. Takes its place in the queue when it is first polled, and
+    /// fails then if it cannot.
     ///
-    /// Cancel safety: dropping the future leaves the queue; a permit that was granted meanwhile goes to the next.
+    /// Cancel safety: dropping the future leaves the queue; a permit that was granted in the
+    /// meantime goes to the next caller.
     pub fn acquire(&self, weight: u64) -> Acquire {
         Acquire::new(self.clone(), weight)
     }
@@ -135,7 +137,7 @@ impl Bulkhead {
     }
 }
 
-/// Finds a [`Bulkhead`] as long as it is used.
+/// A weak reference to a [`Bulkhead`].
 #[derive(Clone, Debug)]
 pub struct WeakBulkhead(Weak<Mutex<Pool>>);
 
@@ -160,7 +162,7 @@ impl Watch for Bulkhead {
     }
 }
 
-/// One call's place in the pool. Dropping it gives the place to the next in the queue.
+/// A permit for one call. Dropping it admits the next caller in the queue.
 #[must_use = "dropping it gives the place back at once"]
 #[derive(Debug)]
 pub struct Permit {

@@ -63,14 +63,14 @@ impl DegradationConfig {
         self
     }
 
-    /// A feature, by a name of its own.
+    /// Adds a feature with a unique name.
     #[must_use]
     pub fn feature(mut self, name: &'static str, importance: Importance) -> Self {
         self.features.push((name, importance));
         self
     }
 
-    /// Level 0 with everything on, if every value lies in its bounds.
+    /// Validates the configuration, and creates the policy at level 0 with all features on.
     pub fn build(self) -> Result<Degradation, ConfigError> {
         let bounds = Bounds("degradation");
         bounds.within("level (how many)", self.levels.len(), 1..=16)?;

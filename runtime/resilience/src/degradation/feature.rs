@@ -17,10 +17,10 @@ pub enum Importance {
     },
 }
 
-/// What an operator says about a feature.
+/// An operator's override for a feature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum Switch {
-    /// Nothing: the level decides.
+    /// No override: the level decides.
     #[default]
     Auto,
     /// On at every level.
@@ -37,7 +37,7 @@ pub struct Feature {
 }
 
 impl Feature {
-    /// Whether to do it.
+    /// Returns whether the feature is enabled.
     #[must_use]
     pub fn is_on(&self) -> bool {
         let state = &self.degradation.features()[self.index];

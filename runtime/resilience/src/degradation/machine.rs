@@ -84,7 +84,8 @@ impl Degradation {
         })
     }
 
-    /// Takes note of the pressure at `now`; the change of level, if it caused one. Not-a-number is no observation.
+    /// Records the pressure at `now`, and returns the resulting change of level, if any. NaN is
+    /// ignored.
     ///
     /// Observe at least a few times in each hold: what happens between two observations is not seen.
     pub fn observe(&self, pressure: f64, now: Instant) -> Option<LevelChange> {

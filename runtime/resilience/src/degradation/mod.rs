@@ -1,11 +1,12 @@
-//! Switches off what is not core, level by level, as pressure rises; and on again, later, as it falls.
+//! Graceful degradation, which disables optional features level by level as pressure rises, and
+//! enables them again after it falls.
 //!
 //! **Source.** Klein et al., "Brownout: Building More Robust Cloud Applications" (ICSE 2014); graceful degradation in the SRE book
 //! ("Addressing Cascading Failures").
 //!
 //! **Rules.**
-//! - Pressure is one number that you observe: 1 is all that the service can take. Utilisation, queue depth over capacity, or calls in
-//!   flight over the [`limiter`](crate::limiter)'s limit will do.
+//! - Pressure is one number that you observe: 1 is the service's full capacity. Utilisation, queue
+//!   depth over capacity, or calls in flight over the [`limiter`](crate::limiter)'s limit will do.
 //! - A level is entered when pressure has been at `enter` or above for `hold_up`, and left when it has been below `leave` for
 //!   `hold_down`. Between the two nothing changes: switching things off lowers the pressure, and must not switch them on again.
 //! - Up by as many levels as needed at once; down one at a time, each after its own wait.

@@ -28,21 +28,21 @@ impl DependencyConfig {
         }
     }
 
-    /// When it is not called any more, and for how long.
+    /// Sets the configuration of the circuit breaker.
     #[must_use]
     pub fn breaker(mut self, breaker: BreakerConfig) -> Self {
         self.breaker = breaker;
         self
     }
 
-    /// How often a call is repeated. Give it a [budget](RetryConfig::budget); the default has one.
+    /// Sets the retry policy. Give it a [budget](RetryConfig::budget); the default has one.
     #[must_use]
     pub fn retry(mut self, retry: RetryConfig) -> Self {
         self.retry = Some(retry);
         self
     }
 
-    /// The dependency, if every value lies in its bounds.
+    /// Validates the configuration, and creates the dependency.
     pub fn build(self) -> Result<Dependency, ConfigError> {
         let times = Duration::from_millis(1)..=Duration::from_secs(3600);
         let answer_time_max =

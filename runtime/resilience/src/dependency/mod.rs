@@ -1,13 +1,14 @@
-//! All calls of one dependency, as a bank or another service: each has a time-out, a breaker is
-//! around it, and retries are around that.
+//! A timeout, a circuit breaker and retries for the calls to one dependency, such as another
+//! service. The breaker wraps the timeout, and the retries wrap the breaker.
 //!
 //! **Rules.**
 //! - The time-out is inside the breaker, so a dependency that hangs opens it.
 //! - An open breaker ends a call immediately, without a retry.
-//! - What may have been handled is repeated only if its [`Idempotency`](crate::retry::Idempotency)
-//!   allows it. The caller learns whether it may have been.
+//! - A call that may have been handled is retried only if its
+//!   [`Idempotency`](crate::retry::Idempotency) allows it. The caller learns whether it may have
+//!   been.
 //! - An error that is the caller's fault ([`Class::Permanent`](crate::retry::Class)) is neither
-//!   repeated nor held against the dependency.
+//!   retried nor counted as a failure of the dependency.
 //!
 //! **Defaults.** Those of [`breaker`](crate::breaker) and [`retry`](crate::retry), with a default
 //! [`budget`](crate::budget).

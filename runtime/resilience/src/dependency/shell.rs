@@ -11,7 +11,8 @@ use tokio::time::timeout;
 use crate::breaker::{Breaker, CallError};
 use crate::retry::{Class, Failed, Idempotency, Retry};
 
-/// A dependency, and what is around its calls: see [the module](crate::dependency). Clones are the same one.
+/// A dependency with the policies that protect its calls; see [the module](crate::dependency).
+/// Clones share their state.
 #[derive(Clone, Debug)]
 pub struct Dependency {
     pub(super) answer_time_max: Duration,
@@ -19,11 +20,11 @@ pub struct Dependency {
     pub(super) retry: Arc<Retry>,
 }
 
-/// A dependency was called, or would have been, and there is no answer.
+/// The error of a call to a dependency that failed or was rejected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct NoAnswer<E> {
-    /// Whether it may have done what it was asked for. If not, it certainly has done nothing.
+    /// Whether the request may have taken effect. If false, it certainly had no effect.
     pub maybe_handled: bool,
     /// Its last error. `None`: it was too slow, or was not called, because the breaker is open.
     pub error: Option<E>,
@@ -45,13 +46,14 @@ impl<E> Fault<E> {
 }
 
 impl Dependency {
-    /// Calls it, and again as far as that is allowed. `classify` says what an error means for a repetition.
+    /// Calls the dependency, and retries as the policy allows. `classify` decides whether an error
+    /// can be retried.
     ///
     /// Cancel safety: dropping this future drops the call under way, and nothing is tried again.
     ///
     /// # Errors
     ///
-    /// There is no answer, and there will be none.
+    /// Fails if no attempt has succeeded and no retry is allowed.
     pub async fn call<T, E, F>(
         &self,
         idempotency: Idempotency,
@@ -103,7 +105,7 @@ impl Dependency {
         })
     }
 
-    /// Its breaker, to be shown or opened.
+    /// Returns the circuit breaker, to register it or force it open.
     #[must_use]
     pub fn breaker(&self) -> &Arc<Breaker> {
         &self.breaker

@@ -12,13 +12,13 @@ pub struct LastGoodConfig {
 }
 
 impl LastGoodConfig {
-    /// Answers up to this old are given: 1 ms to 30 days.
+    /// Sets the maximum age of a cached response, from 1 ms to 30 days.
     #[must_use]
     pub fn new(age_max: Duration) -> Self {
         Self { age_max }
     }
 
-    /// The store of one answer, empty, if every value lies in its bounds.
+    /// Validates the configuration, and creates an empty cache for one response.
     pub fn build<T: Clone>(self) -> Result<LastGood<T>, ConfigError> {
         let ages = Duration::from_millis(1)..=Duration::from_secs(30 * 24 * 3600);
         Bounds("fallback").within("age_max", self.age_max, ages)?;

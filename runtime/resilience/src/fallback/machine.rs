@@ -18,11 +18,11 @@ pub struct Answer<T> {
 /// Where a value comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Source {
-    /// From where it should.
+    /// A fresh value from the primary.
     Primary,
-    /// From the primary, but earlier.
+    /// A cached value from the primary.
     Stale {
-        /// How long ago.
+        /// The age of the value.
         age: Duration,
     },
     /// From the fallback.
@@ -37,7 +37,8 @@ impl<T> Answer<T> {
     }
 }
 
-/// The last good answer to one question. Built by [`LastGoodConfig::build`](super::LastGoodConfig::build).
+/// A cache of the last successful response to one request. Built by
+/// [`LastGoodConfig::build`](super::LastGoodConfig::build).
 #[derive(Debug)]
 pub struct LastGood<T> {
     age_max: Duration,

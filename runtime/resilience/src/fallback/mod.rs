@@ -1,5 +1,5 @@
-//! A lesser answer instead of none: the last good one, or another source. The answer says what it
-//! is.
+//! Fallbacks, which replace an error with the last good response or with one from another source.
+//! The result identifies its source.
 //!
 //! **Source.** "Addressing Cascading Failures" in the SRE book (serve degraded results),
 //! stale-if-error of RFC 5861; the warning of the Amazon Builders' Library, "Avoiding fallback in
@@ -8,10 +8,10 @@
 //! **Rules.**
 //! - An [`Answer`] carries its [`Source`], so that a caller cannot mistake a stale price for a
 //!   current one.
-//! - Which errors may be covered up is the caller's choice: a wrong password has no fallback.
+//! - The caller chooses which errors allow a fallback: a wrong password has no fallback.
 //! - A fallback that fails gives the error of the primary, which is the one to be repaired.
 //!
-//! **Defaults.** None: how old an answer may be is for you to say.
+//! **Defaults.** None. You choose the maximum age of a response.
 //!
 //! **When not to use it.** When the fallback shares what broke the primary. When it costs more than
 //! the primary: it will be called for all requests at once. When it is never exercised: a path that

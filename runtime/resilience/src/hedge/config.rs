@@ -12,7 +12,7 @@ use crate::budget::Budget;
 pub enum HedgeDelay {
     /// Always this long: 1 ms to an hour.
     Fixed(Duration),
-    /// As long as this share of the recent attempts took.
+    /// This quantile of the latencies of recent attempts.
     Percentile {
         /// 0.5 to 0.999.
         share: f64,
@@ -44,14 +44,14 @@ impl Default for HedgeConfig {
 }
 
 impl HedgeConfig {
-    /// Attempts under way at most, the first included: 1 (never hedge) to 8.
+    /// Sets the maximum number of concurrent attempts, the first included: 1 (never hedge) to 8.
     #[must_use]
     pub fn attempts_max(mut self, attempts_max: u32) -> Self {
         self.attempts_max = attempts_max;
         self
     }
 
-    /// How long the youngest attempt may take before another is begun.
+    /// Sets how long the latest attempt may take before another one starts.
     #[must_use]
     pub fn delay(mut self, delay: HedgeDelay) -> Self {
         self.delay = delay;
@@ -65,7 +65,7 @@ impl HedgeConfig {
         self
     }
 
-    /// The policy, if every value lies in its bounds.
+    /// Validates the configuration, and creates the policy.
     pub fn build(self) -> Result<Hedge, ConfigError> {
         let bounds = Bounds("hedge");
         let delays = Duration::from_millis(1)..=Duration::from_secs(3600);

@@ -83,7 +83,8 @@ impl Race {
         self.hedge_at
     }
 
-    /// The number of the attempt to begin now, if one is. `None` before its time, and for good when the budget is exhausted.
+    /// Returns the number of the attempt to start now. Returns `None` if no attempt is due yet, and
+    /// permanently once the budget is exhausted.
     pub fn hedge(&mut self, now: Instant) -> Option<u32> {
         if self.hedge_at.is_none_or(|at| now < at) {
             return None;
@@ -99,7 +100,8 @@ impl Race {
         Some(self.begun)
     }
 
-    /// An attempt failed. True if the operation has failed with it: nothing else is under way.
+    /// Records a failed attempt. Returns true if no other attempt is in flight, so the operation
+    /// has failed.
     pub fn failed(&mut self, attempt: u32) -> bool {
         self.under_way.retain(|(number, _)| *number != attempt);
         if self.under_way.is_empty() {

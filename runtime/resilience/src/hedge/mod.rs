@@ -1,16 +1,20 @@
-//! A second attempt while the first is still under way, against the tail of the latency.
+//! Hedged requests, which reduce tail latency by starting a second attempt while the first is in
+//! flight.
 //!
 //! **Source.** Dean and Barroso, "The Tail at Scale" (CACM 2013), hedged requests: ask again when the first has taken longer than most
 //! requests do, take the answer that comes first, cancel the other.
 //!
 //! **Rules.**
-//! - Only what is idempotent is hedged ([`Idempotency`](crate::retry::Idempotency)); anything else is attempted once.
-//! - A hedge is not a retry: a failed attempt begins no other. The operation fails when all attempts under way have failed.
+//! - Only idempotent operations are hedged ([`Idempotency`](crate::retry::Idempotency)); anything
+//!   else is attempted once.
+//! - A hedge is not a retry: a failed attempt does not start another one. The operation fails when
+//!   all attempts under way have failed.
 //! - Hedges are paid from a [`budget`](crate::budget), if there is one: in an overload every request is slow, and hedging all of them would
 //!   double the load just then.
 //!
-//! **Delay.** Fixed, or the 95th percentile (by choice another) of the last 128 latencies. An attempt that lost is counted with the time
-//! that it had taken by then, which is less than it would have taken: so the percentile is, if anything, too low, and the budget matters.
+//! **Delay.** Fixed, or the 95th percentile (configurable) of the last 128 latencies. An attempt
+//! that lost is counted with the time that it had taken by then, which is less than it would have
+//! taken: so the percentile is, if anything, too low, and the budget matters.
 //!
 //! **Defaults.** Two attempts; the 95th percentile, and 100 ms until 32 latencies are known; no budget.
 //!

@@ -23,7 +23,7 @@ impl Default for IdempotencyConfig {
 }
 
 impl IdempotencyConfig {
-    /// Keys remembered at most, those under way included: 1 to 100 million.
+    /// Sets the maximum number of keys, including operations in progress, from 1 to 100 million.
     #[must_use]
     pub fn keys_max(mut self, keys_max: usize) -> Self {
         self.keys_max = keys_max;
@@ -37,7 +37,7 @@ impl IdempotencyConfig {
         self
     }
 
-    /// The store, empty, if every value lies in its bounds.
+    /// Validates the configuration, and creates the store, which is initially empty.
     pub fn build<A: Clone>(self) -> Result<IdempotencyStore<A>, ConfigError> {
         let bounds = Bounds("idempotency");
         bounds.within("keys_max", self.keys_max, 1..=100_000_000)?;

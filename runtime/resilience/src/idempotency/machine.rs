@@ -44,14 +44,14 @@ enum State<A> {
     Interrupted,
 }
 
-/// What is known of a key.
+/// The state of an idempotency key.
 #[derive(Debug)]
 pub enum Begin<A> {
-    /// Nothing: do it, and say how it ended.
+    /// The key is new. Run the operation, and report its outcome.
     New(Operation<A>),
-    /// It was done; this came out.
+    /// The operation has completed with this result.
     Done(A),
-    /// It is being done. Come back later for the answer.
+    /// The operation is in progress. Retry later to get its result.
     UnderWay,
     /// The operation was started, and its outcome is unknown.
     Interrupted,
@@ -74,8 +74,9 @@ impl<A: Clone> IdempotencyStore<A> {
         }))
     }
 
-    /// What is known of `key` at `now`; if nothing is, it is under way from now on. `request` tells requests apart: a hash of all that
-    /// matters in them.
+    /// Returns the state of `key` at `now`, and marks a new key as in progress.
+    ///
+    /// `request` distinguishes requests. It should be a hash of all their relevant content.
     pub fn begin(&self, key: IdempotencyKey, request: u64, now: Instant) -> Begin<A> {
         let expired;
         let answer = {
@@ -114,8 +115,11 @@ impl<A: Clone> IdempotencyStore<A> {
         Begin::Done(A::clone(&answer))
     }
 
-    /// Forgets a key whatever became of it; true if it was known. For an operator who found out that an interrupted operation was not
-    /// done. One that is under way goes on, and its answer is not remembered. Takes time with the number of keys.
+    /// Removes a key in any state, and returns whether it existed.
+    ///
+    /// Use it when an operator has confirmed that an interrupted operation had no effect. An
+    /// operation in progress continues, but its result is not stored. The cost grows with the
+    /// number of keys.
     pub fn forget(&self, key: IdempotencyKey) -> bool {
         let mut memory = self.0.memory.locked();
         memory.ended.retain(|(_, ended, _)| *ended != key);
@@ -243,14 +247,15 @@ pub struct Operation<A> {
 }
 
 impl<A> Operation<A> {
-    /// It was done, and this is the answer for all repetitions: an error, too, if it is the final one.
+    /// Completes the operation, and stores the result for all retries. The result can be a final
+    /// error.
     pub fn finish(mut self, answer: A, now: Instant) {
         self.ended = true;
         self.store
             .end(self.key, self.run, Some((Arc::new(answer), now)));
     }
 
-    /// It was certainly not done: a repetition may run.
+    /// Reports that the operation certainly had no effect, so a retry may run.
     pub fn not_done(mut self) {
         self.ended = true;
         let mut memory = self.store.0.memory.locked();

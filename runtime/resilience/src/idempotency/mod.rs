@@ -1,5 +1,5 @@
-//! Remembers which operations were done and what came out, so that a repetition gets the answer and
-//! not the effect.
+//! An idempotency store, which keeps the results of operations so that a retry gets the same result
+//! without repeating the effect.
 //!
 //! **Source.** Idempotency keys as in Stripe's API and the IETF draft "The Idempotency-Key HTTP
 //! Header Field"; "Making retries safe with idempotent APIs" in the Amazon Builders' Library.
@@ -7,16 +7,16 @@
 //! **Rules.**
 //! - A key belongs to one request: the same key with another request ([`Begin::Mismatch`]) is a bug
 //!   of the caller.
-//! - While an operation is under way, its repetition is told so; it neither waits nor runs.
+//! - While an operation is in progress, a retry gets that status, and neither waits nor runs.
 //! - An operation that ended without an answer, by a panic or a cancellation, may have had its
-//!   effect. Its repetition is told [`Begin::Interrupted`], and is not run until the application
-//!   calls [`IdempotencyStore::forget`], or `keep` has passed.
+//!   effect. A retry gets [`Begin::Interrupted`], and is not run until the application calls
+//!   [`IdempotencyStore::forget`], or `keep` has passed.
 //! - Nothing is forgotten early: a store that is full of answers that have not expired refuses new
 //!   operations.
 //!
-//! **Promise.** At most once for each key until `keep` after its answer; and only in this process's
-//! memory. An effect that must survive a crash exactly once needs the key in the same transaction
-//! as the effect.
+//! **Guarantee.** At most once for each key until `keep` after its answer; and only in this
+//! process's memory. An effect that must survive a crash exactly once needs the key in the same
+//! transaction as the effect.
 //!
 //! **Defaults.** 10 000 keys; answers are kept for 24 hours.
 //!

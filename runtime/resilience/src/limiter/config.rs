@@ -52,7 +52,7 @@ impl LimiterConfig {
         self
     }
 
-    /// The limit never leaves `lowest` (at least 1) to `highest` (at most a million).
+    /// Bounds the limit between `lowest` (at least 1) and `highest` (at most a million).
     #[must_use]
     pub fn limits(mut self, lowest: u32, highest: u32) -> Self {
         (self.lowest, self.highest) = (lowest, highest);
@@ -73,7 +73,7 @@ impl LimiterConfig {
         self
     }
 
-    /// The limiter, if every value lies in its bounds.
+    /// Validates the configuration, and creates the limiter.
     pub fn build(self) -> Result<Limiter, ConfigError> {
         let bounds = Bounds("limiter");
         bounds.within("limits(lowest)", self.lowest, 1..=LIMIT_MAX)?;

@@ -130,7 +130,7 @@ impl Limiter {
         self.0.in_flight.load(Ordering::Relaxed)
     }
 
-    /// Lets a call in at `now`, or not. Never waits.
+    /// Admits or rejects a call at `now`, without waiting.
     pub fn try_acquire(&self, now: Instant) -> Result<InFlight, Saturated> {
         self.try_acquire_within(1.0, now)
     }
@@ -251,9 +251,11 @@ impl WeakLimiter {
     }
 }
 
-/// A call in flight. Say how it ended with [`success`](InFlight::success) or [`overloaded`](InFlight::overloaded).
+/// A call in flight. Report its outcome with [`success`](InFlight::success) or
+/// [`overloaded`](InFlight::overloaded).
 ///
-/// Dropped without either, as by a cancelled future or after an error that says nothing about load, it only makes room.
+/// Dropped without either, as by a cancelled future or after an error that says nothing about load,
+/// it only releases its slot.
 #[must_use = "dropping it ends the call's place in flight"]
 #[derive(Debug)]
 pub struct InFlight {

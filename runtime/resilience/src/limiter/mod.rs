@@ -1,24 +1,28 @@
-//! A limit on calls in flight that finds its own value, for the entrance of a subtree or of a service.
+//! An adaptive concurrency limit for the entry point of a subtree or a service.
 //!
-//! **Source.** *Gradient*: Envoy's adaptive concurrency filter (compare the latency now with the latency when nothing queues, which
-//! is measured by letting hardly anything in for a moment), after Netflix's concurrency-limits. *AIMD*: Chiu and Jain, "Analysis of
-//! the Increase and Decrease Algorithms" (1989), as in TCP. Both are judged once for each window of calls, not for each call.
+//! **Source.** *Gradient*: Envoy's adaptive concurrency filter (compare the latency now with the
+//! latency when nothing queues, which is measured by briefly admitting very few calls), after
+//! Netflix's concurrency-limits. *AIMD*: Chiu and Jain, "Analysis of the Increase and Decrease
+//! Algorithms" (1989), as in TCP. Both are judged once for each window of calls, not for each call.
 //!
-//! **Why in flight, and not a rate.** By Little's law calls in flight are rate times latency: when the service slows down, a
-//! limit in flight lets less in by itself; a rate limit goes on at full speed.
+//! **Why in flight, and not a rate.** By Little's law calls in flight are rate times latency: when
+//! the service slows down, a limit in flight automatically admits fewer calls; a rate limit goes on
+//! at full speed.
 //!
-//! **Cancelled calls** make room and teach nothing. If all calls are, a gradient cannot measure its baseline: it gives up after the time
-//! between two measurements, and returns to the limit before.
+//! **Cancelled calls** release their slots and are not measured. If all calls are cancelled, a
+//! gradient cannot measure its baseline: it gives up after the time between two measurements, and
+//! returns to the limit before.
 //!
-//! **Criticality.** [`Limiter::try_acquire_within`] lets a class of calls use only a share of the limit, so that the sheddable give
-//! way before the critical ones are refused.
+//! **Criticality.** [`Limiter::try_acquire_within`] lets a class of calls use only a share of the
+//! limit, so that sheddable calls are rejected before critical ones.
 //!
 //! **Defaults.** Gradient, tolerance 1.25, a new baseline every 30 s; begins at 20, between 4 and 1000; windows of at least 100 ms and 10
 //! calls.
 //!
-//! **When not to use it.** The gradient needs latencies that are comparable: calls of 1 ms and of 10 s behind one limiter make noise; give
-//! each kind its own. When only errors tell of overload, use AIMD. When the capacity is known and fixed, a
-//! [`bulkhead`](crate::bulkhead) is simpler, and it lets callers wait. Nothing waits here.
+//! **When not to use it.** The gradient needs latencies that are comparable: calls of 1 ms and of
+//! 10 s behind one limiter make noise; give each kind its own. When only errors indicate overload,
+//! use AIMD. When the capacity is known and fixed, a [`bulkhead`](crate::bulkhead) is simpler, and
+//! it lets callers wait. Nothing waits here.
 //!
 //! ```
 //! use std::time::{Duration, Instant};

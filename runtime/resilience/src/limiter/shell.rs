@@ -8,10 +8,11 @@ use tokio::time::Instant;
 use super::{Limiter, Saturated};
 
 impl Limiter {
-    /// Makes the call if it is let in. `is_overload` says whether an error means overload (a time-out, "too many requests"); other
-    /// errors teach the limiter nothing.
+    /// Makes the call if it is admitted. `is_overload` says whether an error means overload (a
+    /// time-out, "too many requests"); other errors do not affect the limit.
     ///
-    /// Cancel safety: dropping this future drops the call and makes room; nothing is learnt from it.
+    /// Cancel safety: dropping this future drops the call and releases its slot, without affecting
+    /// the limit.
     pub async fn call<T, E>(
         &self,
         is_overload: impl FnOnce(&E) -> bool,
@@ -29,7 +30,7 @@ impl Limiter {
     }
 }
 
-/// A limited call gave no value.
+/// The error of a call through a limiter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LimitedError<E> {
     /// The call was not made.

@@ -34,7 +34,7 @@ impl RateConfig {
         self
     }
 
-    /// The rate, with a full burst, if every value lies in its bounds.
+    /// Validates the configuration, and creates the rate limit with a full burst.
     pub fn build(self) -> Result<Rate, ConfigError> {
         let bounds = Bounds("rate");
         bounds.within("permits", self.permits, 1..=1_000_000)?;

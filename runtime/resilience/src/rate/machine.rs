@@ -64,10 +64,10 @@ impl Rate {
 
     /// Takes permits of this weight that are there within `wait_max` of `now`, and tells how long to wait for them; or takes none.
     ///
-    /// For callers that will come for certain: what is reserved cannot be given back.
+    /// Use it only if the call will certainly be made, because a reservation cannot be returned.
     #[cfg_attr(
         feature = "tokio",
-        doc = "Who may give up meanwhile waits with [`acquire`](Rate::acquire), which gives the turn back."
+        doc = "A caller that may be cancelled should use [`acquire`](Rate::acquire), which returns it."
     )]
     pub fn reserve(
         &self,
@@ -81,18 +81,20 @@ impl Rate {
         taken.map(|(taken, _)| Duration::from_nanos(self.pace().length(taken.wait_ns)))
     }
 
-    /// How many permits come back in a second.
+    /// Returns the number of permits that are replenished per second.
     #[must_use]
     pub fn per_second(&self) -> f64 {
         self.pace().speed() * 1e9 / self.permit_ns as f64
     }
 
-    /// Changes how many permits come back in a second, from `now` on: from a hundredth to a hundred times as many as it was built with. The burst
-    /// stays, and those who wait keep their order and come sooner or later.
+    /// Changes the number of permits per second from `now` on, to between a hundredth and a hundred
+    /// times the original rate.
+    ///
+    /// The burst is unchanged. Waiting callers keep their order, and are admitted at the new rate.
     ///
     /// # Errors
     ///
-    /// Beyond its bounds; nothing has changed.
+    /// Fails if the value is out of bounds. Nothing is changed then.
     pub fn set_per_second(&self, per_second: f64, now: Instant) -> Result<(), ConfigError> {
         let built = 1e9 / self.permit_ns as f64;
         let bounds = Bounds("rate");
@@ -262,16 +264,16 @@ fn saturating_ns(duration: Duration) -> u64 {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Limited {
-    /// Not enough are there yet.
+    /// Not enough permits are available yet.
     NotYet {
         /// The time after which the same request would be admitted, if no other request arrived.
         retry_after: Duration,
     },
-    /// More than ever are there at once. Split the request, or raise the burst.
+    /// The weight exceeds the burst. Split the request, or raise the burst.
     TooHeavy {
         /// What was asked for.
         weight: u32,
-        /// What is there at most.
+        /// The size of the burst.
         burst: u32,
     },
 }

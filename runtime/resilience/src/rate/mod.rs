@@ -1,13 +1,15 @@
-//! A rate limit: so many permits in each period, so many of them at once, and heavier requests take more.
+//! A rate limit with a number of permits per period, a burst size and weighted requests.
 //!
 //! **Source.** The generic cell rate algorithm (ITU-T I.371), a token bucket that remembers a single time: when the bucket will be full
 //! again. One atomic word; no timer fills anything.
 //!
-//! **Promise.** In any stretch of time `t` the weights admitted never exceed `burst + t * permits / period`. The time for one permit is
-//! rounded up to whole nanoseconds, so that the rate is missed by at most 0.1 %, and always downwards.
+//! **Guarantee.** In any stretch of time `t` the weights admitted never exceed
+//! `burst + t * permits / period`. The time for one permit is rounded up to whole nanoseconds, so
+//! that the rate is missed by at most 0.1 %, and always downwards.
 //!
-//! **Waiting.** `Rate::acquire` (feature `tokio`) waits in the queue, first come, first served. Who gives up leaves the queue, and everybody behind
-//! moves up. Who looks late, because its task was busy, may be served together with the next one.
+//! **Waiting.** `Rate::acquire` (feature `tokio`) waits in the queue, first come, first served. A
+//! cancelled caller leaves the queue, and later callers move up. A caller that is polled late,
+//! because its task was busy, may be admitted together with the next one.
 //!
 //! **Defaults.** None for the rate: you must know it. The burst is the permits of one period.
 //!

@@ -11,11 +11,11 @@ use super::queue::{Progress, Ticket};
 use super::{Limited, Rate};
 
 impl Rate {
-    /// Waits for permits of this weight, at most `wait_max`; errs at once if they will not be there by then. First come, first
-    /// served.
+    /// Waits for permits of this weight, at most `wait_max`; fails immediately if they will not be
+    /// available by then. First come, first served.
     ///
-    /// Cancel safety: the place in the queue is taken when this is first polled. Dropped while it waits, it gives the place back, and
-    /// everybody behind moves up.
+    /// Cancel safety: the place in the queue is taken when this is first polled. Dropping the
+    /// future gives up that place, and later callers move up.
     pub async fn acquire(&self, weight: u32, wait_max: Duration) -> Result<(), Limited> {
         let Some(ticket) = self.enter(weight, wait_max, Instant::now().into_std())? else {
             return Ok(());

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::IdempotencyKey;
 
-/// What a failure means for a repetition.
+/// The classification of a failure, which decides whether it is retried.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Class {
     /// It will fail again: bad input, no permission, no such thing.
@@ -16,7 +16,7 @@ pub enum Class {
 }
 
 impl Class {
-    /// As classified, and the receiver asks not to be tried again sooner than this.
+    /// Adds the minimum delay that the receiver has requested before a retry.
     #[must_use]
     pub fn after(self, retry_after: Duration) -> Failed {
         Failed {
@@ -32,7 +32,8 @@ impl Class {
 pub struct Failed {
     /// Whether it may be repeated.
     pub class: Class,
-    /// The receiver's wish, if it gave one. It may pass the backoff's cap, but not the deadline.
+    /// The delay that the receiver requested, if any. It may exceed the backoff's cap, but not the
+    /// deadline.
     pub retry_after: Option<Duration>,
 }
 
@@ -45,15 +46,15 @@ impl From<Class> for Failed {
     }
 }
 
-/// Whether doing it twice is the same as doing it once.
+/// Whether repeating an operation has the same effect as running it once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum Idempotency {
-    /// It is not: what may have been handled is not retried.
+    /// The operation is not idempotent, so it is not retried if it may have been handled.
     #[default]
     No,
-    /// By its nature: a read, or "set to 5".
+    /// The operation is inherently idempotent, such as a read or "set to 5".
     Natural,
-    /// Because the receiver knows the key again, for as long as its store remembers
+    /// The receiver deduplicates by this key, for as long as its store keeps the key
     /// ([`idempotency`](crate::idempotency)).
     Key(IdempotencyKey),
 }

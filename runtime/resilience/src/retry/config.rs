@@ -106,7 +106,7 @@ impl RetryConfig {
         self
     }
 
-    /// The policy, if every value lies in its bounds.
+    /// Validates the configuration, and creates the policy.
     pub fn build(self) -> Result<Retry, ConfigError> {
         let bounds = Bounds("retry");
         bounds.within("attempts_max", self.attempts_max, 1..=1000)?;

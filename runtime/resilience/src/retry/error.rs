@@ -7,7 +7,7 @@ use std::fmt;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum GiveUp {
-    /// The failure would repeat itself.
+    /// A retry would fail in the same way.
     Permanent,
     /// It may have been handled, and is not idempotent: the caller must find out before it repeats anything.
     NotIdempotent,
@@ -34,7 +34,7 @@ impl fmt::Display for GiveUp {
     }
 }
 
-/// An operation failed for good.
+/// The error of an operation that has failed and is not retried any more.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(clippy::exhaustive_structs, reason = "released with public fields")]
 pub struct RetryError<E> {

@@ -86,7 +86,7 @@ impl Paid {
 }
 
 impl Clone for Paid {
-    /// One retry was paid for, and the original has it.
+    /// A retry that was already withdrawn from the budget stays with the original.
     fn clone(&self) -> Self {
         Self {
             budget: None,
@@ -109,7 +109,7 @@ impl Drop for Paid {
 pub struct Attempt {
     /// Counted from 1.
     pub number: u32,
-    /// To be sent along; the same for every attempt.
+    /// The idempotency key to send. It is the same for every attempt.
     pub key: Option<IdempotencyKey>,
     /// The time this attempt has: up to its own time-out or the deadline, whichever is sooner. To be sent along as well.
     pub time_left: Duration,
@@ -163,7 +163,8 @@ impl Operation {
 
     /// Decides what follows a failed attempt. `random`, uniform over all of `u64`, is for the jitter.
     ///
-    /// The order is policy: what costs nothing is asked first, and a token is spent only on a retry that will be made.
+    /// The checks that cost nothing come first, and a token is spent only on a retry that will be
+    /// made.
     pub fn fail(&mut self, failed: impl Into<Failed>, now: Instant, random: u64) -> Decision {
         let Failed { class, retry_after } = failed.into();
         match class {

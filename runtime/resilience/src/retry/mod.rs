@@ -1,23 +1,24 @@
-//! Trying again: a bounded number of times, until a deadline, within a budget, and only what may be repeated.
+//! Retries that are bounded by a number of attempts, a deadline and a budget, for operations that
+//! are safe to repeat.
 //!
 //! **Source.** The rules of the SRE book ("Handling Overload", "Addressing Cascading Failures") and of the Amazon Builders'
 //! Library ("Timeouts, retries, and backoff with jitter"), put in one order, which is
 //! [`Operation::fail`]:
 //!
 //! 1. A failure that will repeat itself is not retried.
-//! 2. What may have been handled is retried only if its [`Idempotency`] allows it.
+//! 2. An operation that may have been handled is retried only if its [`Idempotency`] allows it.
 //! 3. No more attempts than `attempts_max`, the first included.
-//! 4. No retry that would begin after the deadline: the caller hears at once.
+//! 4. No retry that would begin after the deadline: the caller gets the error immediately.
 //! 5. No wait longer than `wait_max`, if it is set.
 //! 6. No retry without a token from the [`budget`](crate::budget), if there is one.
 //!
-//! A retry that is not made after all, because its caller left, gives its token back.
+//! A retry that is not made after all, because its caller was cancelled, gives its token back.
 //!
-//! The wait is that of the [`backoff`](crate::backoff); a server's "retry after" is added to it, so that callers who were told the same
-//! do not return together.
+//! The wait is that of the [`backoff`](crate::backoff); a server's "retry after" is added to it, so
+//! that callers that got the same delay do not retry together.
 //!
-//! Refusals of the other policies classify themselves: [`Failed`] is made from each of them. An open breaker ends the operation at once,
-//! unless it is told to [wait](crate::breaker::Rejected::wait_for_probe).
+//! The rejections of the other policies convert into [`Failed`]. An open breaker ends the operation
+//! at once, unless it is told to [wait](crate::breaker::Rejected::wait_for_probe).
 //!
 //! **Defaults.** 3 attempts, 30 s for all of them, no time-out for a single one, default backoff, no budget, not idempotent.
 //!

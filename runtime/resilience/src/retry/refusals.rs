@@ -9,9 +9,9 @@ use crate::throttle::Throttled;
 use crate::timeout::DeadlineOver;
 
 impl From<Rejected> for Failed {
-    /// Not repeated: the breaker would reject it again, and the caller should hear at once. To wait instead, classify with
-    /// [`Rejected::wait_for_probe`]. Where the next attempt goes to another backend, with a breaker of its own, it is
-    /// [`Class::NotHandled`].
+    /// Not repeated: the breaker would reject it again, and the caller should get the error
+    /// immediately. To wait instead, classify with [`Rejected::wait_for_probe`]. Where the next
+    /// attempt goes to another backend, with a breaker of its own, it is [`Class::NotHandled`].
     fn from(_: Rejected) -> Self {
         Class::Permanent.into()
     }
@@ -37,14 +37,14 @@ impl From<Saturated> for Failed {
 }
 
 impl From<Throttled> for Failed {
-    /// Not repeated: repeating what was held back defeats the holding back.
+    /// Not retried, because that would defeat the throttling.
     fn from(_: Throttled) -> Self {
         Class::Permanent.into()
     }
 }
 
 impl From<Limited> for Failed {
-    /// Safe to repeat when the permits are there; never, if there are never so many.
+    /// Safe to retry when permits are available, unless the weight exceeds the burst.
     fn from(limited: Limited) -> Self {
         match limited {
             Limited::NotYet { retry_after } => Class::NotHandled.after(retry_after),
@@ -54,7 +54,7 @@ impl From<Limited> for Failed {
 }
 
 impl From<Full> for Failed {
-    /// Safe to repeat; not, if it is too heavy for ever.
+    /// Safe to retry, unless the weight exceeds the bulkhead's maximum.
     fn from(full: Full) -> Self {
         match full {
             Full::NoRoom { .. } | Full::TimedOut => Class::NotHandled.into(),

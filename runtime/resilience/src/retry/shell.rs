@@ -8,7 +8,8 @@ use tokio::time::{Instant, sleep_until, timeout};
 use super::{Attempt, Class, Decision, Failed, Idempotency, Operation, Retry, RetryError};
 
 impl Retry {
-    /// Calls `attempt` until it succeeds or the policy gives up. `classify` says what an error means for a repetition.
+    /// Calls `attempt` until it succeeds or the policy gives up. `classify` decides whether an
+    /// error can be retried.
     ///
     /// An attempt that runs out of [`Attempt::time_left`] is dropped, and counts as [`Class::MaybeHandled`].
     ///

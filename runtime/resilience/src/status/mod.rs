@@ -1,11 +1,12 @@
-//! What a policy is like at present, for those who look from outside: is it open, at its limit, exhausted?
+//! The current status of a policy for monitoring, such as open, at its limit or exhausted.
 //!
-//! [`Describe`] is what policies answer, [`Watch`] gives them a name under which they can be looked at without being kept alive.
+//! Policies implement [`Describe`]. [`Watch`] creates a named, weak reference through which the
+//! status can be read.
 //!
 //! **Rules.**
 //! - Nothing is written for this on the path of a call that is made; some policies count what they refuse.
 //! - A [`Watched`] does not keep its policy: once that is dropped, there is nothing more to see.
-//! - What is told is of one moment, and its numbers are read one after the other.
+//! - A status is a snapshot, whose metrics are read one after the other.
 //!
 //! In an application of actors, `treewarden::protection::register` adds a policy to the snapshot and the metrics of a system.
 //!
@@ -36,7 +37,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// What a policy lets pass, from good to bad.
+/// Which calls a policy admits, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Passage {
     /// Whatever comes.
@@ -52,7 +53,7 @@ pub enum Passage {
 pub enum MetricValue {
     /// Rises and falls.
     Gauge(f64),
-    /// Only rises, from when the policy was built.
+    /// A value that only increases, from the creation of the policy.
     Count(u64),
 }
 
@@ -77,7 +78,7 @@ pub struct Status {
 }
 
 impl Status {
-    /// A policy without numbers.
+    /// Creates a status without metrics.
     #[must_use]
     pub fn new(kind: &'static str, state: &'static str, passage: Passage) -> Self {
         Self {
@@ -89,14 +90,14 @@ impl Status {
         }
     }
 
-    /// One more number that rises and falls.
+    /// Adds a gauge, which can increase and decrease.
     #[must_use]
     pub fn gauge(mut self, name: &'static str, value: impl Into<f64>) -> Self {
         self.figures.push((name, MetricValue::Gauge(value.into())));
         self
     }
 
-    /// One more number that only rises.
+    /// Adds a counter, which only increases.
     #[must_use]
     pub fn count(mut self, name: &'static str, value: u64) -> Self {
         self.figures.push((name, MetricValue::Count(value)));
@@ -104,9 +105,9 @@ impl Status {
     }
 }
 
-/// A policy that can say what it is like.
+/// A policy that reports its status.
 pub trait Describe {
-    /// What it is like at `now`. Changes nothing, and does not block.
+    /// Returns the status at `now`. Changes nothing, and does not block.
     fn status(&self, now: Instant) -> Status;
 }
 
@@ -116,7 +117,7 @@ pub trait Describe {
     note = "put a breaker, a rate, a budget or a throttle into an `Arc`, and pass a reference to that"
 )]
 pub trait Watch {
-    /// Looks at this policy under a name. It does not keep the policy alive.
+    /// Returns a named reference for monitoring this policy. It does not keep the policy alive.
     fn watch(&self, name: impl Into<Arc<str>>) -> Watched;
 }
 
@@ -129,7 +130,7 @@ impl<P: Describe + Send + Sync + 'static> Watch for Arc<P> {
 
 type Look = dyn Fn(Instant) -> Option<Status> + Send + Sync;
 
-/// A policy with a name, seen from outside. Made by [`Watch::watch`].
+/// A named, weak reference to a policy, created by [`Watch::watch`].
 pub struct Watched {
     name: Arc<str>,
     look: Box<Look>,
@@ -153,7 +154,7 @@ impl Watched {
         &self.name
     }
 
-    /// What the policy is like at `now`; `None` once it is gone.
+    /// Returns the status at `now`, or `None` if the policy was dropped.
     #[must_use]
     pub fn status(&self, now: Instant) -> Option<Status> {
         (self.look)(now)

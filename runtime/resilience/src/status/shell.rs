@@ -5,7 +5,7 @@ use tokio::time::Instant;
 use super::{Status, Watched};
 
 impl Watched {
-    /// What the policy is like now; `None` once it is gone.
+    /// Returns the current status, or `None` if the policy was dropped.
     #[must_use]
     pub fn status_now(&self) -> Option<Status> {
         self.status(Instant::now().into_std())

@@ -59,7 +59,7 @@ impl ThrottleConfig {
         self
     }
 
-    /// The throttle, if every value lies in its bounds.
+    /// Validates the configuration, and creates the throttle.
     pub fn build(self) -> Result<Throttle, ConfigError> {
         let bounds = Bounds("throttle");
         check_k(self.k)?;

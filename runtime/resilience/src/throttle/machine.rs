@@ -53,8 +53,8 @@ impl Throttle {
         Ok(())
     }
 
-    /// A request that was admitted at `admitted` was given up before there was an answer. Then it says nothing about the destination,
-    /// and counts as not made. Only once for each.
+    /// Records that a request that was admitted at `admitted` was cancelled before its response, so
+    /// that it is not counted. Call this at most once for each request.
     pub fn cancelled(&self, admitted: Instant) {
         self.window.locked().take_back(REQUESTS, admitted);
     }
@@ -79,7 +79,7 @@ impl Throttle {
     ///
     /// # Errors
     ///
-    /// Beyond its bounds; nothing has changed.
+    /// Fails if the value is out of bounds. Nothing is changed then.
     pub fn set_k(&self, k: f64) -> Result<(), ConfigError> {
         check_k(k)?;
         self.k.store(k.to_bits(), Ordering::Relaxed);

@@ -45,7 +45,7 @@ impl Drop for UnderWay<'_> {
     }
 }
 
-/// A throttled request gave no value.
+/// The error of a request through a throttle.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ThrottleError<E> {
     /// It was not sent.

@@ -27,13 +27,14 @@ impl Deadline {
         self.0
     }
 
-    /// What is left at `now`; nothing once it is over. This is what travels to other processes, less the time of the way.
+    /// Returns the remaining time at `now`, or zero after the deadline. Send this duration, less
+    /// the transit time, to other processes.
     #[must_use]
     pub fn remaining(self, now: Instant) -> Duration {
         self.0.saturating_duration_since(now)
     }
 
-    /// Whether it has come at `now`.
+    /// Returns whether the deadline has passed at `now`.
     #[must_use]
     pub fn is_over(self, now: Instant) -> bool {
         now >= self.0
@@ -63,7 +64,8 @@ impl Deadline {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(clippy::exhaustive_structs, reason = "released with public fields")]
 pub struct DeadlineOver {
-    /// False if it had come already, and nothing was begun: then it is safe to do elsewhere.
+    /// Whether the work had started. If not, the deadline had already passed, and it is safe to run
+    /// the work elsewhere.
     pub begun: bool,
 }
 

@@ -8,7 +8,7 @@
 //! - A deadline is an instant in a process and a remaining duration on the wire
 //!   ([`Deadline::remaining`]): clocks of two machines are never compared.
 //! - A step can only bring it forward ([`Deadline::at_most`]).
-//! - What is over is not begun: the future is not even polled.
+//! - No work starts after the deadline: the future is not even polled.
 //!
 //! **Defaults.** None.
 //!

@@ -5,7 +5,8 @@ use tokio::time::{Instant, timeout_at};
 use super::{Deadline, DeadlineOver};
 
 impl Deadline {
-    /// The output of `work`, or an error once the deadline has come. What is over is not polled at all.
+    /// The output of `work`, or an error once the deadline has passed. If it has already passed,
+    /// the future is never polled.
     ///
     /// Cancel safety: dropping this drops `work`, and so does the deadline.
     pub async fn run<T>(self, work: impl Future<Output = T>) -> Result<T, DeadlineOver> {

@@ -8,7 +8,7 @@ use super::plan::{Crash, Fault, FaultPlan, Injected};
 
 /// An actor whose messages go through a [`FaultPlan`] first. Made by [`FaultPlan::wrap`] and [`FaultPlan::factory`].
 ///
-/// To everyone else it is the actor: it has its messages, its labels, its address and its reasons to end.
+/// It is transparent: it has the messages, labels, address and exit reasons of the inner actor.
 pub struct Faulty<A: Actor> {
     actor: A,
     plan: FaultPlan<A::Msg>,

@@ -25,11 +25,11 @@ pub enum Crash {
     Error,
 }
 
-/// What was done to a message.
+/// The kind of an injected fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Fault {
-    /// It waited for so long before it was handled, and those behind it waited as well.
+    /// The message was delayed by this time, which also delayed the messages behind it.
     Delayed(Duration),
     /// It was dropped, and never reached the actor. If it was an ask, its asker was told that there is no reply.
     Dropped,
@@ -42,7 +42,7 @@ pub enum Fault {
     Crashed(Crash),
     /// The incarnation crashed on it, after the actor had handled it.
     CrashedAfter(Crash),
-    /// It was no message, but a start that failed.
+    /// A start failed. No message was involved.
     StartFailed,
     /// It was sent on through [`FaultPlan::between`], but its target did not accept it.
     NotAccepted,
@@ -54,21 +54,22 @@ pub enum Fault {
 pub struct Injected {
     /// What was done.
     pub fault: Fault,
-    /// To which message, of all that went through the plan, counted from 1; or to which start.
+    /// The number of the affected message among all that passed through the plan, or of the
+    /// affected start, counted from 1.
     pub nth: u64,
-    /// What [`Actor::label`] says of it.
+    /// The [`Actor::label`] of the message.
     pub label: &'static str,
-    /// At which address.
+    /// The address of the actor.
     pub path: Arc<str>,
-    /// At which incarnation.
+    /// The incarnation of the actor.
     pub incarnation: u64,
 }
 
-/// What goes wrong with the messages of an actor, and a record of what did.
+/// The faults to inject into the messages of an actor, and a record of those that were injected.
 ///
-/// A clone is the same plan. The incarnations of an actor share it, so that an nth message is the nth of the address, and
-/// the restart after a crash does not crash on the same number again. Nothing that it takes away is lost in silence:
-/// [`injected`](Self::injected) lists it.
+/// A clone is the same plan. The incarnations of an actor share it, so that an nth message is the
+/// nth of the address, and the restart after a crash does not crash on the same number again.
+/// [`injected`](Self::injected) lists every message that the plan removes.
 ///
 /// ```
 /// use std::time::Duration;
@@ -160,7 +161,7 @@ pub(super) struct MessageFaults<M> {
 }
 
 impl<M: Send + 'static> FaultPlan<M> {
-    /// A plan without faults; those with a [chance](When::chance) will follow from `seed`.
+    /// Creates a plan without faults. `seed` determines its [random choices](When::chance).
     pub fn seeded(seed: u64) -> Self {
         Self {
             shared: Arc::new(Mutex::new(Shared {
@@ -175,14 +176,14 @@ impl<M: Send + 'static> FaultPlan<M> {
         }
     }
 
-    /// Holds messages up for `time`, and with them those behind them, so that their order stays.
+    /// Delays messages by `time`. Later messages wait too, so the order is preserved.
     ///
     /// The actor counts as handling them: a stop waits, a kill does not.
     pub fn delay(self, when: When<M>, time: Duration) -> Self {
         self.rule(when, FaultKind::Delay(time))
     }
 
-    /// Like [`delay`](Self::delay), for a time that follows from the seed, below `time_max`.
+    /// Like [`delay`](Self::delay), for a seeded random time below `time_max`.
     pub fn jitter(self, when: When<M>, time_max: Duration) -> Self {
         self.rule(when, FaultKind::Jitter(time_max))
     }
@@ -206,12 +207,13 @@ impl<M: Send + 'static> FaultPlan<M> {
         self.rule(when, FaultKind::Duplicate(M::clone))
     }
 
-    /// Crashes the incarnation on messages that its actor does not get to see.
+    /// Crashes the incarnation before its actor handles the message.
     pub fn crash(self, when: When<M>, crash: Crash) -> Self {
         self.rule(when, FaultKind::Crash(crash))
     }
 
-    /// Crashes the incarnation when its actor has handled a message: what it did is done, what it knew is gone.
+    /// Crashes the incarnation after its actor has handled a message. The effects remain, and the
+    /// state is lost.
     pub fn crash_after(self, when: When<M>, crash: Crash) -> Self {
         self.rule(when, FaultKind::CrashAfter(crash))
     }
@@ -257,7 +259,7 @@ impl<M: Send + 'static> FaultPlan<M> {
         }
     }
 
-    /// All that was done so far, in order.
+    /// Returns all injected faults, in order.
     pub fn injected(&self) -> Vec<Injected> {
         self.shared.locked().injected.clone()
     }

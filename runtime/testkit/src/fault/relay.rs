@@ -38,8 +38,9 @@ impl<M: Send + 'static> Actor for Relay<M> {
 impl<M: Send + 'static> FaultPlan<M> {
     /// A reference through which messages go to `target`, one after the other, with the faults of this plan on the way.
     ///
-    /// It has a mailbox of its own: that it accepts a message does not say that the target will. What the target does not
-    /// accept is recorded as [`Fault::NotAccepted`]. A crash ends the way, not the target.
+    /// The relay has its own mailbox, so the target may still reject a message that the relay has
+    /// accepted. What the target does not accept is recorded as [`Fault::NotAccepted`]. A crash
+    /// stops the relay, not the target.
     pub fn between(&self, system: &System, target: &ActorRef<M>) -> ActorRef<M> {
         system.spawn(self.wrap(Relay {
             target: target.clone(),

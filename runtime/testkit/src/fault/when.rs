@@ -4,10 +4,10 @@ use std::fmt;
 
 use treewarden_base::random::{mix, share};
 
-/// Which messages a fault befalls.
+/// Selects the messages that a fault affects.
 ///
-/// Messages are counted from 1, by each fault for itself, across incarnations. If a fault is for [some](Self::of) of
-/// the messages, it counts those alone.
+/// Messages are counted from 1, separately for each fault, across incarnations. If a fault is for
+/// [some](Self::of) of the messages, it counts those alone.
 pub struct When<M> {
     selection: Selection,
     of: Option<Fits<M>>,
@@ -33,7 +33,7 @@ impl<M> When<M> {
         Self::new(Selection::Every(n.max(1)))
     }
 
-    /// Each message with this probability. Which they are follows from the seed of the plan.
+    /// Selects each message with this probability, using the seed of the plan.
     pub fn chance(probability: f64) -> Self {
         Self::new(Selection::Chance(probability))
     }

@@ -58,7 +58,7 @@ impl Env {
         self.inner.seed
     }
 
-    /// A system whose actors, supervisors and children run when the seed says so.
+    /// Returns a system whose actors, supervisors and children are scheduled by the seed.
     pub fn system(&self) -> &System {
         &self.inner.system
     }
@@ -68,7 +68,7 @@ impl Env {
         Self::new_system(mix(self.inner.seed), &self.inner.scheduler)
     }
 
-    /// Spawns a task that runs when the seed says so. If it panics, the run has failed.
+    /// Spawns a task that is scheduled by the seed. If it panics, the run has failed.
     ///
     /// What is spawned with [`tokio::spawn`] runs in the order of tokio, between any two of these.
     pub fn spawn<F>(&self, future: F) -> JoinHandle<F::Output>
@@ -102,22 +102,22 @@ impl Env {
         FaultPlan::seeded(self.random())
     }
 
-    /// A random number that follows from the seed, and from what was drawn and run before.
+    /// Returns a random number that is determined by the seed and the run so far.
     pub fn random(&self) -> u64 {
         self.inner.scheduler.random()
     }
 
-    /// Lets others have a turn, or none of them: the seed says so.
+    /// Yields to the scheduler. The seed decides whether other tasks run.
     pub async fn yield_now(&self) {
         tokio::task::yield_now().await;
     }
 
-    /// Writes down what happened, for the [`Run`](super::Run) and for the report of a failure.
+    /// Records a note for the [`Run`](super::Run) and for the report of a failure.
     pub fn note(&self, what: impl Into<String>) {
         self.inner.notes.locked().push(what.into());
     }
 
-    /// What was written down so far.
+    /// Returns the notes recorded so far.
     pub fn notes(&self) -> Vec<String> {
         self.inner.notes.locked().clone()
     }

@@ -12,7 +12,7 @@ use super::{
     scheduler::Scheduler,
 };
 
-/// What became of a run.
+/// The result of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(clippy::exhaustive_structs, reason = "released with public fields")]
 pub struct Run {
@@ -20,9 +20,10 @@ pub struct Run {
     pub seed: u64,
     /// How many times a task was chosen and polled.
     pub turns: u64,
-    /// A number that is the same for runs with the same choices, and another for others, but for chance.
+    /// A fingerprint of the schedule. Runs with the same choices have the same value, and other
+    /// runs almost certainly do not.
     pub fingerprint: u64,
-    /// What the body [wrote down](Env::note).
+    /// The notes that the body [recorded](Env::note).
     pub notes: Vec<String>,
     /// How it failed, if it did.
     pub failed: Option<Failed>,

@@ -50,13 +50,13 @@ impl Seeds {
         }
     }
 
-    /// How long a run may go on by its own, paused clock. A day, unless this is called.
+    /// Sets the time limit of a run on its paused clock. The default is one day.
     pub fn time_max(mut self, time: Duration) -> Self {
         self.limits.time = time;
         self
     }
 
-    /// How many turns a run may take. A million, unless this is called.
+    /// Sets the maximum number of turns of a run. The default is one million.
     pub fn turns_max(mut self, turns: u64) -> Self {
         self.limits.turns = turns;
         self
@@ -94,7 +94,7 @@ impl Seeds {
         self.runs(&body).find(|run| run.failed.is_some())
     }
 
-    /// The runs, one for each seed, as they are asked for. The environment does not matter.
+    /// Returns a lazy iterator with one run for each seed. It ignores the environment variables.
     pub fn runs<F, Fut>(&self, body: F) -> impl Iterator<Item = Run> + use<F, Fut>
     where
         F: Fn(Env) -> Fut,

@@ -217,7 +217,8 @@ fn not_copied(error: AppendError) -> ReadError {
 }
 
 impl Drop for Follower {
-    /// A service that asks again and again opens a follower for each request. The next one goes on from here, instead of looking for its place.
+    /// Caches the read position. A service that polls opens a follower for each request, and the
+    /// next one then resumes without a search.
     fn drop(&mut self) {
         if let Some(reading) = self.reading.take() {
             self.bookmark.park(Box::new(reading));

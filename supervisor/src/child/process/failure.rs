@@ -7,8 +7,8 @@ use std::process::ExitStatus;
 
 use nix::sys::signal::Signal;
 
-/// A process ended otherwise than with success: the failure in [`ExitReason::Failed`](treewarden_runtime::ExitReason::Failed), to be found
-/// with `downcast_ref`.
+/// The error for a process that exited unsuccessfully. It is the failure in
+/// [`ExitReason::Failed`](treewarden_runtime::ExitReason::Failed), to be found with `downcast_ref`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(clippy::exhaustive_structs, reason = "released with public fields")]
 pub struct ProcessFailed {

@@ -46,20 +46,20 @@ use crate::machine::{Restart, Shutdown};
 type CommandFactory = dyn FnMut() -> Command + Send;
 type Readiness = Arc<dyn Fn(&str) -> bool + Send + Sync>;
 
-/// Where a process writes to.
+/// The destination of a process's output.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Output {
     /// Each line becomes a `tracing` event with the path of the child: standard output at level INFO, standard error at WARN. Of a line
     /// longer than 8 KiB the rest is left out, and the event says so.
     #[default]
     Events,
-    /// Where this process writes to.
+    /// The output is inherited from this process.
     Inherit,
-    /// Nowhere.
+    /// The output is discarded.
     Discard,
 }
 
-/// An OS process to be.
+/// The specification of an OS process.
 ///
 /// ```
 /// use std::time::Duration;
@@ -89,9 +89,9 @@ impl Process {
     /// directory, standard input. Standard output and error, the process group and what happens
     /// when it is dropped are set here.
     ///
-    /// Standard input is `/dev/null` unless the command says otherwise. To have it read what this
-    /// process reads, say `command.stdin(Stdio::inherit())`. But its group is in the background of
-    /// a terminal, so the process is stopped if it reads from that terminal.
+    /// Standard input is `/dev/null` unless the command says otherwise. To inherit this process's
+    /// standard input, call `command.stdin(Stdio::inherit())`. But its group is in the background
+    /// of a terminal, so the process is stopped if it reads from that terminal.
     ///
     /// The process starts with no signal blocked, and with `SIGTERM` and `SIGCHLD` not ignored,
     /// however this process was started.
@@ -104,14 +104,15 @@ impl Process {
         }
     }
 
-    /// Where it writes to. Default: to events.
+    /// Sets the destination of the output. By default, each line becomes a log event.
     pub fn output(mut self, output: Output) -> Self {
         self.output = output;
         self
     }
 
-    /// It counts as started when it writes a line, to standard output or error, of which `is_ready` is true; until then later siblings wait,
-    /// and its end is a failed start. Implies [`Output::Events`]. Default: it has started when it exists.
+    /// It counts as started when it writes a line, to standard output or error, of which `is_ready`
+    /// is true; until then later siblings wait, and its end is a failed start. Implies
+    /// [`Output::Events`]. Default: the process counts as started once it is spawned.
     pub fn ready_when(mut self, is_ready: impl Fn(&str) -> bool + Send + Sync + 'static) -> Self {
         self.ready_when = Some(Arc::new(is_ready));
         self

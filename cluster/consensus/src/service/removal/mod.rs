@@ -1,8 +1,8 @@
 //! Removes a node from a cluster permanently, or replaces it: its voter, replicas and ranges.
 //!
-//! The planner of the volumes and the shard coordinator move the work of a node that is drained or
-//! lost. A removal checks that they can do so, changes the voters, and waits for the result. It
-//! stores nothing and skips the steps that are done, so an operator can repeat it on any voter.
+//! The volume controller and the shard coordinator move the work of a node that is drained or lost.
+//! A removal checks that they can do so, changes the voters, and waits for the result. It stores
+//! nothing and skips the steps that are done, so an operator can repeat it on any voter.
 
 mod actions;
 mod rules;

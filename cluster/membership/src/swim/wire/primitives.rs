@@ -5,11 +5,11 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use crate::swim::address::canonical;
 use crate::swim::identity::{BootUid, NodeName};
 
-/// Why a packet was refused. The machine's state is as before.
+/// The reason why a packet was rejected. The state is unchanged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum PacketError {
-    /// It ends in the middle of something.
+    /// The packet is truncated in the middle of a field.
     #[error("the packet ends too early")]
     Truncated,
     /// It is in a version that this build does not read.
@@ -27,13 +27,13 @@ pub enum PacketError {
     /// A text is not UTF-8.
     #[error("the packet has text that is not UTF-8")]
     Text,
-    /// A tag or number has no meaning.
+    /// A tag or a number is invalid.
     #[error("the packet has an invalid value")]
     Value,
-    /// A part is longer than it may be.
+    /// A field exceeds its length limit.
     #[error("a part of the packet is longer than allowed")]
     TooLong,
-    /// It claims to come from this very boot.
+    /// The packet claims to come from this boot itself.
     #[error("the packet comes from this node itself")]
     FromMyself,
 }

@@ -8,7 +8,7 @@
 use super::PacketError;
 use super::{VERSION_MAX, VERSION_MIN};
 
-/// A range of versions; both ends belong to it.
+/// An inclusive range of protocol versions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Versions {
     oldest: u8,
@@ -16,13 +16,14 @@ pub struct Versions {
 }
 
 impl Versions {
-    /// The first version alone: what whoever says nothing of versions understands.
+    /// Only the first version. It is assumed for a member that announces no versions.
     pub const FIRST: Self = Self {
         oldest: 1,
         newest: 1,
     };
 
-    /// What this build reads when it goes up to `newest`, which is taken into [`VERSION_MIN`] to [`VERSION_MAX`].
+    /// Returns the versions that this build reads up to `newest`, which is clamped to the range
+    /// from [`VERSION_MIN`] to [`VERSION_MAX`].
     pub fn up_to(newest: u8) -> Self {
         Self {
             oldest: VERSION_MIN,
@@ -30,12 +31,12 @@ impl Versions {
         }
     }
 
-    /// The oldest.
+    /// Returns the oldest version.
     pub fn oldest(self) -> u8 {
         self.oldest
     }
 
-    /// The newest.
+    /// Returns the newest version.
     pub fn newest(self) -> u8 {
         self.newest
     }
@@ -45,8 +46,10 @@ impl Versions {
         (self.oldest..=self.newest).contains(&version)
     }
 
-    /// In which version one that reads these writes to one that reads `theirs`: the newest that both read. If there is none the two cannot
-    /// speak with each other, and the nearest one is given, which the other will refuse and count.
+    /// Returns the newest version that is in both this range and `theirs`.
+    ///
+    /// Without a common version, the members cannot communicate. The result is then the nearest
+    /// version, whose packets the peer rejects and counts.
     pub fn to_speak_with(self, theirs: Self) -> u8 {
         self.newest.min(theirs.newest).max(self.oldest)
     }

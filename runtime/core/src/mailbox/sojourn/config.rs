@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// How a mailbox gives messages up when more comes in than its actor handles; for
+/// The load-shedding policy of a mailbox that receives more than its actor can handle. See
 /// [`Mailbox::shed`](crate::Mailbox::shed).
 ///
 /// `docs/concepts/overload.md` says when not to use each, and `benches/README.md` has measurements.
@@ -29,26 +29,30 @@ pub(super) enum Discipline {
 }
 
 impl Shedding {
-    /// The time that a message may wait in a queue that is doing well, if nothing else is said. RFC 8289, section 4.3.
+    /// The default target for the queueing delay of a healthy queue (RFC 8289, section 4.3).
     pub const DEFAULT_TARGET: Duration = Duration::from_millis(5);
-    /// The time for which it may be exceeded, if nothing else is said. RFC 8289, section 4.4.
+    /// The default interval for which the target may be exceeded (RFC 8289, section 4.4).
     pub const DEFAULT_INTERVAL: Duration = Duration::from_millis(100);
 
-    /// For a service under an open load, with deadlines and classes: the recommended one.
+    /// Creates the recommended policy for a service under open-loop load, with deadlines and
+    /// criticality classes.
     ///
-    /// Each class of [`Criticality`](crate::Criticality) has a queue of its own. The more critical queue is served first, always.
-    /// A queue *stands* when its oldest message has waited longer than the target for a whole interval. A queue that does
-    /// not stand is served in the order of arrival. In one that stands
+    /// Each class of [`Criticality`](crate::Criticality) has a queue of its own. The more critical
+    /// queue is served first, always. A queue is *congested* when its oldest message has waited
+    /// longer than the target for a whole interval. Any other queue is served in the order of
+    /// arrival. In a congested queue:
     ///
     /// - the newest message is served first (its sender still waits for it),
-    /// - what has waited longer than half the interval is shed (so its sender hears of it before its deadline),
+    /// - what has waited longer than half the interval is shed (so its sender is notified before
+    ///   its deadline),
     /// - messages of every *less* critical class are refused on arrival: they would not be reached.
     ///
-    /// A full mailbox sheds its oldest message of the least critical class below the newcomer's. If there is none, a
-    /// newcomer whose queue stands replaces the oldest there, and any other is refused.
+    /// A full mailbox sheds its oldest message of the least critical class below the newcomer's. If
+    /// there is none, a newcomer whose queue is congested replaces the oldest there, and any other
+    /// is refused.
     ///
-    /// Order: that of the sender within one class, while that class does not stand. Monitor messages come before all
-    /// others.
+    /// A sender's messages of one class stay in order while that class is not congested. Monitor
+    /// messages come before all others.
     ///
     /// Source: the detection of CoDel (RFC 8289); "controlled delay" and "adaptive LIFO" in Maurer, "Fail at Scale" (ACM
     /// Queue 13:8, 2015); criticality in "Site Reliability Engineering", chapter 21.
@@ -74,16 +78,20 @@ impl Shedding {
         }
     }
 
-    /// The time that a message may wait in a queue that is doing well: a few times that of a slow handler, so that one of
-    /// those is no overload. At least one microsecond.
+    /// Sets the target queueing delay of a healthy queue. The minimum is one microsecond.
+    ///
+    /// Choose a few times the duration of a slow handler, so that one slow message does not count
+    /// as overload.
     #[must_use]
     pub fn target(mut self, target: Duration) -> Self {
         self.target = target.max(Duration::from_micros(1));
         self
     }
 
-    /// The time for which the target may be exceeded: about the deadline of the requests. Under
-    /// [`adaptive`](Self::adaptive) half of it is the longest wait in a queue that stands. At least one microsecond.
+    /// Sets how long the target may be exceeded. The minimum is one microsecond.
+    ///
+    /// Choose about the deadline of the requests. With [`adaptive`](Self::adaptive), a message
+    /// waits in a congested queue for at most half of this interval.
     #[must_use]
     pub fn interval(mut self, interval: Duration) -> Self {
         self.interval = interval.max(Duration::from_micros(1));
