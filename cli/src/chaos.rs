@@ -55,7 +55,7 @@ pub enum ChaosError {
     #[error("{}", .0.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n"))]
     Files(Vec<FileError>),
     /// An experiment could not start.
-    #[error("nothing was broken: {0}")]
+    #[error("no fault was injected: {0}")]
     Run(#[source] RunError),
     /// The faults could not be ended.
     #[error("{0}")]

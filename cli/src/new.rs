@@ -136,7 +136,7 @@ impl Words {
             None => [const { String::new() }; 3],
             Some(checkout) => [
                 format!(
-                    "# Treewarden comes from a folder here: docker build --build-context treewarden={checkout} .\n"
+                    "# Treewarden comes from a local directory: docker build --build-context treewarden={checkout} .\n"
                 ),
                 format!("COPY --from=treewarden . {checkout}\n"),
                 format!("--build-context treewarden={checkout} "),
@@ -312,7 +312,9 @@ fn generate(folder: &Path, source: &Source, is_durable: bool) -> Result<String, 
     };
     if is_in_workspace(&whole) {
         let (_, manifest) = &mut files[0];
-        manifest.push_str("\n# By itself, though there is a workspace around it.\n[workspace]\n");
+        manifest.push_str(
+            "\n# This package is not a member of the enclosing workspace.\n[workspace]\n",
+        );
     }
 
     let parent = whole.parent().unwrap_or(&whole);

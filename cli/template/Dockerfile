@@ -1,7 +1,7 @@
 __dockerhead__FROM rust:1.95-slim-trixie AS build
 WORKDIR /src
 __dockercopy__COPY . .
-# What was built before is there again for the next image.
+# The build cache is reused for the next image.
 RUN --mount=type=cache,target=/usr/local/cargo/registry --mount=type=cache,target=/usr/local/cargo/git \
     --mount=type=cache,target=/src/target \
     cargo build --release && cp target/release/my-service /usr/local/bin/
@@ -15,5 +15,5 @@ USER 65532:65532
 # The loopback of a container can't be reached from outside.
 ENV MY_SERVICE__LISTEN=0.0.0.0:8080 MY_SERVICE__OPERATE=0.0.0.0:9464
 EXPOSE 8080 9464
-# As a list, so that the service itself gets SIGTERM. It needs time to end in order: docker stop -t 60
+# The list form lets the service itself get SIGTERM. Give it time to stop: docker stop -t 60
 ENTRYPOINT ["my-service", "/etc/my-service.toml"]

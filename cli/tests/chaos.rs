@@ -203,7 +203,8 @@ fn what_nobody_feels_is_inconclusive_and_what_makes_no_sense_is_refused_before_a
     let unfelt = write(&scratch, "unfelt.toml", &unfelt);
     let (text, code) = run(&["run", &unfelt, "--at", &page]);
     assert!(
-        text.contains("inconclusive: all stayed well, but nobody felt") && code == Some(1),
+        text.contains("inconclusive: the steady state held, but nothing was affected by")
+            && code == Some(1),
         "{text}"
     );
 
@@ -218,7 +219,7 @@ fn what_nobody_feels_is_inconclusive_and_what_makes_no_sense_is_refused_before_a
     assert_eq!(code, Some(2));
     let (text, code) = run(&["run", &unfelt, "--at", "127.0.0.1:1"]);
     assert!(
-        text.contains("nothing was broken") && text.contains("--at"),
+        text.contains("no fault was injected") && text.contains("--at"),
         "{text}"
     );
     assert_eq!(code, Some(1));

@@ -225,7 +225,7 @@ async fn weak_places_are_told_with_an_exit_code_until_they_are_accepted_or_mende
         marked.as_bytes(),
         &wide,
     ] {
-        let expected = "No weak place was found; 1 accepted.\n".to_owned();
+        let expected = "No audit findings; 1 accepted.\n".to_owned();
         assert_eq!(accept(text).await, (expected, Some(0)));
     }
     let (text, code) = accept(good.replace("2999-12-31", "2001-01-01").as_bytes()).await;
@@ -239,7 +239,7 @@ async fn weak_places_are_told_with_an_exit_code_until_they_are_accepted_or_mende
     assert_eq!(code, Some(2));
 
     endure(&tree).await;
-    let expected = "No weak place was found.\n".to_owned();
+    let expected = "No audit findings.\n".to_owned();
     assert_eq!(run(&["audit", &page], "").await, (expected, Some(0)));
     let (text, code) = run(&["audit", "127.0.0.1:1"], "").await;
     assert!(text.contains("no answer from 127.0.0.1:1"), "{text}");
@@ -294,7 +294,7 @@ async fn expect(page: &str, finding: Option<&str>) {
     match finding {
         Some(name) => {
             assert!(
-                text.contains(name) && text.contains("One weak place"),
+                text.contains(name) && text.contains("One audit finding"),
                 "{text}"
             );
         }

@@ -22,7 +22,7 @@ async fn main() -> Result<(), Failure> {
     tokio::spawn(outage(db.clone()));
     let stop = async {
         if let Err(error) = terminated().await {
-            eprintln!("no signals can be waited for: {error}");
+            eprintln!("failed to install the signal handlers: {error}");
             std::future::pending().await
         }
     };

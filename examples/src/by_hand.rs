@@ -248,7 +248,7 @@ pub async fn run(options: Options, stop: impl Future<Output = ()>) -> Result<(),
     };
     tokio::select! {
         () = watch => println!("membership ended"),
-        () = stop => println!("stopping: saying goodbye"),
+        () = stop => println!("stopping: leaving the cluster"),
     }
     tree.shutdown().await;
     node.shutdown().await;
@@ -301,7 +301,7 @@ async fn tell(node: &Node, name: &str, event: Event) {
         } => println!("{id} left"),
         Event::MemberDown { id, decider, .. } => println!("{id} is down, says {decider}"),
         Event::PartitionUndecided { .. } => {
-            println!("of two nodes neither has a majority: nobody declares the other down");
+            println!("of two nodes neither has a majority: neither declares the other down");
         }
         Event::SelfDown { decider, .. } => println!("this node was declared down by {decider}"),
         Event::Rejoined { id } => println!("this node is back, as {id}"),

@@ -53,7 +53,7 @@ impl Actor for Visits {
                 reply.send(self.count);
             }
             VisitsMsg::Count(reply) => reply.send(self.count),
-            VisitsMsg::Crash => return Err(Failure::msg("somebody asked for a crash")),
+            VisitsMsg::Crash => return Err(Failure::msg("a client requested a crash")),
         }
         Ok(())
     }

@@ -45,7 +45,7 @@ impl Verb {
 fn offers(facts: Facts) -> Vec<(Verb, String)> {
     let is_kept = !facts.is_dynamic && facts.restart != Restart::Temporary;
     let with_whom = match facts.role {
-        ChildRole::Supervisor => "it and all below it",
+        ChildRole::Supervisor => "it and its descendants",
         ChildRole::Worker => "it",
     };
     let queue = match facts.queued {
@@ -62,12 +62,12 @@ fn offers(facts: Facts) -> Vec<(Verb, String)> {
     }
     let stop = match is_kept {
         true => format!(
-            "Stops {with_whom}, in order. It stays stopped until somebody starts it, or its supervisor restarts.{queue}"
+            "Stops {with_whom}, in order. It stays stopped until it is started explicitly, or its supervisor restarts.{queue}"
         ),
-        false => format!("Stops {with_whom}, in order. It is then gone for good.{queue}"),
+        false => format!("Stops {with_whom}, in order. It is then removed permanently.{queue}"),
     };
     let restart = format!(
-        "Stops {with_whom}, in order, and starts it anew. Its siblings go on, and no failure is counted.{queue}"
+        "Stops {with_whom}, in order, and starts it again. Its siblings keep running, and no failure is counted.{queue}"
     );
     let restart = is_kept.then_some((Verb::Restart, restart));
     restart.into_iter().chain([(Verb::Stop, stop)]).collect()
@@ -171,7 +171,7 @@ mod tests {
             ..WORKER
         };
         assert_eq!(verbs(dynamic), ["stop"]);
-        assert!(offers(dynamic)[0].1.contains("gone for good"));
+        assert!(offers(dynamic)[0].1.contains("removed permanently"));
     }
 
     #[test]
@@ -182,7 +182,7 @@ mod tests {
             ..WORKER
         };
         for (_, effect) in offers(busy) {
-            assert!(effect.contains("all below it") && effect.contains("7 messages wait"));
+            assert!(effect.contains("its descendants") && effect.contains("7 messages wait"));
         }
     }
 }

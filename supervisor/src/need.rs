@@ -75,7 +75,7 @@ impl Need {
         match timeout(PROBE_TIME_MAX, probing).await {
             Ok(Ok(is_there)) => is_there,
             Ok(Err(_)) => {
-                tracing::error!(need = %self.name, "the probe of what a child needs panicked; that counts as no");
+                tracing::error!(need = %self.name, "the probe of a child's dependency panicked; the dependency counts as unavailable");
                 false
             }
             Err(_) => false,

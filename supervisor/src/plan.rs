@@ -174,7 +174,7 @@ impl Phase {
             not_found,
         };
         if !report.unfinished.is_empty() {
-            tracing::warn!(phase = %report.name, unfinished = ?report.unfinished, "not all was done in a phase of the shutdown; the next one begins");
+            tracing::warn!(phase = %report.name, unfinished = ?report.unfinished, "a phase of the shutdown did not complete; the next one begins");
         }
         report
     }

@@ -49,9 +49,9 @@ impl fmt::Display for TreeEvent {
                     "restarts after {after:?}, {failures_in_a_row} failure{s} in a row"
                 )
             }
-            Report::Waiting { need, .. } => write!(f, "is restarted when {need} is there"),
-            Report::WaitOver { need, .. } => write!(f, "restarts: {need} is there"),
-            Report::Renewing { due, .. } => write!(f, "begins anew: {due}"),
+            Report::Waiting { need, .. } => write!(f, "is restarted when {need} is available"),
+            Report::WaitOver { need, .. } => write!(f, "restarts: {need} is available"),
+            Report::Renewing { due, .. } => write!(f, "is recycled: {due}"),
             Report::Stopped { .. } => f.write_str("stopped"),
             Report::StoppedBadly { reason, .. } => {
                 write!(f, "was stopped, but ended otherwise: {reason}")

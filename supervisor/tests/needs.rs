@@ -60,7 +60,10 @@ async fn a_child_waits_for_a_sibling_and_uses_up_no_restarts() {
         matches!(report, Report::Waiting { .. })
     });
     let text = waiting.await.to_string();
-    assert_eq!(text, "/app/importer is restarted when database is there");
+    assert_eq!(
+        text,
+        "/app/importer is restarted when database is available"
+    );
     assert_eq!(state_of(&tree, "importer"), "waiting for database");
     log.take();
     sleep(59 * SECOND).await;

@@ -152,7 +152,7 @@ async fn what_grows_begins_anew_when_it_is_too_large() {
     .await;
     assert_eq!(
         renewing.to_string(),
-        "/app/cache begins anew: it holds too much memory"
+        "/app/cache is recycled: it holds too much memory"
     );
     size.store(0, Ordering::Relaxed);
     next(&mut events, |report| {

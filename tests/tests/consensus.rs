@@ -94,7 +94,7 @@ impl Store {
             };
             assert_eq!(kept, token.to_string(), "{name}");
             self.refused(CLIENT, &format!("acquire {name} other 600000"), |why| {
-                why == "somebody else has the lease"
+                why == "another owner holds the lease"
             });
         }
     }

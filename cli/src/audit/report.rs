@@ -163,9 +163,9 @@ impl Report {
             count => format!("; {count} accepted"),
         };
         let _ = match new.len() {
-            0 => writeln!(text, "No weak place was found{accepted}."),
-            1 => writeln!(text, "One weak place{accepted}."),
-            count => writeln!(text, "{count} weak places{accepted}."),
+            0 => writeln!(text, "No audit findings{accepted}."),
+            1 => writeln!(text, "One audit finding{accepted}."),
+            count => writeln!(text, "{count} audit findings{accepted}."),
         };
         text
     }
@@ -227,7 +227,7 @@ mod tests {
             "{text}"
         );
         assert!(
-            text.ends_with("2 weak places.\n") && !text.contains('\u{1b}'),
+            text.ends_with("2 audit findings.\n") && !text.contains('\u{1b}'),
             "{text}"
         );
         assert!(report.has_new());
@@ -241,7 +241,7 @@ mod tests {
         assert!(!report(accepted(15)).has_new());
         assert_eq!(
             report(accepted(15)).to_text(),
-            "No weak place was found; 1 accepted.\n"
+            "No audit findings; 1 accepted.\n"
         );
         let over = report(accepted(14));
         assert!(over.has_new());

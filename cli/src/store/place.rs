@@ -61,9 +61,9 @@ impl StoreLocation {
             return Err(StoreError::Usage("--name is an address".into()));
         }
         let wrong = |what: String| StoreError::Usage(format!("the address of the store: {what}"));
-        let url = place
-            .into_string()
-            .map_err(|_| wrong("what is not ASCII in it has to be written as %C3%A4".into()))?;
+        let url = place.into_string().map_err(|_| {
+            wrong("non-ASCII characters must be percent-encoded, as in %C3%A4".into())
+        })?;
         let address = Address::parse(&url).map_err(|error| StoreError::Usage(error.to_string()))?;
         Ok(Self::in_postgres(&url, address.place(), schema, name))
     }

@@ -24,7 +24,9 @@ async fn main() -> ExitCode {
             sources = sources.file(file);
         }
         if let Some(arg) = args.next() {
-            let text = format!("{arg:?} is too much: there is one file of settings");
+            let text = format!(
+                "{arg:?} is an unexpected argument: only one configuration file is allowed"
+            );
             return Err(Failure::permanent(text));
         }
         let config = sources.read()?;

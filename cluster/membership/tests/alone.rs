@@ -40,6 +40,6 @@ async fn whoever_finds_nobody_for_long_reads_why_in_the_log_once() {
         let lines = of(node);
         assert!(lines.len() == 1 && lines[0].contains(why), "{lines:?}");
     };
-    check("lonely#", "nothing is answered at the seeds");
+    check("lonely#", "the seeds do not respond");
     check("founder#", "sealed with another key");
 }

@@ -37,6 +37,6 @@ async fn whoever_reads_it_learns_why_messages_were_not_sent() {
         tokio::time::sleep(Duration::from_millis(1)).await;
     }
     let warned = format!("{log:?}");
-    let why = "it is not known where the node is";
+    let why = "the address of the node is unknown";
     assert!(warned.contains(why), "{warned}");
 }

@@ -188,7 +188,7 @@ impl Held {
         });
         system.metrics().add(move || {
             let is_held = weak.upgrade()?.load(Ordering::Relaxed);
-            let help = "Whether this node does the work of a singleton.";
+            let help = "Whether this node runs a singleton.";
             let labels = [("name", name.clone().into())];
             let family = MetricFamily::gauge("singleton_held", help);
             Some(vec![family.sample(labels, is_held.into())])

@@ -273,7 +273,7 @@ pub(crate) enum LinkError {
 impl fmt::Display for LinkError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Unlocated => f.write_str("it is not known where the node is"),
+            Self::Unlocated => f.write_str("the address of the node is unknown"),
             Self::NodeDown => f.write_str("the node is down"),
             Self::ShutDown => f.write_str("this node is shut down"),
             Self::Io(error) => error.fmt(f),

@@ -140,7 +140,7 @@ pub(crate) enum Refusal {
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Exists => f.write_str("there is such an account already"),
+            Self::Exists => f.write_str("the account already exists"),
             Self::Unknown(name) => write!(f, "there is no account {name:?}; `list` shows all"),
             Self::TooLittle(balance) => write!(f, "the account has only {balance}"),
             Self::IdUsed(Transfer { id, to, amount, .. }) => write!(

@@ -79,7 +79,7 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Arg
         }),
         ["open", ..] => return Err("expected `open NAME AMOUNT`".into()),
         ["pay", ..] => return Err("expected `pay FROM TO AMOUNT`".into()),
-        [word, ..] => return Err(format!("{word:?} is no command")),
+        [word, ..] => return Err(format!("{word:?} is not a command")),
     };
     Ok(Arguments { data, order })
 }

@@ -52,14 +52,14 @@ pub(crate) async fn run(directory: &Path, kills: u32) -> Result<(), Failure> {
         let count = answered.len();
         println!("{kill:>4} {count:>10} {there:>13} {cut_off:>17} {sum:>14}");
         if there < count || books.values().any(|entries| *entries != ONCE) {
-            return Err(Failure::msg("a transfer is missing, or there twice"));
+            return Err(Failure::msg("a transfer is missing or duplicated"));
         }
         if sum != ledger.deposits {
-            return Err(Failure::msg("money came from nowhere, or went there"));
+            return Err(Failure::msg("money was created or lost"));
         }
     }
     println!(
-        "\nEach of the {} answered transfers is there, once, and the sum never changed.",
+        "\nEach of the {} acknowledged transfers is recorded exactly once, and the sum never changed.",
         answered.len()
     );
     Ok(())

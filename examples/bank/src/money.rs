@@ -29,11 +29,16 @@ impl FromStr for Money {
         };
         match parse() {
             Some(0) => Err(format!(
-                "{text:?} is nothing; expected an amount such as 12.50"
+                "{text:?} is zero; expected an amount such as 12.50"
             )),
             Some(cents) if cents <= MAX => Ok(Self(cents)),
-            Some(_) => Err(format!("{text:?} is too much; the most is {}", Self(MAX))),
-            None => Err(format!("{text:?} is no amount; expected one such as 12.50")),
+            Some(_) => Err(format!(
+                "{text:?} is too much; the maximum is {}",
+                Self(MAX)
+            )),
+            None => Err(format!(
+                "{text:?} is not an amount; expected one such as 12.50"
+            )),
         }
     }
 }
@@ -104,12 +109,12 @@ mod tests {
         check("0.05", "0.05");
         check("1000000000", "1000000000.00");
         check("1000000000.01", "too much");
-        check("99999999999999999999999", "no amount");
-        check("0", "nothing");
+        check("99999999999999999999999", "not an amount");
+        check("0", "is zero");
         for wrong in [
             "", ".", "12.", ".5", "-1", "+1", "1.234", "12,50", "1e3", "ten", "1.-1",
         ] {
-            check(wrong, "no amount");
+            check(wrong, "not an amount");
         }
     }
 

@@ -88,7 +88,7 @@ async fn count(answered: Arc<AtomicU64>) -> Result<(), Failure> {
     loop {
         tokio::time::sleep(Duration::from_secs(1)).await;
         let answered = answered.load(Ordering::Relaxed);
-        print!("\r{answered} transfers answered ");
+        print!("\r{answered} transfers acknowledged ");
         io::stdout().flush()?;
     }
 }

@@ -69,7 +69,7 @@ fn what_cannot_be_done_is_explained_and_changes_nothing() {
     check(&["pay", "anna", "ben", "99.01"], "has only 99.00");
     check(&["pay", "anna", "carla", "1"], "no account \"carla\"");
     check(&["pay", "anna", "anna", "1"], "itself");
-    check(&["pay", "anna", "ben", "much"], "\"much\" is no amount");
+    check(&["pay", "anna", "ben", "much"], "\"much\" is not an amount");
     check(
         &["pay", "anna", "ben", "2", "--id", "rent"],
         "another transfer",
@@ -79,7 +79,7 @@ fn what_cannot_be_done_is_explained_and_changes_nothing() {
         &["pay", "anna", "ben", "1", "--id", "\u{1b}[2J"],
         "control character",
     );
-    check(&["rob"], "\"rob\" is no command");
+    check(&["rob"], "\"rob\" is not a command");
     check(&["--times", "x", "kill"], "x");
     assert!(
         bank.ok(&["list"])
@@ -93,7 +93,7 @@ fn no_money_is_lost_or_made_when_the_process_is_killed_again_and_again() {
     let bank = Data(temp_dir());
     let report = bank.ok(&["kill", "--times", "5"]);
     assert!(
-        report.contains("answered transfers is there, once"),
+        report.contains("acknowledged transfers is recorded exactly once"),
         "{report}"
     );
     assert!(!report.contains(" 0 answered"), "{report}");

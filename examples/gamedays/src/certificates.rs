@@ -80,7 +80,7 @@ impl Drop for Ended {
 
 pub(crate) fn offer(chaos: &Chaos, dir: &Path) {
     let dir = dir.to_owned();
-    let effect = "puts a certificate that has ended in the place of that of node c";
+    let effect = "replaces the certificate of node c with an expired one";
     // Without an expired certificate the node restarts at once, and the experiment reports no
     // effect.
     chaos.add("certificate", effect, move || Ended::begin(&dir).ok());

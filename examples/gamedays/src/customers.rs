@@ -74,7 +74,7 @@ pub(crate) fn child(
     let seen = shop.clone();
     tree.system().metrics().add(move || {
         let missing = seen.missing() as f64;
-        let help = "Orders that were confirmed and are not written down.";
+        let help = "Orders that were confirmed and are not stored.";
         Some(vec![
             MetricFamily::gauge("orders_missing", help).sample([], missing),
         ])

@@ -32,7 +32,7 @@ use treewarden::{operate::logs::Logs, prelude::*, supervisor::Process};
 const HELP: &str = "\
 gamedays [--pages PORT,PORT,PORT]
 
-  A shop on the nodes a, b and c of this machine, with a page each (default 9465,9475,9485), to practise on.
+  A shop on the nodes a, b and c of this machine, with a dashboard each (default 9465,9475,9485), to practise on.
 ";
 
 /// The arguments of one process.

@@ -35,7 +35,7 @@ impl Drop for Neighbours {
 
 pub(crate) fn offer(chaos: &Chaos, dir: &Path) -> Result<(), Failure> {
     let (program, dir) = (std::env::current_exe()?, dir.to_owned());
-    let effect = "has another cluster of the same name and key find this one";
+    let effect = "merges another cluster that has the same name and key with this one";
     chaos.add("neighbours", effect, move || {
         // If no neighbor starts, no member joins, and the experiment reports that.
         let _ = fs::write(seeds(&dir), "");

@@ -202,13 +202,13 @@ impl Shared {
             tracing::error!(%path, "panic while ending a fault: {what}");
         }
         let why = match end {
-            End::Over => "its time was over",
-            End::Abandoned => "nobody has renewed it",
-            End::Ordered => "somebody has ended it",
+            End::Over => "it has expired",
+            End::Abandoned => "it was not renewed",
+            End::Ordered => "it was ended on request",
         };
         let felt = felt.count();
         self.tell(&path, "fault.ended", end.kind(), || {
-            format!("{what}: {why}; felt {felt} times")
+            format!("{what}: {why}; had an effect {felt} times")
         });
         tracing::debug!(kind, %path, felt, "a fault has ended");
     }

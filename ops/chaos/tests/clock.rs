@@ -99,6 +99,6 @@ async fn a_durable_timer_fires_in_time_whatever_the_clock_says_meanwhile() {
         assert_eq!(reminded().await, 2 * number + 2, "not lost: {direction}");
     }
     let ended = service.heard.of("fault.ended");
-    let was_felt = |text: &String| !text.contains("felt 0 times");
+    let was_felt = |text: &String| !text.contains("had an effect 0 times");
     assert!(ended.len() == 2 && ended.iter().all(was_felt), "{ended:?}");
 }

@@ -50,7 +50,7 @@ async fn children_crash_again_and_again_until_the_fault_ends() {
     until("it is told", || !service.heard.of("fault.ended").is_empty()).await;
     let ended = service.heard.of("fault.ended");
     assert!(
-        ended[0].contains("somebody has ended it; felt "),
+        ended[0].contains("it was ended on request; had an effect "),
         "{ended:?}"
     );
 }
@@ -66,7 +66,7 @@ async fn a_handler_hangs_until_the_fault_ends_and_then_answers() {
     service.chaos.end(fault.expect("it begins").id);
     assert_eq!(asked.await.expect("no panic"), Ok(1));
     let ended = service.heard.of("fault.ended");
-    assert!(ended[0].contains("felt 1 times"), "{ended:?}");
+    assert!(ended[0].contains("had an effect 1 times"), "{ended:?}");
 }
 
 #[tokio::test]
@@ -84,7 +84,7 @@ async fn a_fault_ends_by_itself_when_its_time_is_over() {
         "{told:?}"
     );
     assert!(
-        told[0].contains("by eve") && told[1].contains("its time was over"),
+        told[0].contains("by eve") && told[1].contains("it has expired"),
         "{told:?}"
     );
 }

@@ -66,5 +66,5 @@ async fn a_fault_whose_experiment_is_gone_ends_by_itself() {
     until("it is told", || !service.heard.of("fault.ended").is_empty()).await;
     assert!(service.chaos.active().is_empty());
     let ended = service.heard.of("fault.ended");
-    assert!(ended[0].contains("nobody has renewed it"), "{ended:?}");
+    assert!(ended[0].contains("it was not renewed"), "{ended:?}");
 }

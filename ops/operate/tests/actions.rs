@@ -65,7 +65,7 @@ async fn a_child_is_stopped_and_started_and_it_is_written_down_who_did_it() {
     assert!(
         verbs[0]["effect"]
             .as_str()
-            .is_some_and(|effect| effect.contains("Its siblings go on"))
+            .is_some_and(|effect| effect.contains("Its siblings keep running"))
     );
 
     let stop = json!({ "path": "/app/mail", "verb": "stop", "by": "eve\n" });

@@ -51,11 +51,11 @@ pub enum LeaseError {
 impl fmt::Display for LeaseError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Held => f.write_str("somebody else has the lease"),
+            Self::Held => f.write_str("another owner holds the lease"),
             Self::Unknown { why } => {
                 write!(f, "it is not known whether the lease was granted: {why}")
             }
-            Self::Unavailable { why } => write!(f, "nobody could be asked for the lease: {why}"),
+            Self::Unavailable { why } => write!(f, "the lease provider is unavailable: {why}"),
         }
     }
 }

@@ -95,9 +95,9 @@ impl AskError {
 impl fmt::Display for AskError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::Refused => "the mailbox takes no more; the request was not handled",
+            Self::Refused => "the mailbox is full or overloaded; the request was not handled",
             Self::Shed => {
-                "the actor is overloaded and gave the request up; it was not handled, try later"
+                "the actor is overloaded and shed the request; it was not handled, try later"
             }
             Self::Expired => "the request expired in the mailbox and was not handled",
             Self::Timeout => "no answer before the deadline; the request may have been handled",
@@ -106,7 +106,7 @@ impl fmt::Display for AskError {
                 "the actor crashed before it handled the request; it can be sent again"
             }
             Self::CrashedWhileHandling => {
-                "the actor crashed while it handled the request; how far it got is not known"
+                "the actor crashed while it handled the request; it may have been partly handled"
             }
             Self::NoReply => "the reply was dropped unanswered",
             Self::SelfAsk => "an actor cannot ask itself in its own handler",
@@ -144,7 +144,7 @@ impl std::error::Error for AskError {}
 /// Cancel safety: if you drop the future before the request is queued, the request is withdrawn. If
 /// you drop it later, the request is still handled, and its answer discarded and counted
 /// ([`ReplyDiscarded`](crate::DeadLetterReason::ReplyDiscarded)).
-#[must_use = "nothing is asked before the future is polled"]
+#[must_use = "the request is sent only when the future is polled"]
 pub struct Ask<'a, M: Send + 'static, T: Send + 'static, F> {
     target: &'a ActorRef<M>,
     /// Until it is sent.

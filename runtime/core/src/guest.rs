@@ -163,7 +163,7 @@ impl Guest {
     fn drop_quietly<F>(&self, mut future: Pin<&mut Option<F>>) {
         if let Err(payload) = catch_unwind(AssertUnwindSafe(|| future.set(None))) {
             let panic = panics::describe(payload);
-            tracing::error!(%panic, "what a handler left behind panicked when it was dropped");
+            tracing::error!(%panic, "a value that a handler left behind panicked when it was dropped");
         }
     }
 }

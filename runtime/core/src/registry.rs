@@ -172,7 +172,7 @@ pub enum LookupError {
 impl fmt::Display for LookupError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::NotFound { name } => write!(f, "nothing is called {name:?}"),
+            Self::NotFound { name } => write!(f, "no actor is named {name:?}"),
             Self::OtherType {
                 name,
                 expected,

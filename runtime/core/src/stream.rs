@@ -127,7 +127,7 @@ async fn flow<M, S>(
             match catch_unwind(AssertUnwindSafe(|| stream.as_mut().poll_next(cx))) {
                 Ok(polled) => polled,
                 Err(_) => {
-                    tracing::error!(path = %to.path(), "a stream that flows into this actor panicked; it has ended");
+                    tracing::error!(path = %to.path(), "a stream attached to this actor panicked; it has ended");
                     Poll::Ready(None)
                 }
             }

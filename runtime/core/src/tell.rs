@@ -65,7 +65,7 @@ impl<M> TellError<M> {
 impl<M> fmt::Display for TellError<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::Full(_) => "the mailbox takes no more; the message was not queued",
+            Self::Full(_) => "the mailbox is full or overloaded; the message was not queued",
             Self::TooHeavy(_) => {
                 "the message weighs more than the mailbox holds; it was not queued"
             }

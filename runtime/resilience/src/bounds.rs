@@ -53,7 +53,7 @@ impl Bounds {
         if range.contains(&value) {
             return Ok(value);
         }
-        let bound = format!("lie between {:?} and {:?}", range.start(), range.end());
+        let bound = format!("be between {:?} and {:?}", range.start(), range.end());
         Err(self.refuse(field, &value, bound))
     }
 

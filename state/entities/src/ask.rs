@@ -231,7 +231,7 @@ impl<K: Send + 'static, M: Send + 'static, T: Send + 'static, F> Ask<'_, K, M, T
         let (entities, hash) = self.target();
         tracing::warn!(
             kind = %entities.kind, shard = %ShardId::of_hash(hash),
-            "deadlock: entities ask each other in their handlers, in a circle; one ask has failed \
+            "deadlock: entities ask each other in their handlers, in a cycle; one ask has failed \
              after {:?} to break the cycle; let one of them use tell, or ask from a separate task",
             cycle::TIMEOUT
         );

@@ -120,7 +120,7 @@ async fn entities_that_ask_each_other_in_a_circle_do_not_wait_for_ever() {
     answers.sort_by_key(Result::is_ok);
     assert_eq!(answers, [Err(AskError::Timeout), Ok(2)]);
     let logged = format!("{log:?}");
-    assert!(logged.contains("in a circle"), "{logged}");
+    assert!(logged.contains("in a cycle"), "{logged}");
 }
 
 #[tokio::test(start_paused = true)]

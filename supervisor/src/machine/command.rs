@@ -319,7 +319,7 @@ impl<R: fmt::Display> fmt::Display for AdminError<R> {
             }
             AdminError::NotFound => f.write_str("there is no such child"),
             AdminError::Dynamic => {
-                f.write_str("children of a dynamic supervisor are started anew and named by key")
+                f.write_str("children of a dynamic supervisor are named by key, and cannot be restarted or deleted")
             }
             AdminError::MaxChildren => {
                 f.write_str("the supervisor has as many children as children_max allows")

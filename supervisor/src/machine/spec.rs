@@ -147,7 +147,7 @@ impl fmt::Display for SpecError {
                 "child {id:?} waits for {need:?}, and no sibling of that name starts before it; add {need:?} first, or use Need::probe"
             ),
             SpecError::DynamicForEver => f.write_str(
-                "a dynamic supervisor stays one, and another one does not become one; start a new supervisor",
+                "a dynamic supervisor cannot be changed to another strategy, or the reverse; start a new supervisor",
             ),
             SpecError::SignificantAndPermanent { id } => {
                 write!(

@@ -370,7 +370,7 @@ async fn drain<M: Send + 'static>(leaving: &Leaving<M>, time_max: Duration) {
     let answered = timeout(time_max, leaving.answered()).await;
     let drained = timeout(time_max, handle_what_is_queued(worker)).await;
     if answered.is_err() || drained.is_err() {
-        tracing::warn!(path = %worker.path(), "did not handle what it had in time; it is stopped");
+        tracing::warn!(path = %worker.path(), "did not finish its pending work in time; it is stopped");
     }
 }
 

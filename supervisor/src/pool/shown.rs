@@ -28,7 +28,7 @@ pub(super) fn show<M: Send + 'static>(pool: &Arc<Inner<M>>) {
                 Ok(format!("was resized from {before} to {after} workers"))
             }
         };
-        let effect = "Changes the number of workers. New ones start at once. Those that leave get nothing more, handle what they have, and stop; \
+        let effect = "Changes the number of workers. New ones start at once. Removed workers get no new messages, finish their pending work, and stop; \
             that can take a while.";
         let resize = Action::new(path.clone(), "resize", effect, resize);
         Some(vec![

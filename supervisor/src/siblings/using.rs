@@ -13,7 +13,7 @@ use crate::child::{BlockingContext, Child, TaskContext, TaskFuture};
 /// A builder for a child with dependencies, whose methods select the kind of child. See
 /// [`Child::using`].
 #[derive(Clone)]
-#[must_use = "say what kind of child it is"]
+#[must_use = "call a method such as `actor` or `task` to create the child"]
 pub struct Using<S> {
     siblings: Arc<S>,
 }

@@ -6,15 +6,15 @@ use std::fs::File;
 use lexopt::prelude::*;
 
 pub(crate) const HELP: &str = "\
-children: what the children of one supervisor cost, in time and memory, as their number grows; and what a storm of
-restarts of one of them costs the others
+children: the time and memory per child of one supervisor as their number grows, and how repeated
+restarts of one child affect its siblings
 
 Usage: children [--children N] [--json FILE]
 
-  --children N  up to how many, in steps of ten (default 1000000)
-  --json FILE   writes the results there, as a list of objects
+  --children N  the maximum number of children, reached in factors of ten (default 1000000)
+  --json FILE   writes the results to FILE, as a list of objects
 
-Exit codes: 0 done, 1 the results could not be written, 2 the flags make no sense
+Exit codes: 0 done, 1 the results could not be written, 2 invalid arguments
 ";
 
 const CHILDREN_MAX: usize = 10_000_000;

@@ -8,13 +8,13 @@ use lexopt::prelude::*;
 use crate::load::{Kind, System};
 
 pub(crate) const HELP: &str = "\
-consensus: writes and leases that a majority has agreed on, beside etcd
+consensus: writes and leases in the Raft store, compared with etcd
 
-  --rounds N         how often everything is measured, 1 to 100 (default 5)
-  --quick            3 rounds, shorter ones
+  --rounds N         the number of rounds, 1 to 100 (default 5)
+  --quick            3 shorter rounds
   --only WORKLOAD    put, lease, renew, failover or idle
   --system NAME      treewarden or etcd; default: both
-  --json FILE        writes the figures there as well
+  --json FILE        also writes the results to FILE
 
 Voters and members write to the directory for temporary files: TMPDIR=DIR chooses the disk.";
 
@@ -77,7 +77,7 @@ pub(crate) fn parse(args: impl Iterator<Item = OsString>) -> Result<Request, Str
     }
     if !(1..=100).contains(&plan.rounds) {
         return Err(format!(
-            "--rounds is {}; it has to lie between 1 and 100",
+            "--rounds is {}; it must be between 1 and 100",
             plan.rounds
         ));
     }

@@ -9,15 +9,15 @@ use crate::load::Job;
 use crate::systems::System;
 
 pub(crate) const HELP: &str = "\
-durable: answered appends, and recovery
+durable: acknowledged appends and recovery
 
-  --rounds N         how often everything is measured, 1 to 100 (default 5)
-  --quick            3 rounds, shorter ones
+  --rounds N         the number of rounds, 1 to 100 (default 5)
+  --quick            3 shorter rounds
   --only WORKLOAD    append, actor or recovery
-  --events N         how many are read back (default 1000000)
-  --system NAME      treewarden, file, growing-file, redb, fjall, sqlite or postgres; more than once for several (default: all)
-  --dir DIR          where the stores are, on the disk that is to be measured (default: beside this program)
-  --json FILE        writes the figures there as well";
+  --events N         the number of events to recover (default 1000000)
+  --system NAME      treewarden, file, growing-file, redb, fjall, sqlite or postgres; can be repeated (default: all)
+  --dir DIR          the directory for the stores, on the disk to measure (default: beside this program)
+  --json FILE        also writes the results to FILE";
 
 pub(crate) enum Request {
     Help,
@@ -95,7 +95,7 @@ pub(crate) fn parse(args: impl Iterator<Item = OsString>) -> Result<Request, Str
     }
     if !(1..=100).contains(&plan.rounds) {
         return Err(format!(
-            "--rounds is {}; it has to lie between 1 and 100",
+            "--rounds is {}; it must be between 1 and 100",
             plan.rounds
         ));
     }

@@ -56,7 +56,7 @@ pub(crate) fn run(plan: &Plan) -> Outcome<Vec<Row>> {
     println!("{}: a sync takes {sync:.0?}", directory.path().display());
     if sync < SYNC_MIN {
         println!(
-            "That is no disk, but memory or a cache: what follows says nothing about durable appends. Choose another place with --dir."
+            "This is memory or a cache, not a disk, so the results do not measure durable appends. Choose another place with --dir."
         );
     }
     let is_wanted = |system: &System| plan.systems.is_empty() || plan.systems.contains(system);

@@ -7,16 +7,16 @@ use std::path::PathBuf;
 use lexopt::prelude::*;
 
 pub(crate) const HELP: &str = "\
-failover: how long a cluster is without its singleton
+failover: the failover time of a cluster singleton
 
   --runs N                how often each fault happens, 1 to 1000 (default 20)
-  --nodes N               how many nodes there are, 3 to 50 (default 5)
-  --hosts loopback|netns  where they are (default: both, one after the other)
+  --nodes N               the number of nodes, 3 to 50 (default 5)
+  --hosts loopback|netns  where the nodes run (default: both, one after the other)
   --only SERIES           killed, cut or stopped
   --lease                 the singleton is exclusive: its host needs a lease of 4 s from a server in memory, which a node that is cut off can't reach
   --json FILE             writes one object for each series, a line each
   --gate                  exit code 3 unless a killed node is replaced within 5 s and one that is cut off within 12.5 s (15 s with a lease),
-                          always, and two never work at the same time in these series";
+                          in every run, and two instances never overlap in these series";
 
 pub(crate) enum Request {
     Help,

@@ -7,15 +7,15 @@ use std::time::Duration;
 use lexopt::prelude::*;
 
 pub(crate) const HELP: &str = "\
-isolation: what a subtree that floods, blocks or spins does to its neighbours, with and without bulkheads
+isolation: how a subtree that floods, blocks or spins affects its neighbours, with and without bulkheads
 
 Usage: isolation [--real] [--seconds S] [--json FILE]
 
   --seconds S   how long each case is measured, quiet and with the fault (default 1)
-  --real        the long form: 4 seconds for each. Time is real in both
-  --json FILE   writes the results there, as a list of objects
+  --real        the long form: 4 seconds per case. Both forms use the real clock
+  --json FILE   writes the results to FILE, as a list of objects
 
-Wants two cores, and nobody else on them. Exit codes: 0 done, 1 the results could not be written, 2 the flags make no sense
+Needs two idle cores. Exit codes: 0 done, 1 the results could not be written, 2 invalid arguments
 ";
 
 /// What the command line asks for.

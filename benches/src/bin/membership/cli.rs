@@ -10,25 +10,25 @@ use crate::experiments::Experiment;
 use crate::systems::System;
 
 pub(crate) const HELP: &str = "\
-membership: Treewarden's failure detection beside foca's, in one simulated network
+membership: Treewarden's failure detection compared with foca's, in one simulated network
 
 Usage: membership EXPERIMENT [--nodes N] [--crashes N] [--seeds N] [--system SYSTEM]... [--full] [--json FILE]
 
   EXPERIMENT       lifeguard  members whose input and output are blocked again and again: false positives
-                   crash      members that crash at once: when they are found, and when all know
+                   crash      members that crash at once: time to detection and to full dissemination
                    rapid      members with 80 % loss, and with links that work in one direction by turns
-                   bandwidth  a cluster at rest
-                   bootstrap  all members start at once: when all know all
+                   bandwidth  an idle cluster
+                   bootstrap  all members start at once: time to convergence
                    scale      cost for each member, by size of the cluster
   --nodes N        members (default 128; scale: up to this)
   --crashes N      how many crash in `crash` (default 1)
   --seeds N        repetitions with seeds 0 to N-1 (default 3)
   --system SYSTEM  treewarden, bare (without the parts of Lifeguard), lha-probe, lha-suspicion, buddy (with one of them), swim (with none, and
                    the alpha of Lifeguard's paper) or foca, all with settings for a data centre; treewarden-local and treewarden-wan with the
-                   other ones; can be repeated; default all that fit
+                   other presets; can be repeated; default all that apply
   --full           lifeguard: the whole grid of durations, intervals and numbers, which takes hours
   --cell N:MS:MS   lifeguard: only this cell: how many are blocked, for how long, and how long open in between; can be repeated
-  --json FILE      writes the results there, too
+  --json FILE      also writes the results to FILE
 ";
 
 /// What the command line asks for.
@@ -89,7 +89,7 @@ pub(crate) fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Command,
         }
     }
     let Some(experiment) = experiment else {
-        return Err("which experiment? see --help".into());
+        return Err("missing experiment; see --help".into());
     };
     if nodes < 8 || seeds == 0 || crashes == 0 || crashes * 2 >= nodes {
         return Err("--nodes is at least 8, --seeds and --crashes at least 1, and fewer than half of the nodes can crash".into());

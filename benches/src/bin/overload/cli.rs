@@ -14,16 +14,16 @@ overload: how much of a service's capacity is served in time at half to ten time
 
 Usage: overload [--real] [--system NAME]... [--policy TEXT] [--load FACTOR]... [--seconds S] [--seed N] [--json FILE]
 
-  --real          by the clock, with a worker that keeps a core busy; needs two cores, and nobody else on them.
+  --real          in real time, with a worker that keeps a core busy; needs two idle cores.
                   Otherwise in virtual time, where a request takes exactly one millisecond
   --system NAME   treewarden, ractor or kameo; can be repeated; default all
   --policy TEXT   only policies whose name contains it
-  --load FACTOR   of the capacity; can be repeated; default 0.5 1 2 5 10
-  --seconds S     how long requests come at each load (default 20, with --real 2)
-  --seed N        of the arrivals (default 1)
-  --json FILE     writes the results there, as a list of objects
+  --load FACTOR   the load as a multiple of the capacity; can be repeated; default 0.5 1 2 5 10
+  --seconds S     the duration of each load level (default 20, with --real 2)
+  --seed N        the seed of the arrival times (default 1)
+  --json FILE     writes the results to FILE, as a list of objects
 
-Exit codes: 0 done, 1 the results could not be written, 2 the flags make no sense
+Exit codes: 0 done, 1 the results could not be written, 2 invalid arguments
 ";
 
 /// What the command line asks for.

@@ -11,19 +11,19 @@ use crate::systems::System;
 use crate::workload::{Measurement, RuntimeKind, Scale, Workload};
 
 pub(crate) const HELP: &str = "\
-peers: Treewarden beside other actor systems
+peers: Treewarden compared with other actor systems
 
 Usage: peers [--quick] [--rounds N] [--only WORKLOAD]... [--system SYSTEM]... [--runtime KIND]... [--json FILE]
 
   --quick            smaller sizes, 3 rounds; begins no round that would end after 10 minutes
-  --rounds N         how often everything is measured, 1 to 100 (default 5)
+  --rounds N         the number of rounds, 1 to 100 (default 5)
   --only WORKLOAD    tell-1, tell-4, tell-1-64b, tell-4-64b, ask-1, ask-64, ping-pong, ring, fan-out, spawn, stop,
                      bytes, crash-p50, crash-p99, restart, child-start, child-stop, child-bytes or peak-memory; can be repeated
   --system SYSTEM    treewarden, ractor, kameo, actix, actix-one, xtra, tokio, least (what tasks of tokio cost without
                      anything else), wakes (tasks that only wake each other), no-supervisor (children without one),
                      erlang or erlang-gen; can be repeated
   --runtime KIND     multi (tokio multi_thread, 2 workers) or current (current_thread); default both. Also multi-4 and multi-16
-  --json FILE        writes the figures as JSON, too
+  --json FILE        also writes the results to FILE
 ";
 
 /// What the command line asks for.

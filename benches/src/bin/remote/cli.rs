@@ -10,15 +10,15 @@ use crate::systems::System;
 pub(crate) const HELP: &str = "\
 remote: messages between two processes on loopback
 
-  --rounds N         how often everything is measured, 1 to 100 (default 5)
-  --quick            3 rounds, shorter ones
+  --rounds N         the number of rounds, 1 to 100 (default 5)
+  --quick            3 shorter rounds
   --only WORKLOAD    tell, ask-1, ask-64, ask-beside-large or slow-actor
-  --bytes N          tells of this size alone: 16, 100, 1024 or 65536
+  --bytes N          only tells of this size: 16, 100, 1024 or 65536
   --system SYSTEM    treewarden, treewarden-tls, least, least-window, tcp, erlang, tonic, tonic-tls, ractor or ractor-tls;
-                     more than once for several (default: all)
-  --json FILE        writes the figures there as well
+                     can be repeated (default: all)
+  --json FILE        also writes the results to FILE
 
-Each process has two workers of tokio, or as many as TOKIO_WORKER_THREADS says.";
+Each process has two tokio worker threads, unless TOKIO_WORKER_THREADS is set.";
 
 pub(crate) enum Request {
     Help,
@@ -88,7 +88,7 @@ pub(crate) fn parse(args: impl Iterator<Item = OsString>) -> Result<Request, Str
     }
     if !(1..=100).contains(&plan.rounds) {
         return Err(format!(
-            "--rounds is {}; it has to lie between 1 and 100",
+            "--rounds is {}; it must be between 1 and 100",
             plan.rounds
         ));
     }

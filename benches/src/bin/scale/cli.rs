@@ -6,15 +6,15 @@ use std::fs::File;
 use lexopt::prelude::*;
 
 pub(crate) const HELP: &str = "\
-scale: what one operation costs among 1000, 10 000 and 100 000 of its kind, in nanoseconds
+scale: the cost of one operation at 1000, 10 000 and 100 000 items, in nanoseconds
 
 Usage: scale [--quick] [--only WORD] [--json FILE]
 
-  --quick       measures each once; else five times, of which the median counts
+  --quick       measures each operation once, instead of taking the median of five runs
   --only WORD   only operations with WORD in their name; may be given several times
-  --json FILE   writes the results there, as a list of objects
+  --json FILE   writes the results to FILE, as a list of objects
 
-Exit codes: 0 done, 1 the results could not be written, 2 the flags make no sense
+Exit codes: 0 done, 1 the results could not be written, 2 invalid arguments
 ";
 
 /// What the command line asks for.

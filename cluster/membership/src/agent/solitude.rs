@@ -70,7 +70,7 @@ impl Solitude {
         } else if refused(|stats| stats.seeds_failed) > 0 {
             "seeds could not be resolved or read"
         } else {
-            "nothing is answered at the seeds: they are not running yet, their addresses or ports are wrong, or a firewall drops UDP"
+            "the seeds do not respond: they are not running yet, their addresses or ports are wrong, or a firewall drops UDP"
         };
         Some(reason.to_owned())
     }
@@ -88,7 +88,7 @@ mod tests {
         let mut stats = AgentStats::default();
         assert_eq!(solitude.look(PATIENCE / 2, stats), None, "too soon");
         let reason = solitude.look(PATIENCE, stats).unwrap();
-        assert!(reason.contains("nothing is answered"), "{reason}");
+        assert!(reason.contains("the seeds do not respond"), "{reason}");
         assert_eq!(solitude.look(PATIENCE * 9, stats), None, "once");
 
         stats.refusals.malformed = 7;

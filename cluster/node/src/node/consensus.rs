@@ -104,7 +104,7 @@ impl VotersError {
 
 /// What a list of voters is.
 pub(super) const VOTERS_BOUND: &str =
-    "a list of 3 or 5 different names of nodes (or of 1, which bears no loss)";
+    "a list of 3 or 5 different names of nodes (or of 1, which tolerates no failure)";
 
 /// The settings as a node keeps them.
 #[derive(Debug)]

@@ -208,7 +208,10 @@ fn metadata(mut section: Section) -> Result<Metadata, NodeFileError> {
                 "too long".to_owned(),
                 "strings of at most 255 bytes, and at most 255 roles and values".to_owned(),
             ),
-            other => (other.to_string(), "what a record may hold".to_owned()),
+            other => (
+                other.to_string(),
+                "within the limits of a member record".to_owned(),
+            ),
         };
         return Err(NodeFileError::new(
             "metadata",

@@ -103,15 +103,12 @@ fn members(node: &Inner) -> MetricFamily {
 }
 
 fn certificate(ends: Duration) -> MetricFamily {
-    let help = "When the certificate of this node ends, in seconds since 1970. New links are refused after that.";
+    let help = "When the certificate of this node expires, in seconds since 1970. New links are refused after that.";
     MetricFamily::gauge("certificate_not_after_seconds", help).sample([], ends.as_secs_f64())
 }
 
 fn links(counters: &LinkCounters) -> Vec<MetricFamily> {
-    let mut events = MetricFamily::counter(
-        "link_events_total",
-        "What happened on links to other nodes.",
-    );
+    let mut events = MetricFamily::counter("link_events_total", "Events on links to other nodes.");
     for what in LinkCount::ALL {
         events.push([("kind", what.kind().into())], counters.count(what) as f64);
     }
@@ -145,7 +142,7 @@ fn gossip(stats: &AgentStats) -> [MetricFamily; 2] {
     let membership = &stats.membership;
     let mut gossip = MetricFamily::counter(
         "gossip_total",
-        "What the membership of this node has done and seen.",
+        "Events of the membership protocol on this node.",
     );
     for (kind, count) in [
         ("packets_sent", membership.packets_sent),
@@ -170,7 +167,7 @@ fn gossip(stats: &AgentStats) -> [MetricFamily; 2] {
     let refusals = &stats.refusals;
     let mut refused = MetricFamily::counter(
         "datagrams_refused_total",
-        "Datagrams that were not taken, by reason.",
+        "Datagrams that were rejected, by reason.",
     );
     for (reason, count) in [
         ("malformed", refusals.malformed),

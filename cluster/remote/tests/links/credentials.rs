@@ -181,7 +181,7 @@ fn what_others_would_refuse_is_said_with_its_reason_and_what_to_do() {
         ),
         (
             check("", &node.certificate, &node.key),
-            &["no certificate of an authority"],
+            &["no CA certificate"],
         ),
     ] {
         let said = complaint(outcome);

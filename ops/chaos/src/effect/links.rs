@@ -154,7 +154,7 @@ mod gated {
                     ..nothing
                 },
             ),
-            LinkHarm::Lag(delay) => ("slows the way down to", Impairment { delay, ..nothing }),
+            LinkHarm::Lag(delay) => ("delays traffic to", Impairment { delay, ..nothing }),
             LinkHarm::Throttle(rate) => (
                 "throttles links to",
                 Impairment {

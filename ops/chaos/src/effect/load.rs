@@ -77,11 +77,11 @@ pub(super) fn memory(mebibytes: u64) -> Result<Plan, String> {
     let room = room().ok_or("the memory fault is only supported on Linux")?;
     if mebibytes > room / MEBIBYTE {
         return Err(format!(
-            "no more than {} MiB can be taken away now, so that a fifth of the memory stays free",
+            "no more than {} MiB can be allocated now, so that a fifth of the memory stays free",
             room / MEBIBYTE
         ));
     }
-    let text = format!("takes {mebibytes} MiB of memory away");
+    let text = format!("allocates {mebibytes} MiB of memory");
     Ok(Plan::new("node", text, move |felt| {
         let busy = Busy(Arc::default());
         let is_over = busy.0.clone();

@@ -51,7 +51,7 @@ pub(super) fn pause(system: &System, order: &Order) -> Result<Plan, String> {
     }
     check(system, order)?;
     let seconds = order.lasts.as_secs().max(1);
-    let text = format!("this process stands still for {seconds} s, in a second");
+    let text = format!("pauses this process for {seconds} s, in a second");
     Ok(Plan::new("node", text, move |felt| {
         let helper = help("STOP", seconds)?;
         felt.note();

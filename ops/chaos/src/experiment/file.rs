@@ -202,7 +202,7 @@ fn faults(mut fields: Fields, nodes: &[Endpoint]) -> Result<Vec<Planned>, FieldE
         return Err(fields.wrong("on", "name the node to isolate"));
     };
     let lasts = fields.time("for")?.filter(|time| !time.is_zero());
-    let lasts = lasts.ok_or_else(|| fields.wrong("for", "say how long it lasts, such as 20s"))?;
+    let lasts = lasts.ok_or_else(|| fields.wrong("for", "set its duration, such as 20s"))?;
     fields.end()?;
     let order = |member: &str| Order {
         fault: Fault::Link {

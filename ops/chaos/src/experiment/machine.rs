@@ -206,10 +206,10 @@ impl Machine {
         }
         let verdict = match (self.events_missing.first(), unfelt) {
             (Some(event), _) => Conclusion::Inconclusive(format!(
-                "all stayed well, but the event {event} was expected and never seen: the fault was not felt"
+                "the steady state held, but the event {event} was expected and never seen: the fault had no effect"
             )),
             (None, Some(fault)) => Conclusion::Inconclusive(format!(
-                "all stayed well, but nobody felt {}: is there any load?",
+                "the steady state held, but nothing was affected by {}: is there any load?",
                 self.terms.faults[fault].0
             )),
             (None, None) => Conclusion::Held,
@@ -239,7 +239,7 @@ impl Machine {
         let what = self.described(number, seen);
         let why = match is_after {
             true => format!(
-                "not well again within {}: {what}",
+                "did not recover within {}: {what}",
                 crate::fields::in_words(self.terms.well_again_within)
             ),
             false => what,
@@ -394,7 +394,7 @@ mod tests {
     fn a_service_that_does_not_recover_has_failed() {
         let mut machine = machine(100, &[]);
         run(&mut machine, |second| second > 5, |_, _| {});
-        assert!(verdict(&machine).contains("not well again within 5s"));
+        assert!(verdict(&machine).contains("did not recover within 5s"));
     }
 
     #[test]
@@ -420,7 +420,7 @@ mod tests {
         assert!(verdict(&unseen).contains("child.exited was expected"));
         let mut unfelt = machine(2, &[]);
         run(&mut unfelt, |_| false, |_, seen| seen.felt[1] = false);
-        assert!(verdict(&unfelt).contains("nobody felt crash"));
+        assert!(verdict(&unfelt).contains("nothing was affected by crash"));
         let mut refused = machine(2, &[]);
         assert_eq!(refused.refuse(0, "it is the last one"), [Command::EndAll]);
         assert!(verdict(&refused).contains("slow did not begin: it is the last one"));

@@ -51,7 +51,7 @@ impl Order {
                 return Err(fields.wrong("for", why));
             }
             (_, false) => {
-                return Err(fields.wrong("for", "say how long it lasts, such as 60s"));
+                return Err(fields.wrong("for", "set its duration, such as 60s"));
             }
         };
         Ok(Self {

@@ -244,7 +244,7 @@ fn start_failed<M>(cell: &Cell<M>, reason: ExitReason) -> Life {
 fn given_up<A: Actor>(cell: &Cell<A::Msg>, kept: &mut Option<A>) -> Outcome {
     scope::end_interruption();
     drop_actor(kept.take(), ExitReason::Hung);
-    tracing::info!(path = %cell.core.path(), "a handler that was given up has come back; its state has been dropped");
+    tracing::info!(path = %cell.core.path(), "an abandoned handler has returned; its state has been dropped");
     Outcome::GivenUp
 }
 

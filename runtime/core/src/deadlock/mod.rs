@@ -289,7 +289,7 @@ fn tell_of_cycle(paths: &[Arc<str>]) {
     let circle = [paths, &paths[..1]].concat().join(" -> ");
     tracing::warn!(
         %circle,
-        "deadlock: each of these actors waits in a handler for room in the full mailbox of the next one. The message of {first} to {next} is \
+        "deadlock: each of these actors waits in a handler for capacity in the full mailbox of the next one. The message of {first} to {next} is \
          handed back (TellError::Full). To avoid this, let one of them use try_tell, or tell from a task of its own"
     );
 }

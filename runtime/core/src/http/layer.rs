@@ -217,9 +217,7 @@ where
                         .timer
                         .get_or_insert_with(|| Box::pin(sleep_until(cut_off)));
                     ready!(timer.as_mut().poll(cx));
-                    tracing::debug!(
-                        "a request was given up, because it went on after its deadline"
-                    );
+                    tracing::debug!("a request was cancelled, because it exceeded its deadline");
                     this.handled.set(None);
                     Refusal::TooLate
                 }

@@ -66,10 +66,10 @@ impl Refusal {
     pub fn text(self) -> &'static str {
         match self {
             Self::Busy => "too busy: nothing was done, try again later",
-            Self::TooLate => "not done in time",
-            Self::Gone => "a part of the service is away",
+            Self::TooLate => "the request timed out",
+            Self::Gone => "a part of the service is unavailable",
             Self::TooLarge => "the request is too large",
-            Self::Failed => "the service failed while it did this",
+            Self::Failed => "the service failed while handling the request",
         }
     }
 

@@ -127,7 +127,7 @@ fn text(payload: &(dyn Any + Send)) -> &str {
         .downcast_ref::<&'static str>()
         .copied()
         .or_else(|| payload.downcast_ref::<String>().map(String::as_str))
-        .unwrap_or("(a payload that is no text)")
+        .unwrap_or("(a payload that is not a string)")
 }
 
 /// Describes a payload that was caught on this thread just now.

@@ -50,7 +50,7 @@ impl<M> fmt::Display for RouteError<M> {
             Self::NobodyEligible(_) => {
                 "no worker is eligible: there are none, or all are restarting, stopped or ejected; the message was not queued"
             }
-            Self::Full(_) => "no worker has room; the message was not queued",
+            Self::Full(_) => "all workers are full; the message was not queued",
             Self::TooHeavy(_) => {
                 "the message weighs more than the mailbox of its worker holds; it was not queued"
             }
@@ -94,7 +94,7 @@ impl fmt::Display for RoutedAskError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NotEligible => f.write_str(
-                "no worker is eligible: there are none, or all are restarting, stopped or ejected; nobody was asked",
+                "no worker is eligible: there are none, or all are restarting, stopped or ejected; the request was not sent",
             ),
             Self::Failed(error) => error.fmt(f),
         }

@@ -36,7 +36,7 @@ pub enum Need {
 /// The requests that are not answered by then are still handled, and their answers discarded. A
 /// worker that is not eligible is not asked, and counts as one that failed. A worker that asks
 /// through its own router is not asked itself either.
-#[must_use = "nothing is asked before it is awaited"]
+#[must_use = "the request is sent only when it is awaited"]
 pub struct Gather<'a, M, T, F, R = Router<M>> {
     router: &'a R,
     question: F,

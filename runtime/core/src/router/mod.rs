@@ -115,7 +115,7 @@ const FEW: usize = 64;
 
 /// Builds a [`Router`] with other settings than the defaults.
 #[derive(Clone, Copy, Debug)]
-#[must_use = "it makes a router when it is built"]
+#[must_use = "a builder does nothing until `build` is called"]
 pub struct RouterBuilder {
     routing: Routing,
     ejection: Option<Ejection>,

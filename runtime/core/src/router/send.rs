@@ -248,7 +248,7 @@ pub struct Broadcast {
 /// Without a timeout or deadline it waits until there is an answer or until there can be none. A
 /// failed ask is not retried on another worker. Use
 /// [`is_safe_to_retry`](crate::RoutedAskError::is_safe_to_retry) to decide whether to retry it.
-#[must_use = "nothing is asked before it is awaited"]
+#[must_use = "the request is sent only when it is awaited"]
 pub struct RoutedAsk<'a, M, T, F, R = Router<M>> {
     router: &'a R,
     key: Option<u64>,

@@ -109,7 +109,9 @@ impl fmt::Display for SpawnError {
                 f,
                 "the system has no dispatcher {name:?}; give it one with SystemBuilder::dispatcher"
             ),
-            Self::NoThread { cause } => write!(f, "no thread for the actor: {cause}"),
+            Self::NoThread { cause } => {
+                write!(f, "failed to start a thread for the actor: {cause}")
+            }
         }
     }
 }

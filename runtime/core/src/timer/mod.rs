@@ -136,7 +136,7 @@ impl<A: Actor> Context<A> {
         missed: MissedTicks,
         message: impl FnMut() -> A::Msg + Send + 'static,
     ) -> Timer {
-        assert!(!period.is_zero(), "a period of zero has no ticks");
+        assert!(!period.is_zero(), "the period of a timer must not be zero");
         let period = period.max(STEP);
         let plan = Plan::Every {
             period,

@@ -133,8 +133,8 @@ impl fmt::Display for Overrun {
         let measure = match self.measure {
             Measure::Reported => "",
             Measure::Cancelled => "; cancelled",
-            Measure::GivenUp => "; given up",
-            Measure::NotGivenUp => "; not given up, too many are already",
+            Measure::GivenUp => "; abandoned",
+            Measure::NotGivenUp => "; not abandoned, because too many handlers already are",
         };
         write!(
             f,

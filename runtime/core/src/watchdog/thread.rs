@@ -134,7 +134,7 @@ impl Watchdog {
             for tracked in &mut all {
                 // An address may end just now, and what its user gave it be dropped here. The others are still to be watched.
                 if catch_unwind(AssertUnwindSafe(|| self.look(tracked, now))).is_err() {
-                    tracing::error!("a panic while the watchdog looked at an address");
+                    tracing::error!("a panic while the watchdog checked an address");
                 }
             }
         }

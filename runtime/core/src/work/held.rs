@@ -19,7 +19,7 @@ use super::{Inner, Item, pull::WorkerId};
 /// Call [`done`](Self::done) when the work is finished. If you drop it before, the worker counts as
 /// crashed. If the worker ends before the item was accessed, it returns to the head of the queue,
 /// and nothing is counted.
-#[must_use = "dropping it counts as a crash: say when it is done"]
+#[must_use = "dropping it counts as a crash: call `done` when the work is finished"]
 pub struct Work<T: Send + 'static> {
     /// `None`: it is settled.
     item: Option<Item<T>>,

@@ -132,7 +132,7 @@ struct Item<T> {
 }
 
 /// Builds a [`WorkQueue`] with other settings than the defaults.
-#[must_use = "it makes a queue when it is built"]
+#[must_use = "a builder does nothing until `build` is called"]
 pub struct WorkQueueBuilder<T> {
     capacity: usize,
     attempts: u32,
@@ -207,8 +207,8 @@ impl<T> PushError<T> {
 impl<T> fmt::Display for PushError<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::Full(_) => "the queue of work is full; the item was not queued",
-            Self::Closed(_) => "the queue of work is closed; the item was not queued",
+            Self::Full(_) => "the work queue is full; the item was not queued",
+            Self::Closed(_) => "the work queue is closed; the item was not queued",
         })
     }
 }

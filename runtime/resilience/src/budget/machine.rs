@@ -84,7 +84,7 @@ pub struct BudgetExhausted;
 
 impl fmt::Display for BudgetExhausted {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("the retry budget is exhausted: do not retry, hand the last error on")
+        f.write_str("the retry budget is exhausted: do not retry, return the last error")
     }
 }
 

@@ -76,14 +76,16 @@ impl fmt::Display for Full {
             Full::NoRoom { waiting } => {
                 write!(
                     f,
-                    "the bulkhead is full and {waiting} are waiting: not let in"
+                    "the bulkhead is full and {waiting} are waiting: the call was rejected"
                 )
             }
             Full::TooHeavy { weight, weight_max } => write!(
                 f,
-                "a weight of {weight} is above the bulkhead's {weight_max} and can never be let in: split it"
+                "a weight of {weight} is above the bulkhead's {weight_max} and can never be admitted: split it"
             ),
-            Full::TimedOut => f.write_str("the bulkhead stayed full for too long: not let in"),
+            Full::TimedOut => {
+                f.write_str("the bulkhead stayed full for too long: the call was rejected")
+            }
         }
     }
 }

@@ -163,7 +163,7 @@ impl Watch for Bulkhead {
 }
 
 /// A permit for one call. Dropping it admits the next caller in the queue.
-#[must_use = "dropping it gives the place back at once"]
+#[must_use = "dropping it releases the permit immediately"]
 #[derive(Debug)]
 pub struct Permit {
     bulkhead: Bulkhead,

@@ -115,9 +115,9 @@ impl Dependency {
 impl<E: fmt::Display> fmt::Display for NoAnswer<E> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (&self.error, self.maybe_handled) {
-            (Some(error), true) => write!(f, "{error}; it may have been handled all the same"),
+            (Some(error), true) => write!(f, "{error}; it may have been handled nevertheless"),
             (Some(error), false) => write!(f, "{error}; nothing was done"),
-            (None, true) => f.write_str("no answer in time; it may have been handled all the same"),
+            (None, true) => f.write_str("no answer in time; it may have been handled nevertheless"),
             (None, false) => f.write_str("not called, because it keeps failing"),
         }
     }

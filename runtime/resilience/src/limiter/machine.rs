@@ -256,7 +256,7 @@ impl WeakLimiter {
 ///
 /// Dropped without either, as by a cancelled future or after an error that says nothing about load,
 /// it only releases its slot.
-#[must_use = "dropping it ends the call's place in flight"]
+#[must_use = "dropping it releases the call's slot"]
 #[derive(Debug)]
 pub struct InFlight {
     limiter: Limiter,

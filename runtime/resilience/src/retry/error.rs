@@ -24,7 +24,7 @@ pub enum GiveUp {
 impl fmt::Display for GiveUp {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            GiveUp::Permanent => "the failure would repeat itself",
+            GiveUp::Permanent => "the failure is permanent",
             GiveUp::NotIdempotent => "it may have been handled and must not be repeated",
             GiveUp::AttemptsExhausted => "no attempts are left",
             GiveUp::Deadline => "no further attempt could begin before the deadline",

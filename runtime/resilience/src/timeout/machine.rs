@@ -72,7 +72,7 @@ pub struct DeadlineOver {
 impl fmt::Display for DeadlineOver {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self.begun {
-            false => "the deadline had passed: nothing was begun",
+            false => "the deadline had passed: the work was not started",
             true => "the deadline passed: the work was dropped, and may have had its effect",
         })
     }

@@ -140,7 +140,7 @@ pub(super) fn text_of(payload: &(dyn std::any::Any + Send)) -> String {
     } else if let Some(text) = payload.downcast_ref::<String>() {
         text.clone()
     } else {
-        "a panic whose payload is no text".to_owned()
+        "a panic whose payload is not a string".to_owned()
     }
 }
 

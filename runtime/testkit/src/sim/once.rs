@@ -50,12 +50,12 @@ impl fmt::Display for Failed {
             Self::TaskPanicked(text) => write!(f, "a task panicked: {text}"),
             Self::OutOfTime(time) => write!(
                 f,
-                "it did not end within {time:?} of its own time: it waits for something that never comes"
+                "it did not end within {time:?} of simulated time: it waits for something that never happens"
             ),
             Self::OutOfTurns(turns) => {
                 write!(
                     f,
-                    "it did not end within {turns} turns: something goes in circles"
+                    "it did not end within {turns} turns: a task may be in an endless loop"
                 )
             }
         }

@@ -146,7 +146,7 @@ fn report(run: &Run, replays: bool) -> String {
         ),
         false => write!(
             text,
-            "  it did not replay: a second run with TREEWARDEN_SEED={seed} went otherwise, so the test depends on \
+            "  it did not replay: a second run with TREEWARDEN_SEED={seed} behaved differently, so the test depends on \
              something beside its seed, such as a thread, the real clock or the order of a hash map"
         ),
     };

@@ -202,7 +202,7 @@ impl Reading<'_> {
                 }
             }
             (Ok(_), None) => Ok(()),
-            (Ok(_), Some(offset)) => Err(wrong(offset, "a frame is whole, and makes no sense")),
+            (Ok(_), Some(offset)) => Err(wrong(offset, "a frame is complete but malformed")),
             (Err(ScanError::Storage(error)), _) => Err(missing(kept.segment, error)),
             (Err(ScanError::Damaged { expected, .. }), _) => {
                 Err(wrong(expected.offset, "this is not what was written"))

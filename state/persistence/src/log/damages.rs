@@ -59,7 +59,7 @@ impl Shared {
             "The store is the Raft log of a cluster node. Check the disk, and restart the node \
              while the other nodes are healthy: it rebuilds its data if it needs the damaged part"
         } else {
-            "Make a backup now, and restore it: treewarden store check says more"
+            "Make a backup now, and restore it: treewarden store check shows the details"
         }
     }
 }

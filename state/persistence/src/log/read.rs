@@ -361,7 +361,7 @@ async fn read_whole(shared: &Shared, located: Located) -> Result<(u32, u32, Vec<
     let mut records = entry.records;
     let record = Record::take(&mut records).filter(|_| entry.sequence == located.sequence);
     let record = record
-        .ok_or_else(|| damaged(located.segment, located.offset, "a snapshot makes no sense"))?;
+        .ok_or_else(|| damaged(located.segment, located.offset, "a snapshot is malformed"))?;
     Ok((record.kind, record.version, record.payload.to_vec()))
 }
 

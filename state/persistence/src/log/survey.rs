@@ -474,7 +474,7 @@ impl Survey {
                 file = %file_of(number),
                 offset = end.expected.offset,
                 bytes = end.torn,
-                "dropped an append that was cut off by a crash, and had not been answered"
+                "dropped an append that was cut off by a crash, and had not been acknowledged"
             );
         }
         // Behind what is proven: the rest is written again elsewhere.

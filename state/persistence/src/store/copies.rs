@@ -155,7 +155,7 @@ impl Copies {
             false => alarm.poll(cx, deadline),
         })
         .await;
-        let attempt = "have an append on another machine before the store was closed";
+        let attempt = "replicate an append to a standby before the store was closed";
         let error = StorageError::new(StorageErrorKind::Failed, attempt);
         self.end(&AppendError::Unknown(error));
         self.durable.locked().take();

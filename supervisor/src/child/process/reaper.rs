@@ -55,7 +55,7 @@ impl Reaper {
             Ok(started) => *shell = Some(started),
             Err(error) => tracing::warn!(
                 %error,
-                "there is no reaper: should this process be killed, its children go on"
+                "there is no reaper: should this process be killed, its children keep running"
             ),
         }
     }
@@ -79,7 +79,7 @@ impl Reaper {
         {
             let line = format!("{what} {}\n", leader.as_raw());
             if let Err(error) = stdin.write_all(line.as_bytes()) {
-                tracing::warn!(%error, "the reaper has ended: should this process be killed, its children go on");
+                tracing::warn!(%error, "the reaper has ended: should this process be killed, its children keep running");
             }
         }
     }

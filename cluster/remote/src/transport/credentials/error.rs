@@ -23,7 +23,7 @@ pub enum Part {
 impl fmt::Display for Part {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::Authority => "certificate of an authority",
+            Self::Authority => "CA certificate",
             Self::Certificate => "certificate of a node",
             Self::Key => "private key",
         })
