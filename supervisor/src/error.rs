@@ -34,7 +34,7 @@ pub enum StartError {
     Child {
         /// The path of the child.
         path: Arc<str>,
-        /// Why.
+        /// The reason.
         reason: ExitReason,
     },
     /// The supervisor was told to end, or was killed, before all children had started.

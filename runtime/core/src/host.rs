@@ -93,14 +93,14 @@ pub enum Life {
     StartFailed {
         /// Which one.
         incarnation: u64,
-        /// Why.
+        /// The reason.
         reason: ExitReason,
     },
     /// It ended. Its state has been cleaned up and dropped.
     Exited {
         /// Which one.
         incarnation: u64,
-        /// Why.
+        /// The reason.
         reason: ExitReason,
         /// What is known of the message that was in the handler, if it ended there.
         suspect: Option<Suspect>,

@@ -124,7 +124,7 @@ pub struct Failed<R> {
     pub generation: u64,
     /// When, on the clock of `now`.
     pub at: Duration,
-    /// Why.
+    /// The reason.
     pub reason: R,
 }
 

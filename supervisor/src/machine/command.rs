@@ -33,7 +33,8 @@ pub(crate) enum TimerSubject {
 pub enum Mark {
     /// Another incarnation follows: messages may wait for it.
     Restarting,
-    /// None follows until somebody asks for one: messages are refused, those that wait go to the dead letters.
+    /// No incarnation follows until one is requested. New messages are refused, and queued ones
+    /// become dead letters.
     Stopped,
 }
 
@@ -360,7 +361,7 @@ pub enum Report<R> {
         id: Arc<str>,
         /// The incarnation.
         generation: u64,
-        /// Why.
+        /// The reason.
         reason: R,
     },
     /// A child ended by itself.
@@ -369,7 +370,7 @@ pub enum Report<R> {
         id: Arc<str>,
         /// The incarnation.
         generation: u64,
-        /// Why.
+        /// The reason.
         reason: R,
     },
     /// A child will be restarted after this delay, with the siblings that the strategy names.
@@ -402,7 +403,7 @@ pub enum Report<R> {
         id: Arc<str>,
         /// The incarnation that ends.
         generation: u64,
-        /// Why.
+        /// The reason.
         due: Due,
     },
     /// A child was stopped by the supervisor.

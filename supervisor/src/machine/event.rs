@@ -37,7 +37,7 @@ pub enum Event<H, R> {
         child: ChildKey,
         /// The incarnation, as in the command.
         generation: u64,
-        /// Why.
+        /// The reason.
         reason: R,
     },
     /// A child has ended, including its cleanup.
@@ -46,7 +46,7 @@ pub enum Event<H, R> {
         child: ChildKey,
         /// The incarnation that ended.
         generation: u64,
-        /// Why.
+        /// The reason.
         reason: R,
     },
     /// A timer that the machine had set is due.
@@ -74,8 +74,9 @@ pub enum Event<H, R> {
         /// How much memory it holds, in bytes, if that is known.
         memory: Option<u64>,
     },
-    /// Somebody asks something of the supervisor. Answered by a `Reply` with the same id, at once or later: while the
-    /// supervisor starts or stops a child, calls wait their turn, as they do in OTP.
+    /// An administration call to the supervisor. Answered by a `Reply` with the same id, at once or
+    /// later: while the supervisor starts or stops a child, calls wait their turn, as they do in
+    /// OTP.
     Call {
         /// The name of the call.
         call: CallId,

@@ -246,8 +246,9 @@ impl<H, R: Reason> Machine<H, R> {
         self.children.iter_in_start_order()
     }
 
-    /// The children in some slots of the table, whatever their order, each with a rank that rises in start order. A child never changes
-    /// its slot ([`ChildKey::index`]), so whoever goes through [all of them](Self::slot_count) in slices meets it once.
+    /// The children in some slots of the table, whatever their order, each with a rank that rises
+    /// in start order. A child never changes its slot ([`ChildKey::index`]), so a reader that
+    /// iterates over [all of them](Self::slot_count) in slices sees it once.
     pub fn children_in_slots(
         &self,
         slots: std::ops::Range<usize>,

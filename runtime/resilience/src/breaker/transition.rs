@@ -61,7 +61,7 @@ pub struct Transition {
     pub from: State,
     /// The state after.
     pub to: State,
-    /// Why.
+    /// The reason.
     pub cause: Cause,
     /// When.
     pub at: Instant,

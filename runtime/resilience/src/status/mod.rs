@@ -40,18 +40,18 @@ use std::time::{Duration, Instant};
 /// Which calls a policy admits, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Passage {
-    /// Whatever comes.
+    /// All calls are admitted.
     Free,
-    /// Some of what comes: it probes, or it is at its limit.
+    /// Some calls are admitted, because the policy is probing or at its limit.
     Limited,
-    /// Nothing.
+    /// No call is admitted.
     Blocked,
 }
 
 /// The value of one metric of a policy.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum MetricValue {
-    /// Rises and falls.
+    /// A value that can increase and decrease.
     Gauge(f64),
     /// A value that only increases, from the creation of the policy.
     Count(u64),
@@ -69,11 +69,11 @@ pub struct Status {
     pub kind: &'static str,
     /// Its state in words.
     pub state: &'static str,
-    /// What it lets pass.
+    /// Which calls it admits.
     pub passage: Passage,
     /// How long it has been in this state, if it knows.
     pub since: Option<Duration>,
-    /// Its numbers, by names in `snake_case`.
+    /// Its metrics, with names in `snake_case`.
     pub figures: Vec<(&'static str, MetricValue)>,
 }
 
