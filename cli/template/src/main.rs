@@ -1,5 +1,6 @@
-//! `my-service [--show] [FILE]`: serves until SIGTERM or Ctrl-C. FILE has settings, as `settings.toml`; variables of the environment count before it.
-//! `--show` prints all settings, and starts nothing.
+//! `my-service [--show] [FILE]`: serves until SIGTERM or Ctrl-C. FILE is a configuration file like
+//! `settings.toml`; environment variables override it. `--show` prints all settings, and starts
+//! nothing.
 
 use std::process::ExitCode;
 
@@ -23,7 +24,9 @@ async fn main() -> ExitCode {
             sources = sources.file(file);
         }
         if let Some(arg) = args.next() {
-            let text = format!("{arg:?} is too much: there is one file of settings");
+            let text = format!(
+                "{arg:?} is an unexpected argument: only one configuration file is allowed"
+            );
             return Err(Failure::permanent(text));
         }
         let config = sources.read()?;

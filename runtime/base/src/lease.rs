@@ -29,13 +29,14 @@ impl fmt::Display for Token {
     }
 }
 
-/// Why there is no lease.
+/// The reason why a lease request failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum LeaseError {
     /// Another owner holds the lease. Retry later.
     Held,
-    /// There was no answer, and the lease may have been granted. Ask again as the same owner: if it was, that gives the same token.
+    /// There was no response, and the lease may have been granted. Retry as the same owner, which
+    /// returns the same token in that case.
     Unknown {
         /// What happened.
         why: String,
@@ -50,18 +51,18 @@ pub enum LeaseError {
 impl fmt::Display for LeaseError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Held => f.write_str("somebody else has the lease"),
+            Self::Held => f.write_str("another owner holds the lease"),
             Self::Unknown { why } => {
                 write!(f, "it is not known whether the lease was granted: {why}")
             }
-            Self::Unavailable { why } => write!(f, "nobody could be asked for the lease: {why}"),
+            Self::Unavailable { why } => write!(f, "the lease provider is unavailable: {why}"),
         }
     }
 }
 
 impl std::error::Error for LeaseError {}
 
-/// An answer that is still to come.
+/// The future of a lease request.
 pub type LeaseFuture<'l, T> = Pin<Box<dyn Future<Output = Result<T, LeaseError>> + Send + 'l>>;
 
 /// Grants leases.

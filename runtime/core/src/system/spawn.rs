@@ -84,7 +84,7 @@ impl SpawnOptions {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum SpawnError {
-    /// Its name belongs to another.
+    /// Another actor has this name.
     NameTaken(NameTaken),
     /// Its mailbox weighs messages of another type.
     WeighsOtherMessages(WeighsOtherMessages),
@@ -93,9 +93,9 @@ pub enum SpawnError {
         /// The name.
         name: Arc<str>,
     },
-    /// The operating system gave no thread.
+    /// The operating system failed to create a thread.
     NoThread {
-        /// What it said.
+        /// The operating system's error.
         cause: Arc<str>,
     },
 }
@@ -109,7 +109,9 @@ impl fmt::Display for SpawnError {
                 f,
                 "the system has no dispatcher {name:?}; give it one with SystemBuilder::dispatcher"
             ),
-            Self::NoThread { cause } => write!(f, "no thread for the actor: {cause}"),
+            Self::NoThread { cause } => {
+                write!(f, "failed to start a thread for the actor: {cause}")
+            }
         }
     }
 }

@@ -50,7 +50,7 @@ pub(super) enum Entry {
     Waiting(Ticket),
 }
 
-/// The pool did not let the call in; nothing was taken.
+/// The reason why the bulkhead rejected a call. No permit was taken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Full {
@@ -61,12 +61,12 @@ pub enum Full {
     },
     /// The weight is above that of the whole pool: it would wait for ever. Split the call.
     TooHeavy {
-        /// What was asked for.
+        /// The requested weight.
         weight: u64,
-        /// What the pool has at most.
+        /// The maximum weight of the pool.
         weight_max: u64,
     },
-    /// Its turn did not come in time.
+    /// The call timed out in the queue.
     TimedOut,
 }
 
@@ -76,14 +76,16 @@ impl fmt::Display for Full {
             Full::NoRoom { waiting } => {
                 write!(
                     f,
-                    "the bulkhead is full and {waiting} are waiting: not let in"
+                    "the bulkhead is full and {waiting} are waiting: the call was rejected"
                 )
             }
             Full::TooHeavy { weight, weight_max } => write!(
                 f,
-                "a weight of {weight} is above the bulkhead's {weight_max} and can never be let in: split it"
+                "a weight of {weight} is above the bulkhead's {weight_max} and can never be admitted: split it"
             ),
-            Full::TimedOut => f.write_str("the bulkhead stayed full for too long: not let in"),
+            Full::TimedOut => {
+                f.write_str("the bulkhead stayed full for too long: the call was rejected")
+            }
         }
     }
 }
