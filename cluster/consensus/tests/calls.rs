@@ -202,3 +202,32 @@ async fn a_client_with_a_broken_link_to_the_leader_calls_through_a_follower() {
     let entry = until_some("a read", async || store.get("key").await.ok()).await;
     assert_eq!(*entry.unwrap().value, *b"value");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_a_waiting_candidate_on_a_voter_has_its_refusal_delayed() {
+    const DAY: Duration = Duration::from_secs(24 * 3600);
+    let scratch = temp_dir();
+    let parts = start(&scratch, &["a", "b", "c", "d"]).await;
+    let [first, second, client] = [0, 1, 3].map(|node| parts[node].consensus.candidacy());
+    let token = soon(first.acquire("job", "a", DAY)).await.unwrap();
+    let refused = Err(LeaseError::Held);
+    assert_eq!(soon(client.acquire("job", "d", DAY)).await, refused);
+
+    // A refusal is immediate until the candidate's replica has applied the grant.
+    let waiting = soon(async {
+        loop {
+            let mut request = second.acquire("job", "b", DAY);
+            match tokio::time::timeout(Duration::from_millis(500), &mut request).await {
+                Ok(result) => assert_eq!(result, refused),
+                Err(_) => break Some(request),
+            }
+        }
+    })
+    .await;
+    soon(first.release("job", "a", token)).await.unwrap();
+    // A slow request may reach the leader only after the release.
+    let woken = soon(waiting.unwrap()).await;
+    assert!(woken == refused || woken.is_ok(), "{woken:?}");
+    assert!(soon(second.acquire("job", "b", DAY)).await.unwrap() > token);
+    assert_eq!(soon(first.acquire("job", "a", DAY)).await, refused);
+}

@@ -263,8 +263,8 @@ fn stored_replicas(local: &LocalReplicas) -> Vec<(u16, u64)> {
     found
 }
 
-/// Opens what this node is to have, and gives up what others have. An error: the table was lost, or
-/// the log is damaged.
+/// Opens the replicas that are assigned to this node, and deletes those that have moved away. Fails
+/// if the assignment table was lost or the log is damaged.
 async fn adjust(shared: &Arc<Shared>, local: &LocalReplicas) -> Result<(), Stopped> {
     let table = shared.table.borrow().clone();
     let mut removed = Vec::new();
@@ -452,11 +452,16 @@ async fn write(
 /// Runs the planner whenever this node holds the lease for it.
 async fn plan(shared: Arc<Shared>) {
     let config = &shared.config;
-    let leases = config.consensus.leases();
     let name = format!("volumes/{}/planner", config.name);
     loop {
         let owner = format!("{}/{:x}", shared.node.id(), fresh_seed());
-        let held = hold(leases.clone(), name.clone(), owner, PLANNER_TTL).await;
+        let held = hold(
+            config.consensus.candidacy(),
+            name.clone(),
+            owner,
+            PLANNER_TTL,
+        )
+        .await;
         let begun = Instant::now();
         let mut planner = Planner::new(1, config.replicas, config.replace_after);
         let planning = async {

@@ -165,6 +165,7 @@ impl<R: AsyncRuntime> Core<R> {
         core.0.update_status();
         core.0.group.raft.run();
         drop(R::spawn(super::maintenance::run(Arc::downgrade(&core.0))));
+        drop(R::spawn(super::maintenance::beat(Arc::downgrade(&core.0))));
         Ok(core)
     }
 

@@ -1,5 +1,5 @@
-//! The background task of a voter. It expires leases, compacts the log, detects a hanging disk and
-//! publishes the status.
+//! The background tasks of a voter. They send heartbeats, expire leases, compact the log, detect a
+//! hanging disk and publish the status.
 
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
@@ -10,12 +10,22 @@ use openraft::{AsyncRuntime, ServerState};
 
 use super::core::Parts;
 use crate::raft::{Compaction, Leader, Proposal};
-use crate::state::Command;
+use crate::state::{Command, TTL_MIN};
 
 /// The poll interval while there are no leases to expire.
 const IDLE: Duration = Duration::from_millis(250);
-/// The longest poll interval while there are leases. It is below the shortest TTL.
-const BUSY: Duration = Duration::from_millis(50);
+/// The longest poll interval while there are leases. No new lease can expire sooner.
+const BUSY: Duration = TTL_MIN;
+
+/// Drives the heartbeats and the election timer.
+pub(super) async fn beat<R: AsyncRuntime>(parts: Weak<Parts<R>>) {
+    while let Some(parts) = parts.upgrade().filter(|parts| !parts.is_stopped()) {
+        parts.group.beat().await;
+        let interval = parts.timing().heartbeat;
+        drop(parts);
+        R::sleep(interval).await;
+    }
+}
 
 pub(super) async fn run<R: AsyncRuntime>(parts: Weak<Parts<R>>) {
     let Some(mut metrics) = parts
@@ -114,8 +124,7 @@ impl DiskWatch {
                 ),
                 false => tracing::info!("the disk of this voter responds again"),
             }
-            parts.group.raft.runtime_config().heartbeat(!hangs);
-            parts.group.raft.runtime_config().elect(!hangs);
+            parts.group.allow_leading(!hangs);
         }
     }
 }

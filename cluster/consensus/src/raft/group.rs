@@ -76,6 +76,7 @@ pub struct Group<R: AsyncRuntime> {
     has_heard_leader: AtomicBool,
     /// Whether openraft's own timer runs.
     is_ticking: AtomicBool,
+    may_lead: AtomicBool,
 }
 
 impl<R: AsyncRuntime> Group<R> {
@@ -99,6 +100,7 @@ impl<R: AsyncRuntime> Group<R> {
                 batches: Batches::default(),
                 has_heard_leader: AtomicBool::new(false),
                 is_ticking: AtomicBool::new(true),
+                may_lead: AtomicBool::new(true),
             })
         })
     }
@@ -220,7 +222,7 @@ impl<R: AsyncRuntime> Group<R> {
     }
 
     /// Sends the heartbeats of a leader, and runs openraft's timer only while an election may be
-    /// needed. An owner that calls this must call it once in every heartbeat interval.
+    /// needed. The owner must call it once in every heartbeat interval.
     ///
     /// That timer wakes each member five times per interval. It is started at most two intervals
     /// after the leader's last request, which is before the shortest election timeout ends.
@@ -236,10 +238,17 @@ impl<R: AsyncRuntime> Group<R> {
         if self.is_ticking.swap(ticks, Ordering::Relaxed) != ticks {
             self.raft.runtime_config().tick(ticks);
         }
-        if leads {
+        if leads && self.may_lead.load(Ordering::Relaxed) {
             // An error means that the member has stopped, which `failure` reports.
             let _ = self.raft.trigger().heartbeat().await;
         }
+    }
+
+    /// Sets whether this member campaigns and sends heartbeats.
+    pub(crate) fn allow_leading(&self, is_allowed: bool) {
+        self.may_lead.store(is_allowed, Ordering::Relaxed);
+        self.raft.runtime_config().heartbeat(is_allowed);
+        self.raft.runtime_config().elect(is_allowed);
     }
 
     /// Requests a snapshot or a purge if the log has outgrown its bounds. Call it periodically.

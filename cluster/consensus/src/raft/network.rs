@@ -70,9 +70,12 @@ pub trait Transport: Send + Sync + 'static {
     ) -> BoxFuture<'_, Result<Vote, PeerError>>;
 }
 
-/// Encodes a request or a response.
+/// Encodes a request, a response or a log record.
 pub fn encode<T: Serialize>(message: &T) -> Vec<u8> {
-    postcard::to_extend(message, Vec::new()).expect("Raft messages can be encoded")
+    // Measuring first is cheaper than growing the buffer.
+    postcard::serialize_with_flavor(message, postcard::ser_flavors::Size::default())
+        .and_then(|size| postcard::to_extend(message, Vec::with_capacity(size)))
+        .expect("Raft messages can be encoded")
 }
 
 pub(super) struct Network {

@@ -12,6 +12,7 @@ use treewarden_cluster::Node;
 use treewarden_cluster::node::VotersError;
 use treewarden_supervisor::{Child, Restart};
 
+use super::candidacy::Candidacy;
 use super::client::Client;
 use super::config::ConsensusConfig;
 use super::error::ConsensusError;
@@ -131,6 +132,13 @@ impl Consensus {
     /// Returns the store as a lease provider. Its fencing tokens always increase.
     pub fn leases(&self) -> Arc<dyn Lease> {
         Arc::new(Leases(self.clone()))
+    }
+
+    /// Returns a lease provider for one call of `hold`. Until its first grant, it delays a refusal
+    /// while this node's voter shows the lease as held, for at most a third of the TTL.
+    #[doc(hidden)]
+    pub fn candidacy(&self) -> Arc<dyn Lease> {
+        Arc::new(Candidacy::new(self.clone()))
     }
 
     /// Returns whether the configuration lists this node as a voter.

@@ -4,6 +4,7 @@
 //! - A client has no task. The tasks of a voter end with its child.
 
 mod bootstrap;
+mod candidacy;
 mod client;
 mod commands;
 mod config;

@@ -59,8 +59,12 @@ pub(crate) async fn run(shared: Arc<Shared>, stop: impl Future<Output = ()>) {
     loop {
         let name = format!("sharding/{}/planner", config.name);
         let holder = unique_holder(&state.node.id());
+        let leases = match &config.raft_key {
+            Some(key) => key.consensus.candidacy(),
+            None => config.leases.clone(),
+        };
         let held = tokio::select! {
-            held = hold(config.leases.clone(), name.clone(), holder.clone(), ttl) => held,
+            held = hold(leases, name.clone(), holder.clone(), ttl) => held,
             () = &mut stop => return,
         };
         let mut lease = ReleaseOnDrop(None);
