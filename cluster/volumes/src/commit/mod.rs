@@ -25,6 +25,10 @@ use crate::shared::Shared;
 
 /// How long the next round waits for the batches of the previous one.
 const ROUND_MAX: Duration = Duration::from_millis(5);
+/// How often the task yields to [gather] a round, at most.
+const YIELDS_MAX: usize = 10;
+/// Gathering ends after this many consecutive yields without a new write.
+const EMPTY_YIELDS_MAX: usize = 3;
 /// A write whose timeout is at most this far away when its batch fails is not sent again.
 const RETRY_MIN: Duration = Duration::from_secs(1);
 
@@ -73,6 +77,8 @@ async fn run(shared: Weak<Shared>, mut writes: mpsc::UnboundedReceiver<Write>) {
     let mut in_flight = FuturesUnordered::new();
     let mut overdue = pin!(sleep(ROUND_MAX));
     let mut arrived: Vec<Write> = Vec::new();
+    // Whether the latest round had more than one write.
+    let mut is_shared = false;
     loop {
         tokio::select! {
             biased;
@@ -89,8 +95,14 @@ async fn run(shared: Weak<Shared>, mut writes: mpsc::UnboundedReceiver<Write>) {
         if rounds.is_running() {
             continue;
         }
+        if is_shared {
+            gather(|| writes.len()).await;
+        }
         while let Ok(write) = writes.try_recv() {
             arrived.push(write);
+        }
+        if !arrived.is_empty() {
+            is_shared = arrived.len() > 1;
         }
         let now = Instant::now();
         for mut write in arrived.drain(..) {
@@ -106,6 +118,20 @@ async fn run(shared: Weak<Shared>, mut writes: mpsc::UnboundedReceiver<Write>) {
             in_flight.push(async move { (volume, send(&shared, volume, batch).await) });
         }
         overdue.as_mut().reset(now + ROUND_MAX);
+    }
+}
+
+/// Lets other tasks run while that increases `queued`. Writes that are still in a socket, a mailbox
+/// or a store's queue then join the next round. An idle runtime resumes this task immediately.
+async fn gather(queued: impl Fn() -> usize) {
+    let (until, mut empty) = (Instant::now() + ROUND_MAX, 0);
+    for _ in 0..YIELDS_MAX {
+        let before = queued();
+        tokio::task::yield_now().await;
+        empty = if queued() > before { 0 } else { empty + 1 };
+        if empty == EMPTY_YIELDS_MAX || Instant::now() >= until {
+            return;
+        }
     }
 }
 
@@ -144,6 +170,33 @@ fn reply(batch: Vec<Write>, served: Result<Served, CallError>, until: Instant) -
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Returns how many writes are gathered from a task that queues one in each of its turns.
+    async fn gathered(offered: usize) -> usize {
+        let (queue, writes) = mpsc::unbounded_channel();
+        let offering = async {
+            for _ in 0..offered {
+                queue.send(()).unwrap();
+                tokio::task::yield_now().await;
+            }
+            std::future::pending().await
+        };
+        tokio::select! {
+            biased;
+            () = gather(|| writes.len()) => {}
+            () = offering => {}
+        }
+        writes.len()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn gathering_is_bounded_and_waits_for_no_timer() {
+        let started = Instant::now();
+        assert_eq!(gathered(0).await, 0);
+        assert_eq!(gathered(6).await, 6);
+        assert_eq!(gathered(1000).await, YIELDS_MAX);
+        assert_eq!(started.elapsed(), Duration::ZERO);
+    }
 
     #[test]
     fn a_write_does_not_time_out_with_an_older_one_in_its_batch() {

@@ -229,7 +229,7 @@ impl Disk {
     ///
     /// After a truncation, the caller must make its [note](Self::cut_note) durable before the next
     /// flush.
-    pub(crate) fn perform(&mut self, effect: &Effect) -> Result<(), StorageError> {
+    pub(crate) fn perform(&mut self, effect: &Effect<'_>) -> Result<(), StorageError> {
         match *effect {
             Effect::Create(id) => {
                 if !self.files.contains_key(&id) {
@@ -240,11 +240,7 @@ impl Disk {
                 }
                 Ok(())
             }
-            Effect::Write {
-                id,
-                offset,
-                ref bytes,
-            } => {
+            Effect::Write { id, offset, bytes } => {
                 let file = self.files.get_mut(&id).ok_or_else(|| unknown(id))?;
                 file.append(offset, bytes)?;
                 self.unflushed.insert(id);

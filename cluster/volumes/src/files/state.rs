@@ -101,12 +101,12 @@ pub(crate) enum Outcome {
 
 /// A change to the file contents that follows from a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Effect {
+pub(crate) enum Effect<'c> {
     Create(u64),
     Write {
         id: u64,
         offset: u64,
-        bytes: SharedBytes,
+        bytes: &'c [u8],
     },
     /// Truncates a file. The next write drops the bytes beyond this length.
     Cut {
@@ -146,7 +146,7 @@ pub(crate) struct FileState {
 
 impl State {
     /// Applies a command, and returns its effects on the file contents.
-    pub(crate) fn apply(&mut self, command: &Command) -> (Outcome, Vec<Effect>) {
+    pub(crate) fn apply<'c>(&mut self, command: &'c Command) -> (Outcome, Vec<Effect<'c>>) {
         match command {
             Command::Claim { folder, floor } => {
                 let found = self.folders.entry(folder.clone()).or_default();
@@ -254,12 +254,16 @@ impl State {
     }
 }
 
-fn refused(why: &str) -> (Outcome, Vec<Effect>) {
+fn refused(why: &str) -> (Outcome, Vec<Effect<'static>>) {
     (Outcome::Refused(why.to_owned()), Vec::new())
 }
 
 impl Folder {
-    fn change(&mut self, change: &Change, last_id: &mut u64) -> Result<Option<Effect>, String> {
+    fn change<'c>(
+        &mut self,
+        change: &'c Change,
+        last_id: &mut u64,
+    ) -> Result<Option<Effect<'c>>, String> {
         let missing = |file: &str| format!("the file {file} does not exist");
         match change {
             Change::Create { file } => {
@@ -290,7 +294,7 @@ impl Folder {
                 Ok(Some(Effect::Write {
                     id: found.id,
                     offset: *offset,
-                    bytes: bytes.clone(),
+                    bytes,
                 }))
             }
             Change::Cut { file, length } => {

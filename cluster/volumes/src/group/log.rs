@@ -190,8 +190,7 @@ impl LogWriter for Log {
 impl Inner {
     /// Queues an event.
     fn write(&mut self, record: &Record, done: Done) {
-        let payload = postcard::to_allocvec(record).expect("what is kept can be written");
-        self.write_encoded(payload, done);
+        self.write_encoded(raft::encode(record), done);
     }
 
     fn write_encoded(&mut self, payload: Vec<u8>, done: Done) {

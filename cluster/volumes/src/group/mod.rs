@@ -411,7 +411,7 @@ impl<R: AsyncRuntime> Replica<R> {
         let is_decided = |metrics: &RaftMetrics<Types<R>>| {
             metrics.replication.is_none() || have_everything(metrics)
         };
-        let metrics = raft.wait(None).metrics(is_decided, "new copies").await?;
+        let metrics = raft.wait(None).metrics(is_decided, "new replicas").await?;
         if have_everything(&metrics) {
             raft.change_membership(ids, false).await?;
         }
