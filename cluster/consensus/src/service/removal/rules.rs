@@ -71,7 +71,10 @@ impl Voters {
         let mut text = format!(
             "{old} has no voter, replica or range; make sure that its process stays stopped"
         );
-        if voters != configured.iter().collect() {
+        if voters.len() == VOTERS_MIN + 1 {
+            text += ", and remove another voter before you change the files of the other nodes, \
+                     because a node does not start with a list of four voters";
+        } else if voters != configured.iter().collect() {
             let voters = Vec::from_iter(voters);
             text += &format!(", and set voters = {voters:?} in the files of all other nodes");
         }
@@ -131,6 +134,16 @@ mod tests {
                 .unwrap_err()
                 .ends_with("one of a, b")
         );
+    }
+
+    #[test]
+    fn summary_does_not_suggest_a_list_that_nodes_reject() {
+        let configured = ["a", "b", "c", "d", "e"].map(String::from);
+        let text = voters("abcde").summary(&removal("e", None), &configured);
+        assert!(text.contains("remove another voter"), "{text}");
+        assert!(!text.contains("voters ="), "{text}");
+        let text = voters("abcd").summary(&removal("d", None), &configured);
+        assert!(text.contains(r#"voters = ["a", "b", "c"]"#), "{text}");
     }
 
     #[test]
