@@ -54,7 +54,7 @@ impl fmt::Display for TreeEvent {
             Report::Renewing { due, .. } => write!(f, "is recycled: {due}"),
             Report::Stopped { .. } => f.write_str("stopped"),
             Report::StoppedBadly { reason, .. } => {
-                write!(f, "was stopped, but ended otherwise: {reason}")
+                write!(f, "was stopped, but exited abnormally: {reason}")
             }
             Report::Stalled {
                 waited,
@@ -143,7 +143,7 @@ impl fmt::Display for ShutdownReport {
             }
         }
         for (path, reason) in &self.ended_badly {
-            write!(f, "\n{path} ended otherwise: {reason}")?;
+            write!(f, "\n{path} exited abnormally: {reason}")?;
         }
         for (path, exceeded) in &self.gave_up {
             write!(f, "\n{path} was restarted too often: {exceeded}")?;

@@ -40,7 +40,7 @@ async fn the_log_has_a_line_for_each_with_the_path_and_a_level_that_says_whether
             "INFO /app/sub/a started, incarnation 2",
             "INFO /app/sub started, incarnation 2",
             "WARN /app/slow did not stop within 1s; killed",
-            "WARN /app/slow was stopped, but ended otherwise: killed",
+            "WARN /app/slow was stopped, but exited abnormally: killed",
         ]
     );
 }

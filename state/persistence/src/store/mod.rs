@@ -291,7 +291,7 @@ impl Store {
         self.inner.counters.refused.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Whether it takes no appends any more, because it was closed.
+    /// Returns whether the store has been closed, and so rejects appends.
     #[doc(hidden)]
     #[must_use]
     pub fn is_closed(&self) -> bool {

@@ -75,7 +75,7 @@ impl Group {
         }
         self.kill();
         let killed: Vec<_> = self.left.iter().map(Member::to_string).collect();
-        tracing::warn!(path = %self.path, ?killed, "what was left of the process group did not end in its time, and was killed");
+        tracing::warn!(path = %self.path, ?killed, "the remaining processes of the group did not exit in time, and were killed");
         killed
     }
 

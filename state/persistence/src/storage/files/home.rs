@@ -91,7 +91,7 @@ impl Home {
             (Residence::Twin, Some(record)) => {
                 let attempt = format!(
                     "write to {}, which is a copy of {}; that store is running, and both would do the same work. For a second store, make a backup and \
-                     restore it: treewarden store restore. To go on here, stop the other one",
+                     restore it: treewarden store restore. To use this copy, stop the other one",
                     directory.display(),
                     record.directory.display()
                 );

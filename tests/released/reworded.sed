@@ -1,0 +1,18 @@
+# Messages that have been reworded since a release. `.ci/released-programs` replaces them in the
+# release's tests, so that those tests still check everything else.
+s/all stayed well, but nobody felt"/the steady state held, but nothing was affected by"/
+s/"nothing was broken"/"no fault was injected"/
+s/"No weak place was found/"No audit findings/
+s/"One weak place"/"One audit finding"/
+s/"nothing is answered at the seeds"/"the seeds do not respond"/
+s/"it is not known where the node is"/"the address of the node is unknown"/
+s/"no certificate of an authority"/"no CA certificate"/
+s/"felt \([01]\) times"/"had an effect \1 times"/
+s/"somebody has ended it; felt "/"it was ended on request; had an effect "/
+s/"its time was over"/"it has expired"/
+s/"nobody has renewed it"/"it was not renewed"/
+s/"Its siblings go on"/"Its siblings keep running"/
+s/"in a circle"/"in a cycle"/
+s/restarted when database is there"/restarted when database is available"/
+s/cache begins anew: /cache is recycled: /
+s/was stopped, but ended otherwise/was stopped, but exited abnormally/
