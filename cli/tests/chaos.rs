@@ -253,7 +253,7 @@ fn a_paused_process_stands_still_and_goes_on_by_itself() {
         .output();
     let (text, code) = said(&started.expect("it starts"));
     assert!(
-        text.contains("stands still for 5 s") && code == Some(0),
+        text.contains("this process for 5 s") && code == Some(0),
         "{text}"
     );
     until("it stands still", || state(&node) == "T");

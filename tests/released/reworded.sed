@@ -16,3 +16,5 @@ s/"in a circle"/"in a cycle"/
 s/restarted when database is there"/restarted when database is available"/
 s/cache begins anew: /cache is recycled: /
 s/was stopped, but ended otherwise/was stopped, but exited abnormally/
+s/"for: say how long"/"for: set its duration"/
+s/"stands still for 5 s"/"this process for 5 s"/

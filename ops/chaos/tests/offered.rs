@@ -43,7 +43,7 @@ async fn a_person_starts_a_fault_and_ends_all_with_one_command() {
     assert_eq!(act(system, "stop", "").await, Ok("ended 1".into()));
     assert_eq!(figure(system, "faults_active", "hang"), 0.0);
     let wrong = act(system, "start", "hang path=/app/mail").await;
-    assert!(wrong.is_err_and(|why| why.contains("for: say how long")));
+    assert!(wrong.is_err_and(|why| why.contains("for: set its duration")));
 }
 
 /// The real time: nobody says for five seconds that the experiment is still there.
