@@ -11,7 +11,7 @@ use std::ops::RangeInclusive;
 ///
 /// let error = BackoffConfig::default().factor(0.5).build().unwrap_err();
 /// assert_eq!((error.policy, error.field), ("backoff", "factor"));
-/// assert_eq!(error.to_string(), "backoff: factor is 0.5, but must lie between 1.0 and 100.0; nothing was built");
+/// assert_eq!(error.to_string(), "backoff: factor is 0.5, but must be between 1.0 and 100.0; nothing was built");
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
