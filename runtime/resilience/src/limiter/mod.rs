@@ -6,8 +6,8 @@
 //! Algorithms" (1989), as in TCP. Both are judged once for each window of calls, not for each call.
 //!
 //! **Why in flight, and not a rate.** By Little's law calls in flight are rate times latency: when
-//! the service slows down, a limit in flight automatically admits fewer calls; a rate limit goes on
-//! at full speed.
+//! the service slows down, a limit in flight automatically admits fewer calls; a rate limit keeps
+//! admitting them at the same rate.
 //!
 //! **Cancelled calls** release their slots and are not measured. If all calls are cancelled, a
 //! gradient cannot measure its baseline: it gives up after the time between two measurements, and
