@@ -23,6 +23,7 @@ use tokio::{
     time::{sleep, timeout},
 };
 use treewarden_runtime::ActorRef;
+use treewarden_runtime::plumbing::erased;
 
 use super::{
     TARGET_BYTES_MAX,
@@ -475,7 +476,7 @@ impl Shared {
     fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         let mut tasks = self.tasks.locked();
         while tasks.try_join_next().is_some() {}
-        tasks.spawn_on(task, &self.runtime);
+        tasks.spawn_on(erased(task), &self.runtime);
     }
 
     /// Tells everything to end.

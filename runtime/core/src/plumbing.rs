@@ -20,6 +20,15 @@ pub use crate::{
     task_scheduler::{Task, TaskScheduler},
 };
 
+/// Erases the type of a task that generic code spawns outside its hot path.
+///
+/// Tokio compiles about a hundred functions for each type of task. Erased tasks share them.
+pub fn erased<T>(
+    task: impl Future<Output = T> + Send + 'static,
+) -> std::pin::Pin<Box<dyn Future<Output = T> + Send>> {
+    Box::pin(task)
+}
+
 #[cfg(feature = "wire")]
 pub use crate::wire;
 

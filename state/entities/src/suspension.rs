@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use tokio::runtime::Handle;
 use treewarden_runtime::ActorRef;
+use treewarden_runtime::plumbing::erased;
 
 use crate::handle::Entities;
 use crate::host::{Control, HostMessage};
@@ -66,8 +67,9 @@ impl<K: Key, M: Send + 'static> Drop for Suspension<K, M> {
             let resume = Control::Resume(key::hash(&key), key, self.id, None);
             let host = self.host.clone();
             // A host that has stopped has no suspensions.
-            self.runtime
-                .spawn(async move { host.tell(HostMessage::control(resume)).await.is_ok() });
+            self.runtime.spawn(erased(async move {
+                host.tell(HostMessage::control(resume)).await.is_ok()
+            }));
         }
     }
 }

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use tokio::runtime::{Builder, Runtime};
 use treewarden_cluster::Node;
+use treewarden_runtime::plumbing::erased;
 use treewarden_runtime::{Failure, System};
 use treewarden_sharding::{Sharding, Stores};
 use treewarden_supervisor::{Supervisor, Tree};
@@ -94,12 +95,12 @@ impl<T: Send + 'static> Running<T> {
     /// Hands the ranges to other nodes, closes the stores, and leaves the cluster.
     pub(super) async fn stop(self) {
         let (tree, node) = (self.parts.tree.clone(), self.parts.node.clone());
-        let stopping = self.runtime.handle().spawn(async move {
+        let stopping = self.runtime.handle().spawn(erased(async move {
             tree.shutdown().await;
             if let Some(node) = node {
                 node.shutdown().await;
             }
-        });
+        }));
         stopping.await.expect("a shutdown does not panic");
     }
 }

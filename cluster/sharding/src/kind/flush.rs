@@ -13,10 +13,12 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use futures_util::future::join_all;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::membership::NodeName;
 use treewarden_cluster::remote::{RemoteAskError, RemoteMessage};
+use treewarden_runtime::plumbing::erased;
 use treewarden_runtime::{AskError, MessageContext};
 
 use super::queue::RouteState;
@@ -107,11 +109,11 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             return;
         }
         let kind = self.myself();
-        runtime.spawn(async move {
+        runtime.spawn(erased(async move {
             kind.flush_range(range, &[], &kind.state.name).await;
             let is_flushing = &kind.queue(range).is_flushing;
             is_flushing.store(false, Ordering::Relaxed);
-        });
+        }));
     }
 
     /// Flushes all ranges whose messages went to `node`, which is about to leave.
@@ -131,6 +133,6 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 }
             }
         });
-        join_all(flushes).await;
+        join_all(flushes.map(FutureExt::boxed)).await;
     }
 }

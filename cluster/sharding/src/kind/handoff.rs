@@ -15,6 +15,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use futures_util::future::join_all;
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::backoff::grown;
@@ -23,6 +24,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::{RemoteMessage, RemoteRef};
 use treewarden_entities::ShardId;
 use treewarden_runtime::MessageContext;
+use treewarden_runtime::plumbing::erased;
 
 use super::versions::Relation;
 use super::wire::{Command, HandedOver, HandoffMsg, HandoffSummary, IngressMsg};
@@ -52,14 +54,14 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             let kind = self.myself();
             match order {
                 holdings::Order::Take { range, token } => {
-                    let take = tokio::spawn(async move { kind.take(range, token).await });
+                    let take = tokio::spawn(erased(async move { kind.take(range, token).await }));
                     taking.insert(range, take);
                 }
                 holdings::Order::Close { range } => {
-                    tokio::spawn(async move {
+                    tokio::spawn(erased(async move {
                         kind.close(range).await;
                         kind.closed(range);
-                    });
+                    }));
                 }
             }
         }
@@ -277,7 +279,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             join_all(
                 range
                     .shards()
-                    .map(|shard| self.shards().close(shard, deadline)),
+                    .map(|shard| self.shards().close(shard, deadline).boxed()),
             )
         };
         close_all().await;

@@ -20,7 +20,7 @@ use treewarden_cluster::remote::endpoint::{Endpoint, Entrance, Offered};
 use treewarden_cluster::remote::{OpenRefusal, RemoteMessage};
 use treewarden_entities::ShardId;
 use treewarden_entities::internal::NotTaken;
-use treewarden_runtime::plumbing::guest;
+use treewarden_runtime::plumbing::{erased, guest};
 use treewarden_runtime::{AskError, DeadLetterReason, Failure, MessageContext};
 
 use super::wire::{Command, Foreign, HandoffMsg, INGRESS_FLAG, IngressMsg, handoff_of};
@@ -171,14 +171,14 @@ impl<K: RemoteKey, M: RemoteMessage> Ingress<K, M> {
     #[inline(never)]
     fn start_task(&self) {
         let ingress = self.myself.upgrade().expect("the caller has a reference");
-        self.exposure.runtime.spawn(async move {
+        self.exposure.runtime.spawn(erased(async move {
             let mut withdrawn = ingress.exposure.is_withdrawn.subscribe();
             tokio::select! {
                 biased;
                 () = ingress.handle_queue() => {}
                 _ = withdrawn.wait_for(|is_withdrawn| *is_withdrawn) => {}
             }
-        });
+        }));
     }
 
     async fn handle_queue(&self) {
@@ -241,7 +241,7 @@ impl<K: RemoteKey, M: RemoteMessage> Ingress<K, M> {
                     let own = exposure.kind.hand_over(range, token, &asker);
                     join(own, join_all(others)).await.0
                 };
-                if let Ok(handed_over) = tokio::spawn(handoff).await {
+                if let Ok(handed_over) = tokio::spawn(erased(handoff)).await {
                     reply.send(handed_over);
                 }
             }

@@ -22,6 +22,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::RemoteMessage;
 use treewarden_entities::ShardId;
 use treewarden_entities::internal::{KeyHash, NotTaken, Undelivered};
+use treewarden_runtime::plumbing::erased;
 use treewarden_runtime::plumbing::guest;
 use treewarden_runtime::{DeadLetterReason, TellError};
 
@@ -146,7 +147,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 let is_first = parking.park(hash, envelope);
                 drop(parking);
                 if is_first {
-                    tokio::spawn(self.myself().serve_queue(range, hash));
+                    tokio::spawn(erased(self.myself().serve_queue(range, hash)));
                 }
                 return None;
             }

@@ -15,6 +15,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::{RemoteMessage, RemoteRef, RemoteTellError};
 use treewarden_entities::ShardId;
 use treewarden_entities::internal::{RemoteShards, Session, Telling, Undelivered};
+use treewarden_runtime::plumbing::erased;
 use treewarden_runtime::{MessageContext, TellError};
 
 use super::queue::{Outbound, RouteState, SendQueue, Target, returned};
@@ -433,7 +434,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             return;
         }
         let kind: Arc<Self> = self.myself();
-        tokio::spawn(async move {
+        tokio::spawn(erased(async move {
             let deadline = Instant::now() + kind.state.config.delivery_timeout;
             while Instant::now() < deadline {
                 let mut news = kind.news.subscribe();
@@ -447,7 +448,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             let lost = std::mem::take(&mut kind.queue(range).pending().messages).len() as u64;
             kind.counts.lost.fetch_add(lost, Ordering::Relaxed);
             tracing::warn!(kind = kind.name(), %range, lost, "dropped accepted messages, because no node took over their range in time");
-        });
+        }));
     }
 
     pub(super) fn queue(&self, range: Range) -> &SendQueue<K, M> {

@@ -11,6 +11,7 @@ use std::{
 use tokio::{runtime::Handle, sync::oneshot};
 
 use super::{Cell, order};
+use crate::plumbing::erased;
 
 /// A thread with the path of an address as its name. A NUL, which no such name may have, is left out.
 pub fn thread_of(path: &str) -> std::thread::Builder {
@@ -25,7 +26,7 @@ pub(crate) fn serve<M: Send + 'static>(
 ) {
     let (over, is_over) = oneshot::channel();
     let guard = RuntimeGuard(Arc::downgrade(cell));
-    runtime.spawn(guard.hold(is_over));
+    runtime.spawn(erased(guard.hold(is_over)));
     runtime.block_on(host);
     let _: Result<(), ()> = over.send(());
 }

@@ -14,14 +14,15 @@
 //! * A queue that empties is forgotten with what it had left to spend, so that idleness earns nothing.
 //! * Messages in reserved slots have a queue of their own, which is served first.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 
 use super::discipline::{Dequeued, Weighed};
+use super::id_map::IdMap;
 
 /// See the [module](self).
 pub(super) struct FairQueue<T> {
     reserved: VecDeque<T>,
-    queues: BTreeMap<u64, KeyQueue<T>>,
+    queues: IdMap<KeyQueue<T>>,
     /// Keys of the queues, in the order of their turns.
     round: VecDeque<u64>,
     /// Whether the first of the round has had its quantum.
@@ -53,7 +54,7 @@ impl<T> FairQueue<T> {
     pub(super) fn new(weight_bytes_max: Option<usize>) -> Self {
         Self {
             reserved: VecDeque::new(),
-            queues: BTreeMap::new(),
+            queues: IdMap::new(),
             round: VecDeque::new(),
             turn_has_begun: false,
             by_cost: BTreeSet::new(),
@@ -70,7 +71,7 @@ impl<T> FairQueue<T> {
     pub(super) fn push(&mut self, message: Weighed<T>, key: u64) {
         let (cost, weight_bytes) = (cost_of(&message), message.weight_bytes);
         let round = &mut self.round;
-        let queue = self.queues.entry(key).or_insert_with(|| {
+        let queue = self.queues.get_or_insert_with(key, || {
             round.push_back(key);
             KeyQueue {
                 waiting: VecDeque::new(),
@@ -94,7 +95,7 @@ impl<T> FairQueue<T> {
 
     /// How many messages, of what weight, wait under other keys than this one.
     pub(super) fn all_but(&self, key: u64) -> (usize, usize) {
-        let own = self.queues.get(&key);
+        let own = self.queues.get(key);
         let own = own.map_or((0, 0), |queue| (queue.waiting.len(), queue.weight_bytes));
         (self.len - own.0, self.weight_bytes - own.1)
     }
@@ -102,7 +103,7 @@ impl<T> FairQueue<T> {
     /// Whether others give way to a newcomer with this key and cost: its own queue would still not be the longest.
     pub(super) fn yields_to(&self, key: u64, cost: usize) -> bool {
         let longest = self.by_cost.last().map_or(0, |&(cost, _)| cost);
-        let own = self.queues.get(&key).map_or(0, |queue| queue.cost);
+        let own = self.queues.get(key).map_or(0, |queue| queue.cost);
         own.saturating_add(cost) < longest
     }
 
@@ -121,7 +122,7 @@ impl<T> FairQueue<T> {
         }
         loop {
             let key = *self.round.front()?;
-            let queue = self.queues.get_mut(&key)?;
+            let queue = self.queues.get_mut(key)?;
             if !self.turn_has_begun {
                 self.turn_has_begun = true;
                 queue.left_to_spend += self.quantum;
@@ -142,7 +143,7 @@ impl<T> FairQueue<T> {
         key: u64,
         end: impl FnOnce(&mut VecDeque<Weighed<T>>) -> Option<Weighed<T>>,
     ) -> Option<Weighed<T>> {
-        let queue = self.queues.get_mut(&key)?;
+        let queue = self.queues.get_mut(key)?;
         let message = end(&mut queue.waiting)?;
         self.len -= 1;
         self.weight_bytes -= message.weight_bytes;
@@ -150,7 +151,7 @@ impl<T> FairQueue<T> {
         queue.cost -= cost_of(&message);
         queue.weight_bytes -= message.weight_bytes;
         if queue.waiting.is_empty() {
-            self.queues.remove(&key);
+            self.queues.remove(key);
             // Mostly the first of the round; where it is not, its queue was displaced, which is rare and long already.
             if let Some(index) = self.round.iter().position(|&other| other == key) {
                 self.round.remove(index);
@@ -164,6 +165,7 @@ impl<T> FairQueue<T> {
 
     pub(super) fn trim(&mut self) {
         self.reserved.shrink_to_fit();
+        self.queues.shrink_to_fit();
         self.round.shrink_to_fit();
     }
 

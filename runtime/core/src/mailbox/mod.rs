@@ -15,6 +15,7 @@
 //! | `sojourn/` | [`Shedding`]: by waiting time and class |
 //! | `fair` | turns for keys |
 //! | `wait` | the line of senders that wait for room |
+//! | `id_map` | the map that `fair` and `wait` keep messages in |
 //! | `signal` | the wake-up flag of the consumer |
 //! | `claim` | the right to consume |
 //! | `prefetch` | having the processor fetch memory early; unsafe code |
@@ -52,6 +53,7 @@ mod config;
 mod discipline;
 mod fair;
 mod fifo;
+mod id_map;
 mod locked;
 mod message_header;
 mod peek_slot;

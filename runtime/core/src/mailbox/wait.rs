@@ -18,8 +18,10 @@
 //!
 //! It does not know about capacity: the queues decide who is served when.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::task::{Poll, Waker};
+
+use super::id_map::IdMap;
 
 /// Names one sender in the line of one queue.
 #[derive(Debug, PartialEq, Eq)]
@@ -77,7 +79,7 @@ struct Entries<T> {
     /// How many of the line are no holes.
     waiting: usize,
     /// Messages whose queue closed, by ticket.
-    returned: BTreeMap<u64, T>,
+    returned: IdMap<T>,
     /// Senders that were served and are still to be woken.
     served: VecDeque<Waker>,
     is_watched: bool,
@@ -115,7 +117,7 @@ impl<T> WaitList<T> {
             Box::new(Entries {
                 line: VecDeque::new(),
                 waiting: 0,
-                returned: BTreeMap::new(),
+                returned: IdMap::new(),
                 served: VecDeque::new(),
                 is_watched: false,
             })
@@ -180,7 +182,7 @@ impl<T> WaitList<T> {
         let Some(entries) = self.entries.as_mut() else {
             return (Poll::Ready(Ok(())), None);
         };
-        if let Some(value) = entries.returned.remove(&key.ticket) {
+        if let Some(value) = entries.returned.remove(key.ticket) {
             return (Poll::Ready(Err(value)), None);
         }
         match entries.entry(key) {
@@ -196,7 +198,7 @@ impl<T> WaitList<T> {
     /// The sender gives up: takes its message out, unless it has been served.
     pub(super) fn cancel(&mut self, key: &WaitKey) -> Option<(T, Option<Waker>)> {
         let entries = self.entries.as_mut()?;
-        if let Some(value) = entries.returned.remove(&key.ticket) {
+        if let Some(value) = entries.returned.remove(key.ticket) {
             return Some((value, None));
         }
         let waiter = entries.entry(key)?.take()?;
@@ -214,7 +216,7 @@ impl<T> WaitList<T> {
         wakers.reserve(entries.waiting);
         for WaitEntry { ticket, waiter } in entries.line.drain(..) {
             if let Some(Waiter { value, waker }) = waiter {
-                entries.returned.insert(ticket, value);
+                entries.returned.get_or_insert_with(ticket, || value);
                 wakers.push(waker);
             }
         }

@@ -13,6 +13,7 @@ use std::task::{Context, Poll, Wake, Waker};
 
 use futures_util::stream::{FuturesUnordered, Stream, StreamExt};
 use tokio::runtime::Handle;
+use treewarden_runtime::plumbing::erased;
 use treewarden_runtime::plumbing::guest::Guest;
 use treewarden_runtime::{ActorRef, Failure, Panic, TellError};
 
@@ -393,7 +394,7 @@ impl<K: Key, M: Send + 'static> Alarm<K, M> {
             // full mailbox may have expired.
             let host = self.host.clone();
             self.runtime
-                .spawn(async move { host.tell(woken).await.is_ok() });
+                .spawn(erased(async move { host.tell(woken).await.is_ok() }));
         }
     }
 }
