@@ -71,6 +71,13 @@ pub(super) struct Call {
     pub(super) bytes: usize,
 }
 
+impl Call {
+    /// Returns whether the call gets its own statement.
+    pub(super) fn is_large(&self) -> bool {
+        self.bytes > LARGE
+    }
+}
+
 struct Waiting {
     call: Call,
     reply: oneshot::Sender<Result<Vec<Row>, Failure>>,
@@ -101,7 +108,7 @@ impl Batches {
 
     /// Makes a call together with those of other stores, and returns its rows.
     pub(super) async fn call(&self, call: Call) -> Result<Vec<Row>, Failure> {
-        if call.bytes > LARGE {
+        if call.is_large() {
             return Box::pin(query(&self.pool, &[&call])).await;
         }
         let queue = &self.queues[call.function as usize];

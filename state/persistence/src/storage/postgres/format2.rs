@@ -1,7 +1,5 @@
 //! Calls of the functions in `schema.sql`, and the meaning of their results.
 
-use std::sync::Arc;
-
 use tokio_postgres::Row;
 
 use super::batch::Argument::{Bytes, Number, Text};
@@ -9,7 +7,7 @@ use super::batch::{Argument, Call, Function};
 use super::failure::Failure;
 use super::home::Home;
 use super::link::{Attempt, Link};
-use super::operations::{Change, Chunks, Listing};
+use super::operations::{Append, Change, Chunks, Listing};
 use super::right::{Right, lost};
 use crate::storage::StorageErrorKind::Failed;
 use crate::storage::{DurableEnd, FileInfo, FileName};
@@ -111,8 +109,9 @@ pub(super) async fn change(
     let link = &attempt.link;
     let encoded;
     let action = match change {
-        Change::Append { id, offset, bytes } => {
-            return append(attempt, right, *id, *offset, bytes).await;
+        Change::Append(append) => {
+            let result = link.call(append_call(link, right, append)).await;
+            return append_outcome(attempt, right, append, result).await;
         }
         Change::Create(file) => Action::new("create", file.as_str(), 0),
         Change::Truncate { file, length, .. } => Action::new("truncate", file.as_str(), *length),
@@ -134,22 +133,27 @@ pub(super) async fn change(
     Ok(())
 }
 
-async fn append(
-    attempt: &Attempt,
-    right: Right,
-    id: i64,
-    offset: i64,
-    bytes: &Arc<[u8]>,
-) -> Result<(), Failure> {
-    let link = &attempt.link;
+/// Creates the call that appends to a file. It returns a row if the append is accepted.
+pub(super) fn append_call(link: &Link, right: Right, append: &Append) -> Call {
     let arguments = [
         Number(right.stamp),
-        Number(id),
-        Number(offset),
-        Bytes(bytes.clone()),
+        Number(append.id),
+        Number(append.offset),
+        Bytes(append.bytes.clone()),
     ];
-    let append = call(link, Function::Append, arguments, bytes.len());
-    match link.call(append).await {
+    call(link, Function::Append, arguments, append.bytes.len())
+}
+
+/// Determines the outcome of an append from the result of its call.
+pub(super) async fn append_outcome(
+    attempt: &Attempt,
+    right: Right,
+    append: &Append,
+    result: Result<Vec<Row>, Failure>,
+) -> Result<(), Failure> {
+    let link = &attempt.link;
+    let (id, offset, bytes) = (append.id, append.offset, &append.bytes);
+    match result {
         Ok(accepted) if !accepted.is_empty() => return Ok(()),
         Ok(_) => {}
         // An earlier attempt was still in flight, and has committed.

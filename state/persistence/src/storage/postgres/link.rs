@@ -81,7 +81,7 @@ impl Link {
     /// no connection returns to the pool within a transaction.
     pub(super) async fn request<T, F>(
         self: &Arc<Self>,
-        request: impl Fn(Attempt) -> F + Send + Sync + 'static,
+        request: impl FnMut(Attempt) -> F + Send + 'static,
     ) -> Result<T, Failure>
     where
         T: Send + 'static,
@@ -92,7 +92,10 @@ impl Link {
         running.await.map_err(panicked)?
     }
 
-    async fn repeat<T, F>(self: Arc<Self>, request: impl Fn(Attempt) -> F) -> Result<T, Failure>
+    async fn repeat<T, F>(
+        self: Arc<Self>,
+        mut request: impl FnMut(Attempt) -> F,
+    ) -> Result<T, Failure>
     where
         F: Future<Output = Result<T, Failure>>,
     {
@@ -150,6 +153,19 @@ impl Link {
             true => batches.call_isolated(call).await,
             false => batches.call(call).await,
         };
+        self.record(result)
+    }
+
+    /// Makes a call in a batch, on any executor. Returns `None` without making the call if it
+    /// needs its own statement.
+    pub(super) async fn call_if_batched(&self, call: Call) -> Option<Result<Vec<Row>, Failure>> {
+        if call.is_large() || self.is_failing.load(Relaxed) {
+            return None;
+        }
+        Some(self.record(self.server.batches.call(call).await))
+    }
+
+    fn record(&self, result: Result<Vec<Row>, Failure>) -> Result<Vec<Row>, Failure> {
         let is_failing = result.as_ref().is_err_and(Failure::is_rejection);
         self.is_failing.store(is_failing, Relaxed);
         result

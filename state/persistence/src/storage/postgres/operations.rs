@@ -18,11 +18,7 @@ use crate::storage::{DurableEnd, Epoch, FileInfo, FileName};
 /// A request that only the current writer may make.
 #[derive(Clone, Debug)]
 pub(super) enum Change {
-    Append {
-        id: i64,
-        offset: i64,
-        bytes: Arc<[u8]>,
-    },
+    Append(Append),
     Create(FileName),
     Truncate {
         file: FileName,
@@ -39,6 +35,14 @@ pub(super) enum Change {
     Mark(DurableEnd),
     /// Checks that the writer is not fenced.
     Check,
+}
+
+/// Bytes for the end of the file `id`.
+#[derive(Clone, Debug)]
+pub(super) struct Append {
+    pub(super) id: i64,
+    pub(super) offset: i64,
+    pub(super) bytes: Arc<[u8]>,
 }
 
 /// The result of a claim.
@@ -94,9 +98,22 @@ impl Link {
             Change::Create(_) | Change::Truncate { .. } | Change::Remove { .. } => new_stamp()?,
             _ => right.stamp,
         };
+        // Nearly every change is an append that its first call completes. That call needs no task,
+        // so it does not wake the server's thread while a batch is in flight.
+        let mut first_result = None;
+        if let (Format::Two, Change::Append(append)) = (format, &change) {
+            let call = format2::append_call(self, right, append);
+            first_result = self.call_if_batched(call).await;
+            if matches!(&first_result, Some(Ok(accepted)) if !accepted.is_empty()) {
+                return Ok(right);
+            }
+        }
         let changing = self.request(move |attempt| {
-            let change = change.clone();
+            let (change, result) = (change.clone(), first_result.take());
             async move {
+                if let (Change::Append(append), Some(result)) = (&change, result) {
+                    return format2::append_outcome(&attempt, right, append, result).await;
+                }
                 match format {
                     Format::One => Box::pin(format1::change(&attempt, right, &change, next)).await,
                     Format::Two => format2::change(&attempt, right, &change, next).await,

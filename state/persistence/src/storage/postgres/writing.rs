@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use super::failure::Failure;
-use super::operations::{Change, Claim};
+use super::operations::{Append, Change, Claim};
 use super::schema::Format;
 use super::{Postgres, block_on};
 use crate::storage::{
@@ -139,11 +139,11 @@ impl AsyncStorage for Postgres {
             if bytes.is_empty() {
                 return Ok(());
             }
-            let append = Change::Append {
+            let append = Change::Append(Append {
                 id,
                 offset: offset as i64,
                 bytes: bytes.into(),
-            };
+            });
             self.change(&attempt, append).await?;
             let end = offset + bytes.len() as u64;
             self.writer.lengths.insert(file.clone(), end);

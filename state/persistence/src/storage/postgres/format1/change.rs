@@ -7,7 +7,7 @@ use super::transaction::{DURABLY, transaction};
 use super::{end, end_of, table, table_ids};
 use crate::storage::FileName;
 use crate::storage::postgres::failure::Failure;
-use crate::storage::postgres::operations::Change;
+use crate::storage::postgres::operations::{Append, Change};
 use crate::storage::postgres::right::{Right, lost};
 use crate::storage::postgres::schema::Schema;
 
@@ -27,7 +27,7 @@ impl Writer<'_> {
     pub(super) async fn change(&self, change: &Change, next: i64) -> Result<(), Failure> {
         let (client, schema) = (self.client, self.schema);
         match change {
-            Change::Append { id, offset, bytes } => self.append(*id, *offset, bytes).await,
+            Change::Append(Append { id, offset, bytes }) => self.append(*id, *offset, bytes).await,
             Change::Create(file) => self.restructure(next, create(client, schema, file)).await,
             Change::Truncate { id, length, .. } => {
                 let table = table(schema, *id);
