@@ -83,8 +83,10 @@ impl Task {
         }
         let (proxy, phase) = (state.proxy.take(), state.phase);
         drop(state);
-        if phase == Phase::Scheduled {
-            self.lane.push(self.clone());
+        match phase {
+            Phase::Scheduled => self.lane.push(self.clone()),
+            // If the task has yielded to the runtime, the caller's thread may hold its waker.
+            _ => self.wake_by_ref(),
         }
         proxy.into_iter().for_each(Waker::wake);
     }

@@ -12,7 +12,7 @@ use super::bookmarks::Bookmarks;
 use super::copies::{Copies, Waiting};
 use super::queue::Queue;
 use super::reads::Reads;
-use super::writer::{Counters, Tidier, Writer};
+use super::writer::{Counters, Gather, Tidier, Writer};
 use super::{Inner, Mode, Store};
 use crate::log::scrub::{self, Scrubbed};
 use crate::log::{Log, OnDamage, OpenError, Opening};
@@ -327,18 +327,22 @@ impl StoreOptions {
             true => SEAL_REMOTE_AFTER,
             false => SEAL_AFTER,
         });
-        // Spinning pays only for callers that wait for a local sync and append again at once.
-        let gathers_on = (!is_async && !self.is_internal).then_some(lane);
+        let runtime = runtime.filter(|_| is_async);
+        let gather = match runtime {
+            Some(_) => Gather::Yield,
+            // Spinning pays only for callers that wait for a local sync and append again at once.
+            None if !is_async && !self.is_internal => Gather::Spin(lane),
+            None => Gather::Never,
+        };
         let (end, ended) = watch::channel(None);
         let write = async move {
             let queue = Served(queue);
-            let result = writer.run(&queue.0, seal_after, gathers_on).await;
+            let result = writer.run(&queue.0, seal_after, gather).await;
             if let Err(error) = &result {
                 tracing::error!(%error, "failed to close a store cleanly");
             }
             end.send_replace(Some(result));
         };
-        let runtime = runtime.filter(|_| is_async);
         Mode::Task {
             began_on_runtime: runtime.is_some(),
             writer: match runtime {

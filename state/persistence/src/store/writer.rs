@@ -3,6 +3,7 @@
 //! While one sync runs, the next group gathers by itself. Those who were just answered may [join it](super::gathering).
 
 use std::future::poll_fn;
+use std::ops::RangeInclusive;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::task::Poll;
@@ -22,6 +23,10 @@ use crate::storage::StorageError;
 const FRAME_TARGET: usize = 1 << 20;
 /// A store without writes for this long releases its buffers, files and preallocated space.
 const IDLE_AFTER: Duration = Duration::from_secs(2);
+/// The numbers of callers for which the writer yields. More callers are faster as two groups, one
+/// of which runs while the other is being committed.
+const SMALL_GROUP: RangeInclusive<usize> = 2..=16;
+const YIELDS_MAX: usize = 10;
 
 /// What the writer counts, for [`Store::stats`](super::Store::stats).
 #[derive(Debug, Default)]
@@ -59,16 +64,38 @@ pub(crate) enum Tidier {
     Background(Option<watch::Sender<()>>),
 }
 
+/// How the writer lets the callers of one commit join the next commit.
+#[derive(Clone, Copy)]
+pub(crate) enum Gather {
+    Never,
+    /// It spins briefly, unless other tasks are waiting for a thread of this lane.
+    Spin(Lane),
+    /// It lets the other tasks of its runtime run first.
+    Yield,
+}
+
+/// Yields to the runtime until `expected` appends are queued, for at most `limit`. An idle runtime
+/// resumes this task immediately.
+async fn yield_to_callers(queued: impl Fn() -> usize, expected: usize, limit: Duration) {
+    if !SMALL_GROUP.contains(&expected) {
+        return;
+    }
+    let begun = Instant::now();
+    for _ in 0..YIELDS_MAX {
+        if queued() >= expected || begun.elapsed() >= limit {
+            return;
+        }
+        tokio::task::yield_now().await;
+    }
+}
+
 impl Writer {
     /// Serves the queue until it is closed.
-    ///
-    /// With `gathers_on`, the writer may spin briefly for more appends, unless other tasks are
-    /// waiting for a thread of that lane.
     pub(crate) async fn run(
         mut self,
         queue: &Arc<Queue>,
         seal_after: Duration,
-        gathers_on: Option<Lane>,
+        gather: Gather,
     ) -> Result<(), StorageError> {
         let (mut gathering, mut alarm) = (Gathering::default(), Alarm::default());
         let mut requests = Vec::new();
@@ -91,7 +118,9 @@ impl Writer {
                     let expected = self.write(&mut requests, queue).await;
                     drop(committing);
                     (wrote_at, is_released) = (Instant::now(), false);
-                    if let Some(lane) = gathers_on
+                    if let Gather::Yield = gather {
+                        yield_to_callers(|| queue.len(), expected, wrote_at - begun).await;
+                    } else if let Gather::Spin(lane) = gather
                         && let Some(limit) = gathering.wait_limit(wrote_at - begun)
                         && !lane.has_backlog()
                     {
@@ -221,5 +250,41 @@ impl Writer {
         }
         add(&self.counters.bytes, bytes as u64);
         add(&self.counters.commit_ns, took.as_nanos() as u64);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+    use std::pin::pin;
+
+    use super::*;
+
+    /// Returns how often the writer yields, if `arrivals` appends arrive during each yield.
+    fn yields(expected: usize, arrivals: usize, limit: Duration) -> usize {
+        let turns = Cell::new(0);
+        let mut yielding = pin!(yield_to_callers(|| turns.get() * arrivals, expected, limit));
+        let mut cx = std::task::Context::from_waker(std::task::Waker::noop());
+        while yielding.as_mut().poll(&mut cx).is_pending() {
+            turns.set(turns.get() + 1);
+        }
+        turns.get()
+    }
+
+    #[test]
+    fn writer_yields_until_a_small_group_has_returned() {
+        assert_eq!(yields(6, 2, Duration::MAX), 3);
+    }
+
+    #[test]
+    fn writer_does_not_yield_for_a_lone_caller_or_a_large_group() {
+        assert_eq!(yields(1, 0, Duration::MAX), 0);
+        assert_eq!(yields(17, 0, Duration::MAX), 0);
+    }
+
+    #[test]
+    fn writer_stops_yielding_if_its_callers_do_not_return() {
+        assert_eq!(yields(6, 0, Duration::MAX), YIELDS_MAX);
+        assert_eq!(yields(6, 0, Duration::ZERO), 0);
     }
 }
