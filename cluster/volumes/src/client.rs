@@ -240,7 +240,7 @@ mod tests {
     async fn an_earlier_release_gets_a_batch_as_single_writes() {
         let write = |epoch| {
             let command = Command::Write {
-                folder: format!("orders/{epoch}"),
+                folder: format!("orders/{epoch}").into(),
                 epoch,
                 number: 1,
                 changes: Vec::new(),

@@ -156,7 +156,7 @@ impl VolumeStorage {
         let epoch = self.epoch.ok_or_else(fenced)?;
         self.number += 1;
         let command = Command::Write {
-            folder: self.shared.folder.clone(),
+            folder: self.shared.folder.as_str().into(),
             epoch,
             number: self.number,
             changes,
@@ -458,7 +458,7 @@ impl Storage for VolumeStorage {
                 }
                 view.tail.extend_from_slice(bytes);
                 Ok(Change::Append {
-                    file: file.to_string(),
+                    file: file.as_str().into(),
                     offset,
                     bytes: bytes.to_vec().into(),
                 })

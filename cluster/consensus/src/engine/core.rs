@@ -214,7 +214,7 @@ impl<R: AsyncRuntime> Core<R> {
         let received = (self.0.applied.clock)();
         if let Request::Acquire { name, owner, ttl } = &request {
             // A renewal, or a request for a lease that another owner holds, needs no log entry.
-            if let Some(answer) = self.renew((name, owner, *ttl), received).await {
+            if let Some(answer) = Box::pin(self.renew((name, owner, *ttl), received)).await {
                 return answer;
             }
         }

@@ -39,6 +39,7 @@ pub enum Request {
         /// The key.
         key: String,
         /// The new value.
+        #[serde(with = "serde_bytes")]
         value: Vec<u8>,
         /// The precondition of the change.
         expected: Expected,

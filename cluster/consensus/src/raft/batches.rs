@@ -19,7 +19,8 @@ use super::{MachineAdapter, Proposal, Types};
 /// the leader, which the next batch has to find out about.
 const WAIT_MAX: Duration = Duration::from_millis(10);
 
-type Written<R> = Result<WriteResponse<Types<R>>, RaftError<Types<R>, ClientWriteError<Types<R>>>>;
+pub(super) type Written<R> =
+    Result<WriteResponse<Types<R>>, RaftError<Types<R>, ClientWriteError<Types<R>>>>;
 type Batch<R> = Vec<(Proposal, oneshot::Sender<Written<R>>)>;
 
 /// The pending writes of one group, or `None` while no batch is in flight.
@@ -32,27 +33,19 @@ impl<R: AsyncRuntime> Default for Batches<R> {
 }
 
 impl<R: AsyncRuntime> Batches<R> {
-    /// Adds commands to the next batch, and returns the receivers of their results. A receiver is
-    /// closed if openraft has stopped.
+    /// Adds writes to the next batch. Their senders are dropped if openraft has stopped.
     pub(super) fn submit(
         &self,
         raft: &Raft<Types<R>, MachineAdapter>,
-        commands: impl Iterator<Item = Proposal>,
-    ) -> Vec<oneshot::Receiver<Written<R>>> {
+        writes: impl IntoIterator<Item = (Proposal, oneshot::Sender<Written<R>>)>,
+    ) {
         let mut waiting = self.0.locked();
         let is_first = waiting.is_none();
-        let batch = waiting.get_or_insert_default();
-        let add = |command| {
-            let (done, written) = oneshot::channel();
-            batch.push((command, done));
-            written
-        };
-        let results = commands.map(add).collect();
+        waiting.get_or_insert_default().extend(writes);
         drop(waiting);
         if is_first {
             drop(R::spawn(Self(self.0.clone()).write_all(raft.clone())));
         }
-        results
     }
 
     fn next(&self) -> Option<Batch<R>> {

@@ -17,8 +17,9 @@ use openraft::{
     StepDownPolicy,
 };
 use openraft_rt_tokio::TokioRuntime;
+use tokio::sync::oneshot;
 
-use super::batches::Batches;
+use super::batches::{Batches, Written};
 use super::compaction::{LogEnds, Work};
 use super::network::Network;
 use super::types::LogId;
@@ -107,8 +108,10 @@ impl<R: AsyncRuntime> Group<R> {
 
     /// Commits and applies a command. Returns its outcome and its position in the log.
     pub async fn write<O: Any>(&self, command: impl Command) -> Result<(O, Position), GroupError> {
-        let mut written = self.write_all(vec![Arc::new(command)]).await?;
-        Ok(written.remove(0))
+        let (done, result) = oneshot::channel();
+        let write = (Proposal(Arc::new(command)), done);
+        self.batches.submit(&self.raft, [write]);
+        self.outcome(result.await.ok())
     }
 
     /// Commits and applies commands in one batch, and returns their outcomes and positions in
@@ -117,21 +120,29 @@ impl<R: AsyncRuntime> Group<R> {
         &self,
         commands: Vec<Arc<C>>,
     ) -> Result<Vec<(O, Position)>, GroupError> {
-        let proposals = commands.into_iter().map(|command| Proposal(command));
-        let results = self.batches.submit(&self.raft, proposals);
+        let mut results = Vec::with_capacity(commands.len());
+        let writes = commands.into_iter().map(|command| {
+            let (done, result) = oneshot::channel();
+            results.push(result);
+            (Proposal(command), done)
+        });
+        self.batches.submit(&self.raft, writes);
         let mut written = Vec::with_capacity(results.len());
         for result in results {
-            match result.await.unwrap_or(Err(Fatal::Stopped.into())) {
-                Ok(one) => written.push(one),
-                Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward))) => {
-                    return Err(self.not_leader(forward.leader_id));
-                }
-                Err(error) => return Err(GroupError::Failed(error.to_string())),
-            }
+            written.push(self.outcome(result.await.ok())?);
         }
-        let written = written.into_iter();
-        let written = written.map(|one| (one.response.downcast(), one.log_id.into()));
-        Ok(written.collect())
+        Ok(written)
+    }
+
+    /// Converts the result of a write, which is `None` if openraft has stopped.
+    fn outcome<O: Any>(&self, result: Option<Written<R>>) -> Result<(O, Position), GroupError> {
+        match result.unwrap_or(Err(Fatal::Stopped.into())) {
+            Ok(written) => Ok((written.response.downcast(), written.log_id.into())),
+            Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward))) => {
+                Err(self.not_leader(forward.leader_id))
+            }
+            Err(error) => Err(GroupError::Failed(error.to_string())),
+        }
     }
 
     /// Confirms with a majority that this member is the leader, without a log entry.

@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep_until};
 
 use super::message::{Call, NotServed, Served, WireEntry};
 use super::voter::Voter;
-use crate::engine::{Refusal, VoterId};
+use crate::engine::{Refusal, Request, VoterId};
 use crate::state::{Item, State};
 
 /// A pending response. It is boxed to keep the engine's futures out of the caller's.
@@ -17,12 +17,21 @@ pub(crate) type Serving<'v> = Pin<Box<dyn Future<Output = Result<Served, NotServ
 
 impl Voter {
     pub(crate) fn serve(&self, call: Call) -> Serving<'_> {
-        Box::pin(self.answer(call))
+        match call {
+            // Changes are the most frequent calls, and need a much smaller future than the others.
+            Call::Change(request) => Box::pin(self.change(request)),
+            call => Box::pin(self.answer(call)),
+        }
+    }
+
+    async fn change(&self, request: Request) -> Result<Served, NotServed> {
+        let changed = self.engine.propose(request).await.map(Served::Changed);
+        changed.map_err(|refusal| self.not_served(refusal))
     }
 
     async fn answer(&self, call: Call) -> Result<Served, NotServed> {
         let served = match call {
-            Call::Change(request) => self.engine.propose(request).await.map(Served::Changed),
+            Call::Change(request) => return self.change(request).await,
             Call::Get { key } => {
                 let look = move |state: &State| state.get(&key).map(|item| entry(&key, item));
                 self.engine.read(look).await.map(Served::Entry)

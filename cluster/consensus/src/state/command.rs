@@ -55,6 +55,7 @@ pub(crate) enum Command {
     },
     Put {
         key: String,
+        #[serde(with = "serde_bytes")]
         value: Vec<u8>,
         expected: Expected,
     },

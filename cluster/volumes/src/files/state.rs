@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_consensus::raft;
 
@@ -20,8 +21,9 @@ pub(crate) enum Command {
         /// The new epoch is higher than this.
         floor: u64,
     },
+    /// A replica keeps thousands of writes in memory, so short names are stored inline.
     Write {
-        folder: String,
+        folder: SmolStr,
         epoch: u64,
         /// Numbers the writes of an epoch from 1, so that a repeated write is applied only once.
         number: u64,
@@ -56,7 +58,7 @@ pub(crate) enum Change {
         file: String,
     },
     Append {
-        file: String,
+        file: SmolStr,
         offset: u64,
         bytes: SharedBytes,
     },
@@ -161,7 +163,7 @@ impl State {
                 number,
                 changes,
             } => {
-                let Some(found) = self.folders.get_mut(folder) else {
+                let Some(found) = self.folders.get_mut(folder.as_str()) else {
                     return refused("the folder has not been claimed");
                 };
                 if found.epoch != *epoch {
@@ -283,7 +285,7 @@ impl Folder {
                 offset,
                 bytes,
             } => {
-                let found = self.files.get_mut(file).ok_or_else(|| missing(file))?;
+                let found = self.files.get_mut(&**file).ok_or_else(|| missing(file))?;
                 if found.length != *offset {
                     let length = found.length;
                     return Err(format!(
@@ -330,7 +332,7 @@ mod tests {
     }
 
     fn write(state: &mut State, epoch: u64, number: u64, changes: Vec<Change>) -> Outcome {
-        let folder = "a".to_owned();
+        let folder = "a".into();
         let command = Command::Write {
             folder,
             epoch,

@@ -479,7 +479,7 @@ async fn writer(world: World, number: u64, told: Arc<Mutex<Vec<u64>>>) {
             }
             write += 1;
             let command = Command::Write {
-                folder: folder(),
+                folder: FOLDER.into(),
                 epoch,
                 number: write,
                 changes,
