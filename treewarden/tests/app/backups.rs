@@ -175,6 +175,9 @@ async fn check(bank: &Bank) {
 
 #[tokio::test]
 async fn backups_during_moves_and_a_crash_have_the_exact_total() {
+    if treewarden_test_support::skips_long_test() {
+        return;
+    }
     let _alone = crate::app::CLUSTER.lock().await;
     let dir = temp_dir();
     let mut bank = start_and_back_up_to(3, dir.path()).await;

@@ -243,6 +243,9 @@ async fn purge_removes_a_deleted_entity_from_the_directory() {
 
 #[tokio::test]
 async fn purge_removes_a_deleted_entity_from_all_nodes() {
+    if treewarden_test_support::skips_long_test() {
+        return;
+    }
     let _alone = crate::app::CLUSTER.lock().await;
     purge_removes_the_secret(3).await;
 }

@@ -18,6 +18,9 @@ async fn single_process_keeps_its_entities_after_a_kill() {
 
 #[tokio::test]
 async fn cluster_keeps_its_entities_after_a_kill_and_a_partition() {
+    if treewarden_test_support::skips_long_test() {
+        return;
+    }
     let _alone = crate::app::CLUSTER.lock().await;
     let mut cluster = TestCluster::start(3, build).await.unwrap();
     for node in 0..3 {

@@ -172,6 +172,9 @@ impl Load {
 
 #[tokio::test]
 async fn no_request_fails_in_an_upgrade_and_its_rollback() {
+    if treewarden_test_support::skips_long_test() {
+        return;
+    }
     let _alone = crate::app::CLUSTER.lock().await;
     let builder = TestClusterBuilder::new(3).configure(|it| it.session(Duration::from_secs(10)));
     let mut cluster = builder.start(release(0)).await.unwrap();

@@ -258,6 +258,9 @@ impl Account {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn money_in_flight_adds_up_after_kills_and_moves() {
+    if treewarden_test_support::skips_long_test() {
+        return;
+    }
     let _alone = crate::app::CLUSTER.lock().await;
     const ACCOUNTS: u64 = 8;
     let build = |app: &mut App| Ok(app.entities::<Account>()?);

@@ -286,6 +286,9 @@ async fn view_of_an_entity_that_deletes_events_must_accept_that() {
 
 #[tokio::test]
 async fn view_covers_all_ranges_of_a_cluster_through_failures() {
+    if treewarden_test_support::skips_long_test() {
+        return;
+    }
     let _alone = crate::app::CLUSTER.lock().await;
     let mut cluster = TestCluster::start(3, bank(1)).await.unwrap();
     // The first page lies in one range, which is asked for more than its share.
