@@ -200,3 +200,27 @@ impl Drop for AbortOnDrop {
         self.0.wake_by_ref();
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use treewarden_test_support::DEADLINE;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn task_that_has_yielded_continues_while_its_runtime_is_blocked() {
+        let (yields, has_yielded) = tokio::sync::oneshot::channel();
+        let (done, is_done) = std::sync::mpsc::channel();
+        let task = Task::spawn_on(&Handle::current(), Lane::Commit, async move {
+            yields.send(()).unwrap();
+            tokio::task::yield_now().await;
+            done.send(()).unwrap();
+        });
+        let blocking = tokio::spawn(async move {
+            has_yielded.await.unwrap();
+            task.leave_runtime();
+            is_done.recv_timeout(DEADLINE)
+        });
+        assert_eq!(blocking.await.unwrap(), Ok(()));
+    }
+}

@@ -155,21 +155,6 @@ fn blocking_methods_work_on_the_only_thread_of_a_runtime() {
 }
 
 #[test]
-fn blocking_append_completes_while_the_writer_yields_to_its_callers() {
-    finishes(|| {
-        let runtime = one_worker();
-        let task = runtime.spawn(async {
-            let store = open_quiet(Gate::default().asynchronous(&disk(1))).await;
-            for pending in [append(&store, 10), append(&store, 10)] {
-                pending.await.unwrap();
-            }
-            append(&store, 10).wait().unwrap()
-        });
-        assert_eq!(runtime.block_on(task).unwrap().sequence, 3);
-    });
-}
-
-#[test]
 fn an_inline_store_uses_the_blocking_methods() {
     let gate = Gate::default();
     let store = StoreOptions::new()
