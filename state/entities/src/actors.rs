@@ -173,6 +173,16 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
         }
     }
 
+    fn needs_reactivation(&mut self) -> bool {
+        match &mut self.stage {
+            Stage::Stopped => true,
+            Stage::Light(light) => self.recipe.driver().is_outdated(light.actor()),
+            Stage::Running(running) => {
+                self.recipe.driver.is_some() && running.restarter.has_ended_in_outage()
+            }
+        }
+    }
+
     fn check_background(&mut self) -> Result<(), Failure> {
         match &mut self.stage {
             Stage::Light(light) => self.recipe.driver().check(light.actor()),

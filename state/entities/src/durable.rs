@@ -239,6 +239,14 @@ impl<K: Key, A: StateStored> Kind<WholeActor<K, Persistent<Whole<A>>>> {
     }
 }
 
+/// Blames a failed start on the store if it was revoked. Its data can then look damaged, which
+/// would take the entity down.
+fn start_failure(store: &Store, failure: Failure) -> Failure {
+    store
+        .revocation()
+        .map_or(failure, |error| error.clone().into())
+}
+
 /// Runs persistent actors in the hosts of their entities.
 struct InHost;
 
@@ -248,7 +256,10 @@ impl<A: EventSourced> Driver<Persistent<A>> for InHost {
         actor: &'a mut Persistent<A>,
         mut services: Services<'a, Persistent<A>>,
     ) -> Work<'a> {
-        Box::pin(async move { actor.start_in(&mut services).await })
+        Box::pin(async move {
+            let started = actor.start_in(&mut services).await;
+            started.map_err(|failure| start_failure(actor.store(), failure))
+        })
     }
 
     fn handle<'a>(
@@ -266,6 +277,14 @@ impl<A: EventSourced> Driver<Persistent<A>> for InHost {
 
     fn check(&self, actor: &mut Persistent<A>) -> Result<(), Failure> {
         actor.check()
+    }
+
+    fn is_outdated(&self, actor: &Persistent<A>) -> bool {
+        actor.store().is_outdated()
+    }
+
+    fn has_store_failed(&self, actor: &Persistent<A>) -> bool {
+        actor.store().has_failed()
     }
 
     fn report_to(&self, actor: &mut Persistent<A>, incarnation: FailureHandle<A::Msg>) {

@@ -122,6 +122,14 @@ pub trait Entity: Sized + Send + 'static {
         false
     }
 
+    /// Returns whether the entity must be activated again before it handles a message. Not part of
+    /// the public API.
+    #[doc(hidden)]
+    #[inline]
+    fn needs_reactivation(&mut self) -> bool {
+        false
+    }
+
     /// Returns the failure of the entity's background work, if it has failed. Not part of the
     /// public API.
     #[doc(hidden)]

@@ -4,10 +4,26 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use tokio::time::Instant;
+use treewarden_runtime::ExitReason;
 
 /// The pause after the first failed start. It doubles with each further one.
-const FIRST_PAUSE: Duration = Duration::from_millis(100);
+pub(crate) const FIRST_PAUSE: Duration = Duration::from_millis(100);
 const LONGEST_PAUSE: Duration = Duration::from_secs(30);
+/// The longest pause during a storage outage, which bounds the delay after its end.
+const OUTAGE_PAUSE: Duration = Duration::from_secs(1);
+/// How often a start is retried during an outage before the waiting messages are rejected.
+const OUTAGE_RETRIES: u32 = 5;
+
+/// Returns whether an entity has failed only because its storage is full or unavailable.
+pub(crate) fn is_outage(reason: &ExitReason) -> bool {
+    match reason {
+        #[cfg(feature = "persistence")]
+        ExitReason::Failed(failure) if !failure.is_permanent() => failure
+            .chain()
+            .any(treewarden_persistence::Store::is_outage),
+        _ => false,
+    }
+}
 
 /// The number of failures allowed within a period. After one more, the entity is down for that
 /// period.
@@ -53,9 +69,26 @@ impl Failures {
         if !was_starting {
             return Recovery::Restart;
         }
+        Recovery::RetryAfter(self.next_pause().min(LONGEST_PAUSE))
+    }
+
+    /// Records a failure that a [storage outage](is_outage) has caused. It does not count toward
+    /// the limit.
+    pub(crate) fn note_outage(&mut self, was_starting: bool) -> Recovery {
+        if !was_starting {
+            return Recovery::Restart;
+        }
+        if self.failed_starts >= OUTAGE_RETRIES {
+            self.failed_starts = 0;
+            return Recovery::Down(OUTAGE_PAUSE);
+        }
+        Recovery::RetryAfter(self.next_pause().min(OUTAGE_PAUSE))
+    }
+
+    fn next_pause(&mut self) -> Duration {
         let doubled = FIRST_PAUSE.saturating_mul(1 << self.failed_starts.min(16));
         self.failed_starts += 1;
-        Recovery::RetryAfter(doubled.min(LONGEST_PAUSE))
+        doubled
     }
 
     /// Records a successful start.

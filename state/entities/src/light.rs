@@ -6,6 +6,7 @@
 //!
 //! A failed incarnation is restarted in place, under the same limit as an actor with a task. If the
 //! restart has to wait or is not allowed, the address gets a task and its restarter takes over.
+//! A storage outage is not a crash: the entity is passivated, and its next message activates it.
 
 use std::future::{Future, poll_fn};
 use std::mem;
@@ -23,7 +24,7 @@ use treewarden_runtime::{
 use crate::actors::{Recipe, Stage, WholeActor};
 use crate::context::{Background, EntityContext};
 use crate::cycle::as_entity;
-use crate::failures::{Failures, Recovery};
+use crate::failures::{Failures, Recovery, is_outage};
 use crate::handle::Entities;
 use crate::key::Key;
 use crate::restarter::{self, Cause};
@@ -46,6 +47,12 @@ pub(crate) trait Driver<A: Actor>: Sync {
 
     /// Frees the memory of finished background work, or returns the failure of that work.
     fn check(&self, actor: &mut A) -> Result<(), Failure>;
+
+    /// Returns whether the actor's state comes from a store that was reopened or rolled back.
+    fn is_outdated(&self, actor: &A) -> bool;
+
+    /// Returns whether the actor's store accepts no more writes.
+    fn has_store_failed(&self, actor: &A) -> bool;
 
     /// Prepares the actor to continue in a task, where it has to report such failures itself.
     fn report_to(&self, actor: &mut A, incarnation: FailureHandle<A::Msg>);
@@ -245,13 +252,19 @@ impl<K: Key, A: Actor> WholeActor<K, A> {
         cx: &mut EntityContext<Self>,
     ) {
         let (mut actor, mut lineage) = self.take_light().into_parts();
+        let mut is_of_storage = is_outage(&reason);
         if matches!(reason, ExitReason::Failed(_)) {
+            is_of_storage |= self.recipe.driver().has_store_failed(&actor);
             self.recipe.driver().stop(&mut actor).await;
         }
         let path = cx.path();
         if let Err(payload) = catch_unwind(AssertUnwindSafe(|| drop(actor))) {
             let panic = Panic::from_payload(payload);
             tracing::error!(%path, %panic, "the destructor of an entity panicked");
+        }
+        if is_of_storage && address.is_none() {
+            tracing::debug!(%path, %reason, "passivating an entity after a storage error");
+            return cx.stop();
         }
         let restarts = lineage.restarts();
         let mut recovery = restarter::decide(&mut restarts.failures, &reason, cause);

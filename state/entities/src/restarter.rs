@@ -16,7 +16,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::plumbing::host::{HostHandle, Life, Observer};
 use treewarden_runtime::{AddressState, ExitReason, System};
 
-use crate::failures::{FailureLimit, Failures, Recovery};
+use crate::failures::{FIRST_PAUSE, FailureLimit, Failures, Recovery, is_outage};
 use crate::watched::Activity;
 
 /// How often an actor may crash before its entity fails.
@@ -47,6 +47,9 @@ pub(crate) enum Cause {
 pub(crate) fn decide(failures: &mut Failures, reason: &ExitReason, cause: Cause) -> Recovery {
     let is_permanent = matches!(reason, ExitReason::Failed(failure) if failure.is_permanent());
     match cause {
+        Cause::Start if is_outage(reason) => failures.note_outage(true),
+        // Without a pause, an actor that writes when it starts would restart in a busy loop.
+        _ if is_outage(reason) => Recovery::RetryAfter(FIRST_PAUSE),
         // A reminder has its own limit, and must not make the entity unavailable.
         Cause::Reminder => Recovery::Restart,
         _ => failures.note(Instant::now(), LIMIT, cause == Cause::Start, is_permanent),
@@ -100,6 +103,11 @@ impl Restarter {
     pub(crate) fn has_stopped(&self) -> bool {
         let phase = self.phase.borrow();
         matches!(*phase, Phase::Dormant | Phase::Over(ExitReason::Normal))
+    }
+
+    /// Returns whether the actor is no longer restarted because of a storage outage.
+    pub(crate) fn has_ended_in_outage(&self) -> bool {
+        matches!(&*self.phase.borrow(), Phase::Over(reason) if is_outage(reason))
     }
 
     #[inline]

@@ -19,7 +19,7 @@ use treewarden_runtime::{
 use crate::actors::{Recipe, WholeActor};
 use crate::context::EntityContext;
 use crate::cycle::as_entity;
-use crate::failures::{Failures, Recovery};
+use crate::failures::{Failures, Recovery, is_outage};
 use crate::host::{Control, HostMessage};
 use crate::key::{self, Key};
 use crate::restarter::{Phase, Restarter};
@@ -202,6 +202,7 @@ impl<M: Send + 'static> Running<M> {
                         cx.stop();
                         Ok(())
                     }
+                    Phase::Over(reason) if is_outage(&reason) => Err(failure_of(reason)),
                     Phase::Over(reason) => Err(Failure::permanent(format!(
                         "the actor is not restarted any more: {reason}"
                     ))),

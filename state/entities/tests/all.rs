@@ -14,6 +14,8 @@ mod floods;
 mod light;
 mod messages;
 #[cfg(feature = "persistence")]
+mod outages;
+#[cfg(feature = "persistence")]
 mod reminders;
 mod seen;
 mod shards;

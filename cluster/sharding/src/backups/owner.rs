@@ -154,6 +154,14 @@ impl State {
             };
             let is_intact = local.is_current() && stores.iter().all(is_listed) && has_session();
             drop(pauses);
+            // After a database failover, this node may be the only one that still has the old data.
+            let is_intact = match stores.values().next().filter(|_| is_intact) {
+                Some(store) => matches!(
+                    timeout(PAUSE_MAX, store.confirm_timeline()).await,
+                    Ok(Ok(()))
+                ),
+                None => is_intact,
+            };
             let _ = confirm.send(is_intact);
             while is_intact && matches!(timeout(IDLE_MAX, kept.changed()).await, Ok(Ok(()))) {}
             state.cuts.end(cut);

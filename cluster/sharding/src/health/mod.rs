@@ -35,6 +35,7 @@ enum Cause {
     Rejected,
     Shards,
     Stores,
+    Fenced,
     Refusals,
 }
 
@@ -61,6 +62,7 @@ fn problems(shared: &Shared) -> Vec<(Cause, HealthProblem)> {
         problems.extend([
             (Cause::Refusals, refusals::problem(kind, &name)),
             (Cause::Stores, stores(kind, &name)),
+            (Cause::Fenced, fenced(kind, &name)),
             (Cause::Shards, shards(kind, &name)),
             (Cause::Rejected, rejected(kind, &name)),
         ]);
@@ -148,6 +150,23 @@ fn shards(kind: &dyn AnyKind, name: &str) -> Option<HealthProblem> {
     let error = kind.open_error()?;
     let reason = "this node cannot open the shards of its ranges";
     Some(HealthProblem::not_ready(name, reason).with_detail(error))
+}
+
+fn fenced(kind: &dyn AnyKind, name: &str) -> Option<HealthProblem> {
+    let stores = kind.reported_stores()?;
+    let owned = kind.open().into_iter().map(|(range, _)| range);
+    let fenced: Vec<Range> = owned.filter(|range| stores.is_fenced(*range)).collect();
+    fenced.first()?;
+    let reason = format!(
+        "another writer has fenced {} ranges of this node",
+        fenced.len()
+    );
+    let detail = format!(
+        "ranges {}; check whether another cluster uses the same storage, and see the runbook \
+         on how to take it back",
+        list(&fenced)
+    );
+    Some(HealthProblem::not_ready(name, reason).with_detail(detail))
 }
 
 fn stores(kind: &dyn AnyKind, name: &str) -> Option<HealthProblem> {

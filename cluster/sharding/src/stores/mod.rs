@@ -49,7 +49,7 @@ const SEAL_AFTER: Duration = Duration::from_secs(1);
 /// usually does.
 const SCRUB_RATE: u64 = 16 << 10;
 /// The first and the longest pause before a store that failed to open is tried again.
-const REOPEN_BACKOFF: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(5));
+const REOPEN_BACKOFF: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(2));
 
 type Opening = Pin<Box<dyn Future<Output = Result<Store, OpenError>> + Send>>;
 
@@ -82,8 +82,10 @@ struct Inner {
 #[derive(Default)]
 struct RangeStore {
     store: Arc<Mutex<Option<(Token, Store)>>>,
-    /// The error of the latest attempt to open the store, unless a later owner has fenced it.
-    open_error: watch::Sender<Option<String>>,
+    /// The error of the latest attempt to open the store.
+    open_error: watch::Sender<Option<OpenError>>,
+    /// The latest opening. After a failure, active entities read from it until it has a successor.
+    latest: watch::Sender<Option<Store>>,
     /// Whether the store has been opened since the range came here.
     was_opened: AtomicBool,
     /// Whether the range has left without waiting for the current attempt to open its store.
@@ -244,11 +246,13 @@ impl Stores {
             close(range, &old).await;
         }
         let opened = self.open_guarded(range, token, on_loss).await;
-        local.open_error.send_replace(match &opened {
-            Ok(_) | Err(OpenError::Fenced { .. }) => None,
-            Err(error) => Some(error.to_string()),
-        });
+        local
+            .open_error
+            .send_replace(opened.as_ref().err().cloned());
         let store = opened?;
+        if let Some(previous) = local.latest.send_replace(Some(store.clone())) {
+            previous.supersede();
+        }
         local.was_opened.store(true, Ordering::Relaxed);
         *open = Some((token, store.clone()));
         Ok(store)
@@ -320,10 +324,37 @@ impl Stores {
         }
     }
 
+    /// Reopens a store as soon as its storage revokes it, even if the range is idle.
+    async fn reopen_when_revoked(self, range: Range, token: Token) {
+        let mut latest = self.local(range).latest.subscribe();
+        loop {
+            let store = latest.borrow_and_update().clone();
+            let reopening = async {
+                if let Some(store) = store {
+                    store.revoked().await;
+                    Box::pin(self.warm(range, token)).await;
+                }
+                std::future::pending().await
+            };
+            tokio::select! {
+                _ = latest.changed() => {}
+                () = reopening => {}
+            }
+        }
+    }
+
+    /// Returns whether a writer with a higher fencing token keeps this node from opening a store.
+    pub(crate) fn is_fenced(&self, range: Range) -> bool {
+        matches!(
+            *self.local(range).open_error.borrow(),
+            Some(OpenError::Fenced { .. })
+        )
+    }
+
     /// Returns why the latest attempt to open a store has failed, unless the store is refused.
     pub(crate) fn open_error(&self, range: Range) -> Option<String> {
         let local = self.local(range);
-        let error = local.open_error.borrow().clone();
+        let error = local.open_error.borrow().as_ref().map(OpenError::to_string);
         error.filter(|_| local.refusal.locked().is_none())
     }
 
@@ -417,6 +448,7 @@ impl Stores {
             let local = &stores.0.ranges[range.index()];
             let mut open = local.store.lock().await;
             local.open_error.send_replace(None);
+            local.latest.send_replace(None);
             local.was_opened.store(false, Ordering::Relaxed);
             let Some((_, store)) = open.take() else {
                 return false;
@@ -442,7 +474,9 @@ fn failed(range: Range, cause: impl fmt::Display) -> OpenError {
 }
 
 async fn close(range: Range, store: &Store) {
-    if let Err(error) = store.close().await {
+    if let Err(error) = store.close().await
+        && store.revocation().is_none()
+    {
         tracing::warn!(%range, %error, "failed to close the store of a range");
     }
 }

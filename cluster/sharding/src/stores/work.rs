@@ -13,10 +13,10 @@ use tokio::time::{Instant, sleep, timeout_at};
 use treewarden_base::backoff::grown;
 use treewarden_base::lease::Token;
 use treewarden_base::sync::MutexExt;
-use treewarden_persistence::Store;
+use treewarden_persistence::{AppendError, OpenError, Store};
 use treewarden_runtime::Failure;
 
-use super::Stores;
+use super::{REOPEN_BACKOFF, Stores};
 use crate::table::Range;
 
 /// The first and the longest pause before failed work is restarted.
@@ -156,6 +156,9 @@ impl Stores {
         working.token = Some(token);
         let retrying = self.clone().retry_failed_opens(range, token);
         working.others.spawn(retrying);
+        working
+            .others
+            .spawn(self.clone().reopen_when_revoked(range, token));
         for work in self.0.works.locked().clone() {
             let leaving = Leaving(working.is_leaving.subscribe());
             let tasks = match work.is_graceful {
@@ -186,6 +189,7 @@ impl Stores {
         let mut failures = 0;
         loop {
             let begun = Instant::now();
+            let mut latest = self.local(range).latest.subscribe();
             let attempt = async {
                 // Boxed, because the task keeps the size of its largest state while it runs.
                 let opening = Box::pin(async {
@@ -197,14 +201,15 @@ impl Stores {
                 let Some(store) = opening.await.transpose()? else {
                     return Ok(());
                 };
+                latest.mark_unchanged();
                 let mut replaced = self.local(range).replaced.subscribe();
                 // A store that has failed may have been replaced before the subscription.
                 if store.has_failed() {
-                    return Err(Failure::msg("the store has failed"));
+                    return Err(AppendError::Closed.into());
                 }
                 tokio::select! {
                     done = (work.start)(range.0, store, leaving.clone()) => done,
-                    _ = replaced.changed() => Err(Failure::msg("the store has failed")),
+                    _ = replaced.changed() => Err(AppendError::Closed.into()),
                 }
             };
             let error = match AssertUnwindSafe(attempt).catch_unwind().await {
@@ -217,11 +222,23 @@ impl Stores {
             } else {
                 failures + 1
             };
-            tracing::warn!(%range, what = work.what, %error, "the work of a range has failed; restarting it");
+            let mut pause = grown(BACKOFF.0, BACKOFF.1, 2.0, failures);
+            let is_unopened = error.downcast_ref::<OpenError>().is_some();
+            // One task of the range retries a store that does not open, and its success ends the pause.
+            if !is_unopened && error.chain().any(Store::is_outage) {
+                pause = pause.min(REOPEN_BACKOFF.1);
+            }
+            // The store or the health check has reported these causes, which affect all work alike.
+            if is_unopened || matches!(error.downcast_ref(), Some(AppendError::Closed)) {
+                tracing::debug!(%range, what = work.what, %error, "the work of a range waits for its store");
+            } else {
+                tracing::warn!(%range, what = work.what, %error, "the work of a range has failed; restarting it");
+            }
             tokio::select! {
                 biased;
                 () = leaving.started(), if work.is_graceful => return,
-                () = sleep(grown(BACKOFF.0, BACKOFF.1, 2.0, failures)) => {}
+                _ = latest.changed() => {}
+                () = sleep(pause) => {}
             }
         }
     }

@@ -11,7 +11,7 @@ use super::lifecycle::{Deferred, Lifecycle};
 use super::resident::{Resident, Stage};
 use crate::context::EntityContext;
 use crate::entity::Entity;
-use crate::failures::Recovery;
+use crate::failures::{Recovery, is_outage};
 
 impl<E, F, R> Lifecycle<E, F, R>
 where
@@ -25,13 +25,14 @@ where
         let limit = self.config.failures;
         let is_permanent = matches!(&reason, ExitReason::Failed(failure) if failure.is_permanent());
         let (now, was_starting) = (Instant::now(), work == Work::Starting);
-        let extra = resident.extra();
+        let (extra, is_outage) = (resident.extra(), is_outage(&reason));
         let verdict = match work {
+            _ if is_outage => extra.failures.note_outage(was_starting),
             // A reminder has its own limit, and must not make the entity unavailable.
             Work::Reminding(_) => Recovery::Restart,
             _ => extra.failures.note(now, limit, was_starting, is_permanent),
         };
-        self.metrics().failed.add(1);
+        self.metrics().failed.add(u64::from(!is_outage));
         let rest = match verdict {
             Recovery::Restart => {
                 resident.stage = Stage::Passivated;
@@ -112,6 +113,9 @@ where
         let follows = match verdict {
             Recovery::Restart => "its next message restarts it".into(),
             Recovery::RetryAfter(pause) => format!("it is retried in {pause:?}"),
+            Recovery::Down(time) if is_outage(reason) => {
+                format!("its storage is unavailable, and it rejects messages for {time:?}")
+            }
             Recovery::Down(time) => {
                 format!("it failed too often and rejects messages for {time:?}")
             }

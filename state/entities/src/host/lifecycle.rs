@@ -246,6 +246,12 @@ where
             }
             return self.end(resident, token, reason);
         }
+        if (next.is_some() || resident.has_queue())
+            && let Stage::Idle(entity) = &mut resident.stage
+            && entity.needs_reactivation()
+        {
+            return self.end(resident, token, EndReason::Stopped);
+        }
         // The messages stay queued until the shard is closed, and then move to its next owner.
         if self.session.is_some() && (next.is_some() || resident.has_queue()) && self.has_expired()
         {

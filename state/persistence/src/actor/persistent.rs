@@ -18,7 +18,7 @@ use super::snapshots::Since;
 use super::stored::{CodecError, Stored};
 use crate::abbreviated::Abbreviated;
 use crate::log::Series;
-use crate::{Expected, Journal, NewEvent, Transaction};
+use crate::{Expected, Journal, NewEvent, Store, Transaction};
 
 /// An [`Actor`] that runs an [`EventSourced`] actor with its state and journal.
 ///
@@ -148,12 +148,15 @@ impl<A: EventSourced> Persistent<A> {
         if !is_writing && self.pipeline.as_ref().is_none_or(is_clear) {
             return happen(effects).await;
         }
+        let was_full = self.journal.store().was_full();
         let Pipeline { series, held } = self.pipeline();
         let mut appending = prepared.map(|prepared| prepared.transaction.commit_in(series));
         if let Some(appending) = &mut appending {
             appending.queued().await;
         }
         match held.push(Held::new(appending, effects)) {
+            // This write will probably fail, and the reads behind it would fail with it.
+            Some(release) if was_full => release.await,
             Some(release) => host.run(release),
             None => held.room().await,
         }
@@ -253,6 +256,11 @@ impl<A: EventSourced> Persistent<A> {
         Ok(())
     }
 
+    /// Returns the store of the actor's journal.
+    pub fn store(&self) -> &Store {
+        self.journal.store()
+    }
+
     /// Waits until all held effects have run or were refused.
     pub async fn settled(&mut self) {
         if let Some(pipeline) = &self.pipeline {
@@ -290,6 +298,9 @@ impl<A: EventSourced> Actor for Persistent<A> {
     }
 
     async fn handle(&mut self, msg: A::Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
+        if let Some(error) = self.store().revocation() {
+            return Err(error.clone().into());
+        }
         self.handle_in(msg, cx).await
     }
 

@@ -21,6 +21,7 @@ mod io;
 mod name;
 #[cfg(feature = "postgres")]
 mod postgres;
+mod revocable;
 mod simulated;
 
 use std::fmt;
@@ -36,6 +37,8 @@ pub(crate) use self::files::Mode;
 pub use self::name::FileName;
 #[cfg(feature = "postgres")]
 pub use self::postgres::Postgres;
+#[doc(hidden)]
+pub use self::revocable::Revocable;
 pub use self::simulated::{Fault, Operation, SimulatedDisk, SimulatedStorage};
 
 /// A fencing number for the writer of a storage. Each [`claim`](Storage::claim) gets a higher
@@ -274,6 +277,12 @@ pub trait Reader: Send + Sync + 'static {
     /// Returns the asynchronous reader of a storage that waits for a network. The default is
     /// `None`.
     fn as_async(&self) -> Option<&dyn AsyncReader> {
+        None
+    }
+
+    /// Returns the claim of this reader's storage, if it can be revoked. Not part of the public API.
+    #[doc(hidden)]
+    fn revocable(&self) -> Option<&dyn Revocable> {
         None
     }
 }

@@ -11,6 +11,7 @@
 //! | `bookmarks` | what is kept for those who follow the log |
 //! | `copies` | answers that wait for a copy on another machine |
 //! | `purge` | removes deleted data from the files at once |
+//! | `validity` | whether state that was read from this opening is still valid |
 //! | `figures` | its metrics |
 //! | `queue` | what waits to be written |
 //! | `gathering` | whether a group waits a moment for more (pure) |
@@ -31,10 +32,11 @@ mod reads;
 mod replay;
 mod tidier;
 mod transaction;
+mod validity;
 mod writer;
 
 use std::fmt;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
@@ -104,6 +106,7 @@ pub(crate) struct Inner {
     written: watch::Sender<u64>,
     copies: Arc<Copies>,
     fence: Arc<OnceLock<StorageError>>,
+    is_superseded: AtomicBool,
     counters: Arc<Counters>,
     scrubbed: Arc<Scrubbed>,
     _scrubber: Option<AbortOnDrop>,
@@ -242,7 +245,7 @@ impl Store {
     /// again.
     #[must_use]
     pub fn has_failed(&self) -> bool {
-        self.inner.counters.has_failed.load(Ordering::Relaxed)
+        self.inner.counters.has_failed.load(Ordering::Relaxed) || self.revocation().is_some()
     }
 
     /// Returns a receiver of the position after the last acknowledged entry.

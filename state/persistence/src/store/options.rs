@@ -289,6 +289,7 @@ impl StoreOptions {
             written,
             copies,
             fence,
+            is_superseded: false.into(),
             counters,
             scrubbed,
             _scrubber: scrubber,
@@ -337,8 +338,16 @@ impl StoreOptions {
         let (end, ended) = watch::channel(None);
         let write = async move {
             let queue = Served(queue);
+            let reader = writer.log.shared().reader.clone();
             let result = writer.run(&queue.0, seal_after, gather).await;
-            if let Err(error) = &result {
+            // A storage logs a revocation once for all its stores.
+            let is_revoked = reader
+                .revocable()
+                .is_some_and(|it| it.revocation().is_some());
+            drop(reader);
+            if let Err(error) = &result
+                && !is_revoked
+            {
                 tracing::error!(%error, "failed to close a store cleanly");
             }
             end.send_replace(Some(result));

@@ -17,7 +17,7 @@ use treewarden_persistence::backup::service::internal::OneStore;
 use treewarden_persistence::backup::service::{
     RestoreSource, RestoreState, ServiceBackup, ServiceBackupError,
 };
-use treewarden_persistence::storage::Files;
+use treewarden_persistence::storage::{Files, StorageErrorKind};
 use treewarden_persistence::{AppendError, Store};
 use treewarden_runtime::{Failure, HealthProblem, System};
 use treewarden_supervisor::{Child, Shutdown, Supervisor, TaskContext};
@@ -30,8 +30,10 @@ use crate::app::data_dir::{self, DataDir, Mode};
 use crate::app::error::AppError;
 use crate::app::ranges::{RANGES, Ranges};
 
-/// The first and the longest pause before a store is opened again, or failed work restarts.
+/// The first and the longest pause before failed work restarts.
 const BACKOFF: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(10));
+/// The longest pause during a storage outage, which bounds the delay after its end.
+const OUTAGE_PAUSE: Duration = Duration::from_secs(1);
 /// How often an unused store is checked for a failure.
 const CHECK_EVERY: Duration = Duration::from_secs(1);
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(30);
@@ -267,9 +269,16 @@ impl SingleStore {
                     return Ok(store.close().await?);
                 }
                 () = self.until_failed(&store) => {}
+                () = store.revoked() => {}
             }
             self.open.send_replace(None);
-            let cause = store.transaction().commit().await.err();
+            let cause = match store.revocation().cloned() {
+                Some(error) if error.kind == StorageErrorKind::Fenced => {
+                    Some(AppendError::Fenced(error))
+                }
+                Some(error) => Some(AppendError::Failed(error)),
+                None => store.transaction().commit().await.err(),
+            };
             *self.problem.locked() = cause.as_ref().map(AppendError::to_string);
             // The store has logged its failure, which is also the result of closing it.
             drop(store.close().await);
@@ -277,10 +286,11 @@ impl SingleStore {
                 self.is_taken_over.store(true, Ordering::Relaxed);
                 return Err(taken_over());
             }
-            store = tokio::select! {
+            let reopened = tokio::select! {
                 () = cx.cancelled() => return Ok(()),
                 store = self.reopen() => store,
             };
+            std::mem::replace(&mut store, reopened).supersede();
         }
     }
 
@@ -294,7 +304,7 @@ impl SingleStore {
         let mut failures = 0;
         loop {
             failures += 1;
-            sleep(grown(BACKOFF.0, BACKOFF.1, 2.0, failures)).await;
+            sleep(grown(BACKOFF.0, OUTAGE_PAUSE, 2.0, failures)).await;
             match self.open().await {
                 Ok(store) => {
                     tracing::info!("opened the store again");
@@ -330,7 +340,11 @@ impl SingleStore {
                 false => failures + 1,
             };
             tracing::warn!(what, %error, "background work has failed; restarting it");
-            sleep(grown(BACKOFF.0, BACKOFF.1, 2.0, failures)).await;
+            let longest = match error.chain().any(Store::is_outage) {
+                true => OUTAGE_PAUSE,
+                false => BACKOFF.1,
+            };
+            let _ = timeout(grown(BACKOFF.0, longest, 2.0, failures), open.changed()).await;
         }
     }
 }

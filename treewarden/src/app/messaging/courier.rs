@@ -126,8 +126,9 @@ impl Courier<'_> {
                 continue;
             };
             let (shared, kind, range) = (self.shared.clone(), self.kind.clone(), self.range);
+            let from = (range, self.ledger.journal.store().timeline());
             self.attempts.spawn(async move {
-                let attempt = attempt(&shared, &kind, range, begin, progress, queued);
+                let attempt = attempt(&shared, &kind, from, begin, progress, queued);
                 let attempted = AssertUnwindSafe(attempt).catch_unwind().await;
                 let attempted = attempted.unwrap_or_else(|panic| {
                     failure(format!("panic: {}", Panic::from_payload(panic)), false)
@@ -324,7 +325,7 @@ fn failure(error: impl std::fmt::Display, is_certain: bool) -> Attempted {
 async fn attempt(
     shared: &Shared,
     kind: &Kind,
-    range: Range,
+    (range, timeline): (Range, Option<u64>),
     begin: Begin,
     progress: Progress,
     queued: Arc<[u8]>,
@@ -342,7 +343,12 @@ async fn attempt(
         let (letter, id) = (records::letter(&queued)?, begin.id);
         if *kind == Kind::Messages {
             let (from, command) = (range.0, Message::of_letter(&letter)?.command);
-            let origin = Origin::Message { from, id, progress };
+            let origin = Origin::Message {
+                from,
+                id,
+                progress,
+                timeline,
+            };
             return Ok((letter.order.to_owned(), command, origin));
         }
         let timer = TimerSet::of_letter(&letter)?;
@@ -351,6 +357,7 @@ async fn attempt(
             id,
             due_ms: letter.queued_ms,
             period_ms: timer.period_ms,
+            timeline,
         };
         Ok((timer.entity, timer.command, origin))
     };

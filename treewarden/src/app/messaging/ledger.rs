@@ -30,6 +30,9 @@ use crate::app::ranges::Range;
 pub(super) const DELAY_MAX: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
 /// A message that has failed for this long is stuck. A failover is usually faster.
 const STUCK_AFTER: Duration = Duration::from_secs(30);
+/// After this many attempts, a receiver that is only unavailable is retried at a steady interval
+/// in this range of milliseconds, so that deliveries resume soon after an outage.
+const STEADY_RETRY: (u32, std::ops::Range<u64>) = (5, 1500..3000);
 /// The most unfinished receivers that a message names. With more, the receiving range keeps one
 /// entry for each further receiver until the backlog has cleared.
 const EXCEPTIONS_MAX: usize = 128;
@@ -291,6 +294,14 @@ impl Ledger {
         random: u64,
     ) -> (AfterFailure, bool) {
         let after = self.queue.failed(id, failed, now, random);
+        let (first, interval) = STEADY_RETRY;
+        if matches!(after, AfterFailure::Retry { attempts } if attempts > first)
+            && !is_certain
+            && !matches!(self.kind, Kind::Outbox(_))
+        {
+            let pause = interval.start + random % (interval.end - interval.start);
+            self.queue.schedule(id, now + Duration::from_millis(pause));
+        }
         let mut has_become_stuck = false;
         if let AfterFailure::Retry { .. } = after
             && let Some(tried) = self.tried.get_mut(&id)

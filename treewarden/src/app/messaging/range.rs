@@ -28,7 +28,7 @@ use crate::app::shared::Shared;
 /// The first and the longest pause before a message or a timer is retried.
 const RETRY: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(30));
 /// The same before work restarts whose journal cannot be read or written.
-const RESTART: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(10));
+const RESTART: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(2));
 /// How long restarted work must run until its problem counts as solved.
 const RECOVERED_AFTER: Duration = Duration::from_secs(10);
 

@@ -35,12 +35,18 @@ pub(in crate::app) enum Origin {
         from: u16,
         id: u64,
         progress: Progress,
+        /// The timeline of the store that it was read from.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        timeline: Option<u64>,
     },
     Timer {
         name: String,
         id: u64,
         due_ms: u64,
         period_ms: Option<u64>,
+        /// The timeline of the store that it was read from.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        timeline: Option<u64>,
     },
 }
 
@@ -140,6 +146,17 @@ impl Session {
         command: &[u8],
     ) -> Result<Admission, Refusal> {
         let state = &*self.state;
+        // After a rollback, one of the two sides remembers what the database has lost, and IDs are
+        // used again. That side is about to reopen its store.
+        if let Origin::Message { timeline, .. } | Origin::Timer { timeline, .. } = origin
+            && timeline
+                .zip(state.store.timeline())
+                .is_some_and(|(theirs, own)| theirs != own)
+        {
+            let cause = "the sender and the receiver use different timelines of the database; \
+                         if this lasts, check that all nodes reach the same server";
+            return Err(Refusal::overload(cause.into()));
+        }
         let is_new = match origin {
             Origin::Call { key } => return self.admit_call(messaging, entity, key, command).await,
             &Origin::Message { from, id, .. } => {
@@ -234,7 +251,9 @@ impl Session {
                 let record = replied.encode();
                 writes.add((&state.keys, writer), replied, Replied::NAME, record);
             }
-            Some(Origin::Message { from, id, progress }) => {
+            Some(Origin::Message {
+                from, id, progress, ..
+            }) => {
                 let record = Received { from, progress }.encode();
                 writes.add(
                     (&state.receipts, writer),

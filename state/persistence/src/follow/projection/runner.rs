@@ -29,6 +29,8 @@ use crate::{AppendError, Journal, Store};
 /// The delay before a retry doubles between these bounds.
 const BACKOFF_MIN: Duration = Duration::from_millis(100);
 const BACKOFF_MAX: Duration = Duration::from_secs(30);
+/// The longest pause while the storage is full or unavailable.
+const OUTAGE_BACKOFF_MAX: Duration = Duration::from_secs(2);
 /// A longer interval could overflow the clock.
 const INTERVAL_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 /// The text of an error is cut after this many bytes.
@@ -139,7 +141,10 @@ impl Runner {
                 }
                 Interruption::Failed(error) => {
                     self.record_failure(&error);
-                    let delay = self.backoff;
+                    let delay = match error.chain().any(crate::Store::is_outage) {
+                        true => self.backoff.min(OUTAGE_BACKOFF_MAX),
+                        false => self.backoff,
+                    };
                     self.backoff = (delay * 2).min(BACKOFF_MAX);
                     self.interruptible(sleep(delay)).await
                 }
