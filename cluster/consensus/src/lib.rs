@@ -44,9 +44,9 @@ pub mod state;
 pub use engine::Timing;
 #[cfg(unix)]
 pub use service::control;
-#[doc(hidden)]
-pub use service::removal;
 pub use service::{
     Change, Consensus, ConsensusConfig, ConsensusError, Entry, NotConfigured, RecoverError,
     Recovered, Refused, Report, Unserved, VoterReport, VoterState, Watch, recover,
 };
+#[doc(hidden)]
+pub use service::{disks, removal};

@@ -390,6 +390,22 @@ async fn a_voter_with_a_full_disk_waits_for_room_and_the_others_go_on() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_leader_with_a_full_disk_resigns_although_it_is_kept_busy() {
+    let cluster = Cluster::founded(3).await;
+    let (id, full) = cluster.leader().await;
+    cluster.disk(id).set_capacity(0);
+    let value = "x".repeat(30_000);
+    for _ in 0..25 {
+        let (_, engine) = cluster.leader().await;
+        engine.propose(put("k", &value)).await.unwrap();
+        sleep(Duration::from_millis(200)).await;
+    }
+    assert_ne!(cluster.leader().await.0, id);
+    let refused = full.propose(put("k", "v")).await;
+    assert!(matches!(refused, Err(Refusal::NotLeader { leader: None })));
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_survivor_founds_the_store_anew_and_the_lost_voters_stay_out() {
     let cluster = Cluster::founded(3).await;
     let (_, engine) = cluster.leader().await;

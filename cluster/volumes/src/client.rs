@@ -91,9 +91,9 @@ impl Shared {
     /// otherwise the leader, as far as it is known.
     fn first(&self, volume: u16, call: &Call) -> Option<String> {
         if let Call::Read { seen, .. } = *call
-            && self
-                .hosted(volume)
-                .is_some_and(|hosted| hosted.replica.applied() >= seen)
+            && self.hosted(volume).is_some_and(|hosted| {
+                hosted.replica.applied() >= seen && !hosted.replica.has_stalled()
+            })
         {
             return Some(self.node.id().name.to_string());
         }

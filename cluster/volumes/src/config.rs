@@ -18,6 +18,7 @@ pub struct VolumesConfig {
     pub(crate) rate: u64,
     pub(crate) scrub_rate: u64,
     pub(crate) timing: Timing,
+    pub(crate) log_file_length: u64,
 }
 
 impl VolumesConfig {
@@ -36,6 +37,7 @@ impl VolumesConfig {
             rate: 32 << 20,
             scrub_rate: 4 << 20,
             timing: Timing::default(),
+            log_file_length: 64 << 20,
         }
     }
 
@@ -102,6 +104,14 @@ impl VolumesConfig {
     #[must_use]
     pub fn scrub_rate(mut self, bytes_per_second: u64) -> Self {
         self.scrub_rate = bytes_per_second;
+        self
+    }
+
+    /// Sets the length of the files of this node's Raft log. The default is 64 MiB. The log takes
+    /// several files, so use shorter ones on a disk of less than 2 GiB. Nodes can differ in this.
+    #[must_use]
+    pub fn log_file_length(mut self, bytes: u64) -> Self {
+        self.log_file_length = bytes;
         self
     }
 

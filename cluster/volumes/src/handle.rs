@@ -60,6 +60,17 @@ impl Volumes {
         VolumeStorage::new(self.shared.clone(), folder.into())
     }
 
+    /// Returns the names of the nodes that have a replica of a folder, as far as they are known.
+    #[doc(hidden)]
+    pub fn nodes_of(&self, folder: &str) -> Vec<String> {
+        let volume = self.shared.volumes().map(|count| volume_of(folder, count));
+        let known = volume.and_then(|volume| self.shared.assignment(volume));
+        known
+            .into_iter()
+            .flat_map(|it| it.replicas.into_values())
+            .collect()
+    }
+
     /// Returns the placement and the state of all replicas in the cluster.
     pub async fn report(&self) -> Report {
         report::report(&self.shared).await

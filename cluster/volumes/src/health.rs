@@ -34,9 +34,8 @@ fn problems(shared: &Shared) -> Vec<HealthProblem> {
 
 fn replica_problems(shared: &Shared, local: &LocalReplicas) -> Vec<HealthProblem> {
     let me = shared.node.id().name;
-    let (mut waiting, mut lost, mut damaged) = (0, 0, 0);
+    let (mut waiting, mut lost, mut damaged, mut stalled) = (0, 0, 0, 0);
     let mut errors: Vec<String> = local.unopened.locked().values().cloned().collect();
-    let unopened = errors.len();
     for volume in 0..shared.expected_volumes() {
         match shared.assignment(volume) {
             Some(known) if known.stage != Stage::New => {
@@ -46,6 +45,7 @@ fn replica_problems(shared: &Shared, local: &LocalReplicas) -> Vec<HealthProblem
         }
         if let Some(hosted) = shared.hosted(volume) {
             errors.extend(hosted.replica.stopped());
+            stalled += usize::from(hosted.replica.has_stalled());
             damaged += hosted.replica.blocks().damaged();
         }
     }
@@ -61,13 +61,15 @@ fn replica_problems(shared: &Shared, local: &LocalReplicas) -> Vec<HealthProblem
         problems.push(not_ready(reason));
     }
     if let Some(first) = errors.first() {
-        let (count, has_stopped) = (errors.len(), errors.len() > unopened);
-        let remedy = match has_stopped {
-            true => "fix the cause and restart",
-            false => "the node keeps trying to open them",
-        };
-        let reason = format!("replicas that have failed: {count}; {remedy}");
+        let count = errors.len();
+        let reason =
+            format!("replicas that have failed: {count}; the node keeps trying to open them");
         problems.push(not_ready(reason).with_detail(first));
+    }
+    if stalled > 0 {
+        let reason = format!("replicas that wait for a full, slow or hanging disk: {stalled}");
+        let dir = shared.config.dir.display();
+        problems.push(HealthProblem::degraded(shared.path(), reason).with_detail(dir));
     }
     if damaged > 0 {
         let reason = format!("damaged blocks that await repair from other replicas: {damaged}");

@@ -36,6 +36,7 @@
 //! | A node is lost permanently | Its replicas are rebuilt on other nodes, a few at a time. |
 //! | A file of a replica is corrupt or missing | It is repaired from the other replicas. |
 //! | The Raft log of a node is corrupt or missing | The node does not vote until its replicas are rebuilt. |
+//! | The disk of a node is full, hangs or fails | Other replicas lead, and the node returns when its disk does. |
 //! | Two writers open one folder | The later one writes, and the earlier one is fenced. |
 
 #![forbid(unsafe_code)]

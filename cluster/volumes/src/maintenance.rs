@@ -27,6 +27,7 @@ pub(crate) struct Totals {
     pub(crate) repaired_blocks: AtomicU64,
     pub(crate) scrubbed_bytes: AtomicU64,
     pub(crate) damaged_logs: AtomicU64,
+    pub(crate) reopened: AtomicU64,
 }
 
 /// Runs until it is cancelled.

@@ -91,6 +91,11 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
                 &totals.damaged_logs,
             ),
             counter(
+                "volumes_reopened_total",
+                "Times that this node closed its replicas after a disk error, to open them again.",
+                &totals.reopened,
+            ),
+            counter(
                 "volumes_scrubbed_bytes_total",
                 "Bytes of the replicas of this node that the scrub has verified.",
                 &totals.scrubbed_bytes,

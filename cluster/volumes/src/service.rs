@@ -17,6 +17,7 @@ use tokio::time::{Instant, sleep};
 use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::membership::{NodeId, State};
+use treewarden_consensus::disks::Triage;
 use treewarden_consensus::engine::VoterId;
 use treewarden_consensus::host::{Stop, create_private_directory};
 use treewarden_consensus::{Change, ConsensusError, raft};
@@ -25,6 +26,7 @@ use treewarden_persistence::storage::Files;
 use treewarden_persistence::{OpenError, Store, StoreOptions};
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, Severity, SystemEvent};
 
+use crate::config::VolumesConfig;
 use crate::group::pool::Pool;
 use crate::group::{Environment, LOG_BOUNDS, OpenFailure, Replica};
 use crate::message::{Greeting, Message};
@@ -42,11 +44,18 @@ const PLANNER_TTL: Duration = Duration::from_secs(5);
 const HAND_OVER_MAX: Duration = Duration::from_secs(1);
 /// How long a node waits before it tries again to open a replica.
 const REOPEN_PAUSE: Duration = Duration::from_secs(5);
+/// The shortest and the longest time from a disk error until the replicas are closed. The
+/// unaffected replicas work in the meantime.
+const RESTART_DELAY: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(30));
+/// The pause before the log is opened again after a disk error.
+const RESTART_PAUSE: Duration = Duration::from_secs(1);
 
 /// Why the replicas of a node stopped although the child was not cancelled.
 enum Stopped {
     /// The Raft log may have lost entries or votes.
     LogDamaged(String),
+    /// An operation on the disk has failed. Opening the files again may succeed.
+    Disk(Failure),
     Failed(Failure),
 }
 
@@ -56,20 +65,69 @@ impl Stopped {
     }
 }
 
+/// Runs the child. A disk error fails it only at startup. Later, it opens its files again, because
+/// the rest of the node can work with the replicas of other nodes.
+///
+/// Nothing relies on the bytes of a failed sync. Opening the log copies its last frame to a new
+/// file, and each replica rewrites its data files from its last durable checkpoint.
 pub(crate) async fn run(stop: Stop, shared: Arc<Shared>) -> Result<(), Failure> {
-    let mut ended = run_replicas(&stop, &shared).await;
-    if let Err(Stopped::LogDamaged(why)) = &ended {
-        ended = match replace_log(&shared, why).await {
-            Ok(()) => run_replicas(&stop, &shared).await,
-            Err(failure) => Err(Stopped::Failed(failure)),
+    let (mut has_started, mut is_log_new, mut delay) = (false, false, RESTART_DELAY.0);
+    let ended = loop {
+        let ended = match open_log(&shared.config).await {
+            Ok(store) => {
+                has_started = true;
+                run_replicas(&stop, &shared, store, &mut delay).await
+            }
+            Err(stopped) => Err(stopped),
         };
-    }
-    let ended = ended.map_err(|stopped| match stopped {
-        Stopped::LogDamaged(why) => Failure::msg(why),
-        Stopped::Failed(failure) => failure,
-    });
+        match ended {
+            Ok(()) => break Ok(()),
+            Err(Stopped::LogDamaged(why)) if is_log_new => break Err(Failure::msg(why)),
+            Err(Stopped::LogDamaged(why)) => match replace_log(&shared, &why).await {
+                Ok(()) => is_log_new = true,
+                Err(failure) => break Err(failure),
+            },
+            Err(Stopped::Disk(error)) if has_started => {
+                is_log_new = false;
+                let error = error.to_string();
+                if shared.failure.locked().replace(error.clone()).as_ref() != Some(&error) {
+                    tracing::error!(error, "the volume replicas have failed; reopening them");
+                }
+                tokio::select! {
+                    () = stop.requested() => break Ok(()),
+                    () = sleep(RESTART_PAUSE) => {}
+                    failure = follow_without_replicas(&shared) => break Err(failure),
+                }
+            }
+            Err(Stopped::Disk(failure) | Stopped::Failed(failure)) => break Err(failure),
+        }
+    };
     *shared.failure.locked() = ended.as_ref().err().map(ToString::to_string);
     ended
+}
+
+/// Returns the error of a stopped replica after `delay`, which doubles if errors keep occurring.
+async fn until_stopped(local: &LocalReplicas, delay: &mut Duration) -> Failure {
+    let started = Instant::now();
+    let error = loop {
+        sleep(RESTART_PAUSE).await;
+        let replicas = local.replicas.locked();
+        match replicas
+            .values()
+            .find_map(|hosted| hosted.replica.stopped())
+        {
+            Some(error) => break error,
+            None if local.store.has_failed() => break "failed to write the Raft log".into(),
+            None => {}
+        }
+    };
+    // All replicas share the log, so none of them works without it.
+    if started.elapsed() > RESTART_DELAY.1 || local.store.has_failed() {
+        *delay = RESTART_DELAY.0;
+    }
+    sleep(*delay).await;
+    *delay = RESTART_DELAY.1.min(2 * *delay);
+    Failure::msg(error)
 }
 
 /// [Sets the replicas aside](set_aside), so that this node starts again under a new ID.
@@ -103,7 +161,8 @@ async fn replace_log(shared: &Shared, why: &str) -> Result<(), Failure> {
     Ok(())
 }
 
-async fn open_log(dir: &Path) -> Result<Store, Stopped> {
+async fn open_log(config: &VolumesConfig) -> Result<Store, Stopped> {
+    let dir = &config.dir;
     let checked = dir.to_owned();
     let is_missing = tokio::task::spawn_blocking(move || {
         create_private_directory(&checked)?;
@@ -113,7 +172,7 @@ async fn open_log(dir: &Path) -> Result<Store, Stopped> {
         .await
         .map_err(Stopped::failed)?
         .map_err(|error| {
-            Stopped::Failed(Failure::msg(format!(
+            Stopped::Disk(Failure::msg(format!(
                 "failed to open the directory {}: {error}",
                 dir.display()
             )))
@@ -121,17 +180,21 @@ async fn open_log(dir: &Path) -> Result<Store, Stopped> {
     if is_missing {
         return Err(Stopped::LogDamaged("all its files are missing".into()));
     }
-    let files = Files::at(dir.join(set_aside::LOG));
+    let files = Files::at(dir.join(set_aside::LOG)).file_length(config.log_file_length);
     let store = StoreOptions::new().internal().open(files).await;
     store.map_err(|error| match error {
         // The remedy in the error is for ordinary stores, and would be unsafe for a Raft log.
         OpenError::Damaged(damage) => Stopped::LogDamaged(damage.to_string()),
-        error => Stopped::failed(error),
+        error => Stopped::Disk(error.into()),
     })
 }
 
-async fn run_replicas(stop: &Stop, shared: &Arc<Shared>) -> Result<(), Stopped> {
-    let store = open_log(&shared.config.dir).await?;
+async fn run_replicas(
+    stop: &Stop,
+    shared: &Arc<Shared>,
+    store: Store,
+    restart_delay: &mut Duration,
+) -> Result<(), Stopped> {
     let local = Arc::new(LocalReplicas {
         // A new log has a new ID.
         id: store.id().0 as u64,
@@ -155,7 +218,7 @@ async fn run_replicas(stop: &Stop, shared: &Arc<Shared>) -> Result<(), Stopped> 
     let registration = Registration(shared.clone(), ingress);
     stop.cx.ready();
     let ended = tokio::select! {
-        ended = follow(stop, shared, &local) => ended,
+        ended = follow(stop, shared, &local, restart_delay) => ended,
         () = reconcile(shared.clone(), local.clone()) => Ok(()),
         () = plan(shared.clone()) => Ok(()),
         never = maintenance::run(shared.clone(), local.clone()) => match never {},
@@ -194,7 +257,13 @@ impl Drop for Registration {
 /// Follows the assignment table, and opens and closes replicas accordingly.
 ///
 /// It only stops between two adjustments, so no replica is left half opened or half closed.
-async fn follow(stop: &Stop, shared: &Arc<Shared>, local: &LocalReplicas) -> Result<(), Stopped> {
+async fn follow(
+    stop: &Stop,
+    shared: &Arc<Shared>,
+    local: &LocalReplicas,
+    restart_delay: &mut Duration,
+) -> Result<(), Stopped> {
+    let mut stopped = std::pin::pin!(until_stopped(local, restart_delay));
     let name = &shared.config.name;
     let mut watch = shared.config.consensus.watch(&table::prefix(name));
     let mut is_current = false;
@@ -203,38 +272,58 @@ async fn follow(stop: &Stop, shared: &Arc<Shared>, local: &LocalReplicas) -> Res
         let change = tokio::select! {
             biased;
             () = stop.requested() => return Ok(()),
+            error = &mut stopped => {
+                shared.totals.reopened.fetch_add(1, Ordering::Relaxed);
+                return Err(Stopped::Disk(error));
+            }
             change = watch.next() => change,
             () = sleep(REOPEN_PAUSE), if has_unopened => Change::Current,
         };
-        match change {
-            Change::Put(entry) => {
-                if let Some(volume) = table::volume_of(name, &entry.key) {
-                    let assignment = Assignment::decode(&entry.value).map_err(Stopped::failed)?;
-                    let count = assignment.check_count(shared.config.volumes);
-                    count.map_err(Stopped::failed)?;
-                    let known = (assignment, entry.revision);
-                    shared
-                        .table
-                        .send_modify(|table| drop(table.insert(volume, known)));
-                }
-            }
-            Change::Deleted { key, .. } => {
-                if let Some(volume) = table::volume_of(name, &key) {
-                    shared
-                        .table
-                        .send_modify(|table| drop(table.remove(&volume)));
-                }
-            }
-            Change::Current => is_current = true,
-            // The replicas keep running while the Raft store is unavailable.
-            _ => {}
-        }
+        is_current |= matches!(change, Change::Current);
+        update_table(shared, change).map_err(Stopped::Failed)?;
         if is_current {
             adjust(shared, local).await?;
             local.is_current.store(true, Ordering::Release);
             *shared.failure.locked() = None;
         }
     }
+}
+
+/// Follows the assignment table, with which the stores on this node find the other replicas.
+async fn follow_without_replicas(shared: &Shared) -> Failure {
+    let config = &shared.config;
+    let mut watch = config.consensus.watch(&table::prefix(&config.name));
+    loop {
+        if let Err(failure) = update_table(shared, watch.next().await) {
+            return failure;
+        }
+    }
+}
+
+fn update_table(shared: &Shared, change: Change) -> Result<(), Failure> {
+    let name = &shared.config.name;
+    match change {
+        Change::Put(entry) => {
+            if let Some(volume) = table::volume_of(name, &entry.key) {
+                let assignment = Assignment::decode(&entry.value)?;
+                assignment.check_count(shared.config.volumes)?;
+                let known = (assignment, entry.revision);
+                shared
+                    .table
+                    .send_modify(|table| drop(table.insert(volume, known)));
+            }
+        }
+        Change::Deleted { key, .. } => {
+            if let Some(volume) = table::volume_of(name, &key) {
+                shared
+                    .table
+                    .send_modify(|table| drop(table.remove(&volume)));
+            }
+        }
+        // The replicas keep running while the Raft store is unavailable.
+        _ => {}
+    }
+    Ok(())
 }
 
 fn journal(volume: u16, group: u64) -> String {
@@ -464,13 +553,17 @@ async fn plan(shared: Arc<Shared>) {
         .await;
         let begun = Instant::now();
         let mut planner = Planner::new(1, config.replicas, config.replace_after);
+        let mut triage = Triage::default();
         let planning = async {
             loop {
                 sleep(POLL).await;
                 if shared.greeting().is_none() {
                     continue;
                 }
-                let (nodes, has_old_nodes) = candidates(shared.clone()).await;
+                let (mut nodes, has_old_nodes) = candidates(shared.clone()).await;
+                // A node with a faulty disk counts as silent, so a spare node replaces it in time.
+                let disks = triage.poll(&config.consensus);
+                nodes.retain(|candidate| !disks.evacuates(&candidate.node));
                 let known = shared.table.borrow().clone();
                 // Until the number is known, only volume 0 is created, which records it.
                 planner.volumes = table::volumes(config.volumes, &known).unwrap_or(1);

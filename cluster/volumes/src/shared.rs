@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
+use futures_util::future::join_all;
 use openraft_rt_tokio::{TokioInstant, TokioRuntime};
 use tokio::runtime::Handle;
 use tokio::sync::watch;
@@ -200,9 +201,9 @@ impl Shared {
         let replicas = local.replicas.locked().clone();
         let mut statuses = Vec::new();
         for (volume, hosted) in replicas {
-            statuses.push((volume, hosted.replica.status().await));
+            statuses.push(async move { (volume, hosted.replica.status().await) });
         }
-        statuses
+        join_all(statuses).await
     }
 
     /// Serves a call with the replica on this node.

@@ -314,10 +314,13 @@ impl<R: AsyncRuntime> Core<R> {
 }
 
 impl<R: AsyncRuntime> Parts<R> {
-    /// Fails immediately if this voter has stopped or cannot reach a majority.
+    /// Fails immediately if this voter has stopped, is out of service or cannot reach a majority.
     pub(super) fn check(&self) -> Result<(), Refusal> {
         if self.is_stopped() {
             return Err(self.stopped());
+        }
+        if self.group.is_out_of_service() {
+            return Err(Refusal::NotLeader { leader: None });
         }
         match self.is_lost.load(Ordering::Acquire) {
             true => Err(self.no_majority()),

@@ -1,5 +1,5 @@
-//! The background tasks of a voter. They send heartbeats, expire leases, compact the log, detect a
-//! hanging disk and publish the status.
+//! The background tasks of a voter. They send heartbeats, expire leases, compact the log and
+//! publish the status.
 
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
@@ -20,7 +20,7 @@ const BUSY: Duration = TTL_MIN;
 /// Drives the heartbeats and the election timer.
 pub(super) async fn beat<R: AsyncRuntime>(parts: Weak<Parts<R>>) {
     while let Some(parts) = parts.upgrade().filter(|parts| !parts.is_stopped()) {
-        parts.group.beat().await;
+        parts.group.beat(None).await;
         let interval = parts.timing().heartbeat;
         drop(parts);
         R::sleep(interval).await;
@@ -34,10 +34,9 @@ pub(super) async fn run<R: AsyncRuntime>(parts: Weak<Parts<R>>) {
     else {
         return;
     };
-    let (mut disk, mut compaction) = (DiskWatch::default(), Compaction::default());
+    let mut compaction = Compaction::default();
     while let Some(parts) = parts.upgrade().filter(|parts| !parts.is_closed()) {
         parts.update_status();
-        disk.poll(&parts);
         super::voters::complete_change(&parts);
         let now = (parts.applied.clock)();
         parts.group.compact(&mut compaction, now).await;
@@ -93,38 +92,5 @@ async fn expire<R: AsyncRuntime>(parts: &Arc<Parts<R>>) -> Duration {
         Some(next) => next
             .saturating_sub(now)
             .clamp(Duration::from_millis(1), BUSY),
-    }
-}
-
-/// Keeps a voter whose disk hangs from leading and from campaigning.
-#[derive(Default)]
-struct DiskWatch {
-    /// The number of the write in progress, and when it was first seen.
-    write: Option<(u64, Duration)>,
-    is_off: bool,
-}
-
-impl DiskWatch {
-    fn poll<R: AsyncRuntime>(&mut self, parts: &Parts<R>) {
-        let write_counter = parts.disk.state().write_counter();
-        let now = (parts.applied.clock)();
-        let is_under_way = write_counter % 2 == 1;
-        let since = match self.write {
-            Some((turn, since)) if turn == write_counter && is_under_way => since,
-            _ => now,
-        };
-        self.write = is_under_way.then_some((write_counter, since));
-        let hangs = now.saturating_sub(since) > parts.timing().election.1;
-        if hangs != self.is_off {
-            self.is_off = hangs;
-            match hangs {
-                true => tracing::warn!(
-                    "a write to the disk of this voter hangs; it will not lead until the write \
-                     completes"
-                ),
-                false => tracing::info!("the disk of this voter responds again"),
-            }
-            parts.group.allow_leading(!hangs);
-        }
     }
 }

@@ -255,6 +255,11 @@ impl Engine {
         self.core.hand_over().await;
     }
 
+    /// See [`Group::resign`](crate::raft::Group::resign).
+    pub(crate) async fn resign(&self, is_healthy: impl Fn(&str) -> bool) {
+        self.core.parts().group.resign(is_healthy).await;
+    }
+
     /// Stops this voter. Its files can be opened again afterwards.
     pub async fn close(self) {
         self.core.close().await;

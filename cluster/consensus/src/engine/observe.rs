@@ -47,7 +47,15 @@ impl<R: AsyncRuntime> Parts<R> {
         let failed = disk.failed().map(ToString::to_string);
         let is_stopped = self.is_stopped();
         let is_voter = voters.iter().any(|set| set.contains(&self.me.0));
-        let leader = metrics.current_leader.filter(|_| !is_stopped);
+        let serves = !is_stopped && !self.group.is_out_of_service();
+        let leader = metrics.current_leader.filter(|_| serves);
+        let stall = match disk.is_full() {
+            true => Some("the disk is full"),
+            false => self
+                .group
+                .has_stalled()
+                .then_some("the disk is slow or hangs"),
+        };
         if !is_stopped {
             let now = (self.links.clock)();
             let situation = Situation {
@@ -71,7 +79,7 @@ impl<R: AsyncRuntime> Parts<R> {
             me: self.me,
             role: match metrics.state {
                 _ if is_stopped => Role::Stopped,
-                ServerState::Leader => Role::Leader,
+                ServerState::Leader if serves => Role::Leader,
                 ServerState::Candidate => Role::Candidate,
                 _ if membership.nodes().next().is_none() => Role::Empty,
                 _ if !is_voter => Role::Learner,
@@ -85,7 +93,7 @@ impl<R: AsyncRuntime> Parts<R> {
             learners: named(membership.learner_ids().collect()),
             applied: applied.map_or(0, |last| last.index + 1),
             no_majority,
-            disk: failed.or_else(|| disk.is_full().then(|| "the disk is full".into())),
+            disk: failed.or_else(|| stall.map(String::from)),
         };
         self.status.send_if_modified(|last| {
             // The time without a majority and the applied index do not count as changes.

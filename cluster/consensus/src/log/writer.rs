@@ -2,7 +2,7 @@
 //! share the next one.
 
 use std::future::Future;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -31,18 +31,11 @@ enum Job {
 /// The state of the disk, readable from any thread.
 #[derive(Debug, Default)]
 pub(crate) struct DiskState {
-    /// Odd while a write is in progress.
-    write_counter: AtomicU64,
     is_full: AtomicBool,
     failed: OnceLock<StorageError>,
 }
 
 impl DiskState {
-    /// Returns a counter that increases when a write starts or ends. It is odd during a write.
-    pub(crate) fn write_counter(&self) -> u64 {
-        self.write_counter.load(Ordering::Relaxed)
-    }
-
     pub(crate) fn is_full(&self) -> bool {
         self.is_full.load(Ordering::Relaxed)
     }
@@ -173,7 +166,6 @@ impl Writer {
             }
             return true;
         }
-        self.state.write_counter.fetch_or(1, Ordering::Relaxed);
         let written = self.journal.write(std::mem::take(&mut self.changes));
         let result = match written {
             Ok(()) => Ok(()),
@@ -190,7 +182,6 @@ impl Writer {
             }
         };
         self.state.is_full.store(false, Ordering::Relaxed);
-        self.state.write_counter.fetch_add(1, Ordering::Relaxed);
         for done in self.waiting.drain(..) {
             done(result.clone());
         }

@@ -22,6 +22,7 @@ use tokio::sync::oneshot;
 use super::batches::{Batches, Written};
 use super::compaction::{LogEnds, Work};
 use super::network::Network;
+use super::resign::DiskWatch;
 use super::types::LogId;
 use super::{
     Ballot, Command, Compaction, Entry, LogBounds, LogStore, MachineAdapter, Position, Proposal,
@@ -69,15 +70,16 @@ pub struct Group<R: AsyncRuntime> {
     /// For metrics, membership changes and shutdown.
     pub raft: Raft<Types<R>, MachineAdapter>,
     pub log: LogStore,
-    id: u64,
-    timing: Timing,
+    pub(super) id: u64,
+    pub(super) timing: Timing,
+    pub(super) transport: Arc<dyn Transport>,
+    pub(super) disk: DiskWatch,
     bounds: LogBounds,
     batches: Batches<R>,
     /// Whether a leader's request was accepted since the last [beat](Self::beat).
     has_heard_leader: AtomicBool,
     /// Whether openraft's own timer runs.
     is_ticking: AtomicBool,
-    may_lead: AtomicBool,
 }
 
 impl<R: AsyncRuntime> Group<R> {
@@ -87,7 +89,7 @@ impl<R: AsyncRuntime> Group<R> {
             let config = config(&setup.timing, setup.bounds.kept_behind).validate();
             let config = Arc::new(config.map_err(|error| error.to_string())?);
             let network = Network {
-                transport: setup.transport,
+                transport: setup.transport.clone(),
                 commit_delay: setup.commit_delay,
             };
             let machine = MachineAdapter(setup.machine);
@@ -101,13 +103,15 @@ impl<R: AsyncRuntime> Group<R> {
                 batches: Batches::default(),
                 has_heard_leader: AtomicBool::new(false),
                 is_ticking: AtomicBool::new(true),
-                may_lead: AtomicBool::new(true),
+                transport: setup.transport,
+                disk: DiskWatch::new(setup.timing),
             })
         })
     }
 
     /// Commits and applies a command. Returns its outcome and its position in the log.
     pub async fn write<O: Any>(&self, command: impl Command) -> Result<(O, Position), GroupError> {
+        self.check_in_service()?;
         let (done, result) = oneshot::channel();
         let write = (Proposal(Arc::new(command)), done);
         self.batches.submit(&self.raft, [write]);
@@ -120,6 +124,7 @@ impl<R: AsyncRuntime> Group<R> {
         &self,
         commands: Vec<Arc<C>>,
     ) -> Result<Vec<(O, Position)>, GroupError> {
+        self.check_in_service()?;
         let mut results = Vec::with_capacity(commands.len());
         let writes = commands.into_iter().map(|command| {
             let (done, result) = oneshot::channel();
@@ -150,6 +155,7 @@ impl<R: AsyncRuntime> Group<R> {
     /// A read is linearizable once the returned entry has been applied. Only heartbeats that are
     /// sent after this call count, so the result does not depend on clocks.
     pub async fn confirm_leadership(&self, timeout: Duration) -> Result<Position, GroupError> {
+        self.check_in_service()?;
         let fresh = LinearizerOption::new(Some(Duration::ZERO), true).with_wait_timeout(timeout);
         match self.raft.get_read_linearizer(fresh).await {
             Ok(confirmed) => {
@@ -166,12 +172,28 @@ impl<R: AsyncRuntime> Group<R> {
         }
     }
 
+    fn check_in_service(&self) -> Result<(), GroupError> {
+        match self.is_out_of_service() {
+            true => Err(GroupError::NotLeader(None)),
+            false => Ok(()),
+        }
+    }
+
+    /// Fails if the disk has been stalled for so long that requests would only pile up.
+    pub fn check_accepts_requests(&self) -> Result<(), String> {
+        match self.disk.rejects_requests() {
+            true => Err("its disk is full or hangs".into()),
+            false => Ok(()),
+        }
+    }
+
     fn not_leader(&self, leader: Option<u64>) -> GroupError {
         GroupError::NotLeader(leader.filter(|leader| *leader != self.id))
     }
 
     /// Handles a request from another member.
     pub async fn handle(&self, request: Request) -> Result<Response, String> {
+        self.check_accepts_requests()?;
         let response = match request {
             Request::Append(append) => {
                 append.check()?;
@@ -226,6 +248,7 @@ impl<R: AsyncRuntime> Group<R> {
 
     /// Installs a snapshot from the leader with this vote, and returns the vote of this member.
     pub async fn install_snapshot(&self, vote: Vote, snapshot: Snapshot) -> Result<Vote, String> {
+        self.check_accepts_requests()?;
         snapshot.progress.membership.1.check()?;
         let snapshot = snapshot.into_raft();
         let installed = self.raft.install_full_snapshot(vote.into(), snapshot).await;
@@ -237,7 +260,10 @@ impl<R: AsyncRuntime> Group<R> {
     ///
     /// That timer wakes each member five times per interval. It is started at most two intervals
     /// after the leader's last request, which is before the shortest election timeout ends.
-    pub async fn beat(&self) {
+    ///
+    /// `machine` identifies the operation of the state machine that is waiting for the disk, if any.
+    pub async fn beat(&self, machine: Option<u64>) {
+        self.watch_disk(machine).await;
         let leads = self
             .raft
             .server_metrics()
@@ -249,17 +275,10 @@ impl<R: AsyncRuntime> Group<R> {
         if self.is_ticking.swap(ticks, Ordering::Relaxed) != ticks {
             self.raft.runtime_config().tick(ticks);
         }
-        if leads && self.may_lead.load(Ordering::Relaxed) {
+        if leads && !self.is_out_of_service() {
             // An error means that the member has stopped, which `failure` reports.
             let _ = self.raft.trigger().heartbeat().await;
         }
-    }
-
-    /// Sets whether this member campaigns and sends heartbeats.
-    pub(crate) fn allow_leading(&self, is_allowed: bool) {
-        self.may_lead.store(is_allowed, Ordering::Relaxed);
-        self.raft.runtime_config().heartbeat(is_allowed);
-        self.raft.runtime_config().elect(is_allowed);
     }
 
     /// Requests a snapshot or a purge if the log has outgrown its bounds. Call it periodically.
@@ -296,7 +315,7 @@ impl<R: AsyncRuntime> Group<R> {
     /// the others need not wait for an election timeout. Does nothing unless this member leads.
     pub async fn hand_over(&self, timeout: Duration) {
         let metrics = self.raft.metrics().borrow_watched().clone();
-        if metrics.current_leader != Some(self.id) {
+        if metrics.current_leader != Some(self.id) || self.is_out_of_service() {
             return;
         }
         let voters: BTreeSet<u64> = metrics.membership_config.membership().voter_ids().collect();

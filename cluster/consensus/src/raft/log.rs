@@ -7,6 +7,7 @@ use std::collections::VecDeque;
 use std::fmt::Debug;
 use std::io;
 use std::ops::{Bound, RangeBounds};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
 use openraft::storage::{IOFlushed, RaftLogReader, RaftLogStorage};
@@ -40,6 +41,28 @@ pub trait LogWriter: Send + Sync + 'static {
     fn write(&self, change: LogChange, done: Done);
 }
 
+/// A [`LogWriter`] that counts its changes.
+struct CountingWriter {
+    writer: Box<dyn LogWriter>,
+    queued: AtomicU64,
+    completed: AtomicU64,
+}
+
+impl CountingWriter {
+    fn write(self: &Arc<Self>, change: LogChange, done: Done) {
+        self.queued.fetch_add(1, Ordering::Relaxed);
+        // The writer stops when it is dropped, so its own queue must not keep it alive.
+        let this = Arc::downgrade(self);
+        let done = move |result| {
+            if let Some(this) = this.upgrade() {
+                this.completed.fetch_add(1, Ordering::Relaxed);
+            }
+            done(result);
+        };
+        self.writer.write(change, Box::new(done));
+    }
+}
+
 struct Memory {
     vote: Option<Vote>,
     purged: Option<Position>,
@@ -52,7 +75,7 @@ struct Memory {
 #[derive(Clone)]
 pub struct LogStore {
     memory: Arc<Mutex<Memory>>,
-    writer: Arc<dyn LogWriter>,
+    writer: Arc<CountingWriter>,
 }
 
 impl LogStore {
@@ -72,13 +95,23 @@ impl LogStore {
         };
         Self {
             memory: Arc::new(Mutex::new(memory)),
-            writer: Arc::new(writer),
+            writer: Arc::new(CountingWriter {
+                writer: Box::new(writer),
+                queued: AtomicU64::new(0),
+                completed: AtomicU64::new(0),
+            }),
         }
     }
 
     /// Returns the approximate size of the entries in bytes.
     pub fn bytes(&self) -> usize {
         self.memory.locked().bytes
+    }
+
+    /// Returns the number of the oldest change that is not durable yet.
+    pub(super) fn pending_write(&self) -> Option<u64> {
+        let completed = self.writer.completed.load(Ordering::Relaxed);
+        (completed < self.writer.queued.load(Ordering::Relaxed)).then_some(completed)
     }
 
     /// Returns whether the log holds a vote or has ever held an entry.

@@ -18,6 +18,8 @@ mod log;
 mod machine;
 mod network;
 mod piggyback;
+mod resign;
+mod stall;
 mod types;
 
 pub use self::compaction::{Compaction, LogBounds};

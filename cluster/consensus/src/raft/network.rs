@@ -68,6 +68,12 @@ pub trait Transport: Send + Sync + 'static {
         snapshot: Snapshot,
         timeout: Duration,
     ) -> BoxFuture<'_, Result<Vote, PeerError>>;
+
+    /// Asks a member whether it is [fit to lead](super::Group::is_fit_to_lead). The default is for
+    /// state machines that do not use the disk, where prompt Raft responses are enough.
+    fn is_fit_to_lead(&self, _member: u64, _timeout: Duration) -> BoxFuture<'_, bool> {
+        Box::pin(std::future::ready(true))
+    }
 }
 
 /// Encodes a request, a response or a log record.

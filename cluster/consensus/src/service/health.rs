@@ -45,7 +45,7 @@ fn problem(voter: Option<&Voter>) -> Option<HealthProblem> {
         return Some(not_ready("the voter is being added or has been removed"));
     }
     if let Some(disk) = status.disk {
-        return Some(degraded("the voter cannot write its log").with_detail(disk));
+        return Some(degraded("the voter cannot write its log to disk").with_detail(disk));
     }
     let no_majority = status.no_majority;
     no_majority.map(|_| degraded("the voter cannot reach a majority"))

@@ -10,6 +10,7 @@ mod commands;
 mod config;
 #[cfg(unix)]
 pub mod control;
+pub mod disks;
 mod error;
 mod handle;
 mod health;

@@ -32,7 +32,7 @@ const ROUND_REFUSED: Duration = Duration::from_secs(2);
 const CALLS_MAX: usize = 8192;
 /// The shortest and the longest backoff before a failed voter reopens its files.
 const BACKOFF_MIN: Duration = Duration::from_secs(1);
-const BACKOFF_MAX: Duration = Duration::from_secs(60);
+const BACKOFF_MAX: Duration = Duration::from_secs(5);
 
 /// A running voter.
 pub(crate) struct Voter {

@@ -23,11 +23,12 @@ use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::lease::{LeaseError, Token};
 use treewarden_cluster::membership::{NodeName, State};
 use treewarden_cluster::remote::SharedBytes;
+use treewarden_consensus::disks::{Triage, Verdict};
 use treewarden_leases::{Held, hold};
 use treewarden_runtime::{MessageContext, SystemEvent};
 
 use self::roster::Roster;
-use crate::allocator::{Allocator, BrokenLinks, Member, View};
+use crate::allocator::{Allocator, Availability, BrokenLinks, Member, View};
 use crate::control::Control;
 use crate::fencing;
 use crate::raft_key::RaftKeyError;
@@ -75,6 +76,7 @@ pub(crate) async fn run(shared: Arc<Shared>, stop: impl Future<Output = ()>) {
             allocator: Allocator::new(config.limits()),
             links: BrokenLinks::new(config.calm.saturating_mul(10).min(LINK_HOLD_MAX)),
             roster: Roster::default(),
+            disks: Triage::default(),
             started,
             since: Instant::now(),
             lease: (name, holder, ttl),
@@ -120,6 +122,7 @@ struct Term<'s> {
     allocator: Allocator,
     links: BrokenLinks,
     roster: Roster,
+    disks: Triage,
     /// When the sharding started on this node.
     started: Instant,
     since: Instant,
@@ -166,8 +169,11 @@ impl Term<'_> {
                 true => IDLE_INTERVAL,
                 false => BUSY_INTERVAL,
             };
-            let (view, now) = (self.view(), self.since.elapsed());
-            let changes = self.allocator.decide(now, &table, &view);
+            let raft = state.config.raft_key.as_ref();
+            let disks = raft.map_or(Verdict::Balance, |key| self.disks.poll(&key.consensus));
+            let (view, now) = (self.view(&disks), self.since.elapsed());
+            let mut changes = self.allocator.decide(now, &table, &view);
+            changes.retain(|change| change.why != Why::Balance || disks != Verdict::Hold);
             if self.is_premature(&table, &view, &changes) {
                 (current, pause) = (Some((table, revision)), BUSY_INTERVAL);
             } else if changes.is_empty() {
@@ -315,11 +321,16 @@ impl Term<'_> {
         is_resolved
     }
 
-    fn view(&mut self) -> View {
+    fn view(&mut self, disks: &Verdict) -> View {
         // A late reply can come from a session that has ended since.
         let members = self.roster.members.values();
         let members = members.filter(|member| !self.over.contains(&member.owner));
         let mut members: Vec<Member> = members.cloned().collect();
+        for member in &mut members {
+            if disks.evacuates(member.owner.node.name.as_str()) {
+                member.availability = Availability::Draining;
+            }
+        }
         let (now, reports) = (self.since.elapsed(), &self.roster.reports);
         self.links.apply(now, reports, &mut members);
         let cut_off = members.iter().filter(|member| member.has_broken_link);

@@ -310,6 +310,11 @@ impl Disk {
         self.buffered > BUFFERED_MAX || self.is_stuck
     }
 
+    /// Returns whether the last flush has failed.
+    pub(crate) fn is_stuck(&self) -> bool {
+        self.is_stuck
+    }
+
     /// Writes the buffers of all files to the page cache. After an error it can be repeated.
     pub(crate) fn flush(&mut self) -> Result<(), StorageError> {
         self.is_stuck = true;

@@ -1,10 +1,12 @@
 //! The state machine of a replica. It applies committed entries, writes checkpoints and installs
 //! snapshots.
+//!
+//! Even a write to the page cache blocks when a disk hangs, so only the [`Pool`] touches the files.
 
 use std::collections::BTreeSet;
 use std::io;
 use std::marker::PhantomData;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -25,6 +27,8 @@ use crate::group::record::{Checkpoint, Entry};
 
 /// The pause before a write to a full disk is retried.
 const FULL_PAUSE: Duration = Duration::from_millis(500);
+/// How long a status report waits for the state.
+const SIZE_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// Clones share all state.
 #[derive(Clone)]
@@ -40,6 +44,7 @@ struct Parts {
     applied: watch::Sender<u64>,
     /// The number of snapshot transfers in progress. Removed files are kept until they end.
     sending: AtomicUsize,
+    is_closing: AtomicBool,
     /// The newest durable checkpoint.
     latest: Mutex<Option<Arc<Checkpoint>>>,
     pool: Pool,
@@ -63,25 +68,6 @@ impl Drop for Sending {
 }
 
 impl Inner {
-    /// Repeats a change of the files while the disk is full.
-    async fn retrying<R: AsyncRuntime>(
-        &mut self,
-        change: impl Fn(&mut Disk) -> Result<(), StorageError>,
-    ) -> io::Result<()> {
-        let mut is_logged = false;
-        loop {
-            match change(&mut self.disk) {
-                Err(error) if error.kind == StorageErrorKind::Full => {
-                    if !std::mem::replace(&mut is_logged, true) {
-                        tracing::warn!(%error, "the disk is full; a volume replica waits for free space");
-                    }
-                    R::sleep(FULL_PAUSE).await;
-                }
-                changed => return changed.map_err(io::Error::other),
-            }
-        }
-    }
-
     /// The next index to be applied to this state.
     pub(crate) fn applied(&self) -> u64 {
         next(self.last)
@@ -131,6 +117,7 @@ impl Machine {
             checkpointing: tokio::sync::Mutex::default(),
             log,
             sending: AtomicUsize::new(0),
+            is_closing: AtomicBool::new(false),
             latest: Mutex::new(checkpoint.cloned()),
             pool,
         }))
@@ -143,6 +130,87 @@ impl Machine {
 
     pub(crate) fn lock(&self) -> impl Future<Output = OwnedMutexGuard<Inner>> + Send + use<> {
         self.0.inner.clone().lock_owned()
+    }
+
+    /// Changes the files on a thread of the pool. Returns `false` if the disk is full.
+    async fn try_change<R: AsyncRuntime>(
+        &self,
+        mut inner: OwnedMutexGuard<Inner>,
+        change: impl FnOnce(&mut Disk) -> Result<(), StorageError> + Send + 'static,
+    ) -> io::Result<(OwnedMutexGuard<Inner>, bool)> {
+        let change = move || match change(&mut inner.disk) {
+            Ok(()) => Ok((inner, true)),
+            Err(error) if error.kind == StorageErrorKind::Full => Ok((inner, false)),
+            Err(error) => Err(io::Error::other(error)),
+        };
+        // The box keeps the future of an ordinary entry small.
+        Box::pin(self.blocking::<R, _, _>(change)).await?
+    }
+
+    /// Repeats a change of the files while the disk is full, unless the replica is being closed.
+    async fn change<R: AsyncRuntime>(
+        &self,
+        mut inner: OwnedMutexGuard<Inner>,
+        change: impl Fn(&mut Disk) -> Result<(), StorageError> + Copy + Send + 'static,
+    ) -> io::Result<OwnedMutexGuard<Inner>> {
+        loop {
+            match self.try_change::<R>(inner, change).await? {
+                (inner, true) => return Ok(inner),
+                (unchanged, false) => inner = unchanged,
+            }
+            self.wait_for_space::<R>().await?;
+        }
+    }
+
+    async fn wait_for_space<R: AsyncRuntime>(&self) -> io::Result<()> {
+        Box::pin(R::sleep(FULL_PAUSE)).await;
+        match self.0.is_closing.load(Ordering::Relaxed) {
+            true => Err(io::Error::other("the replica was closed on a full disk")),
+            false => Ok(()),
+        }
+    }
+
+    /// Locks the state, and flushes the files if `is_due`. The lock is released while the disk is
+    /// full, so that reads continue.
+    async fn lock_flushed<R: AsyncRuntime>(
+        &self,
+        is_due: fn(&Disk) -> bool,
+    ) -> io::Result<OwnedMutexGuard<Inner>> {
+        loop {
+            let inner = self.lock().await;
+            if !is_due(&inner.disk) {
+                return Ok(inner);
+            }
+            if let (inner, true) = self.try_change::<R>(inner, Disk::flush).await? {
+                return Ok(inner);
+            }
+            self.wait_for_space::<R>().await?;
+        }
+    }
+
+    /// Returns the index of the next entry, if that entry would have to wait for the disk now.
+    pub(crate) fn blocked_at(&self) -> Option<u64> {
+        let is_free = self
+            .0
+            .inner
+            .try_lock()
+            .is_ok_and(|inner| !inner.disk.is_stuck());
+        (!is_free).then(|| *self.0.applied.borrow())
+    }
+
+    /// Returns the number of folders and their size. While the disk holds up the state, it returns
+    /// those of the last checkpoint.
+    pub(crate) async fn size<R: AsyncRuntime>(&self) -> (usize, u64) {
+        let size = |state: &State| (state.folders(), state.bytes());
+        match R::timeout(SIZE_TIMEOUT, self.lock()).await {
+            Ok(inner) => size(&inner.state),
+            Err(_) => self
+                .0
+                .latest
+                .locked()
+                .as_ref()
+                .map_or((0, 0), |it| size(&it.state)),
+        }
     }
 
     /// Waits until the state and the files include all entries before `index`.
@@ -167,18 +235,20 @@ impl Machine {
         inner.applied().max(inner.whole_from)
     }
 
-    /// Waits for a checkpoint that is being written, and releases the files.
+    /// Waits for a checkpoint that is being written, and releases the files. A checkpoint that
+    /// still waits for space fails.
     pub(crate) async fn close(&self) {
+        self.0.is_closing.store(true, Ordering::Relaxed);
         let _only = self.0.checkpointing.lock().await;
         self.lock().await.disk.close();
     }
 
     /// Writes the buffers of the files. After a failure, the next entry tries again and handles
     /// the error.
-    pub(crate) async fn flush(&self) {
-        let mut inner = self.lock().await;
+    pub(crate) async fn flush<R: AsyncRuntime>(&self) {
+        let inner = self.lock().await;
         if inner.disk.has_buffers()
-            && let Err(error) = inner.disk.flush()
+            && let Err(error) = self.try_change::<R>(inner, Disk::flush).await
         {
             tracing::debug!(%error, "failed to write the files of a volume replica");
         }
@@ -199,7 +269,7 @@ impl Machine {
     /// Writes a checkpoint of the current state.
     pub(crate) async fn checkpoint<R: AsyncRuntime>(&self) -> io::Result<Snapshot> {
         let _only = self.0.checkpointing.lock().await;
-        let inner = self.lock().await;
+        let inner = self.lock_flushed::<R>(Disk::has_buffers).await?;
         self.clone().save_checkpoint::<R>(inner).await
     }
 
@@ -217,7 +287,7 @@ impl Machine {
     }
 
     async fn apply<R: AsyncRuntime>(&self, entry: Entry) -> io::Result<Outcome> {
-        let mut inner = self.lock().await;
+        let mut inner = self.lock_flushed::<R>(Disk::is_stuck).await?;
         let Entry { at, content } = entry;
         let outcome = match content {
             Content::Blank => Outcome::Nothing,
@@ -228,8 +298,21 @@ impl Machine {
             Content::Command(command) => {
                 let (outcome, effects) = inner.state.apply(&command);
                 for effect in effects {
-                    // These writes go to the page cache. Only checkpoints wait for the disk.
-                    inner.retrying::<R>(|disk| disk.perform(&effect)).await?;
+                    match effect {
+                        Effect::Create(id) => {
+                            let create = move |disk: &mut Disk| disk.perform(&Effect::Create(id));
+                            inner = self.change::<R>(inner, create).await?;
+                        }
+                        Effect::Cut { id, length } => {
+                            let cut =
+                                move |disk: &mut Disk| disk.perform(&Effect::Cut { id, length });
+                            inner = self.change::<R>(inner, cut).await?;
+                        }
+                        // These change only the memory.
+                        Effect::Write { .. } | Effect::Remove(_) => {
+                            inner.disk.perform(&effect).map_err(io::Error::other)?;
+                        }
+                    }
                     if let Effect::Cut { id, .. } = effect
                         && let Some(note) = inner.disk.cut_note(at.index, id)
                     {
@@ -239,7 +322,8 @@ impl Machine {
                     }
                 }
                 if inner.disk.needs_flush() {
-                    inner.retrying::<R>(Disk::flush).await?;
+                    // If the disk is full, the next entry waits.
+                    (inner, _) = self.try_change::<R>(inner, Disk::flush).await?;
                 }
                 outcome
             }
@@ -255,7 +339,7 @@ impl Machine {
         self,
         mut inner: OwnedMutexGuard<Inner>,
     ) -> io::Result<Snapshot> {
-        inner.retrying::<R>(Disk::flush).await?;
+        inner = self.change::<R>(inner, Disk::flush).await?;
         let sync = move || {
             let synced = inner.disk.sync();
             (inner, synced)
@@ -274,7 +358,9 @@ impl Machine {
         *self.0.latest.locked() = Some(checkpoint.clone());
         let snapshot = snapshot(checkpoint);
         if !self.is_sending() {
-            let swept = self.lock().await.disk.sweep(removed);
+            let mut inner = self.lock().await;
+            let sweep = move || inner.disk.sweep(removed);
+            let swept = self.blocking::<R, _, _>(sweep).await?;
             if let Err(error) = swept {
                 tracing::warn!(%error, "failed to delete old files of a volume replica");
             }

@@ -166,7 +166,7 @@ pub(crate) struct Status {
     pub(crate) applied: u64,
     pub(crate) folders: usize,
     pub(crate) bytes: u64,
-    /// Why the replica is not healthy: it has stopped, or it has damaged blocks.
+    /// Why the replica is not healthy: it has stopped, its disk stalls, or it has damaged blocks.
     pub(crate) failed: Option<String>,
 }
 
@@ -296,6 +296,9 @@ impl<R: AsyncRuntime> Replica<R> {
 
     /// Returns the ID of the leader, if this replica knows one.
     pub(crate) fn leader(&self) -> Option<u64> {
+        if self.0.group.is_out_of_service() || self.stopped().is_some() {
+            return None;
+        }
         let server = self.0.group.raft.server_metrics();
         server.borrow_watched().current_leader
     }
@@ -322,6 +325,7 @@ impl<R: AsyncRuntime> Replica<R> {
             .flatten()
             .filter(|(id, _)| **id != self.0.me);
         metrics.running_state.is_err()
+            || self.has_stalled()
             || metrics.current_leader.is_none()
             || others.any(|(_, heard)| heard.as_ref().is_none_or(|at| at.elapsed() > silent_max))
     }
@@ -419,21 +423,20 @@ impl<R: AsyncRuntime> Replica<R> {
     }
 
     pub(crate) async fn status(&self) -> Status {
-        let (folders, bytes) = {
-            let inner = self.0.machine.lock().await;
-            (inner.state.folders(), inner.state.bytes())
-        };
+        let (folders, bytes) = self.0.machine.size::<R>().await;
         let server = self.0.group.raft.server_metrics().borrow_watched().clone();
         let membership = server.membership_config.membership();
         let nodes = membership.nodes();
         Status {
-            leader: server.current_leader,
+            leader: self.leader(),
             members: nodes.map(|(id, node)| (*id, node.name.clone())).collect(),
             applied: self.applied(),
             folders,
             bytes,
             failed: self.stopped().or_else(|| match self.blocks().damaged() {
-                0 => None,
+                0 => self
+                    .has_stalled()
+                    .then(|| "its disk is full, slow or hangs".into()),
                 count => Some(format!("damaged blocks: {count}")),
             }),
         }
@@ -443,6 +446,11 @@ impl<R: AsyncRuntime> Replica<R> {
     pub(crate) fn stopped(&self) -> Option<String> {
         let log = self.0.log.failed().map(ToString::to_string);
         log.or_else(|| self.0.group.failure())
+    }
+
+    /// Returns whether the disk holds this replica up, or did a few seconds ago.
+    pub(crate) fn has_stalled(&self) -> bool {
+        self.0.group.has_stalled()
     }
 
     /// Returns the counters of damaged and repaired blocks.
@@ -471,6 +479,11 @@ impl<R: AsyncRuntime> Replica<R> {
     /// Transfers leadership to the replica `to` if that one keeps up, and returns whether it did.
     pub(crate) async fn transfer_leadership(&self, to: u64) -> bool {
         self.0.group.transfer_leadership(to).await
+    }
+
+    /// See [`Group::resign`].
+    pub(crate) async fn resign(&self, is_healthy: impl Fn(&str) -> bool) {
+        self.0.group.resign(is_healthy).await;
     }
 
     /// Stops the replica. Its files can be opened again afterwards.
@@ -536,7 +549,7 @@ async fn beat<R: AsyncRuntime>(parts: Weak<Parts<R>>, ticker: Ticker<R>) {
         let Some(parts) = parts.upgrade() else {
             return;
         };
-        parts.group.beat().await;
+        parts.group.beat(parts.machine.blocked_at()).await;
     }
 }
 
@@ -549,14 +562,14 @@ async fn compact<R: AsyncRuntime>(parts: Weak<Parts<R>>, ticker: Ticker<R>) {
             return;
         };
         if let Some(error) = parts.group.failure() {
-            tracing::error!(%error, "a volume replica has stopped; fix the cause and restart");
+            tracing::error!(%error, "a volume replica has stopped; the node will reopen it");
             return;
         }
         if Replica(parts.clone()).is_log_long().await {
             parts.group.compact(&mut compaction, now).await;
         }
         if now + ticker.period > flushed + FLUSH_EVERY {
-            parts.machine.flush().await;
+            parts.machine.flush::<R>().await;
             flushed = now;
         }
     }

@@ -10,7 +10,7 @@ use openraft::AsyncRuntime;
 use treewarden_consensus::engine::{PeerError, Peers, VoterId};
 use treewarden_consensus::raft::{self, Request, Response, Snapshot, Transport, Vote};
 
-use super::wire::{Call, Envelope, Reply};
+use super::wire::{self, Call, Envelope, Reply};
 use crate::group::record::Checkpoint;
 use crate::group::repair::Repairer;
 
@@ -77,6 +77,16 @@ impl<R: AsyncRuntime> Transport for Network<R> {
         _: Duration,
     ) -> BoxFuture<'_, Result<Vote, PeerError>> {
         Box::pin(async move { self.send_files(to, vote, &snapshot.data()).await })
+    }
+
+    fn is_fit_to_lead(&self, member: u64, timeout: Duration) -> BoxFuture<'_, bool> {
+        Box::pin(async move {
+            match self.files.links.call(member, &Call::IsFit, timeout).await {
+                Ok(reply) => reply == Reply::IsFit(true),
+                Err(PeerError::Unreachable(why)) => wire::is_from_earlier_version(&why),
+                Err(_) => false,
+            }
+        })
     }
 }
 

@@ -45,10 +45,12 @@ impl<R: AsyncRuntime> Parts<R> {
             Call::PreVote(ballot) => Request::PreVote(ballot),
             Call::Transfer(transfer) => Request::Transfer(transfer),
             Call::Fetch(fetch) => return Ok(Reply::Offer(self.repairer.offer::<R>(fetch).await)),
+            Call::IsFit => return Ok(Reply::IsFit(self.group.is_fit_to_lead())),
             Call::Begin {
                 transfer,
                 checkpoint,
             } => {
+                self.group.check_accepts_requests()?;
                 let mut incoming = self.incoming.lock().await;
                 let mut inner = self.machine.lock().await;
                 let theirs = checkpoint.state.clone();
@@ -73,7 +75,9 @@ impl<R: AsyncRuntime> Parts<R> {
                     return Err("a newer snapshot transfer has replaced this one".into());
                 }
                 let mut inner = self.machine.lock().await;
-                let taken = inner.disk.take_incoming(id, offset, &bytes);
+                let take = move || inner.disk.take_incoming(id, offset, &bytes);
+                let taken = self.machine.blocking::<R, _, _>(take).await;
+                let taken = taken.map_err(|error| error.to_string())?;
                 taken.map_err(|error| error.to_string())?;
                 return Ok(Reply::Understood);
             }

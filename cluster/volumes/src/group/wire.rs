@@ -14,7 +14,7 @@ use crate::files::tally::Offer;
 use crate::group::record::Checkpoint;
 
 /// The newest format that this version reads. A replica refuses requests with a greater one.
-const VERSION: u32 = 2;
+const VERSION: u32 = 3;
 
 /// The header of each request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,6 +53,8 @@ pub(crate) enum Call {
     },
     /// Asks for a block, in order to repair or confirm it.
     Fetch(Fetch),
+    /// Asks whether the disk of a replica is prompt enough for it to lead.
+    IsFit,
 }
 
 impl Call {
@@ -60,6 +62,7 @@ impl Call {
     pub(crate) fn version(&self) -> u32 {
         match self {
             Self::Fetch(_) => 2,
+            Self::IsFit => 3,
             _ => 1,
         }
     }
@@ -89,11 +92,17 @@ pub(crate) enum Reply {
     /// The request is invalid or not for this replica, or the replica has stopped.
     Refused(String),
     Offer(Offer),
+    IsFit(bool),
 }
 
 /// Returns whether a refusal is the one with which a replica of format 1 rejects newer requests.
 pub(crate) fn is_from_version_1(refusal: &str) -> bool {
     refusal.ends_with("and this copy reads up to 1")
+}
+
+/// Returns whether a refusal is one with which any earlier release rejects newer requests.
+pub(crate) fn is_from_earlier_version(refusal: &str) -> bool {
+    refusal.contains("the request has format")
 }
 
 impl From<Request> for Call {

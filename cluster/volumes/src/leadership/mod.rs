@@ -13,6 +13,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::membership::{Metadata, State};
+use treewarden_consensus::disks::{Triage, Verdict};
 
 use self::balancer::{Balancer, View};
 use crate::message::Message;
@@ -30,15 +31,24 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(1);
 pub(crate) async fn run(shared: &Shared, local: &LocalReplicas) -> Infallible {
     let delay = shared.config.timing.election.1 * DELAY_IN_ELECTIONS;
     let (mut balancer, started) = (Balancer::new(local.id, delay), Instant::now());
+    let mut triage = Triage::default();
     loop {
+        let disks = triage.poll(&shared.config.consensus);
         let led: BTreeSet<u16> = {
             let replicas = local.replicas.locked();
             let led = replicas.iter().filter(|(_, hosted)| hosted.replica.leads());
             led.map(|(volume, _)| *volume).collect()
         };
-        let due = balancer.poll(started.elapsed(), view(shared), &led);
+        let due = balancer.poll(started.elapsed(), view(shared, &disks), &led);
         *local.preferred.locked() = balancer.own().collect();
-        match due {
+        if disks.evacuates(shared.node.id().name.as_str()) {
+            for volume in led {
+                if let Some(hosted) = shared.hosted(volume) {
+                    hosted.replica.resign(|node| !disks.evacuates(node)).await;
+                }
+            }
+        }
+        match due.filter(|_| disks != Verdict::Hold) {
             None => sleep(POLL).await,
             Some((volume, to)) => {
                 if transfer(shared, volume, to).await.is_some() {
@@ -49,7 +59,7 @@ pub(crate) async fn run(shared: &Shared, local: &LocalReplicas) -> Infallible {
     }
 }
 
-fn view(shared: &Shared) -> View {
+fn view(shared: &Shared, disks: &Verdict) -> View {
     let table = shared.table.borrow().clone();
     let me = shared.node.id().name;
     let accepts_work = |metadata: &Metadata| !metadata.is_cordoned() && !metadata.is_draining();
@@ -62,7 +72,9 @@ fn view(shared: &Shared) -> View {
     };
     let nodes = table.values().flat_map(|(known, _)| &known.replicas);
     let nodes: BTreeSet<_> = nodes.collect();
-    let eligible = nodes.into_iter().filter(|(_, node)| is_eligible(node));
+    let eligible = nodes
+        .into_iter()
+        .filter(|(_, node)| is_eligible(node) && !disks.evacuates(node));
     let replicas = table
         .iter()
         .map(|(volume, (known, _))| (*volume, known.replicas.keys().copied().collect()));

@@ -2,6 +2,7 @@
 //! process does.
 
 mod damage;
+mod disks;
 mod leadership;
 mod resources;
 

@@ -66,8 +66,11 @@ impl Case {
         for id in ids {
             if let Some((replica, _)) = self.world.running(*id) {
                 // A replica that waits for its log cannot flush.
-                let _ =
-                    SimRuntime::timeout(Duration::from_millis(1), replica.0.machine.flush()).await;
+                let _ = SimRuntime::timeout(
+                    Duration::from_millis(1),
+                    replica.0.machine.flush::<SimRuntime>(),
+                )
+                .await;
             }
             let files = self.world.lock().machines[id].files.clone();
             for (file, bytes) in files.contents() {
@@ -152,7 +155,7 @@ fn a_file_that_is_shorter_than_any_cut_made_it_is_repaired() {
         let mut case = Case::with_checkpoint(20_000).await;
         case.write(shorten()).await;
         case.assert_all_have(FILE, &[1, 1, 2]).await;
-        case.replica(1).0.machine.flush().await;
+        case.replica(1).0.machine.flush::<SimRuntime>().await;
         let files = case.world.lock().machines[&1].files.clone();
         for (file, _) in files.contents() {
             files.put(file, vec![1]);

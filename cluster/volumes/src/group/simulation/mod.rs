@@ -7,6 +7,7 @@
 
 mod cases;
 mod damage;
+mod disks;
 mod owners;
 mod repairs;
 mod stores;
