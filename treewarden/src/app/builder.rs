@@ -44,6 +44,7 @@ impl App {
     /// app, node or deployment, or if the node cannot start.
     pub async fn open(system: &System, mut config: AppConfig) -> Result<Self, AppError> {
         config.check()?;
+        super::disk::make_room_to_start(&config);
         let deployment = Deployment::open(system, &mut config).await?;
         let call_timeout = config.settings.call_timeout;
         Ok(Self {
@@ -108,6 +109,7 @@ impl App {
     pub fn child(mut self) -> Child {
         super::messaging::install(&mut self);
         super::admin::install(&mut self);
+        super::disk::install(&mut self);
         let kind = self.range_services.into_kind(self.deployment.store_of());
         let calls = self.deployment.add(kind);
         self.registry.range_calls = Some(calls.expect("no other entity type has a $ in its name"));

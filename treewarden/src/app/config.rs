@@ -41,6 +41,7 @@ const NAME_BYTES_MAX: usize = 48;
 /// | `idempotency_retention` | `"24h"` | how long an idempotency key is kept |
 /// | `idempotency_keys_max` | 10,000,000 | the most idempotency keys in one process |
 /// | `backlog_max` | 1,000,000 | the most undelivered messages in one process |
+/// | `disk_reserve_mib` | 256 | the most space that is held back for a full disk |
 /// | `backup_dir` | | the directory or `s3://` URL for backups, which all nodes share |
 /// | `backup_every` | | the time between scheduled backups |
 /// | `backup_keep` | `"168h"` | how long each backup is kept at least |
@@ -76,6 +77,7 @@ pub(super) struct Settings {
     pub(super) idempotency_retention: Duration,
     pub(super) idempotency_keys_max: usize,
     pub(super) backlog_max: usize,
+    pub(super) disk_reserve_mib: u64,
     pub(super) backup_dir: Option<PathBuf>,
     pub(super) backup_every: Option<Time>,
     pub(super) backup_keep: Option<Time>,
@@ -104,6 +106,7 @@ impl Default for Settings {
             idempotency_retention: Duration::from_secs(24 * 3600),
             idempotency_keys_max: 10_000_000,
             backlog_max: 1_000_000,
+            disk_reserve_mib: 256,
             backup_dir: None,
             backup_every: None,
             backup_keep: None,
@@ -242,6 +245,14 @@ impl AppConfig {
     /// would add to a full backlog fails with [`Busy`](super::CallError::Busy).
     pub fn backlog_max(mut self, messages: usize) -> Self {
         self.settings.backlog_max = messages;
+        self
+    }
+
+    /// Limits the space that is held back so that a full process can start, delete and compact.
+    /// The reserve starts at 32 MiB and grows with the data. The default limit is 256 MiB, and 0
+    /// disables the reserve.
+    pub fn disk_reserve_mib(mut self, mebibytes: u64) -> Self {
+        self.settings.disk_reserve_mib = mebibytes;
         self
     }
 

@@ -20,6 +20,7 @@ mod builder;
 mod config;
 mod data_dir;
 mod deployment;
+mod disk;
 mod entity;
 mod error;
 mod messaging;

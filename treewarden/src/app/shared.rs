@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use treewarden_runtime::{Failure, System};
 
+use super::disk::WriteGate;
 use super::entity::Requests;
 use super::messaging::{Messaging, Outboxes};
 use super::ranges::{Range, RangeCalls};
@@ -17,6 +18,7 @@ pub(super) struct Shared {
     pub(super) name: String,
     pub(super) system: System,
     pub(super) call_timeout: Duration,
+    pub(super) write_gate: Arc<WriteGate>,
     registry: OnceLock<Registry>,
 }
 
@@ -38,6 +40,7 @@ impl Shared {
             name,
             system,
             call_timeout,
+            write_gate: Arc::default(),
             registry: OnceLock::new(),
         })
     }

@@ -15,6 +15,7 @@ use super::database::{Database, store_name};
 use crate::app::backups::restore_source;
 use crate::app::config::AppConfig;
 use crate::app::data_dir::{self, DataDir, Mode};
+use crate::app::disk;
 use crate::app::error::AppError;
 
 const REPLICAS: usize = 3;
@@ -81,7 +82,8 @@ impl Cluster {
             None => {
                 let replicas = config.settings.replicas.unwrap_or(voters.min(REPLICAS));
                 let volumes =
-                    VolumesConfig::new(name, &consensus, dir.path.join(data_dir::VOLUMES));
+                    VolumesConfig::new(name, &consensus, dir.path.join(data_dir::VOLUMES))
+                        .log_file_length(disk::file_length(&dir.path));
                 let volumes = Volumes::new(node.clone(), volumes.replicas(replicas));
                 let folders = volumes.clone();
                 let stores = Stores::new(move |range| folders.storage(store_name(range)));

@@ -9,7 +9,7 @@ use crate::app::error::AppError;
 const RANGES: &str = "ranges/";
 
 /// Returns the name of a range's store, in PostgreSQL and in volumes.
-pub(super) fn store_name(range: u16) -> String {
+pub(in crate::app) fn store_name(range: u16) -> String {
     format!("{RANGES}{range}")
 }
 

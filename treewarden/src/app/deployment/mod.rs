@@ -16,6 +16,7 @@ use treewarden_runtime::{Failure, System};
 use treewarden_supervisor::Supervisor;
 
 pub(super) use self::cluster::Cluster;
+pub(super) use self::database::store_name;
 use self::single::Single;
 use super::backups::placement;
 use super::config::AppConfig;

@@ -111,6 +111,16 @@ impl<E: DurableEntity> Hosted<E> {
         if let Some(cause) = cx.rejection {
             return Ok(Err(Refusal::rejected(cause)));
         }
+        let writes = origin.is_some() || !cx.effects.is_empty() || !cx.events.is_empty();
+        let Identity {
+            shared, key_text, ..
+        } = &*self.identity;
+        if writes
+            && !cx.deletes
+            && let Err(refusal) = shared.write_gate.check(key_text)
+        {
+            return Ok(Err(refusal));
+        }
         let reply = cx.reply.map_or(NO_REPLY, Bytes::from);
         if origin.is_some() || !cx.effects.is_empty() {
             let recording = self.record(origin, (&command, &reply), cx.effects, effects);
