@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use treewarden_base::random::{Random, fresh_seed};
-use treewarden_tests::blackbox::{Driver, FAULTS, Fault, Outcome};
+use treewarden_tests::blackbox::{Deployment, Driver, FAULTS, Fault, Outcome};
 
 const HELP: &str = "\
 Injects faults into a durable sharded cluster of real processes on loopback, and checks that the
@@ -13,12 +13,14 @@ history of its clients is linearizable and that the cluster recovers.
 
 usage: blackbox [options]
 
+  --deployment NAME assembled (default), app-directory, app-postgres, app-cluster or
+                    app-cluster-postgres
   --faults LIST     comma-separated faults, injected in this order
-                    (default: checkpoints, then all others in an order chosen by the seed)
+                    (default: checkpoints, then all that apply, in an order chosen by the seed)
   --seed N          determines the operations, the victims and the damage (default: random)
   --nodes N         the initial number of nodes, 3 to 5 (default: 3)
   --slowdown N      multiplies the nodes' timeouts for a busy machine, 1 to 10 (default: 1)
-  --program PATH    the node program (default: durable_node, next to this program)
+  --program PATH    the node program (default: durable_node or app_node, next to this program)
   --previous PATH   the node program of an earlier release, with which the cluster starts
 
 exit codes: 0 passed, 1 failed, 2 bad input
@@ -30,6 +32,7 @@ faults:
 const PRINTED_MAX: usize = 12;
 
 struct Plan {
+    deployment: Deployment,
     faults: Vec<Fault>,
     seed: u64,
     nodes: usize,
@@ -67,17 +70,19 @@ fn parse() -> Result<Option<Plan>, lexopt::Error> {
     use lexopt::prelude::*;
     let this = std::env::current_exe().map_err(|error| error.to_string())?;
     let mut plan = Plan {
+        deployment: Deployment::Assembled,
         faults: Vec::new(),
         seed: fresh_seed() % 1_000_000,
         nodes: 3,
         slowdown: 1,
-        program: this.with_file_name("durable_node").display().to_string(),
+        program: String::new(),
         previous: None,
     };
     let mut args = lexopt::Parser::from_env();
     while let Some(arg) = args.next()? {
         match arg {
             Short('h') | Long("help") => return Ok(None),
+            Long("deployment") => plan.deployment = args.value()?.parse()?,
             Long("faults") => plan.faults = args.value()?.parse_with(faults_named)?,
             Long("seed") => plan.seed = args.value()?.parse()?,
             Long("nodes") => plan.nodes = args.value()?.parse()?,
@@ -93,19 +98,27 @@ fn parse() -> Result<Option<Plan>, lexopt::Error> {
     if !(1..=10).contains(&plan.slowdown) {
         return Err("--slowdown must be between 1 and 10".into());
     }
+    let (deployment, name) = (plan.deployment, plan.deployment.program());
+    if plan.program.is_empty() {
+        plan.program = this.with_file_name(name).display().to_string();
+    }
     if plan.faults.is_empty() {
         plan.faults = FAULTS.to_vec();
-        plan.faults.retain(|fault| !fault.changes_version());
         Random::new(plan.seed).shuffle(&mut plan.faults[1..]);
         // The first fault is `checkpoint`. Repeating it reaches most volumes.
         plan.faults.splice(..0, [plan.faults[0]; 4]);
+        plan.faults
+            .retain(|fault| fault.applies_to(deployment) && !fault.changes_version());
+    }
+    if let Some(fault) = plan.faults.iter().find(|it| !it.applies_to(deployment)) {
+        return Err(format!("the fault {} does not apply to {deployment}", fault.name).into());
     }
     if plan.previous.is_none() && plan.faults.iter().any(Fault::changes_version) {
         return Err("the faults upgrade and roll-back need --previous".into());
     }
     for program in plan.previous.iter().chain([&plan.program]) {
         if !Path::new(program).is_file() {
-            let remedy = "build it with `cargo build -p treewarden-tests --bin durable_node`";
+            let remedy = format!("build it with `cargo build -p treewarden-tests --bin {name}`");
             return Err(format!("the node program {program} does not exist; {remedy}").into());
         }
     }
@@ -121,7 +134,7 @@ fn faults_named(names: &str) -> Result<Vec<Fault>, String> {
 }
 
 fn run(plan: &Plan) -> io::Result<bool> {
-    let mut driver = Driver::new("blackbox", &plan.program, plan.nodes, plan.seed)?;
+    let mut driver = Driver::new(plan.deployment, &plan.program, plan.nodes, plan.seed)?;
     driver.set_slowdown(plan.slowdown);
     if let Some(previous) = &plan.previous {
         driver.start_with(previous);
@@ -173,6 +186,7 @@ fn command(plan: &Plan) -> String {
     let mut command =
         format!("{this} --seed {seed} --nodes {nodes} --faults {faults} --program {program}");
     command += &format!(" --slowdown {}", plan.slowdown);
+    command += &format!(" --deployment {}", plan.deployment);
     if let Some(previous) = &plan.previous {
         command += &format!(" --previous {previous}");
     }

@@ -11,7 +11,8 @@ use std::path::PathBuf;
 use treewarden::persistence::Store;
 use treewarden::persistence::storage::Files;
 use treewarden::prelude::Failure;
-use treewarden_tests::samples::{cluster, regions, store};
+use treewarden_tests::blackbox::Deployment;
+use treewarden_tests::samples::{app, cluster, dump, regions, store};
 
 #[tokio::main]
 async fn main() -> Result<(), Failure> {
@@ -32,14 +33,18 @@ async fn main() -> Result<(), Failure> {
     .await?;
     store::write(&in_postgres, None).await?;
     in_postgres.close().await?;
-    std::fs::create_dir(dir.join("postgres"))?;
-    let mut dump = server.program("pg_dump");
-    dump.args(["--schema=sample", "--no-owner", "--file"]);
-    if !dump.arg(dir.join("postgres/dump.sql")).status()?.success() {
-        return Err(Failure::msg("pg_dump failed"));
-    }
+    dump::write(&server, "sample", &dir.join("postgres"))?;
 
     regions::write(&dir.join("regions")).await?;
+
+    let node = std::env::current_exe()?.with_file_name("app_node");
+    for deployment in Deployment::APPS {
+        app::write(
+            &dir.join(deployment.to_string()),
+            deployment,
+            &node.to_string_lossy(),
+        )?;
+    }
 
     let node = std::env::current_exe()?.with_file_name("durable_node");
     Ok(cluster::write(

@@ -10,9 +10,12 @@ use std::time::{Duration, Instant};
 
 use serde::de::DeserializeOwned;
 use treewarden_base::random::Random;
+use treewarden_test_support::postgres::Server;
 
 use super::checker::{Operation, check};
-use super::protocol::{Call, Key, Outcome, Request, SLOWDOWN};
+use super::deployment::Deployment;
+use super::effects::KeyedAppend;
+use super::protocol::{ALONE, Call, Key, Outcome, Request, SLOWDOWN, has_idempotency_key};
 use crate::nodes::{Cluster, Hosts, Said, node_name};
 
 /// The time limit for anything that must happen. It is generous, because the machine may be busy.
@@ -55,6 +58,10 @@ struct Member {
 /// A cluster under test.
 pub struct Driver {
     pub(super) cluster: Cluster,
+    pub(super) deployment: Deployment,
+    pub(crate) database: Option<Server>,
+    /// The environment variables of the nodes, as `NAME=VALUE`.
+    variables: Vec<String>,
     members: Vec<Member>,
     /// The source of the faults' choices.
     pub(super) random: Random,
@@ -70,22 +77,27 @@ pub struct Driver {
     call_interval: Duration,
     started: Instant,
     history: Vec<Operation>,
+    /// The positions of the calls that can be repeated with their idempotency keys.
+    repeatable: Vec<usize>,
     /// The newest known value of each register.
     latest: BTreeMap<Key, u64>,
     last_value: u64,
 }
 
 impl Driver {
-    /// Prepares a cluster of `nodes` nodes that run `program`. `name` is unique in this process.
+    /// Prepares `nodes` nodes that run `program`, or one if the deployment is a single process.
     ///
     /// # Errors
     ///
-    /// Fails if the certificates cannot be written.
-    pub fn new(name: &str, program: &str, nodes: usize, seed: u64) -> io::Result<Self> {
+    /// Fails if the certificates cannot be written, or if PostgreSQL is needed and not installed.
+    pub fn new(deployment: Deployment, program: &str, nodes: usize, seed: u64) -> io::Result<Self> {
         let hosts = Hosts::Loopback { nodes: NODES_MAX };
         let mut random = Random::new(seed);
         let mut driver = Self {
-            cluster: Cluster::new(hosts, Vec::new(), name)?.with_log_files(),
+            cluster: Cluster::new(hosts, Vec::new(), "blackbox")?.with_log_files(),
+            deployment,
+            database: None,
+            variables: Vec::new(),
             members: Vec::new(),
             bad_disk: random.below(3),
             program: program.to_owned(),
@@ -97,13 +109,27 @@ impl Driver {
             call_interval: CALL_INTERVAL.0,
             started: Instant::now(),
             history: Vec::new(),
+            repeatable: Vec::new(),
             latest: BTreeMap::new(),
             last_value: 0,
         };
-        for _ in 0..nodes {
-            driver.add_member();
+        driver.add_member();
+        match deployment.is_cluster() {
+            true => (1..nodes).for_each(|_| _ = driver.add_member()),
+            false => driver.variables.push(format!("{ALONE}=1")),
+        }
+        if deployment.has_database() {
+            let server = Server::start().ok_or_else(|| io::Error::other("install PostgreSQL"))?;
+            driver.configure("DATABASE_URL", server.trusted_url_at(server.port));
+            driver.database = Some(server);
         }
         Ok(driver)
+    }
+
+    /// Changes a setting of an app, for the nodes that start from now on.
+    pub fn configure(&mut self, setting: &str, value: impl std::fmt::Display) {
+        self.variables
+            .push(format!("TREEWARDEN__{setting}={value}"));
     }
 
     /// Makes the nodes start with the program of an earlier release.
@@ -151,6 +177,18 @@ impl Driver {
         &self.history
     }
 
+    /// Returns the acknowledged appends that an app has made with idempotency keys.
+    pub fn keyed_appends(&self) -> Vec<KeyedAppend> {
+        let operations = self.repeatable.iter().map(|id| &self.history[*id]);
+        let appends = operations.filter_map(|it| match (it.call, &it.outcome) {
+            (Call::Append(value), Outcome::Appended(_)) => {
+                Some((it.key, value, it.outcome.clone()))
+            }
+            _ => None,
+        });
+        appends.collect()
+    }
+
     /// Prints a line with the time of the history's clock.
     pub fn note(&self, text: &str) {
         println!("{:7.1}s {text}", self.started.elapsed().as_secs_f64());
@@ -185,8 +223,11 @@ impl Driver {
         for &node in nodes {
             let program = self.members[node].program.clone();
             let slowdown = format!("{SLOWDOWN}={}", self.slowdown);
-            self.cluster
-                .set_command(vec!["env".into(), slowdown, program.clone()]);
+            let mut command = vec!["env".into(), slowdown];
+            command.extend(self.variables.iter().cloned());
+            command.extend(self.fault_variables(node));
+            command.push(program.clone());
+            self.cluster.set_command(command);
             self.cluster
                 .start(node)
                 .map_err(|error| io::Error::other(format!("failed to start {program}: {error}")))?;
@@ -315,7 +356,7 @@ impl Driver {
         }
         let log = std::fs::read_to_string(self.cluster.log_file(node))?;
         let mut lines = log.lines();
-        let reason = lines.rfind(|line| line.starts_with("durable_node:"));
+        let reason = lines.rfind(|line| line.starts_with("node failed:"));
         let reason = reason.unwrap_or("see its log");
         let text = format!("{} exited ({status}): {reason}", node_name(node));
         // The system can lend the port of a stopped node to an outgoing connection.
@@ -357,6 +398,9 @@ impl Driver {
             }
         };
         let id = self.history.len();
+        if padding == 0 && has_idempotency_key(self.last_value) {
+            self.repeatable.push(id);
+        }
         self.history.push(Operation {
             key,
             node,

@@ -10,7 +10,9 @@ use std::time::{Duration, Instant};
 use treewarden::consensus::control::{self, Order};
 
 use super::damage::{self, Damage, Target};
+use super::deployment::Deployment;
 use super::driver::{Access, Driver, LIMIT, NODES_MAX};
+use super::machine::{sick_disk, wrong_clock};
 use super::protocol::{Key, Request};
 use crate::nodes::node_name;
 
@@ -26,10 +28,32 @@ pub struct Fault {
     pub name: &'static str,
     /// One line for `--help`.
     pub description: &'static str,
+    needs: Needs,
     inject: fn(&mut Driver) -> io::Result<()>,
 }
 
+/// What a deployment must have for a fault.
+#[derive(Clone, Copy, Debug)]
+enum Needs {
+    Nothing,
+    Cluster,
+    Volumes,
+    App,
+    AppWithDisk,
+}
+
 impl Fault {
+    /// Returns whether the fault can be injected into this deployment.
+    pub fn applies_to(&self, deployment: Deployment) -> bool {
+        match self.needs {
+            Needs::Nothing => true,
+            Needs::Cluster => deployment.is_cluster(),
+            Needs::Volumes => deployment.has_volumes(),
+            Needs::App => deployment.is_app(),
+            Needs::AppWithDisk => deployment.is_app() && deployment != Deployment::Postgres,
+        }
+    }
+
     /// Returns whether the fault needs the node program of an earlier release.
     pub fn changes_version(&self) -> bool {
         ["upgrade", "roll-back"].contains(&self.name)
@@ -37,45 +61,50 @@ impl Fault {
 }
 
 macro_rules! faults {
-    ($($name:literal, $description:literal, $inject:expr;)*) => {
-        &[$(Fault { name: $name, description: $description, inject: $inject }),*]
+    ($($name:literal, $needs:ident, $description:literal, $inject:expr;)*) => {
+        &[$(Fault { name: $name, needs: Needs::$needs, description: $description, inject: $inject }),*]
     };
 }
 
 /// All faults.
 pub const FAULTS: &[Fault] = faults! {
-    "checkpoint", "large writes, until one volume writes a checkpoint", checkpoint;
-    "kill", "SIGKILL of one node, until the others have taken over", kill;
-    "bounce", "SIGKILL and immediate restart of any node, five times", bounce;
-    "kill-all", "SIGKILL of all nodes", kill_all;
-    "outage", "SIGKILL of all nodes but one, for over a minute", outage;
-    "pause", "SIGSTOP of one node, which gets reads while the others take over", pause;
-    "absence", "SIGSTOP of one node, for over a minute", absence;
-    "stutter", "SIGSTOP of any node for about one session, five times", stutter;
-    "rolling", "a graceful restart of each node in turn", rolling;
-    "stop-all", "a graceful shutdown of all nodes at once", stop_all;
-    "add", "another node joins", add;
-    "isolate", "one node is cut off, and still has clients", isolate;
-    "split", "a partition into a majority and a minority", split;
-    "shatter", "all links are broken", shatter;
-    "bridge", "one link is broken (availability is required only afterwards)", bridge;
-    "one-way", "one node can only send, or only receive", one_way;
-    "wipe", "one node loses its disk, and its voter is replaced", wipe;
-    "wipe-volumes", "one node loses its volume replicas", wipe_volumes;
-    "flip-files", "a flipped bit in each replica file of one node", |it| damage_files(it, Damage::FlipBit);
-    "zero-files", "a zeroed sector in each replica file of one node", |it| damage_files(it, Damage::ZeroSector);
-    "cut-files", "each replica file of one node is truncated", |it| damage_files(it, Damage::Truncate);
-    "lose-files", "replica files of one node are missing", |it| damage_files(it, Damage::Remove);
-    "flip-log", "a flipped bit in the volume log of one node", |it| damage_log(it, Target::Log, Damage::FlipBit);
-    "zero-log", "a zeroed sector in the volume log of one node", |it| damage_log(it, Target::Log, Damage::ZeroSector);
-    "cut-log", "the volume log of one node is truncated", |it| damage_log(it, Target::Log, Damage::Truncate);
-    "lose-log", "files of the volume log of one node are missing", |it| damage_log(it, Target::Log, Damage::Remove);
-    "flip-voter", "a flipped bit in the log of one voter", |it| damage_log(it, Target::Voter, Damage::FlipBit);
-    "zero-voter", "a zeroed sector in the log of one voter", |it| damage_log(it, Target::Voter, Damage::ZeroSector);
-    "cut-voter", "the log of one voter is truncated", |it| damage_log(it, Target::Voter, Damage::Truncate);
-    "lose-voter", "files of the log of one voter are missing", |it| damage_log(it, Target::Voter, Damage::Remove);
-    "upgrade", "one node restarts with the current version (needs --previous)", upgrade;
-    "roll-back", "one node restarts with the earlier version (needs --previous)", roll_back;
+    "checkpoint", Volumes, "large writes, until one volume writes a checkpoint", checkpoint;
+    "kill", Cluster, "SIGKILL of one node, until the others have taken over", kill;
+    "bounce", Nothing, "SIGKILL and immediate restart of any node, five times", bounce;
+    "kill-all", Nothing, "SIGKILL of all nodes", kill_all;
+    "outage", Cluster, "SIGKILL of all nodes but one, for over a minute", outage;
+    "pause", Cluster, "SIGSTOP of one node, which gets reads while the others take over", pause;
+    "absence", Cluster, "SIGSTOP of one node, for over a minute", absence;
+    "stutter", Nothing, "SIGSTOP of any node for about one session, five times", stutter;
+    "rolling", Nothing, "a graceful restart of each node in turn", rolling;
+    "stop-all", Nothing, "a graceful shutdown of all nodes at once", stop_all;
+    "add", Cluster, "another node joins", add;
+    "isolate", Cluster, "one node is cut off, and still has clients", isolate;
+    "split", Cluster, "a partition into a majority and a minority", split;
+    "shatter", Cluster, "all links are broken", shatter;
+    "bridge", Cluster, "one link is broken (availability is required only afterwards)", bridge;
+    "one-way", Cluster, "one node can only send, or only receive", one_way;
+    "wipe", Cluster, "one node loses its disk, and its voter is replaced", wipe;
+    "wipe-volumes", Volumes, "one node loses its volume replicas", wipe_volumes;
+    "flip-files", Volumes, "a flipped bit in each replica file of one node", |it| damage_files(it, Damage::FlipBit);
+    "zero-files", Volumes, "a zeroed sector in each replica file of one node", |it| damage_files(it, Damage::ZeroSector);
+    "cut-files", Volumes, "each replica file of one node is truncated", |it| damage_files(it, Damage::Truncate);
+    "lose-files", Volumes, "replica files of one node are missing", |it| damage_files(it, Damage::Remove);
+    "flip-log", Volumes, "a flipped bit in the volume log of one node", |it| damage_log(it, Target::Log, Damage::FlipBit);
+    "zero-log", Volumes, "a zeroed sector in the volume log of one node", |it| damage_log(it, Target::Log, Damage::ZeroSector);
+    "cut-log", Volumes, "the volume log of one node is truncated", |it| damage_log(it, Target::Log, Damage::Truncate);
+    "lose-log", Volumes, "files of the volume log of one node are missing", |it| damage_log(it, Target::Log, Damage::Remove);
+    "flip-voter", Cluster, "a flipped bit in the log of one voter", |it| damage_log(it, Target::Voter, Damage::FlipBit);
+    "zero-voter", Cluster, "a zeroed sector in the log of one voter", |it| damage_log(it, Target::Voter, Damage::ZeroSector);
+    "cut-voter", Cluster, "the log of one voter is truncated", |it| damage_log(it, Target::Voter, Damage::Truncate);
+    "lose-voter", Cluster, "files of the log of one voter are missing", |it| damage_log(it, Target::Voter, Damage::Remove);
+    "disk-full", AppWithDisk, "all writes to one disk fail with ENOSPC", |it| sick_disk(it, "disk-full");
+    "disk-hangs", AppWithDisk, "all writes and syncs of one disk block", |it| sick_disk(it, "disk-hangs");
+    "disk-fails", AppWithDisk, "all syncs of one disk fail with EIO", |it| sick_disk(it, "disk-fails");
+    "clock-ahead", App, "one wall clock is two days ahead", |it| wrong_clock(it, "clock-ahead");
+    "clock-behind", App, "one wall clock is two days behind", |it| wrong_clock(it, "clock-behind");
+    "upgrade", Cluster, "one node restarts with the current version (needs --previous)", upgrade;
+    "roll-back", Cluster, "one node restarts with the earlier version (needs --previous)", roll_back;
 };
 
 impl Driver {
@@ -96,6 +125,10 @@ impl Driver {
     }
 
     fn inject_all(&mut self, faults: &[Fault]) -> io::Result<()> {
+        let is_app = self.deployment.is_app();
+        if is_app {
+            self.build_fault_library()?;
+        }
         self.start(&self.nodes())?;
         for _ in 0..3 {
             self.access(&self.nodes(), &Self::all_keys(), Access::Write(0))?;
@@ -107,10 +140,16 @@ impl Driver {
             self.note(fault.name);
             let recovered = (fault.inject)(self).and_then(|()| self.recover());
             recovered.map_err(|error| io::Error::other(format!("{}: {error}", fault.name)))?;
+            if is_app {
+                self.repeat_some_appends()?;
+            }
         }
         self.set_load(false);
         self.note("final kill-all");
         kill_all(self)?;
+        if is_app {
+            self.check_effects()?;
+        }
         // A read that follows every reply lets the checker account for every acknowledged write.
         self.access(&self.nodes(), &Self::all_keys(), Access::Read)
     }
@@ -122,14 +161,7 @@ impl Driver {
     /// Fails if that takes too long or a node exits.
     pub fn recover(&mut self) -> io::Result<()> {
         self.access(&self.nodes(), &Self::hot_keys(), Access::Write(0))?;
-        let since = Instant::now();
-        while let Some(problem) = self.problem()? {
-            if since.elapsed() > LIMIT {
-                let text = format!("the cluster is still degraded after {LIMIT:?}; {problem}");
-                return Err(io::Error::other(text));
-            }
-            self.run_for(Duration::from_millis(300))?;
-        }
+        self.until_solved(Self::problem)?;
         self.access(&self.nodes(), &Self::all_keys(), Access::Read)
     }
 
@@ -177,7 +209,7 @@ impl Driver {
     }
 
     /// Picks the owner of a list that is in use.
-    fn pick_owner(&mut self) -> io::Result<usize> {
+    pub(super) fn pick_owner(&mut self) -> io::Result<usize> {
         let list = self.pick_list();
         let owner: Option<Option<String>> = self.inquire(0, &Request::Owner(list))?;
         let mut nodes = self.nodes();
@@ -188,13 +220,13 @@ impl Driver {
     }
 
     /// Lets the clients run for a random number of seconds.
-    fn hold(&mut self, least_s: u64, most_s: u64) -> io::Result<()> {
+    pub(super) fn hold(&mut self, least_s: u64, most_s: u64) -> io::Result<()> {
         let extra = self.random.up_to((most_s - least_s) * 1000);
         self.run_for(Duration::from_millis(least_s * 1000 + extra))
     }
 
     /// Requires the other nodes to write every key in use.
-    fn fail_over(&mut self, absent: usize) -> io::Result<()> {
+    pub(super) fn fail_over(&mut self, absent: usize) -> io::Result<()> {
         self.access(&self.others(&[absent]), &Self::hot_keys(), Access::Write(0))
     }
 

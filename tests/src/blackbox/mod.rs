@@ -1,9 +1,11 @@
 //! A black-box test of a durable sharded cluster, in the style of Jepsen.
 //!
-//! The driver starts real processes of `durable_node`, which uses only the public API. Clients read
-//! and write through all nodes while the driver injects one fault after another. After each fault,
-//! every key must accept a write again and every replica must return. At the end, the driver kills
-//! all nodes, reads every key and checks that the recorded history is linearizable.
+//! The driver starts real processes of `app_node` or `durable_node`, which use only the public
+//! API. Clients read and write through all nodes while the driver injects one fault after another.
+//! After each fault, every key must accept a write again and every replica must return. At the end,
+//! the driver kills all nodes, reads every key and checks that the recorded history is linearizable.
+//! In an app, each append must also have sent one message, fired one timer and reached an outbox and
+//! a view.
 //!
 //! The seed determines the operations, the victims and the damage. It does not determine the timing
 //! of the processes, so a rare failure may need several runs to reappear.
@@ -14,15 +16,26 @@
 //! | `driver` | the processes, the clients and the history |
 //! | `faults` | the faults, and the recovery that is required after each |
 //! | `damage` | damage to files |
+//! | `machine` | sick disks and wrong clocks |
+//! | `effects` | the checks of an app's effects and idempotency keys |
+//! | `node/` | the code that the node programs share |
 //! | `checker` | the linearizability check |
 
 mod checker;
 mod damage;
+mod deployment;
 mod driver;
+mod effects;
 mod faults;
+mod machine;
 mod protocol;
 
 pub use checker::{Anomaly, AnomalyKind, Operation, check};
+pub use deployment::Deployment;
 pub use driver::{Access, Driver};
+pub use effects::KeyedAppend;
 pub use faults::{FAULTS, Fault};
-pub use protocol::{Call, Key, Outcome, Request, SLOWDOWN, VOLUMES};
+pub use protocol::{
+    ALONE, Call, DELIVERED_FILE, Effects, HOLD_FILE, Key, Outcome, Request, SLOWDOWN, VOLUMES,
+    has_idempotency_key,
+};

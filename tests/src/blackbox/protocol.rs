@@ -14,6 +14,33 @@ pub const VOLUMES: u16 = 3;
 /// Nodes that get too little processor time lose their sessions constantly with the defaults.
 pub const SLOWDOWN: &str = "TREEWARDEN_SLOWDOWN";
 
+/// The environment variable that makes an app run as a single process.
+pub const ALONE: &str = "BLACKBOX_ALONE";
+
+/// While this file exists in the cluster's directory, an app's messages, timers and outbox fail.
+pub const HOLD_FILE: &str = "hold";
+
+/// The file in the cluster's directory to which an app's outbox appends each value as a line.
+pub const DELIVERED_FILE: &str = "delivered";
+
+/// Returns whether an app writes this value with an idempotency key.
+pub fn has_idempotency_key(value: u64) -> bool {
+    value.is_multiple_of(2)
+}
+
+/// The values of an app's list, and the effects that their appends have had so far.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Effects {
+    /// The values of the list.
+    pub values: Vec<u64>,
+    /// The values that another entity has received as messages.
+    pub received: Vec<u64>,
+    /// The values whose timers have fired.
+    pub fired: Vec<u64>,
+    /// The values in the list's row of a view.
+    pub viewed: Vec<u64>,
+}
+
 /// An object under test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Key {
@@ -21,7 +48,7 @@ pub enum Key {
     List(u32),
     /// A compare-and-swap register: a sharded entity that stores its state.
     Register(u32),
-    /// A compare-and-swap register: an entry of the Raft store.
+    /// A compare-and-swap register: an entry of the Raft store. An app stores it as an entity.
     Entry(u32),
 }
 
@@ -96,6 +123,14 @@ pub enum Request {
         /// The peers to which this node's traffic is dropped.
         outgoing: Vec<SocketAddr>,
     },
+    /// Asks an app for the [`Effects`] of the appends to a list. The reply is a
+    /// `Result<Effects, String>`.
+    Effects(Key),
+    /// Asks an app to repeat the append of a value that [has a key](has_idempotency_key). The reply
+    /// is an [`Outcome`].
+    Repeat(Key, u64),
+    /// Asks an app for its health problems. The reply is a `Vec<String>`.
+    Health,
     /// Shuts the node down gracefully. There is no reply.
     Leave,
 }

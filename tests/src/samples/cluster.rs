@@ -7,7 +7,7 @@
 use std::io;
 use std::path::Path;
 
-use crate::blackbox::{Access, Driver, Key, Outcome};
+use crate::blackbox::{Access, Deployment, Driver, Key, Outcome};
 use crate::nodes::node_name;
 
 /// The number and size of the writes that take the Raft store past a snapshot, at 64 MiB of log.
@@ -19,7 +19,7 @@ const LARGE_ENTRIES: (usize, usize) = (1100, 63 << 10);
 ///
 /// Fails if the cluster does not work, or its history is not linearizable.
 pub fn write(dir: &Path, program: &str) -> io::Result<()> {
-    let mut driver = Driver::new("sample", program, 3, 1)?;
+    let mut driver = Driver::new(Deployment::Assembled, program, 3, 1)?;
     let (nodes, keys) = (driver.nodes(), Driver::all_keys());
     driver.start(&nodes)?;
     // The lists take a snapshot after 16 events.
@@ -54,7 +54,7 @@ pub fn write(dir: &Path, program: &str) -> io::Result<()> {
 pub fn verify(dir: &Path, program: &str) -> io::Result<()> {
     let recorded: Vec<(Key, Outcome)> =
         serde_json::from_slice(&std::fs::read(dir.join("contents.json"))?)?;
-    let mut driver = Driver::new("sample", program, 3, 1)?;
+    let mut driver = Driver::new(Deployment::Assembled, program, 3, 1)?;
     // Other tests run at the same time.
     driver.set_slowdown(3);
     move_data(dir, &driver.dir())?;
@@ -90,7 +90,7 @@ fn verify_contents(driver: &mut Driver, recorded: &[(Key, Outcome)]) -> io::Resu
     Ok(())
 }
 
-fn read_all(driver: &mut Driver) -> io::Result<Vec<(Key, Outcome)>> {
+pub(super) fn read_all(driver: &mut Driver) -> io::Result<Vec<(Key, Outcome)>> {
     let keys = Driver::all_keys();
     driver.access(&driver.nodes(), &keys, Access::Read)?;
     let newest_read = |key| {

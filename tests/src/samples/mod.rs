@@ -5,7 +5,9 @@
 //! on that data with the current crates. They must keep accepting the data of every release, so add
 //! a new sample instead of changing one.
 
+pub mod app;
 pub mod cluster;
+pub mod dump;
 pub mod regions;
 pub mod store;
 

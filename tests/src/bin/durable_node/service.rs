@@ -1,13 +1,10 @@
 //! Assembles the node (Raft store, volumes, sharding) and handles the driver's requests.
 
-use std::net::SocketAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use treewarden::cluster::node::Key as GossipKey;
-use treewarden::cluster::transport::{Credentials, Direction, Gate, Impairment};
-use treewarden::cluster::{Node, NodeConfig};
+use treewarden::cluster::Node;
 use treewarden::consensus::{Consensus, ConsensusConfig, ConsensusError, Timing};
 use treewarden::entities::{Entities, Kind};
 use treewarden::persistence::actor::{PersistentOptions, Snapshots};
@@ -17,6 +14,7 @@ use treewarden::volumes::{Volumes, VolumesConfig};
 
 use crate::entities::{List, Message, Padded, Register};
 use crate::input::NodeSettings;
+use crate::network::{Network, VOTERS, problems};
 use crate::protocol::{Call, Key, Outcome, Request, SLOWDOWN, VOLUMES};
 
 /// The defaults of `ShardingConfig`.
@@ -24,26 +22,19 @@ const SESSION: Duration = Duration::from_millis(2800);
 const HAND_OVER: Duration = Duration::from_secs(2);
 
 pub(crate) struct Service {
-    pub(crate) node: Arc<Node>,
+    node: Arc<Node>,
     consensus: Consensus,
     volumes: Volumes,
     sharding: Sharding,
     lists: Entities<String, Message>,
     registers: Entities<String, Message>,
-    gate: Gate,
-    broken_links: Mutex<Vec<(SocketAddr, Direction)>>,
+    network: Network,
 }
 
 impl Service {
     pub(crate) async fn start(settings: &NodeSettings) -> Result<(Self, Tree), Failure> {
         let system = System::new(settings.name.as_str());
-        let gate = Gate::new();
-        let config = NodeConfig::new("lab", &settings.name)
-            .listen(settings.listen)
-            .seeds(settings.seeds.iter().copied())
-            .key(GossipKey::from_file(settings.dir.join("gossip.key"))?)
-            .credentials(Credentials::from_dir(&settings.dir, &settings.name)?)
-            .gate(gate.clone());
+        let (network, config) = Network::new(settings)?;
         let node = Arc::new(Node::start(&system, config).await?);
 
         let slowdown: u32 = std::env::var(SLOWDOWN).map_or(Ok(1), |text| text.parse())?;
@@ -52,7 +43,7 @@ impl Service {
         timing.election = (timing.election.0 * slowdown, timing.election.1 * slowdown);
 
         let dir = settings.dir.join(&settings.name);
-        let config = ConsensusConfig::new(["n00", "n01", "n02"], dir.join("consensus"));
+        let config = ConsensusConfig::new(VOTERS, dir.join("consensus"));
         let consensus = Consensus::new(node.clone(), config.timing(timing))?;
         let config = VolumesConfig::new("lab", &consensus, dir.join("volumes")).volumes(VOLUMES);
         let volumes = Volumes::new(node.clone(), config.timing(timing));
@@ -85,10 +76,13 @@ impl Service {
             sharding,
             lists,
             registers,
-            gate,
-            broken_links: Mutex::default(),
+            network,
         };
         Ok((service, tree))
+    }
+
+    pub(crate) fn node(&self) -> Option<&Node> {
+        Some(&self.node)
     }
 
     pub(crate) async fn handle(&self, request: Request) -> Value {
@@ -104,10 +98,15 @@ impl Service {
                 json!(self.call(key, call, padding, timeout).await)
             }
             Request::Owner(key) => json!(self.sharding.locate(&key.to_string()).owner),
-            Request::Problems(nodes) => json!(self.problems(nodes).await),
+            Request::Problems(nodes) => {
+                json!(problems(&self.consensus, Some(&self.volumes), &self.sharding, nodes).await)
+            }
             Request::Cut { incoming, outgoing } => {
-                self.cut(&incoming, &outgoing);
+                self.network.cut(&incoming, &outgoing);
                 Value::Null
+            }
+            Request::Effects(_) | Request::Repeat(..) | Request::Health => {
+                unreachable!("the driver sends this request only to an app")
             }
             Request::Leave => unreachable!("the main loop handles this request"),
         }
@@ -131,43 +130,6 @@ impl Service {
         };
         let outcome = entities.ask(&name, message).timeout(timeout).await;
         outcome.unwrap_or_else(|error| failed(error.is_safe_to_retry(), &error))
-    }
-
-    async fn problems(&self, nodes: usize) -> Vec<String> {
-        let mut problems = Vec::new();
-        match self.consensus.report().await {
-            Ok(voters) if voters.is_healthy() => {}
-            Ok(voters) => problems.push(format!("voters: {voters}")),
-            Err(error) => problems.push(format!("voters: {error}")),
-        }
-        let report = self.volumes.report().await;
-        let volumes = report.volumes.values();
-        let replicated =
-            volumes.filter(|it| it.leader.is_some() && !it.is_changing && it.missing() == 0);
-        if replicated.count() < usize::from(VOLUMES) {
-            problems.push(format!("volumes: {report}"));
-        }
-        let ranges = self.sharding.report();
-        if !ranges.has_session || ranges.unowned > 0 || ranges.nodes.len() < nodes {
-            problems.push(format!("ranges: {ranges}"));
-        }
-        problems
-    }
-
-    fn cut(&self, incoming: &[SocketAddr], outgoing: &[SocketAddr]) {
-        let mut broken = self.broken_links.lock().expect("no holder panics");
-        for (peer, direction) in broken.drain(..) {
-            self.gate.impair(peer, direction, Impairment::default());
-        }
-        broken.extend(incoming.iter().map(|peer| (*peer, Direction::In)));
-        broken.extend(outgoing.iter().map(|peer| (*peer, Direction::Out)));
-        let cut = Impairment {
-            is_cut: true,
-            ..Impairment::default()
-        };
-        for (peer, direction) in &*broken {
-            self.gate.impair(*peer, *direction, cut);
-        }
     }
 }
 

@@ -1,0 +1,76 @@
+//! [`Deployment`]: the service under test, and where it keeps its data.
+
+use std::fmt;
+use std::str::FromStr;
+
+/// The service under test, and where it keeps its data.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Deployment {
+    /// A cluster that is assembled from the Raft store, volumes and sharding, without `App`.
+    Assembled,
+    /// An app in one process, with a directory.
+    Directory,
+    /// An app in one process, on PostgreSQL.
+    Postgres,
+    /// An app on a cluster with volumes.
+    Cluster,
+    /// An app on a cluster with PostgreSQL.
+    ClusterOnPostgres,
+}
+
+impl Deployment {
+    /// The deployments of an app.
+    pub const APPS: [Self; 4] = [
+        Self::Directory,
+        Self::Postgres,
+        Self::Cluster,
+        Self::ClusterOnPostgres,
+    ];
+
+    /// Returns the name of the node program.
+    pub fn program(self) -> &'static str {
+        match self {
+            Self::Assembled => "durable_node",
+            _ => "app_node",
+        }
+    }
+
+    pub(crate) fn is_app(self) -> bool {
+        self != Self::Assembled
+    }
+
+    pub(crate) fn is_cluster(self) -> bool {
+        !matches!(self, Self::Directory | Self::Postgres)
+    }
+
+    pub(crate) fn has_volumes(self) -> bool {
+        matches!(self, Self::Assembled | Self::Cluster)
+    }
+
+    /// Returns whether the data is in PostgreSQL.
+    pub fn has_database(self) -> bool {
+        matches!(self, Self::Postgres | Self::ClusterOnPostgres)
+    }
+}
+
+impl fmt::Display for Deployment {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Assembled => "assembled",
+            Self::Directory => "app-directory",
+            Self::Postgres => "app-postgres",
+            Self::Cluster => "app-cluster",
+            Self::ClusterOnPostgres => "app-cluster-postgres",
+        })
+    }
+}
+
+impl FromStr for Deployment {
+    type Err = String;
+
+    fn from_str(name: &str) -> Result<Self, String> {
+        let mut all = Self::APPS.into_iter().chain([Self::Assembled]);
+        let found = all.find(|deployment| deployment.to_string() == name);
+        found.ok_or_else(|| format!("unknown deployment {name:?}"))
+    }
+}
