@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::OnceLock;
 
-use crate::process::{Process, installed, quoted};
+use crate::process::{Process, installed, quoted, unprivileged};
 use crate::{free_port, skip, until_blocking};
 
 /// The password of the superuser `app`.
@@ -34,25 +34,64 @@ impl Server {
     }
 
     fn start_from(bin: PathBuf) -> Self {
-        let (programs, port) = (quoted(&bin), free_port());
+        let programs = quoted(&bin);
         let prepare = format!(
             "{programs}/initdb -D $folder/data -U app -A trust -E UTF8 --no-locale --no-sync \
                  --wal-segsize=1 >/dev/null
              printf '%s\\n' 'local all all trust' 'host all trusted 127.0.0.1/32 trust' \
-                 'host all all 127.0.0.1/32 scram-sha-256' >$folder/data/pg_hba.conf"
+                 'host all all 127.0.0.1/32 scram-sha-256' 'local replication all trust' \
+                 >$folder/data/pg_hba.conf"
         );
-        let server = format!(
-            "{programs}/postgres -D $folder/data -h 127.0.0.1 -p {port} -k $folder -N 100 -B 16MB"
-        );
-        // After SIGKILL, the server's children would keep its shared memory and block a restart.
-        let process = Process::start(&prepare, &server, "QUIT");
-        let server = Self { port, bin, process };
+        let server = Self::launch(bin, &prepare);
         server.wait_until_ready();
         server.sql(&format!(
             "SET password_encryption = 'scram-sha-256'; ALTER ROLE app PASSWORD '{PASSWORD}';
              CREATE ROLE trusted SUPERUSER LOGIN"
         ));
         server
+    }
+
+    fn launch(bin: PathBuf, prepare: &str) -> Self {
+        let (programs, port) = (quoted(&bin), free_port());
+        let server = format!(
+            "{programs}/postgres -D $folder/data -h 127.0.0.1 -p {port} -k $folder -N 100 -B 16MB"
+        );
+        // After SIGKILL, the server's children would keep its shared memory and block a restart.
+        let process = Process::start(prepare, &server, "QUIT");
+        Self { port, bin, process }
+    }
+
+    /// Copies the server's files, as a standby has them whose replication stops now. The copy
+    /// replaces an earlier one.
+    pub fn take_copy(&self) {
+        let (programs, folder) = (quoted(&self.bin), quoted(self.directory()));
+        run(&format!(
+            "rm -rf {folder}/copy
+             {programs}/pg_basebackup -d '{}' -D {folder}/copy -c fast --no-sync",
+            self.url()
+        ));
+    }
+
+    /// Crashes the server, and promotes the [copy](Self::take_copy) at the same address. All commits
+    /// since the copy are lost.
+    pub fn fail_over_to_copy(&self) {
+        self.start_copy("touch data/standby.signal");
+        assert_eq!(self.sql("SELECT pg_promote()"), "t");
+    }
+
+    /// Like [`fail_over_to_copy`](Self::fail_over_to_copy), as if a snapshot of the disk were
+    /// restored. The server keeps its identity and its timeline.
+    pub fn revert_to_copy(&self) {
+        self.start_copy("");
+    }
+
+    fn start_copy(&self, prepare: &str) {
+        self.crash();
+        let folder = quoted(self.directory());
+        run(&format!(
+            "cd {folder}; rm -rf data; mv copy data; {prepare}"
+        ));
+        self.resume();
     }
 
     /// Returns a URL that uses the server's Unix socket and needs no password.
@@ -127,6 +166,13 @@ impl Server {
     pub fn directory(&self) -> &Path {
         self.process.directory()
     }
+}
+
+/// Runs a shell script as the server's user.
+fn run(script: &str) {
+    let output = unprivileged(&format!("set -e; cd /; {script}")).output();
+    let output = output.expect("failed to start a shell");
+    assert!(output.status.success(), "{script}: {output:?}");
 }
 
 fn programs_or_skip() -> Option<PathBuf> {
