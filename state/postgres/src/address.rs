@@ -48,6 +48,7 @@ pub struct Address {
     pub(crate) tls: Tls,
     pub(crate) passfile: Option<PathBuf>,
     pub(crate) default_connect_timeout: Duration,
+    allows_fsync_off: bool,
     place: String,
 }
 
@@ -69,6 +70,12 @@ impl Address {
     pub fn parse(url: &str) -> Result<Self, AddressError> {
         let home = std::env::home_dir();
         Self::parse_in(url, &|name| std::env::var(name).ok(), home)
+    }
+
+    /// Returns whether the URL declares that the server's commits are durable without `fsync`.
+    #[must_use]
+    pub fn allows_fsync_off(&self) -> bool {
+        self.allows_fsync_off
     }
 
     pub(crate) fn parse_in(
@@ -130,6 +137,7 @@ impl Address {
             config,
             servers,
             is_shuffled,
+            allows_fsync_off: parameters.flag("allow_fsync_off")?.unwrap_or(false),
             place,
         })
     }

@@ -12,6 +12,7 @@ use crate::error::warn_once;
 
 /// The supported parameters, each with the environment variable that provides its default.
 const PARAMETERS: &[(&str, Option<&str>)] = &[
+    ("allow_fsync_off", None),
     ("application_name", Some("PGAPPNAME")),
     ("channel_binding", Some("PGCHANNELBINDING")),
     ("connect_timeout", Some("PGCONNECT_TIMEOUT")),

@@ -100,8 +100,10 @@ fn a_server_that_does_not_wait_for_its_disk_is_refused() {
     server.resume();
     refused(
         super::in_schema(&server, "lost"),
-        &["fsync = off", "power cut"],
+        &["fsync = off", "power cut", "allow_fsync_off=true"],
     );
+    let url = format!("{}&allow_fsync_off=true", server.url());
+    open(Postgres::at(url)).close_blocking().expect("it closes");
 }
 
 #[test]

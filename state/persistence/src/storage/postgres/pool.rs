@@ -163,7 +163,7 @@ impl managed::Manager for Connector {
     async fn create(&self) -> Result<Self::Type, Failure> {
         let generation = self.generation.load(Relaxed);
         let client = self.address.connect().await.map_err(Failure::Connect)?;
-        check(&client).await?;
+        check(&client, &self.address).await?;
         Ok((client, generation))
     }
 
@@ -178,7 +178,7 @@ impl managed::Manager for Connector {
 
 /// Checks that the server can keep the storage's guarantees. Connecting has checked that it is
 /// writable, and each transaction sets `synchronous_commit`.
-async fn check(client: &Client) -> Result<(), Failure> {
+async fn check(client: &Client, address: &Address) -> Result<(), Failure> {
     let settings =
         "SELECT current_setting('server_version_num')::int / 10000, current_setting('fsync')";
     let settings = client.query_typed_one(settings, &[]).await?;
@@ -188,8 +188,10 @@ async fn check(client: &Client) -> Result<(), Failure> {
         return Err(Failure::found(Failed, text));
     }
     let fsync: &str = settings.try_get(1)?;
-    if fsync != "on" {
-        let text = "the server has fsync = off, so a power cut can corrupt all its data; turn it on, even for tests";
+    if fsync != "on" && !address.allows_fsync_off() {
+        let text = "the server has fsync = off, so a power cut can corrupt all its data; turn it \
+                    on, or add allow_fsync_off=true to the URL if the provider makes commits \
+                    durable in another way";
         return Err(Failure::found(Failed, text));
     }
     Ok(())
