@@ -176,7 +176,8 @@ impl Log {
             histories: last.map_or_else(Vec::new, |last| last.histories.clone()),
         };
         let is_copy = storage.is_copy();
-        if is_copy {
+        // A storage with timelines logs a new one once for all its stores.
+        if is_copy && survey.reader.revocable().is_none() {
             tracing::warn!(store = %header.store, "this store was moved or copied, so it starts a new history");
         }
         let standby = files.iter().find(|file| file.name.as_str() == STANDBY);

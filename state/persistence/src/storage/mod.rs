@@ -37,6 +37,9 @@ pub(crate) use self::files::Mode;
 pub use self::name::FileName;
 #[cfg(feature = "postgres")]
 pub use self::postgres::Postgres;
+#[cfg(feature = "postgres")]
+#[doc(hidden)]
+pub use self::postgres::{PostgresService, ServiceStatus};
 #[doc(hidden)]
 pub use self::revocable::Revocable;
 pub use self::simulated::{Fault, Operation, SimulatedDisk, SimulatedStorage};

@@ -9,6 +9,7 @@ mod proxy;
 mod readers;
 mod refusals;
 use treewarden_test_support::postgres as server;
+mod service;
 mod sharing;
 mod storage;
 

@@ -21,6 +21,7 @@ use tokio_postgres::types::{ToSql, Type};
 use super::failure::Failure;
 use super::pool::Pool;
 use super::schema::Schema;
+use super::service::GUARD_SETTING;
 use crate::storage::StorageErrorKind::Failed;
 
 const CALLS_MAX: usize = 256;
@@ -65,6 +66,8 @@ pub(super) enum Argument {
 pub(super) struct Call {
     pub(super) function: Function,
     pub(super) schema: Schema,
+    /// An SQL condition. If it is false, the statement fails.
+    pub(super) guard: Option<Arc<str>>,
     /// One element for each array that follows the function's parameter `requests`.
     pub(super) arguments: Vec<Argument>,
     /// The approximate number of bytes that the server writes, reads or deletes.
@@ -214,13 +217,17 @@ fn by_request(rows: Vec<Row>, calls: usize) -> Result<Vec<Vec<Row>>, Failure> {
 /// Sends one statement with a function call for each schema.
 async fn query(pool: &Pool, calls: &[&Call]) -> Result<Vec<Row>, Failure> {
     let (mut statement, mut arrays, mut first) = (String::new(), Vec::new(), 0);
-    for calls in calls.chunk_by(|a, b| a.schema == b.schema) {
+    for calls in calls.chunk_by(|a, b| a.schema == b.schema && a.guard == b.guard) {
         let (schema, function) = (&calls[0].schema, calls[0].function.name());
         let union = if first == 0 { "" } else { " UNION ALL " };
-        let _ = write!(
-            statement,
-            "{union}SELECT * FROM {schema}.{function}('{schema}'"
-        );
+        let _ = write!(statement, "{union}SELECT * FROM {schema}.{function}(");
+        let _ = match &calls[0].guard {
+            None => write!(statement, "'{schema}'"),
+            Some(guard) => write!(
+                statement,
+                "CASE WHEN {guard} THEN '{schema}' ELSE current_setting('{GUARD_SETTING}') END"
+            ),
+        };
         let requests = Array::Numbers((first..).take(calls.len()).collect());
         let arguments = (0..calls[0].arguments.len()).map(|index| Array::of(calls, index));
         for array in [requests].into_iter().chain(arguments) {

@@ -7,6 +7,7 @@ use std::time::Duration;
 use tokio_postgres::error::SqlState;
 use treewarden_postgres::{ConnectError, ConnectErrorKind, describe, is_transient};
 
+use super::service::GUARD_SETTING;
 use crate::storage::{StorageError, StorageErrorKind};
 
 /// Why a request did not succeed.
@@ -24,6 +25,10 @@ pub(super) enum Failure {
     Found(StorageErrorKind, String),
     /// The request is invalid, and nothing was changed.
     Refused(String),
+    /// The server does not have what it had acknowledged.
+    Lost(String),
+    /// The request was not sent, because the server may be the wrong one.
+    Unverified(String),
 }
 
 impl From<tokio_postgres::Error> for Failure {
@@ -48,11 +53,11 @@ impl Failure {
     /// Returns whether a retry can succeed, as after a restart, a failover or a deadlock.
     pub(super) fn may_pass(&self) -> bool {
         match self {
-            Self::Server(error) => is_transient(error),
+            Self::Server(error) => is_transient(error) || self.is_of_guard(),
             // A certificate can be invalid for a moment while it is rotated.
             Self::Connect(error) => error.kind() <= ConnectErrorKind::Certificate,
-            Self::Silence(_) | Self::Locked => true,
-            Self::Found(..) | Self::Refused(_) => false,
+            Self::Silence(_) | Self::Locked | Self::Unverified(_) => true,
+            Self::Found(..) | Self::Refused(_) | Self::Lost(_) => false,
         }
     }
 
@@ -74,6 +79,12 @@ impl Failure {
     /// Returns whether a working server has rolled the statement back.
     pub(super) fn is_rejection(&self) -> bool {
         matches!(self, Self::Server(_)) && !self.is_outage()
+    }
+
+    /// Returns whether the [guard](super::service::Guard) of a statement has failed it.
+    pub(super) fn is_of_guard(&self) -> bool {
+        self.is(&SqlState::UNDEFINED_OBJECT)
+            && matches!(self, Self::Server(error) if describe(error).contains(GUARD_SETTING))
     }
 
     pub(super) fn is_locked(&self) -> bool {
@@ -98,6 +109,7 @@ impl Failure {
             Self::Found(kind, _) => *kind == StorageErrorKind::NotFound,
             // An earlier attempt may have been executed.
             Self::Connect(_) | Self::Silence(_) | Self::Locked => false,
+            Self::Lost(_) | Self::Unverified(_) => false,
             Self::Server(error) => kind(error) == StorageErrorKind::Full,
         }
     }
@@ -123,7 +135,9 @@ impl Failure {
         let mut cause = io::ErrorKind::Other;
         let (kind, text) = match self {
             Self::Found(kind, text) => (kind, text),
-            Self::Refused(text) => (StorageErrorKind::Failed, text),
+            Self::Refused(text) | Self::Lost(text) | Self::Unverified(text) => {
+                (StorageErrorKind::Failed, text)
+            }
             Self::Silence(_) | Self::Locked => (StorageErrorKind::Failed, self.text()),
             Self::Connect(error) => {
                 if error.kind() == ConnectErrorKind::Denied {
@@ -149,6 +163,10 @@ impl Failure {
     pub(super) fn text(&self) -> String {
         match self {
             Self::Found(_, text) | Self::Refused(text) => text.clone(),
+            Self::Lost(text) | Self::Unverified(text) => text.clone(),
+            Self::Server(_) if self.is_of_guard() => {
+                "the database was restarted or replaced".into()
+            }
             Self::Silence(time) => format!("failed to connect within {} s", time.as_secs()),
             Self::Locked => "another transaction has locked the store; see pg_locks".into(),
             Self::Connect(error) => error.to_string(),

@@ -9,6 +9,7 @@ use super::home::Home;
 use super::link::{Attempt, Link};
 use super::operations::{Append, Change, Chunks, Listing};
 use super::right::{Right, lost};
+use super::service::RECORD;
 use crate::storage::StorageErrorKind::Failed;
 use crate::storage::{DurableEnd, FileInfo, FileName};
 
@@ -58,6 +59,7 @@ fn call(
     Call {
         function,
         schema: link.schema.clone(),
+        guard: None,
         arguments: [store].into_iter().chain(arguments).collect(),
         bytes,
     }
@@ -90,7 +92,9 @@ pub(super) async fn claim(
         // A busy writer rarely leaves its row unlocked, so the claim has to queue for it.
         Some(_) => {
             let batches = &link.server.batches;
-            batches.call_isolated(claim("wait and claim")).await?
+            batches
+                .call_isolated(link.guarded(claim("wait and claim"))?)
+                .await?
         }
     };
     let row = done(rows, none)?;
@@ -210,7 +214,10 @@ pub(super) async fn read(
 pub(super) async fn store_names(link: &Link) -> Result<Vec<String>, Failure> {
     let connection = link.server.pool.get().await?;
     let names = async {
-        let names = format!("SELECT name FROM {}.log ORDER BY name", link.schema);
+        let names = format!(
+            "SELECT name FROM {}.log WHERE name <> '{RECORD}' ORDER BY name",
+            link.schema
+        );
         let rows = connection.query_typed(&names, &[]).await?;
         rows.iter().map(|row| Ok(row.try_get(0)?)).collect()
     };

@@ -13,6 +13,7 @@ use super::failure::Failure;
 use super::pool::SLOW;
 use super::schema::{Layout, Schema};
 use super::server::Server;
+use super::service::{Guard, Member};
 use crate::storage::StorageErrorKind::Failed;
 
 const PAUSE: Duration = Duration::from_millis(5);
@@ -30,6 +31,8 @@ pub(super) struct Link {
     /// The name of the store, which is empty for the default store of the schema.
     pub(super) store: Arc<str>,
     pub(super) cache: Cache,
+    /// This is set for the stores of a service.
+    pub(super) member: Option<Member>,
     /// How long requests are retried while the server is unavailable.
     retry_timeout: Duration,
     /// Until the server has been reached, a wrong address is more likely than an outage.
@@ -45,6 +48,8 @@ pub(super) struct Attempt {
     pub(super) is_again: bool,
     /// When an attempt first found the store locked.
     pub(super) locked_since: Option<Instant>,
+    /// The guard of the service at the start of the attempt.
+    pub(super) guard: Option<Arc<Guard>>,
 }
 
 impl Link {
@@ -53,6 +58,7 @@ impl Link {
         schema: Schema,
         store: Arc<str>,
         retry_timeout: Duration,
+        member: Option<Member>,
     ) -> Self {
         Self {
             layout: server.layouts.get(schema.clone(), Layout::default),
@@ -60,6 +66,7 @@ impl Link {
             server,
             schema,
             store,
+            member,
             retry_timeout,
             has_answered: AtomicBool::new(false),
             is_failing: AtomicBool::new(false),
@@ -103,12 +110,24 @@ impl Link {
         let (mut is_again, mut failing_since, mut locked_since) = (false, None, None);
         let (mut pause, mut outdated) = (PAUSE, 0);
         loop {
-            let attempt = Attempt {
-                link: self.clone(),
-                is_again,
-                locked_since,
+            let attempt = async {
+                let guard = match &self.member {
+                    Some(member) => Some(member.prepare().await?),
+                    None => None,
+                };
+                let attempt = Attempt {
+                    link: self.clone(),
+                    is_again,
+                    locked_since,
+                    guard: guard.clone(),
+                };
+                request(attempt).await.inspect_err(|failure| {
+                    if let Some((member, guard)) = self.member.as_ref().zip(guard) {
+                        member.failed(&guard, failure);
+                    }
+                })
             };
-            let failure = match request(attempt).await {
+            let failure = match attempt.await {
                 Ok(reply) => {
                     self.has_answered.store(true, Relaxed);
                     return Ok(reply);
@@ -148,7 +167,7 @@ impl Link {
 
     /// Makes a call in a batch, unless this store would probably fail the batch.
     pub(super) async fn call(&self, call: Call) -> Result<Vec<Row>, Failure> {
-        let batches = &self.server.batches;
+        let (batches, call) = (&self.server.batches, self.guarded(call)?);
         let result = match self.is_failing.load(Relaxed) {
             true => batches.call_isolated(call).await,
             false => batches.call(call).await,
@@ -162,7 +181,16 @@ impl Link {
         if call.is_large() || self.is_failing.load(Relaxed) {
             return None;
         }
+        let call = self.guarded(call).ok()?;
         Some(self.record(self.server.batches.call(call).await))
+    }
+
+    /// Restricts a call to the database that the store's service has verified.
+    pub(super) fn guarded(&self, mut call: Call) -> Result<Call, Failure> {
+        if let Some(member) = &self.member {
+            call.guard = member.condition(call.function)?;
+        }
+        Ok(call)
     }
 
     fn record(&self, result: Result<Vec<Row>, Failure>) -> Result<Vec<Row>, Failure> {

@@ -27,6 +27,7 @@ mod registry;
 mod right;
 mod schema;
 mod server;
+mod service;
 mod writing;
 
 use std::fmt;
@@ -40,6 +41,8 @@ use self::link::Link;
 use self::pool::Limits;
 use self::schema::Schema;
 use self::server::Server;
+use self::service::Member;
+pub use self::service::{PostgresService, ServiceStatus};
 use self::writing::Writer;
 use super::StorageError;
 use crate::pool::block_on;
@@ -85,6 +88,7 @@ pub struct Postgres {
     length: u64,
     retry_timeout: Duration,
     limits: Limits,
+    service: Option<PostgresService>,
     /// Created on first use, or the reason why the options are invalid.
     link: OnceLock<Result<Arc<Link>, Failure>>,
     writer: Writer,
@@ -106,6 +110,7 @@ impl Postgres {
             length: LENGTH,
             retry_timeout: RETRY_TIMEOUT,
             limits: LIMITS,
+            service: None,
             link: OnceLock::new(),
             writer: Writer::default(),
         }
@@ -193,7 +198,8 @@ impl Postgres {
                 )));
             }
             let server = Server::shared(&self.url, self.limits)?;
-            let link = Link::new(server, schema, store.into(), self.retry_timeout);
+            let member = self.service.clone().map(Member::new);
+let link = Link::new(server, schema, store.into(), self.retry_timeout, member);
             Ok(Arc::new(link))
         })
     }

@@ -98,6 +98,19 @@ impl Link {
             Change::Create(_) | Change::Truncate { .. } | Change::Remove { .. } => new_stamp()?,
             _ => right.stamp,
         };
+        if let Some(member) = self.member.as_ref().filter(|_| next != right.stamp) {
+            member.changing(next);
+        }
+        let acknowledged = || {
+            let right = Right {
+                stamp: next,
+                ..right
+            };
+            if let Some(member) = &self.member {
+                member.changed(&change, right);
+            }
+            right
+        };
         // Nearly every change is an append that its first call completes. That call needs no task,
         // so it does not wake the server's thread while a batch is in flight.
         let mut first_result = None;
@@ -105,9 +118,10 @@ impl Link {
             let call = format2::append_call(self, right, append);
             first_result = self.call_if_batched(call).await;
             if matches!(&first_result, Some(Ok(accepted)) if !accepted.is_empty()) {
-                return Ok(right);
+                return Ok(acknowledged());
             }
         }
+        let change = change.clone();
         let changing = self.request(move |attempt| {
             let (change, result) = (change.clone(), first_result.take());
             async move {
@@ -121,10 +135,7 @@ impl Link {
             }
         });
         changing.await?;
-        Ok(Right {
-            stamp: next,
-            ..right
-        })
+        Ok(acknowledged())
     }
 
     /// Returns the files, sorted by name.
@@ -210,7 +221,14 @@ impl Link {
 
 async fn claim(attempt: Attempt, floor: i64, stamp: i64) -> Result<Claim, Failure> {
     let link = &attempt.link;
-    let format = link.supported(link.layout.prepare(link).await?)?;
+    let format = match &link.member {
+        None => link.supported(link.layout.prepare(link).await?)?,
+        // The service has created the tables.
+        Some(_) => link
+            .format()
+            .await?
+            .ok_or_else(|| right::lost("the tables"))?,
+    };
     let claimed = match format {
         Format::One => format1::claim(link, floor, stamp).await,
         Format::Two => format2::claim(&attempt, floor, stamp).await,
@@ -219,6 +237,9 @@ async fn claim(attempt: Attempt, floor: i64, stamp: i64) -> Result<Claim, Failur
         right::terminate_stuck_writer(&attempt, format).await?;
     }
     let (right, home) = claimed?;
+    if let Some((member, guard)) = link.member.as_ref().zip(attempt.guard.as_ref()) {
+        member.claimed(&link.store, guard, right)?;
+    }
     Ok(Claim {
         format,
         right,

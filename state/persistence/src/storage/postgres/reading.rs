@@ -8,7 +8,7 @@ use super::link::Link;
 use super::operations::Chunks;
 use super::{block_on, storage_error};
 use crate::storage::StorageErrorKind::{Failed, NotFound};
-use crate::storage::{AsyncReader, FileName, Reader, StorageError, StorageFuture};
+use crate::storage::{AsyncReader, FileName, Reader, Revocable, StorageError, StorageFuture};
 
 /// The approximate maximum size of one response. The server keeps it in `work_mem`.
 const RESPONSE_MAX: usize = 1 << 20;
@@ -22,6 +22,10 @@ impl Reader for PostgresReader {
 
     fn as_async(&self) -> Option<&dyn AsyncReader> {
         Some(self)
+    }
+
+    fn revocable(&self) -> Option<&dyn Revocable> {
+        self.0.as_ref().ok()?.member.as_ref()?.revocable()
     }
 }
 

@@ -108,7 +108,7 @@ pub(super) fn lost(what: &str) -> Failure {
     let text = format!(
         "the server has lost {what}, that it had acknowledged: it was restored, or replaced by a standby that was behind"
     );
-    Failure::found(Failed, text)
+    Failure::Lost(text)
 }
 
 /// A number that no other change has.

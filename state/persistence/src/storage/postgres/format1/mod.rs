@@ -20,7 +20,7 @@ use tokio_postgres::types::Type;
 
 use self::change::Writer;
 pub(super) use self::migration::migrate;
-use self::transaction::{DURABLY, transaction};
+pub(super) use self::transaction::{DURABLY, transaction};
 use super::failure::Failure;
 use super::home::Home;
 use super::link::{Attempt, Link};
@@ -99,7 +99,7 @@ pub(super) async fn claim(link: &Link, floor: i64, stamp: i64) -> Result<(Right,
 }
 
 /// Returns the identity of the schema, as `log_change` in `schema.sql` does.
-async fn here(client: &Client, schema: &Schema) -> Result<String, Failure> {
+pub(super) async fn here(client: &Client, schema: &Schema) -> Result<String, Failure> {
     let here = "SELECT concat_ws('/', system_identifier, left(pg_walfile_name(pg_current_wal_lsn()), 8), \
                 d.oid, $1::text::regnamespace::oid) \
                 FROM pg_control_system(), pg_database d WHERE d.datname = current_database()";

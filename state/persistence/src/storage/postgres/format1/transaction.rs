@@ -5,7 +5,7 @@ use tokio_postgres::Client;
 use crate::storage::postgres::failure::Failure;
 
 /// Raises `synchronous_commit` from `off` to `on` for this transaction, and keeps stricter values.
-pub(super) const DURABLY: &str = "set_config('synchronous_commit', \
+pub(in super::super) const DURABLY: &str = "set_config('synchronous_commit', \
     CASE current_setting('synchronous_commit') WHEN 'off' THEN 'on' ELSE current_setting('synchronous_commit') END, true) <> 'off'";
 
 /// The server ends the transaction of a hung client, which unlocks the store's row. A transaction
@@ -14,7 +14,7 @@ const BEGIN: &str = "BEGIN ISOLATION LEVEL READ COMMITTED; \
     SET LOCAL idle_in_transaction_session_timeout = '10s'; SET LOCAL lock_timeout = '1s'";
 
 /// Commits if `work` succeeds.
-pub(super) async fn transaction<T>(
+pub(in super::super) async fn transaction<T>(
     client: &Client,
     work: impl Future<Output = Result<T, Failure>>,
 ) -> Result<T, Failure> {

@@ -1,0 +1,160 @@
+//! [`Member`]: connects the requests of one storage with its service.
+
+use std::sync::{Arc, OnceLock};
+
+use treewarden_base::sync::MutexExt;
+
+use super::claims::{Acknowledged, Tracked};
+use super::{Guard, PostgresService};
+use crate::storage::StorageErrorKind::Fenced;
+use crate::storage::postgres::batch::Function;
+use crate::storage::postgres::failure::Failure;
+use crate::storage::postgres::operations::Change;
+use crate::storage::postgres::right::Right;
+use crate::storage::{Revocable, StorageError, StorageFuture};
+
+pub(in super::super) struct Member {
+    service: PostgresService,
+    claim: OnceLock<Arc<Tracked>>,
+}
+
+fn unverified() -> Failure {
+    Failure::Unverified("the database has changed during the request".into())
+}
+
+impl Member {
+    pub(in super::super) fn new(service: PostgresService) -> Self {
+        Self {
+            service,
+            claim: OnceLock::new(),
+        }
+    }
+
+    fn check_claim(&self) -> Result<(), Failure> {
+        self.revocation().map_or(Ok(()), |error| {
+            let cause = error.cause.as_ref().map(ToString::to_string);
+            Err(Failure::found(error.kind, cause.unwrap_or_default()))
+        })
+    }
+
+    /// Verifies the database if necessary. It precedes each attempt of a request.
+    pub(in super::super) async fn prepare(&self) -> Result<Arc<Guard>, Failure> {
+        self.check_claim()?;
+        let guard = self.service.0.verified().await;
+        self.check_claim().and(guard)
+    }
+
+    /// Returns the condition under which a function may be called.
+    pub(in super::super) fn condition(
+        &self,
+        function: Function,
+    ) -> Result<Option<Arc<str>>, Failure> {
+        let guard = self.service.0.state.locked().guard.clone();
+        // Claims are revoked before the guard of the next timeline is published.
+        self.check_claim()?;
+        let guard = guard.ok_or_else(unverified)?;
+        Ok(match function {
+            Function::Change => guard.instance_and_timeline.clone(),
+            _ => guard.instance.clone(),
+        })
+    }
+
+    /// Draws conclusions for the whole service from a failed attempt.
+    pub(in super::super) fn failed(&self, guard: &Arc<Guard>, failure: &Failure) {
+        let mut state = self.service.0.state.locked();
+        let Some(current) = state.guard.clone() else {
+            return;
+        };
+        match failure {
+            Failure::Lost(_) if guard.instance.is_some() && guard.timeline == current.timeline => {
+                state.loss_in = Some(guard.timeline);
+            }
+            _ if failure.is_of_guard() || failure.is_outdated() => {
+                state.is_doubted |= Arc::ptr_eq(guard, &current);
+            }
+            _ => {}
+        }
+    }
+
+    /// Records a claim that was sent after `guard` was current.
+    pub(in super::super) fn claimed(
+        &self,
+        store: &Arc<str>,
+        guard: &Guard,
+        right: Right,
+    ) -> Result<(), Failure> {
+        let mut state = self.service.0.state.locked();
+        if state.guard.as_ref().map(|current| current.timeline) != Some(guard.timeline) {
+            return Err(unverified());
+        }
+        let claim = self.claim.get_or_init(|| {
+            Arc::new(Tracked {
+                // A schema of format 1 has one store, so each opening can be its own timeline.
+                timeline: guard
+                    .instance
+                    .as_ref()
+                    .map_or(right.stamp, |_| guard.timeline),
+                acknowledged: Default::default(),
+                revocation: Default::default(),
+            })
+        });
+        *claim.acknowledged.locked() = Acknowledged::new(right);
+        // The previous claim is no longer tracked, so it would miss the end of its timeline.
+        if let Some(previous) = state.claims.insert(store.clone(), claim.clone())
+            && !Arc::ptr_eq(&previous, claim)
+        {
+            self.service
+                .0
+                .revoke(&previous, Fenced, "the store was opened again");
+        }
+        Ok(())
+    }
+
+    /// Records that a change of the stamp is about to be sent.
+    pub(in super::super) fn changing(&self, next: i64) {
+        if let Some(claim) = self.claim.get() {
+            claim.acknowledged.locked().pending = Some(next);
+        }
+    }
+
+    pub(in super::super) fn changed(&self, change: &Change, right: Right) {
+        if let Some(claim) = self.claim.get() {
+            claim.acknowledged.locked().changed(change, right);
+        }
+    }
+
+    /// Returns the claim, once there is one.
+    pub(in super::super) fn revocable(&self) -> Option<&dyn Revocable> {
+        self.claim.get().map(|_| self as _)
+    }
+
+    fn claim(&self) -> &Tracked {
+        self.claim
+            .get()
+            .expect("only a member with a claim is revocable")
+    }
+}
+
+impl Revocable for Member {
+    fn timeline(&self) -> u64 {
+        self.claim().timeline.cast_unsigned()
+    }
+
+    fn revocation(&self) -> Option<&StorageError> {
+        self.claim.get()?.revocation.get()
+    }
+
+    fn revoked(&self) -> StorageFuture<'_, ()> {
+        Box::pin(async move {
+            self.claim().revocation.wait().await;
+            Ok(())
+        })
+    }
+
+    fn confirm(&self) -> StorageFuture<'_, ()> {
+        Box::pin(async move {
+            self.service.check().await?;
+            self.revocation().cloned().map_or(Ok(()), Err)
+        })
+    }
+}
