@@ -20,7 +20,7 @@ use crate::{
 };
 
 const KNOWN: &str = "the arguments of `stored` are `name = \"order\"`, `version = 2`, \
-    `from(1 = OrderV1, ..)` and `crate = path`";
+    `from(1 = OrderV1, ..)`, `drops(\"field\", ..)` and `crate = path`";
 
 /// Separates the name of an enum from the name of its variant. `cbor::check_format` relies on it.
 const SEPARATOR: &str = "::";
@@ -30,6 +30,7 @@ struct Arguments {
     name: Option<LitStr>,
     version: Option<u32>,
     from: Vec<OtherVersion>,
+    drops: Vec<LitStr>,
     krate: Option<Path>,
 }
 
@@ -83,6 +84,17 @@ impl Arguments {
                 span,
                 "list the versions in parentheses: `from(1 = OrderV1)`",
             )),
+            "drops" if input.peek(Paren) => {
+                let list;
+                parenthesized!(list in input);
+                let fields = list.parse_terminated(<LitStr as Parse>::parse, Token![,])?;
+                self.drops.extend(fields);
+                Ok(())
+            }
+            "drops" => Err(Error::new(
+                span,
+                "list the fields in parentheses: `drops(\"fax\")`",
+            )),
             "crate" => {
                 let path = value(KNOWN, span, input, "a path", Path::parse_mod_style)?;
                 set(&mut self.krate, span, path)
@@ -133,7 +145,17 @@ fn read(item: &DeriveInput, errors: &mut Errors) -> Arguments {
         seen.push(other.version);
         is_new
     });
-    let inner: Vec<&Attribute> = match &item.data {
+    for attribute in inner_attributes(item).into_iter().filter(is_stored) {
+        let what = "`stored` goes on the type: name a variant or a field with \
+            `#[serde(rename = \"..\")]`";
+        errors.at(attribute, what);
+    }
+    arguments
+}
+
+/// Returns the attributes of all variants and fields.
+fn inner_attributes(item: &DeriveInput) -> Vec<&Attribute> {
+    match &item.data {
         Data::Struct(data) => data.fields.iter().flat_map(|field| &field.attrs).collect(),
         Data::Enum(data) => {
             let variants = data.variants.iter();
@@ -144,13 +166,13 @@ fn read(item: &DeriveInput, errors: &mut Errors) -> Arguments {
                 .collect()
         }
         Data::Union(_) => Vec::new(),
-    };
-    for attribute in inner.into_iter().filter(is_stored) {
-        let what = "`stored` goes on the type: name a variant or a field with \
-            `#[serde(rename = \"..\")]`";
-        errors.at(attribute, what);
     }
-    arguments
+}
+
+fn is_skip(attribute: &Attribute) -> bool {
+    let has = |key| find(&attribute.meta, key).is_some();
+    attribute.path().is_ident("serde")
+        && (has("skip") || has("skip_serializing") && has("skip_deserializing"))
 }
 
 fn is_stored(attribute: &&Attribute) -> bool {
@@ -179,14 +201,17 @@ fn implement(item: &DeriveInput, arguments: &Arguments) -> TokenStream {
         }
         _ => quote!((#name, #current)),
     };
-    let others = arguments
-        .from
-        .iter()
-        .map(|OtherVersion { version, ty, .. }| {
-            let convert =
-                quote_spanned!(ty.span()=> <Self as ::core::convert::TryFrom<#ty>>::try_from);
-            quote!(#version => #result::Ok(#convert(#actor::cbor::decode::<#ty>(bytes)?)?),)
-        });
+    let is_self = |ty: &Type| matches!(ty, Type::Path(it) if it.path.is_ident("Self") || it.path.is_ident(&item.ident));
+    let converted = arguments.from.iter().filter(|other| !is_self(&other.ty));
+    let converted_versions = converted.clone().map(|other| other.version);
+    let drops = &arguments.drops;
+    let input = quote!(bytes, #name, &[#(#drops),*]);
+    let has_skipped_fields = inner_attributes(item).into_iter().any(is_skip);
+    let others = converted.map(|OtherVersion { version, ty, .. }| {
+        let convert = quote_spanned!(ty.span()=> <Self as ::core::convert::TryFrom<#ty>>::try_from);
+        let decode = quote!(#actor::cbor::internal::decode_former::<#ty>);
+        quote!(#version => #result::Ok(#convert(#decode(#input)?)?),)
+    });
     let versions = arguments.from.iter().map(|other| other.version);
     let ident = &item.ident;
     let mut generics = item.generics.clone();
@@ -212,7 +237,27 @@ fn implement(item: &DeriveInput, arguments: &Arguments) -> TokenStream {
                 #actor::cbor::check_format((name, version), #name, &[#(#versions,)* #current])?;
                 match version {
                     #(#others)*
-                    _ => #actor::cbor::decode::<#ident #params>(bytes),
+                    _ => #actor::cbor::decode_checked::<#ident #params>(#input),
+                }
+            }
+
+            const HAS_SKIPPED_FIELDS: bool = #has_skipped_fields;
+
+            fn encode_and_decode(
+                &self,
+                into: &mut ::std::vec::Vec<u8>,
+            ) -> #result<Self, #actor::CodecError> {
+                #actor::cbor::internal::round_trip::<#ident #params>(self, into)
+            }
+
+            fn field_missing_in(
+                &self,
+                version: u32,
+                bytes: &[u8],
+            ) -> ::core::option::Option<::std::string::String> {
+                match version {
+                    #(#converted_versions => ::core::option::Option::None,)*
+                    _ => #actor::cbor::internal::added_field::<#ident #params>(self, bytes),
                 }
             }
         }
@@ -252,15 +297,16 @@ fn renamed(variant: &Ident, rule: Option<&str>) -> String {
     }
 }
 
+fn find(list: &Meta, key: &str) -> Option<Meta> {
+    let parser = Punctuated::<Meta, Token![,]>::parse_terminated;
+    let list = list.require_list().ok()?.parse_args_with(parser).ok()?;
+    list.into_iter().find(|meta| meta.path().is_ident(key))
+}
+
 /// Returns the text of `#[serde(key = "text")]` or `#[serde(key(serialize = "text"))]`. Serde
 /// reports malformed attributes.
 fn serde_name(attributes: &[Attribute], key: &str) -> Option<String> {
     let attributes = attributes.iter().filter(|a| a.path().is_ident("serde"));
-    let find = |list: &Meta, key: &str| {
-        let parser = Punctuated::<Meta, Token![,]>::parse_terminated;
-        let list = list.require_list().ok()?.parse_args_with(parser).ok()?;
-        list.into_iter().find(|meta| meta.path().is_ident(key))
-    };
     let found = attributes.filter_map(|a| find(&a.meta, key)).next_back()?;
     match find(&found, "serialize").unwrap_or(found) {
         Meta::NameValue(MetaNameValue {

@@ -21,6 +21,11 @@ pub trait EventSourced: Sized + Send + 'static {
     /// The error type of the handler.
     type Error: Into<Failure> + Send;
 
+    /// Whether each new event is applied in its decoded form, so that the state is the one that a
+    /// recovery produces. Not part of the public API.
+    #[doc(hidden)]
+    const APPLIES_DECODED: bool = false;
+
     /// Applies one event to the state. This runs when the event is created, and again in each
     /// recovery.
     ///

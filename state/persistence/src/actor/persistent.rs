@@ -72,7 +72,7 @@ impl<A: EventSourced> Persistent<A> {
     }
 
     /// Encodes the writes of one message, if it has any, and checks them against the limits.
-    fn prepare(&self, wanted: &Wanted<A>) -> Result<Option<Prepared>, Rejection> {
+    fn prepare(&self, wanted: &mut Wanted<A>) -> Result<Option<Prepared>, Rejection> {
         let writes_beside = !wanted.beside.is_empty() || !wanted.deleted_beside.is_empty();
         if wanted.events.is_empty() && !writes_beside && !self.deletes(wanted) {
             return Ok(None);
@@ -169,18 +169,21 @@ impl<A: EventSourced> Persistent<A> {
         })
     }
 
-    fn encode(&self, wanted: &Wanted<A>) -> Result<Prepared, CodecError> {
-        let Wanted { events, beside, .. } = wanted;
+    fn encode(&self, wanted: &mut Wanted<A>) -> Result<Prepared, CodecError> {
+        let events = &mut wanted.events;
         // Most events fit, so the buffer rarely grows.
         let mut payloads = Vec::with_capacity(128 * events.len().min(8));
         let mut ends = Vec::with_capacity(events.len());
         for event in events {
-            event.encode(&mut payloads)?;
-            ends.push(payloads.len());
+            let format = event.format();
+            match A::APPLIES_DECODED {
+                true => *event = event.encode_and_decode(&mut payloads)?,
+                false => event.encode(&mut payloads)?,
+            }
+            ends.push((format, payloads.len()));
         }
         let mut start = 0;
-        let encoded = events.iter().zip(ends).map(|(event, end)| {
-            let (name, version) = event.format();
+        let encoded = ends.into_iter().map(|((name, version), end)| {
             let payload = &payloads[std::mem::replace(&mut start, end)..end];
             NewEvent::new(name, version, payload)
         });
@@ -200,7 +203,7 @@ impl<A: EventSourced> Persistent<A> {
         for other in &wanted.deleted_beside {
             transaction = transaction.delete(other, Expected::Any);
         }
-        for other in beside {
+        for other in &wanted.beside {
             let event = NewEvent::new(&other.name, other.version, &other.payload);
             transaction = transaction.append(&other.journal, other.expected, &[event]);
         }
@@ -223,9 +226,11 @@ impl<A: EventSourced> Persistent<A> {
         let mut effects = Effects::new(host, self.journal.store());
         let recovered = self.actor.recovered(&self.state, &mut effects).await;
         recovered.map_err(Into::into)?;
-        let wanted = effects.wanted;
+        let mut wanted = effects.wanted;
         // There is no caller that could be given the error.
-        let prepared = self.prepare(&wanted).map_err(|rejected| rejected.cause)?;
+        let prepared = self
+            .prepare(&mut wanted)
+            .map_err(|rejected| rejected.cause)?;
         self.carry_out(wanted, prepared, host).await;
         Ok(())
     }
@@ -236,7 +241,7 @@ impl<A: EventSourced> Persistent<A> {
         let handled = self.actor.handle(msg, &self.state, &mut effects).await;
         let mut wanted = effects.wanted;
         let prepared = match handled {
-            Ok(()) => self.prepare(&wanted),
+            Ok(()) => self.prepare(&mut wanted),
             Err(error) => Err(Rejection::of(error.into())?),
         };
         let prepared = match prepared {

@@ -149,7 +149,30 @@ async fn read_events<A: EventSourced>(
     options: &PersistentOptions<A>,
     cx: &mut dyn Host<A>,
 ) -> Result<Recovered<A::State>, Failure> {
-    let (mut state, mut last) = options.snapshots.load(journal).await;
+    let (state, last, missing) = options.snapshots.load(journal).await;
+    if let Some(field) = missing {
+        // Only the events can give the new field its value.
+        match Box::pin(replay(journal, A::State::default(), 0, cx)).await {
+            Err(error) if error.is_permanent() => tracing::warn!(
+                journal = %Abbreviated(journal.name()),
+                field,
+                error = format_args!("{error:#}"),
+                "a snapshot lacks a field and its events cannot be replayed; the field starts from \
+                 its default"
+            ),
+            replayed => return replayed,
+        }
+    }
+    replay(journal, state, last, cx).await
+}
+
+/// Applies the events after `last` to `state`.
+async fn replay<A: EventSourced>(
+    journal: &Journal,
+    mut state: A::State,
+    mut last: u64,
+    cx: &mut dyn Host<A>,
+) -> Result<Recovered<A::State>, Failure> {
     let snapshot = last;
     let mut replay = journal.replay(last + 1..);
     let mut progress = Progress::new(journal);

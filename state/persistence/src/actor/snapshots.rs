@@ -22,6 +22,10 @@ use crate::{Journal, NewEvent, Snapshot};
 /// The last two snapshots are kept. All events are kept too, unless you call
 /// [`delete_events`](Self::delete_events). A snapshot that exceeds 16 MiB or fails to encode is not
 /// saved; the actor logs a warning and continues.
+///
+/// If the state derives `Stored` and has gained a field since a snapshot was saved, the actor
+/// replays all events, so that the field agrees with them. If they are deleted or unreadable, it
+/// uses the snapshot and logs a warning.
 #[must_use = "it has to be given to PersistentOptions::snapshots"]
 pub struct Snapshots<S> {
     codec: Option<Arc<Codec<S>>>,
@@ -29,10 +33,12 @@ pub struct Snapshots<S> {
     bytes: u64,
     time: Duration,
     deletes_events: bool,
+    version_min: u32,
 }
 
 struct Codec<S> {
     decode: fn(&Snapshot) -> Result<S, CodecError>,
+    missing_field: fn(&S, u32, &[u8]) -> Option<String>,
     /// Copies the state, and returns what encodes the copy.
     encode: fn(&S) -> Encode,
 }
@@ -54,6 +60,7 @@ impl<S> Snapshots<S> {
             bytes: u64::MAX,
             time: Duration::MAX,
             deletes_events: false,
+            version_min: 0,
         }
     }
 
@@ -73,6 +80,16 @@ impl<S> Snapshots<S> {
     /// once no other journal needs their log files.
     pub fn delete_events(mut self) -> Self {
         self.deletes_events = true;
+        self
+    }
+
+    /// Ignores the snapshots whose [format](Stored::format) has a lower version, and replays their
+    /// events instead. Use it with a new version when you change how events are applied.
+    ///
+    /// An actor whose earlier events were [deleted](Self::delete_events) then fails to recover,
+    /// and its data is unchanged.
+    pub fn discard_before_version(mut self, version: u32) -> Self {
+        self.version_min = version;
         self
     }
 
@@ -102,6 +119,7 @@ impl<S: Stored + Clone + Send + 'static> Snapshots<S> {
         };
         let codec = Codec {
             decode: |snapshot| S::decode(&snapshot.name, snapshot.version, &snapshot.payload),
+            missing_field: S::field_missing_in,
             encode,
         };
         Self {
@@ -113,16 +131,24 @@ impl<S: Stored + Clone + Send + 'static> Snapshots<S> {
 }
 
 impl<S: Default> Snapshots<S> {
-    /// The newest snapshot that can be read, and the event up to which it goes. What is missing is in the events, or the recovery fails there.
-    pub(super) async fn load(&self, journal: &Journal) -> (S, u64) {
+    /// Returns the state and the sequence number of the newest usable snapshot, or the initial
+    /// state. The last part is a field of the state that the snapshot lacks.
+    pub(super) async fn load(&self, journal: &Journal) -> (S, u64, Option<String>) {
         let mut up_to = u64::MAX;
         while let Some(codec) = &self.codec {
             let error: CodecError = match journal.snapshot(up_to).await {
                 Ok(None) => break,
                 Ok(Some(snapshot)) => {
                     up_to = snapshot.sequence - 1;
+                    if snapshot.version < self.version_min {
+                        continue;
+                    }
                     match (codec.decode)(&snapshot) {
-                        Ok(state) => return (state, snapshot.sequence),
+                        Ok(state) => {
+                            let missing =
+                                (codec.missing_field)(&state, snapshot.version, &snapshot.payload);
+                            return (state, snapshot.sequence, missing);
+                        }
                         Err(error) => error,
                     }
                 }
@@ -136,7 +162,7 @@ impl<S: Default> Snapshots<S> {
                 "failed to read a snapshot; recovering from an older one or from the events"
             );
         }
-        (S::default(), 0)
+        (S::default(), 0, None)
     }
 }
 
@@ -280,6 +306,7 @@ impl<S> fmt::Debug for Snapshots<S> {
             .field("bytes", &self.bytes)
             .field("time", &self.time)
             .field("deletes_events", &self.deletes_events)
+            .field("version_min", &self.version_min)
             .finish()
     }
 }

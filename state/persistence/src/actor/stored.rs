@@ -67,6 +67,25 @@ pub trait Stored: Sized {
     ///
     /// Fails if the bytes cannot be decoded. An actor with such an event does not start.
     fn decode(name: &str, version: u32, bytes: &[u8]) -> Result<Self, CodecError>;
+
+    /// Whether the type declares fields that exist only in memory. Not part of the public API.
+    #[doc(hidden)]
+    const HAS_SKIPPED_FIELDS: bool = false;
+
+    /// Encodes the value, and returns it as a recovery would. Not part of the public API.
+    #[doc(hidden)]
+    fn encode_and_decode(&self, into: &mut Vec<u8>) -> Result<Self, CodecError> {
+        let ((name, version), start) = (self.format(), into.len());
+        self.encode(into)?;
+        Self::decode(name, version, &into[start..])
+    }
+
+    /// Returns a field that the bytes from which this value was decoded did not have. Not part of
+    /// the public API.
+    #[doc(hidden)]
+    fn field_missing_in(&self, _version: u32, _bytes: &[u8]) -> Option<String> {
+        None
+    }
 }
 
 /// An error from encoding or decoding. Any standard error or string converts into it.

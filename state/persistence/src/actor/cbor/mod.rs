@@ -13,17 +13,23 @@
 //! |---|---|---|
 //! | `Some(None)`, `Some(())` | Decodes as `None` | Use an enum |
 //! | An `untagged` variant that an earlier variant also matches | Decodes as the earlier variant | Use a tagged enum |
-//! | `u128` or `i128` inside `flatten`, `untagged` or `tag` | Does not decode | Move the field, or use a string |
+//! | `u128`, `i128` or `()` inside `flatten`, `untagged` or `tag` | Does not decode | Move the field, or use a string |
 //! | `IpAddr` or another type with a compact form, inside `flatten`, `untagged` or `tag` | Does not decode | Move the field, or use a string |
 //! | A field omitted by `skip_serializing_if`, without `default` | Does not decode | Add `default` |
 //! | More than [`DEPTH_MAX`] levels of nesting | Does not encode | Use a `Vec` |
 //!
-//! [`encode_checked`] rejects the values that do not decode.
+//! [`encode_checked`] rejects these values, unless the decoded value serializes exactly like the
+//! original. Two `untagged` variants with the same fields do, for example.
 //!
 //! A `Vec<u8>` is an array of numbers, which takes up to two bytes for each byte. Use
 //! `bytes::Bytes` or `serde_bytes` for binary data.
 
+mod digest;
+#[doc(hidden)]
+pub mod internal;
+mod items;
 mod nesting;
+mod unknown;
 
 use std::marker::PhantomData;
 
@@ -63,18 +69,36 @@ pub fn encode<T: Serialize + ?Sized>(value: &T, into: &mut Vec<u8>) -> Result<()
 ///
 /// # Errors
 ///
-/// Fails if [`encode`] fails, or if its output is not a valid `T`. `into` is then unchanged.
+/// Fails if [`encode`] fails, or if its output does not decode or decodes as another value. The
+/// error names the field, and `into` is unchanged.
 pub fn encode_checked<T: Serialize + DeserializeOwned>(
     value: &T,
     into: &mut Vec<u8>,
 ) -> Result<(), CodecError> {
-    let start = into.len();
-    encode(value, into)?;
-    if let Err(cause) = decode::<T>(&into[start..]) {
-        into.truncate(start);
-        return Err(format!("the encoded value could not be decoded again: {cause}").into());
+    internal::round_trip(value, into).map(drop)
+}
+
+/// Like [`decode`], and logs a warning if the bytes have a field that `T` ignores, at any depth.
+///
+/// `name` identifies the type in the log. `drops` lists the fields that are ignored on purpose,
+/// each as a name or as the end of a path, such as `address.fax`.
+///
+/// # Errors
+///
+/// See [`decode`].
+pub fn decode_checked<T: Serialize + DeserializeOwned>(
+    bytes: &[u8],
+    name: &'static str,
+    drops: &[&str],
+) -> Result<T, CodecError> {
+    let value = decode(bytes)?;
+    let mut current = Vec::with_capacity(bytes.len());
+    // A value that does not encode cannot replace the stored one.
+    if encode(&value, &mut current).is_ok() && current != bytes {
+        let digest_of = |bytes: &[u8]| digest::digest(&read::<T>(&mut &*bytes).ok()?).ok();
+        unknown::check(name, drops, (bytes, &current), digest_of);
     }
-    Ok(())
+    Ok(value)
 }
 
 /// Decodes a value.

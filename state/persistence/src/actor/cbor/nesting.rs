@@ -87,16 +87,16 @@ impl io::Write for LimitedWriter<'_> {
 }
 
 /// The start of a data item (RFC 8949, section 3).
-struct Header {
-    major: u8,
+pub(super) struct Header {
+    pub(super) major: u8,
     /// `None` for an indefinite length or a break.
-    argument: Option<u64>,
-    length: usize,
+    pub(super) argument: Option<u64>,
+    pub(super) length: usize,
 }
 
 impl Header {
     /// Returns `None` if the header is incomplete.
-    fn read(bytes: &[u8]) -> Option<Self> {
+    pub(super) fn read(bytes: &[u8]) -> Option<Self> {
         let (first, rest) = bytes.split_first()?;
         let (argument, width) = match first & 31 {
             small @ 0..24 => (Some(small.into()), 0),

@@ -1,0 +1,139 @@
+//! The checks behind `#[derive(Stored)]` and durable entities. Not part of the public API.
+
+use std::collections::{BTreeSet, HashMap};
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_ignored::Path;
+
+pub use super::digest::names;
+use super::digest::{Trace, digest};
+use super::items::Item;
+pub use super::unknown::unknown_fields;
+use super::{CodecError, decode, encode, unknown};
+use crate::abbreviated::Abbreviated;
+
+/// Decodes the encoding of `value`. `T` is the type of the value, or its owned form.
+///
+/// # Errors
+///
+/// Fails if the bytes do not decode, or decode as another value. The error names the field.
+pub fn decode_same<T, V>(value: &V, bytes: &[u8]) -> Result<T, CodecError>
+where
+    T: Serialize + DeserializeOwned,
+    V: Serialize + ?Sized,
+{
+    match decode::<T>(bytes) {
+        Ok(decoded) if digest(&decoded)? == digest(value)? => Ok(decoded),
+        Ok(decoded) => Err(changed(&Trace::of(value), &Trace::of(&decoded))),
+        Err(cause) => Err(undecodable(&cause.to_string(), &Trace::of(value))),
+    }
+}
+
+fn changed(before: &Trace, after: &Trace) -> CodecError {
+    let place = before.difference(after);
+    let place = place.map_or("the value".into(), |it| format!("`{}`", Abbreviated(&it)));
+    format!(
+        "{place} would decode as another value; use a tagged enum instead of a nested option or \
+         overlapping untagged variants"
+    )
+    .into()
+}
+
+/// Serde's errors have no path inside a buffered value, so the trace supplies the field.
+fn undecodable(cause: &str, value: &Trace) -> CodecError {
+    let mut error = format!("the encoded value could not be decoded again: {cause}");
+    let paths = value.unbufferable.iter().filter(|path| !path.is_empty());
+    let paths: Vec<_> = paths
+        .take(4)
+        .map(|it| format!("`{}`", Abbreviated(it)))
+        .collect();
+    if !paths.is_empty() && !cause.contains("missing field") {
+        error += "; serde's `tag`, `untagged` and `flatten` do not support the type of ";
+        error += &paths.join(", ");
+    }
+    error.into()
+}
+
+/// Like [`encode_checked`](super::encode_checked), and returns the decoded value.
+///
+/// # Errors
+///
+/// See [`encode_checked`](super::encode_checked).
+pub fn round_trip<T: Serialize + DeserializeOwned>(
+    value: &T,
+    into: &mut Vec<u8>,
+) -> Result<T, CodecError> {
+    let start = into.len();
+    encode(value, into)?;
+    decode_same(value, &into[start..]).inspect_err(|_| into.truncate(start))
+}
+
+/// Like [`decode_checked`](super::decode_checked), for a former type, which cannot be encoded. It
+/// does not see the fields inside `flatten`, `tag` or `untagged`.
+///
+/// # Errors
+///
+/// See [`decode`].
+pub fn decode_former<T: DeserializeOwned>(
+    bytes: &[u8],
+    name: &'static str,
+    drops: &[&str],
+) -> Result<T, CodecError> {
+    let WithIgnored(value, ignored) = decode(bytes)?;
+    report_ignored(&ignored, name, drops);
+    Ok(value)
+}
+
+fn report_ignored(ignored: &BTreeSet<Vec<String>>, name: &'static str, drops: &[&str]) {
+    for path in ignored {
+        let path: Vec<_> = path.iter().map(String::as_str).collect();
+        if !unknown::is_declared(&path, drops) {
+            unknown::report(name, &path);
+        }
+    }
+}
+
+struct WithIgnored<T>(T, BTreeSet<Vec<String>>);
+
+impl<'de, T: Deserialize<'de>> Deserialize<'de> for WithIgnored<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let mut ignored = BTreeSet::new();
+        let value = serde_ignored::deserialize(deserializer, |path| {
+            ignored.insert(keys_of(&path));
+        })?;
+        Ok(Self(value, ignored))
+    }
+}
+
+fn keys_of(path: &Path<'_>) -> Vec<String> {
+    match path {
+        Path::Root => Vec::new(),
+        Path::Map { parent, key } => [keys_of(parent), vec![key.clone()]].concat(),
+        Path::Seq { parent, .. }
+        | Path::Some { parent }
+        | Path::NewtypeStruct { parent }
+        | Path::NewtypeVariant { parent } => keys_of(parent),
+    }
+}
+
+/// Returns a field that `value` has at any depth, and that the bytes it was decoded from lack.
+pub fn added_field<T: Serialize>(value: &T, stored: &[u8]) -> Option<String> {
+    let mut current = Vec::with_capacity(stored.len());
+    encode(value, &mut current).ok()?;
+    added_key(stored, &current)
+}
+
+fn added_key(stored: &[u8], current: &[u8]) -> Option<String> {
+    if stored == current {
+        return None;
+    }
+    let mut counts = HashMap::new();
+    Item(current).count_keys(&mut counts, 1);
+    Item(stored).count_keys(&mut counts, -1);
+    let added = counts.into_iter().filter(|(_, count)| *count > 0);
+    added
+        .filter_map(|(key, _)| key.text())
+        .min()
+        .map(Into::into)
+}

@@ -1,0 +1,73 @@
+//! Walks encoded CBOR without decoding it. The input has been decoded before, so its depth is
+//! bounded.
+
+use std::collections::HashMap;
+
+use super::nesting::Header;
+
+const BREAK: u8 = 0xff;
+
+/// The bytes of one data item.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct Item<'a>(pub(super) &'a [u8]);
+
+impl<'a> Item<'a> {
+    pub(super) fn is_null(self) -> bool {
+        self.0 == [0xf6]
+    }
+
+    pub(super) fn is_map(self) -> bool {
+        self.0.first().is_some_and(|first| first >> 5 == 5)
+    }
+
+    pub(super) fn text(self) -> Option<&'a str> {
+        let header = Header::read(self.0).filter(|header| header.major == 3)?;
+        str::from_utf8(&self.0[header.length..]).ok()
+    }
+
+    /// Returns the elements of an array, the keys and values of a map, or the content of a tag.
+    pub(super) fn children(self) -> impl Iterator<Item = Item<'a>> {
+        let header = Header::read(self.0).filter(|header| matches!(header.major, 4..=6));
+        let mut rest = header.map_or(&[][..], |header| &self.0[header.length..]);
+        std::iter::from_fn(move || rest.split_off(..length(rest)?).map(Item))
+    }
+
+    /// Returns the entries of a map, or nothing for another item.
+    pub(super) fn entries(self) -> impl Iterator<Item = (Item<'a>, Item<'a>)> {
+        let mut children = self.children().take_while(move |_| self.is_map());
+        std::iter::from_fn(move || children.next().zip(children.next()))
+    }
+
+    /// Adds `step` to the count of each map key, at any depth.
+    pub(super) fn count_keys(self, counts: &mut HashMap<Item<'a>, i64>, step: i64) {
+        for (at, child) in self.children().enumerate() {
+            if self.is_map() && at % 2 == 0 {
+                *counts.entry(child).or_default() += step;
+            }
+            child.count_keys(counts, step);
+        }
+    }
+}
+
+/// Returns the length of the first item, or `None` at the end of a collection.
+fn length(bytes: &[u8]) -> Option<usize> {
+    let header = Header::read(bytes).filter(|_| bytes[0] != BREAK)?;
+    let mut end = header.length;
+    let children = match (header.major, header.argument) {
+        (2 | 3, Some(length)) => return end.checked_add(length.try_into().ok()?),
+        (2..=5, None) => {
+            while *bytes.get(end)? != BREAK {
+                end += length(&bytes[end..])?;
+            }
+            return Some(end + 1);
+        }
+        (4, Some(items)) => items,
+        (5, Some(entries)) => entries.saturating_mul(2),
+        (6, _) => 1,
+        _ => 0,
+    };
+    for _ in 0..children {
+        end += length(bytes.get(end..)?)?;
+    }
+    Some(end)
+}

@@ -1,0 +1,151 @@
+//! Finds and reports the stored fields that a type ignores.
+//!
+//! A deserializer cannot observe this inside `flatten`, `tag` or `untagged`. The decoded value is
+//! therefore encoded again, and each stored field that is missing from the result is a suspect. A
+//! suspect may still have been read, through an alias or with `skip_serializing_if`. A *probe*
+//! decides: the field is ignored if replacing its content leaves the decoded value unchanged.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Mutex;
+
+use treewarden_base::sync::MutexExt;
+
+use super::items::Item;
+use crate::abbreviated::Abbreviated;
+
+/// The encoding of `[1.5]`, which few types accept and none has as its default.
+const PROBE: &[u8] = b"\x81\xf9\x3e\x00";
+/// Each probe decodes the whole value, so a large value gets fewer.
+const PROBED_BYTES_MAX: usize = 16 << 20;
+const PROBES_MIN: usize = 8;
+const PROBES_MAX: usize = 256;
+/// A larger map holds data, and its entries have one type.
+const FIELDS_MAX: usize = 64;
+/// The number of fields that are counted separately. Further ones share the name `*`.
+const COUNTED_MAX: usize = 256;
+
+static COUNTS: Mutex<BTreeMap<(&str, String), u64>> = Mutex::new(BTreeMap::new());
+
+/// Returns how often this process has ignored each field, by the names of its type and the field.
+pub fn unknown_fields() -> BTreeMap<(&'static str, String), u64> {
+    COUNTS.locked().clone()
+}
+
+/// Counts an ignored field, and logs its first occurrence and each doubling of its count.
+pub(super) fn report(name: &'static str, path: &[&str]) {
+    let field = Abbreviated(path.last().copied().unwrap_or_default());
+    let mut key = (name, field.to_string());
+    let count = {
+        let mut counts = COUNTS.locked();
+        if counts.len() >= COUNTED_MAX && !counts.contains_key(&key) {
+            key.1 = "*".into();
+        }
+        *counts.entry(key).and_modify(|it| *it += 1).or_insert(1)
+    };
+    if count.is_power_of_two() {
+        tracing::warn!(
+            format = name,
+            field = %Abbreviated(&path.join(".")),
+            count,
+            "ignored a field that this release does not know; writing the value again loses it; \
+             restore its name with #[serde(rename)], or declare it in #[stored(drops(..))]"
+        );
+    }
+}
+
+/// Returns whether one of `drops` is the end of `path`.
+pub(super) fn is_declared(path: &[&str], drops: &[&str]) -> bool {
+    drops.iter().any(|declared| {
+        let mut names = path.iter().rev().copied();
+        path.last() == Some(declared) || declared.rsplit('.').all(|it| names.next() == Some(it))
+    })
+}
+
+/// Reports the fields of `stored` that its decoded value, encoded as `current`, has ignored.
+/// `digest_of` decodes bytes, and returns the digest of the value.
+pub(super) fn check(
+    name: &'static str,
+    drops: &[&str],
+    (stored, current): (&[u8], &[u8]),
+    digest_of: fn(&[u8]) -> Option<u64>,
+) {
+    let mut search = Search::default();
+    search.compare(Item(stored), Item(current));
+    let mut probes = (PROBED_BYTES_MAX / stored.len().max(1)).clamp(PROBES_MIN, PROBES_MAX);
+    let mut expected = None;
+    while probes > 0
+        && let Some(suspect) = search.suspects.pop_front()
+    {
+        if is_declared(&suspect.path, drops) {
+            continue;
+        }
+        probes -= 1;
+        let start = suspect.value.0.as_ptr().addr() - stored.as_ptr().addr();
+        let end = start + suspect.value.0.len();
+        let probed = digest_of(&[&stored[..start], PROBE, &stored[end..]].concat());
+        // A default such as the current time makes each decoded value differ from the others.
+        let stable = || digest_of(stored).filter(|digest| digest_of(stored) == Some(*digest));
+        if probed.is_some_and(|it| expected.get_or_insert_with(stable).unwrap_or(it) == it) {
+            report(name, &suspect.path);
+        } else {
+            search.path = suspect.path;
+            search.compare(suspect.value, suspect.renamed);
+        }
+    }
+}
+
+struct Suspect<'a> {
+    path: Vec<&'a str>,
+    value: Item<'a>,
+    /// The most likely counterpart of the value, if the field has another name now.
+    renamed: Item<'a>,
+}
+
+#[derive(Default)]
+struct Search<'a> {
+    path: Vec<&'a str>,
+    suspects: VecDeque<Suspect<'a>>,
+}
+
+impl<'a> Search<'a> {
+    fn compare(&mut self, stored: Item<'a>, current: Item<'a>) {
+        if stored == current {
+            return;
+        }
+        if !stored.is_map() {
+            let mut others = current.children();
+            for element in stored.children() {
+                self.compare(element, others.next().unwrap_or_default());
+            }
+            return;
+        }
+        let mut others: BTreeMap<_, _> = current.entries().collect();
+        let pair = |(key, value)| (key, value, others.remove(&key));
+        let entries: Vec<_> = stored.entries().map(pair).collect();
+        for &(key, value, other) in &entries {
+            let is_data = entries.len() > FIELDS_MAX && other.is_some();
+            self.path
+                .push(key.text().filter(|_| !is_data).unwrap_or("*"));
+            match other {
+                Some(other) => self.compare(value, other),
+                // An empty optional field has nothing to lose.
+                None if value.is_null() => {}
+                None => self.suspect(value, &others),
+            }
+            self.path.pop();
+        }
+    }
+
+    fn suspect(&mut self, value: Item<'a>, added: &BTreeMap<Item<'a>, Item<'a>>) {
+        let suspects = &mut self.suspects;
+        if suspects.len() < PROBES_MAX && suspects.iter().all(|it| it.path != self.path) {
+            let added = added.values().copied();
+            let renamed = added.min_by_key(|it| it.0.len().abs_diff(value.0.len()));
+            suspects.push_back(Suspect {
+                path: self.path.clone(),
+                value,
+                renamed: renamed.unwrap_or_default(),
+            });
+        }
+    }
+}
