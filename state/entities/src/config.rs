@@ -19,7 +19,11 @@ pub(crate) struct Config {
     pub(crate) shutdown: Duration,
     /// The longest key text in bytes.
     pub(crate) key_max: usize,
+    pub(crate) normalize_key: NormalizeKey,
 }
+
+/// Turns an operator's input into the text of a key, or returns `None` if it is invalid.
+pub(crate) type NormalizeKey = fn(&str) -> Option<String>;
 
 impl Default for Config {
     fn default() -> Self {
@@ -37,6 +41,7 @@ impl Default for Config {
             },
             shutdown: Duration::from_secs(10),
             key_max: usize::MAX,
+            normalize_key: |text| Some(text.into()),
         }
     }
 }

@@ -49,6 +49,7 @@ pub(crate) struct Inner<K, M> {
     pub(crate) scope: OnceLock<WaitScope>,
     /// The longest key text in bytes.
     pub(crate) key_max: usize,
+    normalize_key: crate::config::NormalizeKey,
     #[cfg(feature = "persistence")]
     pub(crate) reminders: Arc<crate::reminders::Monitor>,
     next_timer: AtomicU64,
@@ -89,12 +90,19 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
             guests: AtomicU64::new(random::fresh_seed()),
             scope: OnceLock::new(),
             key_max: config.key_max,
+            normalize_key: config.normalize_key,
             next_timer: AtomicU64::new(1),
             queue_capacity: config.queue,
         };
         Self {
             inner: Arc::new(inner),
         }
+    }
+
+    /// Parses a key that an operator has entered. Not part of the public API.
+    #[doc(hidden)]
+    pub fn parse_key(&self, input: &str) -> Option<K> {
+        K::parse(&(self.inner.normalize_key)(input)?)
     }
 
     /// Sends a message to the entity with this key, and activates the entity if necessary.

@@ -197,6 +197,13 @@ impl<E: Entity> Kind<E> {
         self
     }
 
+    /// Sets how an operator's input becomes the text of a key, if keys stand for another type.
+    #[doc(hidden)]
+    pub fn normalize_keys(mut self, normalize: fn(&str) -> Option<String>) -> Self {
+        self.config.normalize_key = normalize;
+        self
+    }
+
     /// Applies `adjust` to each entity after it is created.
     pub(crate) fn adjusted(mut self, adjust: impl Fn(&mut E) + Send + Sync + 'static) -> Self {
         let factory = self.callbacks.factory;

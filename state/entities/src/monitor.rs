@@ -141,12 +141,12 @@ fn list_actions<K: Key, M: Send + 'static>(inner: &Arc<Inner<K, M>>) -> Vec<Acti
     let find = move |order: ActionOrder| {
         let inner = known();
         async move {
-            let inner = inner?;
-            let key = K::parse(&order.value).ok_or_else(|| {
+            let entities = Entities { inner: inner? };
+            let key = entities.parse_key(&order.value).ok_or_else(|| {
                 let text = abbreviated(&order.value);
-                Failure::msg(format!("{text:?} is no key of {}", inner.kind))
+                Failure::msg(format!("{text:?} is no key of {}", entities.kind()))
             })?;
-            Ok(Entities { inner }.locate(&key).await.to_string())
+            Ok(entities.locate(&key).await.to_string())
         }
     };
     let shows = "Shows the number and state of the active entities. Changes nothing.";

@@ -221,7 +221,8 @@ impl<K: RemoteKey, M: RemoteMessage> AnyKind for ShardedKind<K, M> {
     }
 
     fn parse_key(&self, key: &str) -> Option<(ShardId, String)> {
-        K::parse(key).map(|key| (ShardId::of(&key), key.text().into_owned()))
+        let key = self.attached().0.parse_key(key)?;
+        Some((ShardId::of(&key), key.text().into_owned()))
     }
 
     fn has_named_journals(&self) -> bool {
