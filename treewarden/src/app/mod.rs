@@ -38,6 +38,8 @@ pub use treewarden_persistence::outbox::{Delivery, NotDelivered, SenderOptions};
 pub use self::admin::{Admin, AdminError, EventPage, KeyPage, StoredEvent};
 pub use self::builder::App;
 pub use self::config::AppConfig;
+#[doc(hidden)]
+pub use self::entity::Returned;
 pub use self::entity::{
     Call, CallError, Context, DurableEntity, Entities, EntityOptions, EntityRef, IntoKey,
 };

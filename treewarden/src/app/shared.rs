@@ -26,6 +26,8 @@ pub(super) struct Shared {
 #[derive(Default)]
 pub(super) struct Registry {
     pub(super) entity_types: BTreeMap<&'static str, Requests>,
+    /// The entity types that were removed on purpose.
+    pub(super) retired_types: Vec<&'static str>,
     /// They move into `messaging` when the app becomes a child.
     pub(super) outboxes: Outboxes,
     pub(super) messaging: Option<Arc<Messaging>>,

@@ -9,6 +9,7 @@ mod macros;
 mod messaging;
 mod read_models;
 mod upgrades;
+mod values;
 
 /// Held by each test with a cluster. Several unoptimized clusters at once starve a small machine.
 static CLUSTER: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());

@@ -219,18 +219,30 @@ impl Entity {
         let wait = command.is_async.then(|| quote_spanned!(at=> .await));
         let entity = &self.block.self_ty;
         let call = quote_spanned!(at=> <#entity>::#method(#receiver #(, #arguments)*) #wait);
-        let mut body = match &command.reply {
-            None => quote!(#call;),
+        let krate = self.facade();
+        let is_err = local("is_err", at);
+        let (mut body, is_err) = match &command.reply {
+            None => (quote!(#call;), quote!(false)),
             Some(ty) => {
                 let reply = local("reply", ty.span());
-                quote_spanned!(ty.span()=> let #reply = #call; #cx.reply(&#reply);)
+                let rollback = self.arguments.rollback_on_err;
+                let rollback = rollback.map(|()| quote!(if #is_err { #cx.roll_back(); }));
+                let check = (command.is_mutating || rollback.is_some())
+                    .then(|| quote!(let #is_err = #krate::app::Returned(&#reply).is_err();));
+                let body = quote_spanned! {ty.span()=>
+                    let #reply = #call;
+                    #check
+                    #rollback
+                    #cx.reply_checked::<#ty>(&#reply);
+                };
+                (body, quote!(#is_err))
             }
         };
         if command.is_mutating {
             body = quote_spanned! {at=>
                 let mut #next = <#entity as ::core::clone::Clone>::clone(#this);
                 #body
-                #cx.persist(#next);
+                #cx.persist_changed(#this, #next, #is_err);
             };
         }
         let cfgs = selected(&command.attributes, &["cfg"]);

@@ -48,12 +48,13 @@ impl DurableEntity for Counter {
             CounterCommand::Add { n } => {
                 let mut next = <Counter as Clone>::clone(self);
                 let reply = <Counter>::add(&mut next, n);
-                cx.reply(&reply);
-                cx.persist(next);
+                let is_err = Returned(&reply).is_err();
+                cx.reply_checked::<u64>(&reply);
+                cx.persist_changed(self, next, is_err);
             }
             CounterCommand::Total {} => {
                 let reply = <Counter>::total(self);
-                cx.reply(&reply);
+                cx.reply_checked::<u64>(&reply);
             }
         }
         Ok(())

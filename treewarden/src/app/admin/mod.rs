@@ -4,6 +4,7 @@
 
 mod inspect;
 mod purge;
+mod unclaimed;
 
 use std::fmt;
 use std::sync::Arc;
@@ -55,6 +56,29 @@ pub(super) fn install(app: &mut App) {
     });
     inspect::serve(&mut app.range_services);
     purge::serve(&mut app.range_services, admin);
+    unclaimed::install(app);
+}
+
+impl Admin {
+    /// Returns the text under which the entity that an operator has named is stored.
+    async fn key(&self, kind: &str, input: String) -> Result<String, AdminError> {
+        let parsed = self
+            .shared
+            .entity_type(kind)
+            .and_then(|it| it.parse_key(&input));
+        if parsed.as_ref() == Some(&input) {
+            return Ok(input);
+        }
+        // An earlier key type may have stored this very text. It must not select another entity.
+        let stored = inspect::events(&self.shared, kind, input.clone(), 1, 1).await?;
+        match parsed {
+            _ if !stored.events.is_empty() => Ok(input),
+            Some(key) => Ok(key),
+            None => Err(AdminError::Unsupported(format!(
+                "{input:?} is not a valid key of {kind}"
+            ))),
+        }
+    }
 }
 
 impl Operations for Admin {
@@ -74,10 +98,12 @@ impl Operations for Admin {
         from: u64,
         limit: usize,
     ) -> Result<EventPage, AdminError> {
+        let key = self.key(&kind, key).await?;
         inspect::events(&self.shared, &kind, key, from, limit).await
     }
 
     async fn delete(self: Arc<Self>, kind: String, key: String) -> Result<(), Failure> {
+        let key = self.key(&kind, key).await?;
         Ok(delete(&self.shared, &kind, &key).await?)
     }
 

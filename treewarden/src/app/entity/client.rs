@@ -8,7 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use serde::de::DeserializeOwned;
-use treewarden_persistence::actor::cbor;
+use treewarden_persistence::actor::{CodecError, cbor};
 
 use super::DurableEntity;
 use super::asking::{ask, ask_with_retries};
@@ -45,6 +45,7 @@ impl<E: DurableEntity> Entities<E> {
         Call {
             to: EntityRef::new(self.shared.clone(), key.into_text()),
             command: Ok(DELETE),
+            is_known: true,
             timeout: None,
             idempotency_key: None,
             reply: PhantomData,
@@ -106,7 +107,7 @@ impl<E: DurableEntity> EntityRef<E> {
     /// `()` if it does not reply.
     pub fn call<R>(&self, command: E::Command) -> Call<E, R> {
         let mut bytes = Vec::with_capacity(32);
-        let encoded = cbor::encode(&command, &mut bytes).map_err(|error| {
+        let encoded = encode::<E>(&command, &mut bytes).map_err(|error| {
             CallError::Rejected(format!(
                 "failed to encode a command of {}: {error}",
                 E::NAME
@@ -114,11 +115,27 @@ impl<E: DurableEntity> EntityRef<E> {
         });
         Call {
             to: self.clone(),
-            command: encoded.map(|()| bytes.into()),
+            is_known: matches!(encoded, Ok(true)),
+            command: encoded.map(|_| bytes.into()),
             timeout: None,
             idempotency_key: None,
             reply: PhantomData,
         }
+    }
+}
+
+/// Encodes a command, and checks that it decodes as the same value. The owner could not tell such a
+/// failure from a command of another release.
+///
+/// Returns `false` for a variant that this release can only send, which a newer owner may handle.
+fn encode<E: DurableEntity>(command: &E::Command, into: &mut Vec<u8>) -> Result<bool, CodecError> {
+    cbor::encode(command, into)?;
+    let Err(error) = cbor::internal::decode_same::<E::Command, _>(command, into) else {
+        return Ok(true);
+    };
+    match cbor::decode::<E::Command>(into) {
+        Err(cause) if cause.to_string().starts_with("unknown variant") => Ok(false),
+        _ => Err(error),
     }
 }
 
@@ -131,6 +148,8 @@ impl<E: DurableEntity> EntityRef<E> {
 pub struct Call<E, R> {
     to: EntityRef<E>,
     command: Result<Bytes, CallError>,
+    /// Whether this release can handle the command.
+    is_known: bool,
     timeout: Option<Duration>,
     idempotency_key: Option<String>,
     reply: PhantomData<fn() -> R>,
@@ -170,7 +189,12 @@ impl<E: DurableEntity, R> Call<E, R> {
             );
         }
         match self.command {
-            Ok(command) => Ok((self.to.key, command)),
+            Ok(command) if self.is_known => Ok((self.to.key, command)),
+            // The receiver would retry it forever.
+            Ok(_) => Err(format!(
+                "a command for {} does not decode after it was encoded: unknown variant",
+                E::NAME
+            )),
             Err(CallError::Rejected(cause)) => Err(cause),
             Err(error) => Err(error.to_string()),
         }

@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use serde::Serialize;
-use treewarden_persistence::actor::{Stored, cbor};
+use serde::de::DeserializeOwned;
+use treewarden_persistence::actor::{CodecError, Stored, cbor};
 use treewarden_persistence::outbox::{Outgoing, plumbing};
 
 use super::DurableEntity;
@@ -40,11 +41,12 @@ impl<E: DurableEntity> Identity<E> {
 pub struct Context<E: DurableEntity> {
     identity: Arc<Identity<E>>,
     pub(super) events: Vec<E::Event>,
-    pub(super) reply: Option<Vec<u8>>,
+    reply: Option<Result<Vec<u8>, CodecError>>,
     pub(super) effects: Vec<Effect>,
     pub(super) deletes: bool,
+    rolls_back: bool,
     /// Why the command is rejected.
-    pub(super) rejection: Option<String>,
+    rejection: Option<String>,
 }
 
 impl<E: DurableEntity> Context<E> {
@@ -55,6 +57,7 @@ impl<E: DurableEntity> Context<E> {
             reply: None,
             effects: Vec::new(),
             deletes: false,
+            rolls_back: false,
             rejection: None,
         }
     }
@@ -65,7 +68,11 @@ impl<E: DurableEntity> Context<E> {
         &self.identity.key
     }
 
-    /// Stores an event. It is [applied](DurableEntity::apply) after the handler has returned.
+    /// Stores an event. It is [applied](DurableEntity::apply) after the handler has returned, in
+    /// the form that a recovery decodes.
+    ///
+    /// The event of a state-stored entity is its new state. A `&mut self` command that persists one
+    /// state and changes `self` to another is rejected.
     pub fn persist(&mut self, event: E::Event) {
         self.events.push(event);
     }
@@ -86,12 +93,60 @@ impl<E: DurableEntity> Context<E> {
     }
 
     /// Sets the reply, which the caller gets once the effects are durable. The default is `()`.
+    ///
+    /// Prefer [`reply_checked`](Self::reply_checked), which generated entities use.
     pub fn reply(&mut self, reply: &impl Serialize) {
         let mut bytes = Vec::with_capacity(16);
-        match cbor::encode(reply, &mut bytes) {
-            Ok(()) => self.reply = Some(bytes),
-            Err(error) => self.reject(format_args!("failed to encode the reply: {error}")),
+        self.reply = Some(cbor::encode(reply, &mut bytes).map(|()| bytes));
+    }
+
+    /// Like [`reply`](Self::reply), and rejects the command unless the caller can decode the same
+    /// value. `R` is the type of the reply, or its owned form, such as `String` for a `&str`.
+    pub fn reply_checked<R: Serialize + DeserializeOwned>(&mut self, reply: &impl Serialize) {
+        self.reply(reply);
+        if let Some(Ok(bytes)) = &self.reply
+            && let Err(error) = cbor::internal::decode_same::<R, _>(reply, bytes)
+        {
+            self.reply = Some(Err(error));
         }
+    }
+
+    /// Discards this command's state change, events, messages, timer changes, deliveries and
+    /// deletion, whether they are requested before or after this call.
+    ///
+    /// The caller still gets the reply, which an idempotency key keeps. A message or a timer still
+    /// counts as handled. An entity with `rollback_on_err` calls this when a method returns `Err`.
+    pub fn roll_back(&mut self) {
+        self.rolls_back = true;
+    }
+
+    /// Stores the state that a `&mut self` command has left. Not part of the public API.
+    #[doc(hidden)]
+    pub fn persist_changed(&mut self, before: &E::Event, after: E::Event, is_err: bool) {
+        match self.events.last() {
+            _ if self.rolls_back => {}
+            None if is_err && is_stored_alike(before, &after) => {}
+            None => self.persist(after),
+            Some(explicit)
+                if is_stored_alike(before, &after) || is_stored_alike(explicit, &after) => {}
+            Some(_) => self.reject(
+                "it changed `self` and passed another state to cx.persist; do only one of the two",
+            ),
+        }
+    }
+
+    /// Ends the command. Returns its reply, or the reason why it is rejected.
+    pub(super) fn finish(&mut self) -> Result<Option<Vec<u8>>, String> {
+        if self.rolls_back {
+            self.events.clear();
+            self.effects.clear();
+            (self.deletes, self.rejection) = (false, None);
+        }
+        let reply = self.reply.take().transpose().unwrap_or_else(|error| {
+            self.reject(format_args!("failed to encode the reply: {error}"));
+            None
+        });
+        self.rejection.take().map_or(Ok(reply), Err)
     }
 
     /// Sends a durable message: `cx.send(cx.of::<Stock>(item).reserve(2))`.
@@ -193,15 +248,7 @@ impl<E: DurableEntity> Context<E> {
     fn stored<T: DurableEntity>(&mut self, call: Call<T, ()>) -> Option<(String, Bytes)> {
         match call.into_stored() {
             Ok((key, command)) if command.len() <= PAYLOAD_BYTES_MAX => {
-                // The receiver would otherwise retry it forever.
-                let check = |_| cbor::decode::<T::Command>(&command).map(drop);
-                match command.first().map_or(Ok(()), check) {
-                    Ok(()) => return Some((key, command)),
-                    Err(error) => self.reject(format_args!(
-                        "a command for {} does not decode after it was encoded: {error}",
-                        T::NAME
-                    )),
-                }
+                return Some((key, command));
             }
             Ok((_, command)) => self.reject(format_args!(
                 "a command for {} has {} bytes; the limit is {PAYLOAD_BYTES_MAX}",
@@ -262,6 +309,15 @@ impl<E: DurableEntity> Context<E> {
         self.rejection
             .get_or_insert_with(|| format!("{} rejected a command: {cause}", E::NAME));
     }
+}
+
+/// A value that fails to encode differs from all others, so that storing it reports the failure.
+fn is_stored_alike<T: Stored>(one: &T, other: &T) -> bool {
+    let encoded = |value: &T| {
+        let mut bytes = Vec::with_capacity(128);
+        value.encode(&mut bytes).ok().map(|()| bytes)
+    };
+    one.format() == other.format() && encoded(one).is_some_and(|one| Some(one) == encoded(other))
 }
 
 impl<E: DurableEntity> fmt::Debug for Context<E> {

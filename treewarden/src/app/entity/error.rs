@@ -12,7 +12,8 @@ pub enum CallError {
     /// The entity was not reached, did not reply in time, or has failed.
     #[error(transparent)]
     Ask(#[from] AskError),
-    /// The call is invalid, and nothing was changed. For example, a value cannot be encoded.
+    /// The call is invalid, and nothing was changed. For example, an argument or the reply would
+    /// not decode as it was encoded. A retry fails again. HTTP status 500.
     #[error("{0}; nothing was changed")]
     Rejected(String),
     /// The node that owns the entity does not know the command. During a rolling upgrade, it may

@@ -6,7 +6,9 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures_util::FutureExt;
 use treewarden_entities::{Entity, Kind};
-use treewarden_persistence::actor::{Effects, EventSourced, PersistentOptions, cbor};
+use treewarden_persistence::actor::{
+    CodecError, Effects, EventSourced, Model, PersistentOptions, Stored, cbor,
+};
 use treewarden_persistence::outbox::plumbing::store_of;
 use treewarden_persistence::{Expected, NewEvent};
 use treewarden_runtime::{Failure, Panic};
@@ -15,7 +17,7 @@ use super::DurableEntity;
 use super::context::{Context, Identity};
 use super::request::{DELETE, NO_REPLY, Refusal, Request, Response, decode_origin};
 use crate::app::deployment::StoreOf;
-use crate::app::messaging::{Admission, Effect, Origin, Session};
+use crate::app::messaging::{Admission, Effect, Handled, Names, Origin, Session};
 use crate::app::shared::Shared;
 
 struct Hosted<E: DurableEntity> {
@@ -34,6 +36,20 @@ pub(in crate::app) fn kind<E: DurableEntity>(
     Kind::persistent_with_fixed_key_type(E::NAME, stores, options, move |key: String, _| {
         std::future::ready(Hosted::<E>::new(shared.clone(), key))
     })
+    .normalize_keys(normalize_key::<E>)
+}
+
+/// Accepts each form that the key type parses, also within the quotes of the JSON output.
+fn normalize_key<E: DurableEntity>(input: &str) -> Option<String> {
+    let parse = |text: &str| text.parse::<E::Key>().ok();
+    let key = parse(input).or_else(|| parse(input.strip_prefix('"')?.strip_suffix('"')?));
+    key.map(|key| key.to_string())
+}
+
+fn recode<E: DurableEntity>(command: &[u8]) -> Result<(Vec<u8>, Names), CodecError> {
+    let (decoded, mut bytes) = (cbor::decode::<E::Command>(command)?, Vec::new());
+    cbor::encode(&decoded, &mut bytes)?;
+    Ok((bytes, cbor::internal::names(&decoded)))
 }
 
 impl<E: DurableEntity> Hosted<E> {
@@ -80,11 +96,15 @@ impl<E: DurableEntity> Hosted<E> {
             }
         }
         let decoded = match (command != DELETE)
-            .then(|| cbor::decode(&command))
+            .then(|| cbor::decode_checked::<E::Command>(&command, E::NAME, &[]))
             .transpose()
         {
             Ok(decoded) => decoded,
             Err(error) => return unknown(error),
+        };
+        let names = match (&origin, &decoded) {
+            (Some(Origin::Call { .. }), Some(decoded)) => cbor::internal::names(decoded),
+            _ => Names::new(),
         };
         let mut cx = Context::new(self.identity.clone());
         let handling = AssertUnwindSafe(async {
@@ -108,9 +128,10 @@ impl<E: DurableEntity> Hosted<E> {
                 return Ok(Err(self.failed(origin, error)));
             }
         }
-        if let Some(cause) = cx.rejection {
-            return Ok(Err(Refusal::rejected(cause)));
-        }
+        let reply = match cx.finish() {
+            Ok(reply) => reply.map_or(NO_REPLY, Bytes::from),
+            Err(cause) => return Ok(Err(Refusal::rejected(cause))),
+        };
         let writes = origin.is_some() || !cx.effects.is_empty() || !cx.events.is_empty();
         let Identity {
             shared, key_text, ..
@@ -121,9 +142,13 @@ impl<E: DurableEntity> Hosted<E> {
         {
             return Ok(Err(refusal));
         }
-        let reply = cx.reply.map_or(NO_REPLY, Bytes::from);
         if origin.is_some() || !cx.effects.is_empty() {
-            let recording = self.record(origin, (&command, &reply), cx.effects, effects);
+            let handled = Handled {
+                command: &command,
+                names: &names,
+                reply: &reply,
+            };
+            let recording = self.record(origin, handled, cx.effects, effects);
             if let Err(refusal) = Box::pin(recording).await {
                 return refuse(refusal, effects);
             }
@@ -155,21 +180,23 @@ impl<E: DurableEntity> Hosted<E> {
         let (messaging, entity) = (self.identity.shared.messaging(), self.identity.address());
         let start = || Session::new(messaging, &self.identity.key_text, &store_of(effects));
         let session = self.session.get_or_insert_with(start);
-        session.admit(messaging, &entity, origin, command).await
+        session
+            .admit(messaging, &entity, origin, command, recode::<E>)
+            .await
     }
 
     /// Adds the records of a command to its transaction.
     async fn record(
         &mut self,
         origin: Option<Origin>,
-        command_and_reply: (&Bytes, &Bytes),
+        handled: Handled<'_>,
         wanted: Vec<Effect>,
         effects: &mut Effects<'_, Self>,
     ) -> Result<(), Refusal> {
         let (messaging, entity) = (self.identity.shared.messaging(), self.identity.address());
         let start = || Session::new(messaging, &self.identity.key_text, &store_of(effects));
         let session = self.session.get_or_insert_with(start);
-        let recording = session.record(messaging, &entity, origin, command_and_reply, wanted);
+        let recording = session.record(messaging, &entity, origin, handled, wanted);
         let writes = recording.await?;
         for (journal, name, payload) in &writes.records {
             effects.persist_beside(journal, Expected::Any, NewEvent::new(name, 1, payload));
@@ -195,6 +222,10 @@ impl<E: DurableEntity> EventSourced for Hosted<E> {
     type Event = E::Event;
     type State = E;
     type Error = Failure;
+
+    // A state keeps the fields that it declares as transient.
+    const APPLIES_DECODED: bool =
+        !(matches!(E::MODEL, Model::StateStored) && E::Event::HAS_SKIPPED_FIELDS);
 
     fn apply(state: &mut E, event: &E::Event) {
         state.apply(event);

@@ -11,6 +11,7 @@ mod error;
 mod hosted;
 mod options;
 mod request;
+mod returned;
 
 use std::fmt::Display;
 use std::str::FromStr;
@@ -28,6 +29,7 @@ pub(super) use self::hosted::kind;
 pub use self::options::EntityOptions;
 use self::request::Request;
 pub(super) use self::request::{NO_REPLY, Refusal};
+pub use self::returned::Returned;
 
 /// The untyped handle of an entity type.
 pub(super) type Requests = treewarden_entities::Entities<String, Request>;

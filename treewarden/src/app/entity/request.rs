@@ -79,7 +79,7 @@ impl Refusal {
     }
 
     /// The owner cannot decode the request, probably because it runs another version.
-    pub(super) fn unknown_command(cause: String) -> Self {
+    pub(in crate::app) fn unknown_command(cause: String) -> Self {
         Self::new(UNKNOWN_COMMAND, cause)
     }
 

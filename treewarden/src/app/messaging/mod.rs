@@ -24,6 +24,7 @@ mod purge;
 mod range;
 mod receipts;
 mod records;
+mod retries;
 mod session;
 mod table;
 #[cfg(test)]
@@ -43,7 +44,8 @@ pub use self::key::IdempotencyKey;
 pub use self::outbox::OutboxHandler;
 pub(super) use self::outbox::Outboxes;
 use self::range::RangeState;
-pub(super) use self::session::{Admission, Effect, Origin, Session, Timer};
+pub(super) use self::retries::Names;
+pub(super) use self::session::{Admission, Effect, Handled, Origin, Session, Timer};
 use super::builder::App;
 use super::ranges::Range;
 

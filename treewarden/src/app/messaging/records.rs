@@ -125,6 +125,9 @@ pub(super) struct Replied {
     /// The digest of the command.
     pub(super) command: Bytes,
     pub(super) reply: Bytes,
+    /// The [outline](super::retries) of the command. Earlier releases wrote none.
+    #[serde(default, skip_serializing_if = "Bytes::is_empty")]
+    pub(super) outline: Bytes,
 }
 
 impl Record for Replied {

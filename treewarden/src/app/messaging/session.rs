@@ -17,6 +17,7 @@ use super::ledger::DELAY_MAX;
 use super::range::RangeState;
 use super::receipts::Progress;
 use super::records::{Message, Received, Record, Replied, TimerEnded, TimerSet};
+use super::retries::{Recode, is_repeated, outline};
 use super::table::{Followed, Table, Writing};
 use super::{Messaging, PAYLOAD_BYTES_MAX};
 use crate::app::entity::{NO_REPLY, Refusal};
@@ -74,6 +75,14 @@ pub(in crate::app) enum Admission {
     New,
     /// The request has already taken effect with this reply, or must no longer take effect.
     Repeated(Bytes),
+}
+
+/// A command whose handler has returned.
+pub(in crate::app) struct Handled<'a> {
+    pub(in crate::app) command: &'a Bytes,
+    /// The names of its fields and variants, if it has an idempotency key.
+    pub(in crate::app) names: &'a [&'static str],
+    pub(in crate::app) reply: &'a Bytes,
 }
 
 /// The records of one command.
@@ -144,6 +153,7 @@ impl Session {
         entity: &str,
         origin: &Origin,
         command: &[u8],
+        recode: Recode,
     ) -> Result<Admission, Refusal> {
         let state = &*self.state;
         // After a rollback, one of the two sides remembers what the database has lost, and IDs are
@@ -158,7 +168,11 @@ impl Session {
             return Err(Refusal::overload(cause.into()));
         }
         let is_new = match origin {
-            Origin::Call { key } => return self.admit_call(messaging, entity, key, command).await,
+            Origin::Call { key } => {
+                return self
+                    .admit_call(messaging, entity, key, command, recode)
+                    .await;
+            }
             &Origin::Message { from, id, .. } => {
                 load(&state.receipts, &mut self.has_receipts).await?;
                 state.receipts.view(self.writer, |receipts, marks| {
@@ -192,6 +206,7 @@ impl Session {
         entity: &str,
         key: &str,
         command: &[u8],
+        recode: Recode,
     ) -> Result<Admission, Refusal> {
         let keys = &self.state.keys;
         load(keys, &mut self.has_keys).await?;
@@ -203,10 +218,13 @@ impl Session {
             first = read_reply(keys, sequence).await.map_err(unavailable)?;
         }
         match first {
-            Some(first) if first.command == fingerprint(command) => {
-                Ok(Admission::Repeated(first.reply))
-            }
-            Some(_) => Err(Refusal::key_reused()),
+            Some(first) => match is_repeated(&first, command, recode) {
+                Ok(true) => Ok(Admission::Repeated(first.reply)),
+                Ok(false) => Err(Refusal::key_reused()),
+                Err(error) => Err(Refusal::unknown_command(format!(
+                    "failed to decode a command with a known idempotency key: {error}"
+                ))),
+            },
             None if messaging.keys.load(Ordering::Relaxed) >= messaging.keys_max => {
                 Err(Refusal::overload(format!(
                     "the node has reached idempotency_keys_max ({})",
@@ -223,7 +241,11 @@ impl Session {
         messaging: &Messaging,
         entity: &str,
         origin: Option<Origin>,
-        (command, reply): (&Bytes, &Bytes),
+        Handled {
+            command,
+            names,
+            reply,
+        }: Handled<'_>,
         effects: Vec<Effect>,
     ) -> Result<Writes, Refusal> {
         let (state, writer, now_ms) = (self.state.clone(), self.writer, now_ms());
@@ -243,6 +265,7 @@ impl Session {
             Some(Origin::Call { key }) => {
                 let replied = Replied {
                     entity: entity.into(),
+                    outline: outline(command, names, &key),
                     key,
                     at_ms: now_ms,
                     command: fingerprint(command),
