@@ -58,7 +58,7 @@ pub(crate) struct Receipt {
     pub(crate) order: u64,
 }
 
-#[treewarden::entity(name = "orders", key = u64, event = OrderEvent)]
+#[treewarden::entity(name = "orders", key = u64, event = OrderEvent, rollback_on_err)]
 impl Order {
     pub(crate) fn apply(&mut self, event: &OrderEvent) {
         match event {

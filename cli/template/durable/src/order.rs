@@ -16,7 +16,8 @@ pub enum Order {
     OutOfStock,
 }
 
-#[treewarden::entity(name = "orders", key = u64)]
+// With `rollback_on_err`, a method that returns `Err` stores no change and sends no message.
+#[treewarden::entity(name = "orders", key = u64, rollback_on_err)]
 impl Order {
     /// Places the order, unless it has been placed before.
     ///
