@@ -1,7 +1,7 @@
 //! `treewarden store`: inspects, verifies, backs up and restores stores.
 //!
-//! Except for `migrate`, the commands only read an existing store, so it may be damaged or in use
-//! by a running service.
+//! Except for `migrate` and `take-over`, the commands only read an existing store, so it may be
+//! damaged or in use by a running service.
 
 mod args;
 mod dump;
@@ -25,8 +25,8 @@ use crate::command::{self, Command};
 
 /// The notes at the end of `treewarden store --help`.
 pub const HELP: &str = "\
-Except for migrate, the commands only read an existing store, so its service may
-be running.
+Except for migrate and take-over, the commands only read an existing store, so its
+service may be running.
 
 A store is a directory, or a URL such as postgres://user@host/database. Put the
 password in PGPASSWORD, because other users can read a command's arguments. A backup
@@ -137,7 +137,9 @@ pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, StoreErr
     } = args;
     let locate = |store| StoreLocation::new(store, schema.as_deref(), name.as_deref());
     let answer = match verb {
-        Verb::List { .. } | Verb::Schema { .. } | Verb::Migrate { .. } if name.is_some() => {
+        Verb::List { .. } | Verb::Schema { .. } | Verb::Migrate { .. } | Verb::TakeOver { .. }
+            if name.is_some() =>
+        {
             let what = "this command applies to a whole schema, so it takes no --name";
             return Err(StoreError::Usage(what.into()));
         }
@@ -147,6 +149,11 @@ pub(crate) fn execute(args: Args, out: &mut dyn Write) -> Result<Ended, StoreErr
             return Err(StoreError::Usage("give either --all or --schema".into()));
         }
         Verb::Migrate { url, all } => return schemas::migrate(&locate(url)?, all, json, out),
+        Verb::TakeOver { url, app, cluster } => {
+            let schema = schema.clone().unwrap_or_else(|| app.replace('-', "_"));
+            let place = StoreLocation::new(url, Some(&schema), None)?;
+            schemas::take_over(&place, &app, cluster.as_deref())?
+        }
         Verb::Info { store } => info(&locate(store)?)?,
         Verb::Check { store } => check(&locate(store)?)?,
         Verb::Dump { store, wanted } => {

@@ -169,3 +169,28 @@ fn no_mistake_in_the_arguments_shows_a_password() {
         assert!(said.contains(hint), "{hint}: {said}");
     }
 }
+
+#[test]
+fn take_over_names_the_previous_owner_and_refuses_the_wrong_deployment() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    open(server, "my_shop").close_blocking().expect("it closes");
+    let url = server.url();
+    for (args, succeeds, expected) in [
+        (&["my-shop"][..], true, "previous owner: none"),
+        (&["my-shop", "--cluster", "a"], false, "omit --cluster"),
+        (&["bank"], false, "no store"),
+        (
+            &["bank", "--schema", "my_shop"],
+            true,
+            "owner: app \"my-shop\"",
+        ),
+    ] {
+        let (code, said) = store(&[&["take-over", &url, "--app"], args].concat());
+        assert!(
+            (code == 0) == succeeds && said.contains(expected),
+            "{args:?}: {said}"
+        );
+    }
+}

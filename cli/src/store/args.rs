@@ -96,6 +96,21 @@ pub(super) enum Verb {
         #[arg(long)]
         all: bool,
     },
+    /// Give a PostgreSQL schema to an app, and lock its previous owner out
+    ///
+    /// Stop the previous owner first. The new owner accepts the stores as they are,
+    /// even if they are older than it remembers. The default schema is the app's.
+    #[command(verbatim_doc_comment)]
+    TakeOver {
+        /// A PostgreSQL URL
+        url: OsString,
+        /// The name of the app
+        #[arg(long)]
+        app: String,
+        /// The name of the app's cluster; omit it for a single process
+        #[arg(long)]
+        cluster: Option<String>,
+    },
 }
 
 #[derive(clap::Args)]

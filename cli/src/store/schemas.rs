@@ -1,4 +1,4 @@
-//! The commands for whole PostgreSQL schemas: `list`, `schema` and `migrate`.
+//! The commands for whole PostgreSQL schemas: `list`, `schema`, `migrate` and `take-over`.
 
 use std::io::Write;
 
@@ -55,6 +55,38 @@ pub(super) fn migrate(
         out.flush()?;
     }
     Ok(Ended::Fine)
+}
+
+pub(super) fn take_over(
+    place: &StoreLocation,
+    app: &str,
+    cluster: Option<&str>,
+) -> Result<Answer, StoreError> {
+    let database = place.postgres()?;
+    // An owner of the other deployment could never start, and the real one would be locked out.
+    let names = database.store_names_blocking().map_err(failed(place))?;
+    let mistake = names.iter().find_map(|name| match cluster {
+        None if name.starts_with("ranges/") => Some("a cluster; name it with --cluster"),
+        Some(_) if name.is_empty() => Some("a single process; omit --cluster"),
+        _ => None,
+    });
+    if let Some(mistake) = mistake {
+        return Err(StoreError::Usage(format!(
+            "the schema has the data of {mistake}"
+        )));
+    }
+    let previous = database
+        .take_over_blocking(app, cluster)
+        .map_err(failed(place))?;
+    let text = format!(
+        "{}: taken over; previous owner: {}\n",
+        place.shown().display(),
+        previous.as_deref().unwrap_or("none")
+    );
+    Ok(Answer::fine(
+        text,
+        json!({ "app": app, "cluster": cluster, "previous": previous }),
+    ))
 }
 
 fn failed(place: &StoreLocation) -> impl FnOnce(StorageError) -> StoreError {

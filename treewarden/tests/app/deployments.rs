@@ -1,5 +1,8 @@
 //! The same entity in each deployment, under kills, restarts and partitions.
 
+#[cfg(unix)]
+mod database;
+
 use treewarden::testkit::TestCluster;
 
 use super::by_hand::{add, build, total};

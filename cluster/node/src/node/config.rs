@@ -233,6 +233,15 @@ impl NodeConfig {
         &self.name
     }
 
+    /// Returns the name of the cluster and its gossip keys. Not part of the public API.
+    #[doc(hidden)]
+    pub fn cluster_identity(&self) -> (&str, impl Iterator<Item = &Key>) {
+        (
+            &self.cluster,
+            self.keyring.iter().flat_map(Keyring::sealing_first),
+        )
+    }
+
     /// Returns the configuration of the cluster's Raft store, if there is one.
     pub fn consensus_settings(&self) -> Option<&ConsensusSettings> {
         self.consensus.as_ref()

@@ -12,6 +12,7 @@ use treewarden_supervisor::Supervisor;
 use treewarden_volumes::{Volumes, VolumesConfig};
 
 use super::database::{Database, store_name};
+use super::database_monitor::{DatabaseMonitor, Membership};
 use crate::app::backups::restore_source;
 use crate::app::config::AppConfig;
 use crate::app::data_dir::{self, DataDir, Mode};
@@ -26,6 +27,7 @@ pub(in crate::app) struct Cluster {
     pub(in crate::app) volumes: Option<Volumes>,
     pub(in crate::app) sharding: Sharding,
     pub(in crate::app) stores: Stores,
+    database_monitor: Option<Arc<DatabaseMonitor>>,
 }
 
 /// Returns the node's configuration, or `None` if the app runs in one process.
@@ -62,12 +64,14 @@ impl Cluster {
                  the same voters = [\"a\", \"b\", \"c\"]",
             ));
         };
-        let (name, database) = (&*config.name, Database::of(config));
-        let mode = match database {
+        let name = &*config.name;
+        let mode = match config.settings.database_url {
             Some(_) => Mode::ClusterOnPostgres,
             None => Mode::Cluster,
         };
         let dir = DataDir::check(config.dir(), name, mode, Some(node.name()))?;
+        let database = Database::of(config, Some(node.cluster_identity().0))?;
+        let membership = Membership::of(&node);
         if let Some(database) = &database {
             database.check(mode, &dir).await?;
         }
@@ -77,6 +81,10 @@ impl Cluster {
 
         let raft = ConsensusConfig::of(&node).map_err(AppError::invalid)?;
         let consensus = Consensus::new(node.clone(), raft).map_err(AppError::invalid)?;
+        let cluster = Some((membership, consensus.clone()));
+        let database_monitor = database
+            .as_ref()
+            .map(|it| DatabaseMonitor::register(system, name, it, cluster));
         let (volumes, stores) = match database {
             Some(database) => (None, Stores::new(move |range| database.of_range(range))),
             None => {
@@ -105,6 +113,7 @@ impl Cluster {
             volumes,
             sharding,
             stores: stores.of_app(),
+            database_monitor,
         })
     }
 
@@ -114,6 +123,7 @@ impl Cluster {
             .intensity(5, Duration::from_secs(30))
             .child(self.consensus.child())
             .children(self.volumes.as_ref().map(Volumes::child))
+            .children(self.database_monitor.map(DatabaseMonitor::child))
             .child(self.sharding.child())
     }
 }

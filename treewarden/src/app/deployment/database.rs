@@ -1,6 +1,6 @@
 //! [`Database`]: the PostgreSQL schema of an app, and the names of its stores.
 
-use treewarden_persistence::storage::{Postgres, StorageErrorKind};
+use treewarden_persistence::storage::{Postgres, PostgresService, StorageErrorKind};
 
 use crate::app::config::AppConfig;
 use crate::app::data_dir::{DataDir, Mode};
@@ -17,18 +17,33 @@ pub(in crate::app) fn store_name(range: u16) -> String {
 pub(super) struct Database {
     url: String,
     schema: String,
+    pub(super) service: PostgresService,
 }
 
 impl Database {
-    pub(super) fn of(config: &AppConfig) -> Option<Self> {
-        let url = config.settings.database_url.clone()?;
+    /// Returns the database that the settings select. `cluster` is `None` for a single process.
+    pub(super) fn of(config: &AppConfig, cluster: Option<&str>) -> Result<Option<Self>, AppError> {
+        let Some(url) = config.settings.database_url.clone() else {
+            return Ok(None);
+        };
         let schema = config.schema();
-        Some(Self { url, schema })
+        let first = cluster.map(|_| store_name(0)).unwrap_or_default();
+        let first = Postgres::at(&*url).schema(&schema).store(first);
+        let service = PostgresService::new(&first, &config.name, cluster)?;
+        Ok(Some(Self {
+            url,
+            schema,
+            service,
+        }))
+    }
+
+    fn storage(&self) -> Postgres {
+        Postgres::at(&*self.url).schema(&self.schema)
     }
 
     /// Returns the storage of a single process, which is the schema's default store.
     pub(super) fn single(&self) -> Postgres {
-        Postgres::at(&*self.url).schema(&self.schema)
+        self.service.attach(self.storage())
     }
 
     pub(super) fn of_range(&self, range: u16) -> Postgres {
@@ -37,7 +52,7 @@ impl Database {
 
     /// Returns the names of the schema's stores. The store of a single process has an empty name.
     pub(super) async fn store_names(&self) -> Result<Vec<String>, AppError> {
-        match self.single().store_names().await {
+        match self.storage().store_names().await {
             Err(error) if error.kind == StorageErrorKind::NotFound => Ok(Vec::new()),
             names => Ok(names?),
         }
@@ -46,7 +61,8 @@ impl Database {
     /// Refuses a schema that has the stores of the other deployment. The data directory cannot
     /// reveal that, because a process on PostgreSQL may start with an empty one.
     ///
-    /// Also refuses a schema without the store that a single process has opened before.
+    /// Also refuses a schema that another service owns, or that lacks the store that a single
+    /// process has opened before.
     pub(super) async fn check(&self, mode: Mode, dir: &DataDir) -> Result<(), AppError> {
         let names = self.store_names().await?;
         if mode == Mode::Postgres && names.is_empty() && dir.record_file().exists() {
@@ -67,7 +83,11 @@ impl Database {
                 self.schema,
                 mode.conflict_with(found)
             ))),
-            None => Ok(()),
+            None => self
+                .service
+                .conflict()
+                .await?
+                .map_or(Ok(()), |refusal| Err(AppError::OtherData(refusal))),
         }
     }
 }

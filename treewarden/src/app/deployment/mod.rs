@@ -2,6 +2,7 @@
 
 mod cluster;
 mod database;
+mod database_monitor;
 mod single;
 
 use std::sync::Arc;

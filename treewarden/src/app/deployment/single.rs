@@ -17,12 +17,13 @@ use treewarden_persistence::backup::service::internal::OneStore;
 use treewarden_persistence::backup::service::{
     RestoreSource, RestoreState, ServiceBackup, ServiceBackupError,
 };
-use treewarden_persistence::storage::{Files, StorageErrorKind};
+use treewarden_persistence::storage::{Files, StorageError, StorageErrorKind};
 use treewarden_persistence::{AppendError, Store};
 use treewarden_runtime::{Failure, HealthProblem, System};
 use treewarden_supervisor::{Child, Shutdown, Supervisor, TaskContext};
 
 use super::database::Database;
+use super::database_monitor::DatabaseMonitor;
 use super::{StoreOf, Work};
 use crate::app::backups;
 use crate::app::config::AppConfig;
@@ -40,6 +41,7 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(in crate::app) struct Single {
     store: Arc<SingleStore>,
+    database_monitor: Option<Arc<DatabaseMonitor>>,
     pub(super) entity_types: Vec<Child>,
     pub(super) works: Vec<(String, Work)>,
 }
@@ -61,15 +63,18 @@ struct SingleStore {
 
 impl Single {
     pub(super) async fn open(system: &System, config: &mut AppConfig) -> Result<Self, AppError> {
-        let database = Database::of(config);
-        let mode = match database {
+        let mode = match config.settings.database_url {
             Some(_) => Mode::Postgres,
             None => Mode::Directory,
         };
         let dir = DataDir::check(config.dir(), &config.name, mode, None)?;
+        let database = Database::of(config, None)?;
         if let Some(database) = &database {
             database.check(mode, &dir).await?;
         }
+        let database_monitor = database
+            .as_ref()
+            .map(|it| DatabaseMonitor::register(system, &config.name, it, None));
         let store = Arc::new(SingleStore {
             dir,
             database,
@@ -97,6 +102,7 @@ impl Single {
         });
         Ok(Self {
             store,
+            database_monitor,
             entity_types: Vec::new(),
             works: Vec::new(),
         })
@@ -106,7 +112,19 @@ impl Single {
         let store = self.store.clone();
         Arc::new(move |_, _| {
             let store = store.clone();
-            Box::pin(async move { Ok(store.current().await) })
+            Box::pin(async move {
+                // A refusal can last until an operator acts, so commands must not queue for its end.
+                match store
+                    .database
+                    .as_ref()
+                    .and_then(|it| it.service.status().refusal)
+                {
+                    Some(refusal) => {
+                        Err(StorageError::new(StorageErrorKind::Failed, refusal).into())
+                    }
+                    None => Ok(store.current().await),
+                }
+            })
         })
     }
 
@@ -135,6 +153,7 @@ impl Single {
             .child(keeper.shutdown(Shutdown::Timeout(CLOSE_TIMEOUT)))
             .children(self.entity_types)
             .children(works)
+            .children(self.database_monitor.map(DatabaseMonitor::child))
     }
 }
 

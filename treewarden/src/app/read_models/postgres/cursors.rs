@@ -2,10 +2,14 @@
 //!
 //! A batch locks its own row before it touches the user's tables, and a reset locks all rows of the
 //! read model. So a reset waits for running batches, and later batches see its new *generation*.
+//!
+//! No statement is prepared outside a transaction, because a pooler could execute it on another
+//! connection.
 
 use std::collections::BTreeMap;
 
 use tokio_postgres::error::SqlState;
+use tokio_postgres::types::Type;
 use tokio_postgres::{Client, Error, IsolationLevel, Row, Transaction};
 
 use crate::app::ranges::Range;
@@ -72,12 +76,18 @@ impl Cursors {
     pub(super) async fn load(&self, client: &Client, home: Range) -> Result<Option<Saved>, Error> {
         let query = format!("{SELECT} AND store IN (0, $3) ORDER BY store DESC LIMIT 1");
         let store = i32::from(home.0);
-        let rows = client.query(&query, &[&self.app, &self.name, &store]).await;
+        let values = [
+            (&self.app as _, Type::TEXT),
+            (&self.name as _, Type::TEXT),
+            (&store as _, Type::INT4),
+        ];
+        let rows = client.query_typed(&query, &values).await;
         Ok(read_rows(rows)?.pop())
     }
 
     pub(super) async fn load_all(&self, client: &Client) -> Result<BTreeMap<i32, Saved>, Error> {
-        let rows = read_rows(client.query(SELECT, &[&self.app, &self.name]).await)?;
+        let values = [(&self.app as _, Type::TEXT), (&self.name as _, Type::TEXT)];
+        let rows = read_rows(client.query_typed(SELECT, &values).await)?;
         Ok(rows.into_iter().map(|row| (row.store, row)).collect())
     }
 
