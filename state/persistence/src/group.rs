@@ -94,6 +94,11 @@ impl<M: Member> Group<M> {
         !state.is_closed
     }
 
+    /// Returns the members. Unlike [`read`](Self::read), it does not close an empty group.
+    pub(crate) fn members(&self) -> Vec<Arc<M>> {
+        self.state.locked().members.clone()
+    }
+
     /// Returns the members and the totals of all past and present members. Returns `None`
     /// permanently once the group has been found empty.
     pub(crate) fn read(&self) -> Option<(Vec<Arc<M>>, M::Totals)> {

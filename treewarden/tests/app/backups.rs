@@ -130,7 +130,7 @@ async fn act(system: &System, verb: &str, value: &str) -> Result<String, Failure
 }
 
 /// Takes a backup as `treewarden backup` does.
-async fn back_up(system: &System) {
+pub(super) async fn back_up(system: &System) {
     let started = act(system, "start", "incremental").await.unwrap();
     let run = started.rsplit(' ').next().unwrap();
     let is_done = async || {

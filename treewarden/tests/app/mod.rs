@@ -5,6 +5,7 @@ mod by_hand;
 mod configuration;
 mod deletion;
 mod deployments;
+mod large_values;
 mod macros;
 mod messaging;
 mod read_models;

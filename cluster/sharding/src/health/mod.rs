@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use treewarden_base::sync::MutexExt;
+use treewarden_persistence::Store;
 use treewarden_runtime::{HealthProblem, System};
 
 pub(crate) use self::monitor::{Findings, monitor};
@@ -37,6 +38,7 @@ enum Cause {
     Stores,
     Fenced,
     Refusals,
+    Compaction,
 }
 
 /// Registers the health check, which lasts as long as the sharding.
@@ -63,6 +65,7 @@ fn problems(shared: &Shared) -> Vec<(Cause, HealthProblem)> {
             (Cause::Refusals, refusals::problem(kind, &name)),
             (Cause::Stores, stores(kind, &name)),
             (Cause::Fenced, fenced(kind, &name)),
+            (Cause::Compaction, compaction(kind, &name)),
             (Cause::Shards, shards(kind, &name)),
             (Cause::Rejected, rejected(kind, &name)),
         ]);
@@ -167,6 +170,11 @@ fn fenced(kind: &dyn AnyKind, name: &str) -> Option<HealthProblem> {
         list(&fenced)
     );
     Some(HealthProblem::not_ready(name, reason).with_detail(detail))
+}
+
+fn compaction(kind: &dyn AnyKind, name: &str) -> Option<HealthProblem> {
+    let error = kind.reported_stores()?.health().compaction_error?;
+    Some(Store::compaction_problem(name, &error))
 }
 
 fn stores(kind: &dyn AnyKind, name: &str) -> Option<HealthProblem> {

@@ -102,11 +102,13 @@ struct RangeStore {
 }
 
 /// The problems of a node's stores, summed over all ranges.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Health {
     /// The number of stores that fail to open or are full.
     pub(crate) unwritable: u64,
     pub(crate) damaged_files: u64,
+    /// The error of one store whose compaction fails.
+    pub(crate) compaction_error: Option<String>,
 }
 
 impl Stores {
@@ -373,7 +375,7 @@ impl Stores {
     /// Returns the problems of all stores. A failed store counts only if it cannot be reopened.
     pub(crate) fn health(&self) -> Health {
         let mut health = Health::default();
-        for local in &self.0.ranges {
+        for (range, local) in self.0.ranges.iter().enumerate() {
             health.unwritable += u64::from(local.open_error.borrow().is_some());
             if let Ok(open) = local.store.try_lock()
                 && let Some((_, store)) = &*open
@@ -381,6 +383,9 @@ impl Stores {
                 let stats = store.stats();
                 health.unwritable += u64::from(stats.is_full);
                 health.damaged_files += stats.damaged_files;
+                if let Some(error) = store.compaction_error() {
+                    health.compaction_error = Some(format!("range {range}: {error}"));
+                }
             }
         }
         health

@@ -97,6 +97,8 @@ pub(crate) struct Shared {
     damaged: Mutex<BTreeMap<FileName, Damage>>,
     /// Held while segments are being retired.
     pub(crate) compacting: tokio::sync::Mutex<()>,
+    /// The error of the last compaction, if it has failed.
+    pub(crate) compaction_error: Mutex<Option<String>>,
     /// Oldest first; the last one is the current.
     pub(crate) histories: Vec<History>,
     /// See [`Storage::is_replicated`].
@@ -116,6 +118,7 @@ impl Shared {
             holds: Mutex::default(),
             damaged: Mutex::default(),
             compacting: tokio::sync::Mutex::default(),
+            compaction_error: Mutex::default(),
             histories: Vec::new(),
             is_replicated: false,
             is_internal: false,

@@ -217,6 +217,7 @@ impl Log {
                 types: RwLock::new(types),
                 holds: Mutex::default(),
                 damaged: Mutex::default(),
+                compaction_error: Default::default(),
                 compacting: tokio::sync::Mutex::default(),
                 histories: header.histories.clone(),
                 is_replicated,

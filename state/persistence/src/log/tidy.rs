@@ -14,10 +14,14 @@ use super::{AppendError, Outcome, ReadError, Shared, Target, Transaction, Write}
 /// So many bytes are written again at a time.
 pub(crate) const PIECE: usize = 256 << 10;
 
+/// Values share a transaction only up to this size. A larger value is copied alone, because it may
+/// be just below the size limit of a transaction.
+const COMBINED_MAX: usize = super::TRANSACTION_MAX / 4;
+
 /// About how many bytes an entry takes beside its records: its head, and its row in the table.
 const ENTRY_OVERHEAD: u64 = 24;
 
-/// Why tidying up stopped. It is tried again with the next segment.
+/// The reason why compaction has stopped.
 #[derive(Debug)]
 pub(crate) enum Stopped {
     Append(AppendError),
@@ -243,14 +247,20 @@ impl<S: Submit> Copies<'_, S> {
                 read => read?,
             }
             batch.truncate_at(end);
-            let Some((first, _)) = batch.events().next() else {
+            let Some((mut first, _)) = batch.events().next() else {
                 return Ok(());
             };
-            let mut records = Vec::with_capacity(batch.size() + batch.len() * 12);
-            batch
-                .events()
-                .for_each(|(_, record)| record.put(&mut records));
-            let count = batch.len() as u32;
+            let (mut records, mut count) = (Vec::with_capacity(batch.size().min(PIECE)), 0);
+            for (sequence, record) in batch.events() {
+                if count > 0 && records.len() + record.payload.len() > COMBINED_MAX {
+                    let earlier = std::mem::take(&mut records);
+                    self.add(journal, Kind::Events, first, count, earlier)
+                        .await?;
+                    (first, count) = (sequence, 0);
+                }
+                record.put(&mut records);
+                count += 1;
+            }
             self.add(journal, Kind::Events, first, count, records)
                 .await?;
         }
@@ -265,6 +275,9 @@ impl<S: Submit> Copies<'_, S> {
         count: u32,
         records: Vec<u8>,
     ) -> Result<(), Stopped> {
+        if self.size + records.len() > COMBINED_MAX {
+            self.flush().await?;
+        }
         self.size += records.len() + 64;
         self.writes.push(Write {
             target: Target::Copy {

@@ -5,7 +5,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{MetricFamily, System};
+use treewarden_runtime::{HealthProblem, MetricFamily, System};
 
 use super::writer::Counters;
 use super::{Inner, Stats, Store};
@@ -34,7 +34,8 @@ impl Store {
     ///
     /// The metrics are named `treewarden_store_*`, with `name` as the label `store`. The alerts
     /// `StoreNotWriting` and `StoreDamaged` use them. Stores that share a name are summed, and count
-    /// as writable only if all of them are.
+    /// as writable only if all of them are. The system's health is degraded while
+    /// [compaction fails](Self::compaction_error).
     pub fn register_metrics(&self, system: &System, name: impl Into<Arc<str>>) {
         let name = name.into();
         let mut memberships = self.inner.memberships.locked();
@@ -46,6 +47,10 @@ impl Store {
             counters: self.inner.counters.clone(),
         });
         memberships.push(Group::join(system, name, member, |system, group| {
+            let checked = Arc::downgrade(&group);
+            system
+                .health()
+                .add(move || Self::problems(&*checked.upgrade()?));
             system.metrics().add(move || Self::figures(&group));
         }));
     }
@@ -75,6 +80,15 @@ impl Store {
                 damaged_files as f64,
             ),
         ]
+    }
+
+    fn problems(group: &Group<Registered>) -> Option<Vec<HealthProblem>> {
+        let members = group.members();
+        let mut stores = members.iter().filter_map(|member| member.store.upgrade());
+        let error = stores.find_map(|inner| Self { inner }.compaction_error());
+        let problem =
+            |error: &String| Self::compaction_problem(&format!("store/{}", group.name), error);
+        Some(error.iter().map(problem).collect())
     }
 
     fn figures(group: &Group<Registered>) -> Option<Vec<MetricFamily>> {

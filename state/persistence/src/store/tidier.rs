@@ -1,44 +1,98 @@
 //! Compaction of a store, as a background task beside its writer.
 
+use std::future::poll_fn;
+use std::pin::pin;
 use std::sync::Arc;
+use std::task::Poll;
+use std::time::{Duration, Instant};
 
 use tokio::sync::{oneshot, watch};
+use treewarden_base::backoff::grown;
+use treewarden_base::sync::MutexExt;
 
+use super::Store;
 use super::queue::{Queue, Request};
 use crate::log::tidy::{Stopped, Submit, tidy};
 use crate::log::{AppendError, Outcome, Shared, Transaction};
-use crate::pool::{Lane, Task};
+use crate::pool::{Alarm, Lane, Task};
+
+/// The first and the longest pause before a failed compaction is retried.
+const RETRY: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(60));
+
+impl Store {
+    /// Returns the error of the last compaction, if it has failed. The store frees no disk space
+    /// until a retry succeeds.
+    #[must_use]
+    pub fn compaction_error(&self) -> Option<String> {
+        self.inner.shared.compaction_error.locked().clone()
+    }
+
+    /// Returns the health problem for a [compaction error](Self::compaction_error).
+    #[cfg(feature = "actors")]
+    #[doc(hidden)]
+    pub fn compaction_problem(component: &str, error: &str) -> treewarden_runtime::HealthProblem {
+        let reason = "compaction fails, so the store frees no space";
+        treewarden_runtime::HealthProblem::degraded(component, reason).with_detail(error)
+    }
+}
 
 /// Starts the task. It compacts now and after each notification, and stops with the sender.
 pub(super) fn start(shared: Arc<Shared>, queue: Arc<Queue>) -> watch::Sender<()> {
     let (notify, mut notified) = watch::channel(());
     notified.mark_changed();
     Task::spawn(Lane::Background, async move {
-        let mut queue = Queued(queue);
-        while notified.changed().await.is_ok() {
+        let (mut queue, mut failures) = (Queued(queue), 0);
+        while until_due(&mut notified, failures).await {
             let _compacting = shared.compacting.lock().await;
             // Boxed, so that the task is small while it waits.
             Box::pin(tidy_up(&shared, &mut queue)).await;
+            failures = match *shared.compaction_error.locked() {
+                Some(_) => failures + 1,
+                None => 0,
+            };
         }
     });
     notify
 }
 
-/// Frees what can be freed. What stops it is no reason to stop anything else.
+/// Waits for a notification or a retry. Returns `false` if the store has closed.
+async fn until_due(notified: &mut watch::Receiver<()>, failures: u32) -> bool {
+    let retry_at = (failures > 0).then(|| Instant::now() + grown(RETRY.0, RETRY.1, 2.0, failures));
+    let (mut changed, mut alarm) = (pin!(notified.changed()), Alarm::default());
+    poll_fn(|cx| match changed.as_mut().poll(cx) {
+        Poll::Ready(changed) => Poll::Ready(changed.is_ok()),
+        Poll::Pending => alarm.poll(cx, retry_at).map(|()| true),
+    })
+    .await
+}
+
+/// Compacts the log. A failure is recorded and logged once, and does not stop the store.
 pub(super) async fn tidy_up(shared: &Shared, submit: &mut impl Submit) {
-    match tidy(shared, submit).await {
-        // A disk that is full may be full of old segments, but freeing them needs some room as well.
-        Ok(()) | Err(Stopped::Held | Stopped::Append(AppendError::Closed)) => {}
+    let had_failed = shared.compaction_error.locked().is_some();
+    let error = match tidy(shared, submit).await {
+        Ok(()) | Err(Stopped::Held | Stopped::Append(AppendError::Closed)) => None,
         Err(Stopped::Append(error)) => {
-            tracing::warn!(%error, "failed to compact the log; it will be retried");
+            if !had_failed {
+                tracing::warn!(%error, "failed to compact the log; it will be retried");
+            }
+            Some(error.to_string())
         }
         Err(Stopped::Needed(journal)) => {
-            tracing::warn!(%journal, "compaction is postponed, because a journal still needs the old log files");
+            if !had_failed {
+                tracing::warn!(%journal, "compaction is postponed, because a journal still needs the old log files");
+            }
+            Some(format!(
+                "the journal {journal:?} still needs an old log file"
+            ))
         }
         Err(Stopped::Read(error)) => {
-            tracing::error!(%error, "failed to compact the log, because live data in an old file cannot be read");
+            if !had_failed {
+                tracing::error!(%error, "failed to compact the log, because live data in an old file cannot be read");
+            }
+            Some(error.to_string())
         }
-    }
+    };
+    *shared.compaction_error.locked() = error;
 }
 
 /// Submits through the queue, like any other append.
@@ -57,5 +111,47 @@ impl Submit for Queued {
             answer,
         });
         outcome.await.unwrap_or(Err(AppendError::Closed))
+    }
+}
+
+#[cfg(all(test, feature = "actors"))]
+mod tests {
+    use treewarden_runtime::System;
+    use treewarden_test_support::until;
+
+    use crate::storage::SimulatedDisk;
+    use crate::{Expected, NewEvent, Store};
+
+    #[tokio::test]
+    async fn failed_compaction_degrades_health_until_a_retry_succeeds() {
+        let (disk, system) = (
+            SimulatedDisk::seeded(1).file_length(64 << 10),
+            System::new("test"),
+        );
+        let store = Store::open(disk.storage()).await.unwrap();
+        store.register_metrics(&system, "shop");
+        let put = async |journal: &str| {
+            let state = NewEvent::new("state", 1, &[7; 30_000]);
+            store
+                .journal(journal)
+                .put(Expected::Any, state)
+                .await
+                .unwrap();
+        };
+        put("live").await;
+        let mut files = disk.contents().into_iter();
+        let (file, _) = files
+            .find(|(_, bytes)| bytes.get(20_000) == Some(&7))
+            .unwrap();
+        disk.flip(&file, 20_000, 1);
+        for _ in 0..12 {
+            put("replaced").await;
+        }
+        until("health is degraded", || !system.health().read().is_empty()).await;
+        assert_eq!(system.health().read()[0].component, "store/shop");
+
+        disk.flip(&file, 20_000, 1);
+        until("health has recovered", || system.health().read().is_empty()).await;
+        assert!(disk.contents().iter().all(|(name, _)| *name != file));
     }
 }
