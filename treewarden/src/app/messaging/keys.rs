@@ -18,8 +18,8 @@ type Digest = [u8; 16];
 
 pub(super) struct Keys {
     sequences: HashMap<Digest, u64>,
-    /// The time of each record that has not expired, in the order of the journal.
-    records: VecDeque<(u64, Digest)>,
+    /// The key of each record that has not expired, in the order of the journal.
+    records: VecDeque<Digest>,
     /// The sequence number of the first of `records`.
     first: u64,
     /// The number of records in all ranges.
@@ -41,32 +41,29 @@ impl Keys {
         self.sequences.get(&digest([entity, key])).copied()
     }
 
-    pub(super) fn insert(&mut self, sequence: u64, entity: &str, key: &str, at_ms: u64) {
+    pub(super) fn insert(&mut self, sequence: u64, entity: &str, key: &str) {
         if self.records.is_empty() {
             self.first = sequence;
         }
         let digest = digest([entity, key]);
         self.sequences.insert(digest, sequence);
-        self.records.push_back((at_ms, digest));
+        self.records.push_back(digest);
         self.total.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Returns the time of the record that expires next.
-    pub(super) fn oldest_ms(&self) -> Option<u64> {
-        self.records.front().map(|&(at_ms, _)| at_ms)
+    pub(super) fn is_empty(&self) -> bool {
+        self.records.is_empty()
     }
 
-    /// Forgets the records from before `cutoff_ms`. Returns the sequence number up to which the
-    /// journal can be deleted.
-    pub(super) fn expire(&mut self, cutoff_ms: u64) -> u64 {
-        while let Some(&(at_ms, digest)) = self.records.front()
-            && at_ms < cutoff_ms
+    /// Forgets the records up to this sequence number.
+    pub(super) fn expire(&mut self, sequence: u64) {
+        while self.first <= sequence
+            && let Some(digest) = self.records.pop_front()
         {
             // After a restart, the journal can have an expired record and a later use of its key.
             if self.sequences.get(&digest) == Some(&self.first) {
                 self.sequences.remove(&digest);
             }
-            self.records.pop_front();
             self.first += 1;
             self.total.fetch_sub(1, Ordering::Relaxed);
         }
@@ -74,7 +71,6 @@ impl Keys {
             self.records.shrink_to_fit();
             self.sequences.shrink_to_fit();
         }
-        self.first - 1
     }
 }
 
@@ -89,7 +85,7 @@ impl Table for Keys {
 
     fn apply(&mut self, event: &Event<'_>, _: Now) -> Result<(), CodecError> {
         let replied = Replied::of_event(event)?;
-        self.insert(event.sequence, &replied.entity, &replied.key, replied.at_ms);
+        self.insert(event.sequence, &replied.entity, &replied.key);
         Ok(())
     }
 }

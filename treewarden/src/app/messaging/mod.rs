@@ -9,13 +9,14 @@
 //! |---|---|---|
 //! | `messages`, `timers`, `outbox/NAME` | [`ledger`], built on the outbox's queue | [`courier`] |
 //! | `received` | [`receipts`] | [`upkeep`] |
-//! | `idempotency` | [`keys`] | [`upkeep`] |
+//! | `idempotency`, `key-ages` | [`keys`], [`key_ages`] | [`upkeep`] |
 //!
 //! The worker of an unused range is a task that waits for a notification.
 
 mod backlog;
 mod courier;
 mod key;
+mod key_ages;
 mod keys;
 mod ledger;
 mod monitor;

@@ -166,7 +166,7 @@ impl Worker {
                 Box::pin(courier::run(shared, state, ledger))
             })
         });
-        let expire = || -> BoxFuture<'_, _> { Box::pin(upkeep::expire(&state.keys, retention)) };
+        let expire = || -> BoxFuture<'_, _> { Box::pin(upkeep::expire(state, retention)) };
         let compact = || -> BoxFuture<'_, _> { Box::pin(upkeep::compact(&state.receipts)) };
         tokio::try_join!(
             try_join_all(couriers),

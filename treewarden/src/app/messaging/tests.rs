@@ -318,16 +318,14 @@ fn keys_are_found_until_they_expire() {
     for_seeds(50, |seed| {
         let (mut random, total) = (Random::new(seed), Arc::new(AtomicUsize::new(0)));
         let (mut keys, mut records) = (Keys::new(total.clone()), BTreeSet::new());
-        // The time of a record is its sequence number.
         for sequence in 7..200 {
             let key = random.below(10);
-            keys.insert(sequence, "t/1", &key.to_string(), sequence);
+            keys.insert(sequence, "t/1", &key.to_string());
             records.insert((key, sequence));
             if random.one_in(5) {
                 let cutoff = sequence.saturating_sub(random.below(20));
-                let deletable = keys.expire(cutoff);
-                records.retain(|record| record.1 >= cutoff);
-                assert_eq!(records.iter().map(|it| it.1).min(), Some(deletable + 1));
+                keys.expire(cutoff);
+                records.retain(|record| record.1 > cutoff);
             }
             let key = random.below(10);
             let newest = records.range((key, 0)..(key + 1, 0)).next_back();

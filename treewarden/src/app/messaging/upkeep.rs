@@ -4,45 +4,64 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use futures_util::future::try_join_all;
-use tokio::time::timeout;
-use treewarden_persistence::outbox::plumbing::now_ms;
+use tokio::time::{Instant, timeout_at};
 use treewarden_persistence::{AppendError, Expected, Journal, NewEvent};
 use treewarden_runtime::Failure;
 
-use super::keys::Keys;
+use super::key_ages::KeyAges;
 use super::ledger::DELAY_MAX;
+use super::range::RangeState;
 use super::receipts::Receipts;
 use super::records::{Received, Record};
 use super::table::Followed;
 
-/// Keys expire in batches, up to a sixteenth of their retention or this much later.
-const EXPIRY_STEP_MAX: Duration = Duration::from_secs(600);
+/// Keys age in steps. The steps start short, so that a process that often restarts still saves most
+/// of its time, and grow to the second value. They never exceed a sixteenth of the retention.
+const EXPIRY_STEP: (Duration, Duration) = (Duration::from_secs(30), Duration::from_secs(600));
 /// The receipts of a range are merged when their journal has this many events.
 const RECEIPTS_MAX: u64 = 2048;
 
 /// Deletes the keys of a range as they expire. It returns only after an error.
-pub(super) async fn expire(keys: &Followed<Keys>, retention: Duration) -> Failure {
-    let Err(error) = try_expire(keys, retention.min(DELAY_MAX)).await;
+pub(super) async fn expire(state: &RangeState, retention: Duration) -> Failure {
+    let Err(error) = try_expire(state, retention.min(DELAY_MAX)).await;
     error
 }
 
-async fn try_expire(keys: &Followed<Keys>, retention: Duration) -> Result<Infallible, Failure> {
-    let retention_ms = retention.as_millis() as u64;
-    let step_ms = (retention / 16).min(EXPIRY_STEP_MAX).as_millis() as u64 + 1;
+async fn try_expire(state: &RangeState, retention: Duration) -> Result<Infallible, Failure> {
+    let (keys, started) = (&state.keys, Instant::now());
+    let journal = state.store.journal(state.range.journal(KeyAges::NAME));
+    let mut ages = match journal.snapshot(u64::MAX).await? {
+        Some(it) => KeyAges::decode(&it.name, it.version, &it.payload).map_err(Failure::boxed)?,
+        None => KeyAges::default(),
+    };
     loop {
         keys.settle().await?;
-        let Some(oldest_ms) = keys.with(|keys, _| keys.oldest_ms()) else {
+        let Some(newest) = keys.with(|keys, read| (!keys.is_empty()).then_some(read)) else {
             keys.woken().await;
             continue;
         };
-        let (due_ms, now_ms) = (oldest_ms.saturating_add(retention_ms + step_ms), now_ms());
-        if now_ms < due_ms {
-            let wait = Duration::from_millis(due_ms - now_ms).min(DELAY_MAX);
-            let _ = timeout(wait, keys.woken()).await;
-            continue;
+        ages.observe(newest);
+        let observed = Instant::now();
+        let step = (started.elapsed() / 2).clamp(EXPIRY_STEP.0, EXPIRY_STEP.1);
+        let due = observed + step.min(retention / 16) + Duration::from_millis(1);
+        // Under steady load a notification is always ready, so the timeout alone would not fire.
+        while Instant::now() < due && timeout_at(due, keys.woken()).await.is_ok() {
+            keys.settle().await?;
         }
-        let expired = keys.with(|keys, _| keys.expire(now_ms - retention_ms));
-        delete_to(&keys.journal, expired).await?;
+        ages.advance(observed.elapsed().as_millis() as u64);
+        if let Some(expired) = ages.take_expired(retention.as_millis() as u64) {
+            keys.with(|keys, _| keys.expire(expired));
+            delete_to(&keys.journal, expired).await?;
+        }
+        let record = ages.encode();
+        match journal
+            .put(Expected::Any, NewEvent::new(KeyAges::NAME, 1, &record))
+            .await
+        {
+            // The next step saves this one too.
+            Ok(_) | Err(AppendError::Full(_)) => {}
+            Err(error) => return Err(error.into()),
+        }
     }
 }
 

@@ -1,5 +1,6 @@
 //! Durable messages, idempotency keys, timers and outboxes.
 
+mod clocks;
 mod idempotency;
 mod messages;
 mod outbox;

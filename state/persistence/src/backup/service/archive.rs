@@ -11,10 +11,13 @@ use treewarden_base::clock;
 use super::error::{Result, ServiceBackupError};
 use super::format::{Extent, Manifest, Unreadable};
 use super::location::{self, Location, Pending};
-use super::names::{self, Id, Kind, Name};
+use super::names::{Id, Kind, Name};
 
 /// The file with the time of the last successful drill, in Unix milliseconds.
 const LAST_DRILL: &str = "LAST_DRILL";
+/// The file with the [ages](super::ages) of the backups.
+const AGES: &str = "AGES";
+const AGES_BYTES_MAX: u64 = 64 << 20;
 /// A manifest of this size describes more than ten TiB.
 const MANIFEST_BYTES_MAX: u64 = 512 << 20;
 
@@ -111,7 +114,7 @@ impl Archive {
         Ok(files)
     }
 
-    async fn files(&self) -> Result<Vec<Name>> {
+    pub(super) async fn files(&self) -> Result<Vec<Name>> {
         self.with("", |at, _| at.list()).await
     }
 
@@ -160,11 +163,24 @@ impl Archive {
         self.with(name.path(), |at, _| at.write(name, bytes)).await
     }
 
-    /// Removes the chains that have expired, and what interrupted backups have left.
-    pub(super) async fn prune(&self, keep: Duration) -> Result<()> {
-        let keep_ms = keep.as_millis().try_into().unwrap_or(u64::MAX);
-        let expired = names::expired(&self.files().await?, now_ms(), keep_ms);
-        self.remove(expired).await
+    /// Returns `None` if no process has saved ages yet.
+    pub(super) async fn read_ages(&self) -> Result<Option<Vec<u8>>> {
+        match self
+            .with(AGES, |at, file| at.read(file, 0..AGES_BYTES_MAX))
+            .await
+        {
+            Err(ServiceBackupError::Io { error, .. })
+                if error.kind() == io::ErrorKind::NotFound =>
+            {
+                Ok(None)
+            }
+            read => read.map(Some),
+        }
+    }
+
+    pub(super) async fn write_ages(&self, text: String) -> Result<()> {
+        self.with(AGES, |at, file| at.write_note(file, text.into()))
+            .await
     }
 
     /// Removes the files of a backup that has failed, so that they do not fill the disk.
@@ -175,7 +191,7 @@ impl Archive {
         self.remove(files).await
     }
 
-    async fn remove(&self, files: Vec<Name>) -> Result<()> {
+    pub(super) async fn remove(&self, files: Vec<Name>) -> Result<()> {
         for file in files {
             self.with(file.path(), |at, _| at.remove(file)).await?;
         }

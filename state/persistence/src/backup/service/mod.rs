@@ -19,6 +19,7 @@
 //! # }
 //! ```
 
+mod ages;
 mod archive;
 mod chain;
 mod cut;
@@ -30,6 +31,7 @@ mod location;
 mod monitor;
 mod names;
 mod restoring;
+mod retention;
 mod runner;
 mod taking;
 #[cfg(test)]

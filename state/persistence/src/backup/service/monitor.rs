@@ -82,10 +82,11 @@ fn metrics(inner: &Inner) -> Vec<MetricFamily> {
 
 fn problems(inner: &Inner) -> Vec<HealthProblem> {
     let status = inner.status.locked().clone();
-    let (reason, error) = match (status.failure, status.unreadable) {
-        (Some((error, _)), _) => ("the last backup has failed", error),
-        (None, Some(error)) => ("the directory of the backups cannot be read", error),
-        (None, None) => return Vec::new(),
+    let (reason, error) = match (status.failure, status.unreadable, status.unpruned) {
+        (Some((error, _)), ..) => ("the last backup has failed", error),
+        (None, Some(error), _) => ("the directory of the backups cannot be read", error),
+        (None, None, Some(error)) => ("expired backups cannot be removed", error),
+        (None, None, None) => return Vec::new(),
     };
     vec![HealthProblem::degraded(path(inner), reason).with_detail(error)]
 }

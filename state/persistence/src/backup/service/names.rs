@@ -7,11 +7,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use crate::backup::{Moment, Utc};
 
 /// The files of an unfinished backup are removed after this time, if a later one has finished.
-const ABANDONED_AFTER_MS: u64 = 24 * 3600 * 1000;
+const ABANDONED_AFTER: Duration = Duration::from_secs(24 * 3600);
 
 /// The ID of a backup, such as `000042-20261221T031500.250Z`. The number orders the backups,
 /// whatever the clocks do.
@@ -96,26 +97,25 @@ impl Name {
 
 /// Returns the files to remove, in an order that keeps every remaining backup complete.
 ///
-/// A chain expires as a whole once its last backup is older than `keep_ms`. The chain with the
+/// A chain expires as a whole once its last backup is older than `keep`. The chain with the
 /// newest backup never expires.
-pub(super) fn expired(files: &[Name], now_ms: u64, keep_ms: u64) -> Vec<Name> {
+pub(super) fn expired(files: &[Name], age: impl Fn(Id) -> Duration, keep: Duration) -> Vec<Name> {
     let manifests = files.iter().filter(|file| file.kind == Kind::Manifest);
     let Some(newest) = manifests.clone().max() else {
         return Vec::new();
     };
     let finished: BTreeSet<Id> = manifests.clone().map(|file| file.id).collect();
-    let mut latest = BTreeMap::<Id, u64>::new();
+    let mut latest = BTreeMap::new();
     for file in manifests {
-        let at_ms = latest.entry(file.chain).or_default();
-        *at_ms = file.id.at_ms.max(*at_ms);
+        let id = latest.entry(file.chain).or_insert(file.id);
+        *id = file.id.max(*id);
     }
-    let age = |at_ms: u64| now_ms.saturating_sub(at_ms);
     let is_expired = |file: &Name| match finished.contains(&file.id) {
         true => {
             let latest = latest.get(&file.chain);
-            file.chain != newest.chain && latest.is_some_and(|at_ms| age(*at_ms) > keep_ms)
+            file.chain != newest.chain && latest.is_some_and(|id| age(*id) > keep)
         }
-        false => file.id < newest.id && age(file.id.at_ms) > ABANDONED_AFTER_MS.min(keep_ms),
+        false => file.id < newest.id && age(file.id) > ABANDONED_AFTER.min(keep),
     };
     let mut expired: Vec<_> = files.iter().copied().filter(is_expired).collect();
     expired.sort_by_key(|file| (file.kind != Kind::Manifest, std::cmp::Reverse(file.id)));

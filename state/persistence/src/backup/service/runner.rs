@@ -19,6 +19,7 @@ use super::cut::Source;
 use super::error::{Result, ServiceBackupError};
 use super::monitor::{self, Runs};
 use super::names::Id;
+use super::retention::Retention;
 use super::taking::{Progress, Taking};
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
@@ -26,6 +27,8 @@ const DAY: Duration = Duration::from_secs(24 * 3600);
 const POLL: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(30));
 /// The longest time until a scheduled backup that has failed is retried.
 const RETRY_AFTER: Duration = Duration::from_secs(300);
+/// The longest time between two exchanges of the backups' ages.
+const MEASURE_EVERY: Duration = Duration::from_secs(1800);
 
 /// Where and when a service takes backups.
 #[derive(Clone, Debug)]
@@ -58,7 +61,8 @@ impl BackupConfig {
     /// Sets how long each backup is kept at least.
     ///
     /// A full backup is taken at least twice in this time. It is removed together with the
-    /// incremental backups that build on it, after a later backup has finished.
+    /// incremental backups that build on it, after a later backup has finished. Only the time
+    /// during which the service runs counts, so a wrong wall clock removes no backup.
     pub fn keep(mut self, retention: Duration) -> Self {
         self.keep = retention;
         self
@@ -83,6 +87,7 @@ pub(super) struct Inner {
     pub(super) config: Option<BackupConfig>,
     source: Box<dyn Source>,
     taking: tokio::sync::Mutex<()>,
+    retention: Retention,
     pub(super) status: Mutex<Status>,
     pub(super) runs: Mutex<Runs>,
 }
@@ -98,6 +103,8 @@ pub(super) struct Status {
     /// Whether the backups in the archive were found to be of another service.
     pub(super) is_foreign: bool,
     pub(super) failures: u64,
+    /// Why this process has failed to remove expired backups.
+    pub(super) unpruned: Option<String>,
 }
 
 impl Backups {
@@ -114,6 +121,7 @@ impl Backups {
             config,
             source: Box::new(source),
             taking: tokio::sync::Mutex::default(),
+            retention: Retention::default(),
             status: Mutex::default(),
             runs: Mutex::default(),
         }));
@@ -183,9 +191,7 @@ impl Inner {
                 bytes = backup.bytes,
                 "took a backup"
             );
-            if let Err(error) = config.archive.prune(config.keep).await {
-                tracing::warn!(service, %error, "failed to remove expired backups");
-            }
+            self.prune(config).await;
         }
         self.refresh(config).await;
         let mut status = self.status.locked();
@@ -204,6 +210,33 @@ impl Inner {
         };
         drop(status);
         taken
+    }
+
+    async fn prune(&self, config: &BackupConfig) {
+        let pruned = self.retention.prune(&config.archive, config.keep).await;
+        let error = pruned.err().map(|error| error.to_string());
+        if let Some(error) = &error {
+            tracing::warn!(
+                service = self.service,
+                error,
+                "failed to remove expired backups"
+            );
+        }
+        self.status.locked().unpruned = error;
+    }
+
+    /// Keeps the ages current between backups, and retries a removal that has failed.
+    async fn measure(&self, config: &BackupConfig, is_scheduler: bool) {
+        let status = self.status.locked().clone();
+        if status.unpruned.is_some() && status.failure.is_none() {
+            return self.prune(config).await;
+        }
+        let saves = is_scheduler && !status.is_foreign;
+        if status.unreadable.is_none()
+            && let Err(error) = self.retention.measure(&config.archive, saves).await
+        {
+            tracing::warn!(service = self.service, %error, "failed to record the ages of the backups");
+        }
     }
 
     async fn refresh(&self, config: &BackupConfig) {
@@ -233,11 +266,17 @@ impl Inner {
         let poll = config
             .every
             .map_or(POLL.1, |every| (every / 8).clamp(POLL.0, POLL.1));
-        let mut retry_at = Instant::now();
+        let started = Instant::now();
+        let (mut retry_at, mut measure_at) = (started, started);
         loop {
             // In this order, a backup that has just finished elsewhere is seen.
             let is_scheduler = self.source.is_scheduler() && self.taking.try_lock().is_ok();
             self.refresh(config).await;
+            if Instant::now() >= measure_at {
+                self.measure(config, is_scheduler).await;
+                // The interval grows with the uptime, so a process that often restarts saves most of its time.
+                measure_at = Instant::now() + (started.elapsed() / 4).min(MEASURE_EVERY);
+            }
             let age = self.status.locked().age();
             if let Some(every) = config.every
                 && age.is_none_or(|age| age >= every)

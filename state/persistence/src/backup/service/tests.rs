@@ -412,6 +412,85 @@ async fn schedule_takes_backups_removes_old_ones_and_survives_a_restart() {
     assert!(notes.exists());
 }
 
+#[tokio::test]
+async fn wrong_clock_expires_no_backup() {
+    if !treewarden_test_support::in_own_process() {
+        return;
+    }
+    const YEAR_MS: i64 = 365 * 24 * 3600 * 1000;
+    let service = Service::start(1 << 20).await;
+    for ahead_ms in [-YEAR_MS, 0, YEAR_MS, 0] {
+        let _wrong = treewarden_base::clock::set_off(ahead_ms);
+        service.backups().take_full().await.unwrap();
+    }
+    assert_eq!(service.archive().list().await.unwrap().len(), 4);
+}
+
+#[tokio::test]
+async fn running_time_of_several_processes_expires_a_backup() {
+    let service = Service::start(1 << 20).await;
+    let first = service.backups().take_full().await.unwrap().id;
+    for is_kept in [true, true, false] {
+        // Two nodes run at the same time, which counts once.
+        let nodes = [service.backups(), service.backups()];
+        for days in [0, 3] {
+            tokio::time::pause();
+            tokio::time::advance(Duration::from_secs(days * 24 * 3600)).await;
+            tokio::time::resume();
+            for node in &nodes {
+                node.take_full().await.unwrap();
+            }
+        }
+        assert_eq!(
+            service.archive().list().await.unwrap().contains(&first),
+            is_kept
+        );
+    }
+}
+
+#[tokio::test]
+async fn failure_to_remove_expired_backups_degrades_health() {
+    let service = Service::start(1 << 20).await;
+    let config = service.config().keep(Duration::from_nanos(1));
+    let backups = Backups::new(&service.system, "shop", Some(config), service.source());
+    let id = backups.take_full().await.unwrap().id;
+    let obstacle = service.dir.path().join(&id).join(format!("{id}.99.pack"));
+    fs::create_dir(&obstacle).unwrap();
+    backups.take_full().await.unwrap();
+    let problems = service.system.health().read();
+    assert_eq!(problems[0].reason, "expired backups cannot be removed");
+
+    fs::remove_dir(obstacle).unwrap();
+    backups.take_full().await.unwrap();
+    assert!(service.system.health().read().is_empty());
+}
+
+#[tokio::test]
+async fn largest_values_are_compacted_backed_up_and_restored() {
+    let service = Service::start(64 << 20).await;
+    let (store, small) = (service.store(), vec![1; 150_000]);
+    let large = vec![2; crate::log::TRANSACTION_MAX - 64];
+    for (name, payload) in [("small", &small), ("large", &large)] {
+        let state = NewEvent::new("state", 1, payload);
+        store.journal(name).put(Expected::Any, state).await.unwrap();
+    }
+    for payload in [&small, &large, &small] {
+        service.append("events", &[payload]).await;
+    }
+    let before = dump(&store).await;
+    store.purge(Duration::from_secs(60)).await.unwrap();
+    service.reopen().await;
+    service.backups().take().await.unwrap();
+
+    let copy = Service::start(64 << 20).await;
+    let backup = service.archive().open(None).await.unwrap();
+    backup
+        .restore_into(&copy.store(), |_, _| true)
+        .await
+        .unwrap();
+    assert!(dump(&copy.store()).await == before);
+}
+
 #[test]
 fn chains_expire_as_a_whole_but_never_the_newest() {
     let id = |number: u64| Id {
@@ -428,9 +507,11 @@ fn chains_expire_as_a_whole_but_never_the_newest() {
     let mut files = [finished(1, 1), finished(1, 2), finished(4, 4)].concat();
     let (abandoned, running) = (file(1, 3, Kind::Pack(0)), file(4, 5, Kind::Temporary(7)));
     files.extend([abandoned, running]);
-    assert_eq!(expired(&files, 550, 350), []);
+    let ms = Duration::from_millis;
+    let expired_at = |now_ms| expired(&files, |id| ms(now_ms - id.at_ms), ms(350));
+    assert_eq!(expired_at(550), []);
     let order = [files[3], files[1], abandoned, files[2], files[0]];
-    assert_eq!(expired(&files, 100_000, 350), order);
+    assert_eq!(expired_at(100_000), order);
     for file in files {
         let path = file.path();
         assert_eq!(
