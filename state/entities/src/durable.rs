@@ -117,7 +117,7 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
     {
         let store = store.clone();
         let stores = move |_, _| std::future::ready(Ok(store.clone()));
-        Self::durable(name.into(), stores, Some(false), options, factory)
+        Self::durable(name.into(), stores, false, options, factory)
     }
 
     /// Like [`persistent_with`](Self::persistent_with), with a store for each shard.
@@ -137,33 +137,14 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
         F: Fn(K, Init<A::Msg>) -> Fut + Send + Sync + 'static,
         Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
     {
-        Self::durable(name.into(), stores, Some(true), options, factory)
+        Self::durable(name.into(), stores, true, options, factory)
     }
 
-    /// Like [`persistent_in`](Self::persistent_in), for a key type that cannot change, as in an app.
-    /// It records no sample key, which would stay on disk after its entity was deleted.
-    #[doc(hidden)]
-    pub fn persistent_with_fixed_key_type<S, Opening, F, Fut>(
-        name: &str,
-        stores: S,
-        options: PersistentOptions<A>,
-        factory: F,
-    ) -> Self
-    where
-        S: Fn(ShardId, Token) -> Opening + Send + Sync + 'static,
-        Opening: Future<Output = Result<Store, Failure>> + Send + 'static,
-        F: Fn(K, Init<A::Msg>) -> Fut + Send + Sync + 'static,
-        Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
-    {
-        Self::durable(name.into(), stores, None, options, factory)
-    }
-
-    /// `by_shard` is whether `stores` can return different stores for different shards. With `None`,
-    /// the key type is not checked.
+    /// `by_shard` is whether `stores` can return different stores for different shards.
     fn durable<S, Opening, F, Fut>(
         name: Arc<str>,
         stores: S,
-        by_shard: Option<bool>,
+        by_shard: bool,
         options: PersistentOptions<A>,
         factory: F,
     ) -> Self
@@ -173,24 +154,20 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
         F: Fn(K, Init<A::Msg>) -> Fut + Send + Sync + 'static,
         Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
     {
-        let (kind, key_max) = (name.clone(), crate::key::text_max(&name));
-        let check = by_shard.map(|by_shard| Arc::new(KeyCheck::new(name.clone(), by_shard)));
+        let kind = name.clone();
+        let check = Arc::new(KeyCheck::new(name.clone(), by_shard));
         let options = Arc::new(options);
         let make = move |key: K, token, init| -> crate::actors::Making<Persistent<A>> {
-            // Senders check this too, but not those on nodes of an earlier release.
-            if key.text().len() > key_max {
-                let error = format!("the key is longer than the limit of {key_max} bytes");
-                return Box::pin(std::future::ready(Err(Failure::permanent(error))));
-            }
+            let journal = match journal_name(&kind, &key.text()) {
+                Ok(journal) => journal,
+                Err(failure) => return Box::pin(std::future::ready(Err(failure))),
+            };
             let opening = stores(ShardId::of(&key), token);
-            let journal = format!("{kind}/{}", key.text());
             let (options, making) = (options.clone(), factory(key.clone(), init));
             let check = check.clone();
             Box::pin(async move {
                 let store = opening.await?;
-                if let Some(check) = check {
-                    check.run::<K, A::Event>(&store, &key).await?;
-                }
+                check.run::<K, A::Event>(&store, &key).await?;
                 let actor = making.await.map_err(Into::into)?;
                 Ok(Persistent::new(actor, store.journal(journal), options))
             })
@@ -239,9 +216,20 @@ impl<K: Key, A: StateStored> Kind<WholeActor<K, Persistent<Whole<A>>>> {
     }
 }
 
+/// Returns the name of an entity's journal.
+pub(crate) fn journal_name(kind: &str, key: &str) -> Result<String, Failure> {
+    let key_max = crate::key::text_max(kind);
+    // Senders check this too, but not those on nodes of an earlier release.
+    if key.len() > key_max {
+        let error = format!("the key is longer than the limit of {key_max} bytes");
+        return Err(Failure::permanent(error));
+    }
+    Ok(format!("{kind}/{key}"))
+}
+
 /// Blames a failed start on the store if it was revoked. Its data can then look damaged, which
 /// would take the entity down.
-fn start_failure(store: &Store, failure: Failure) -> Failure {
+pub(crate) fn start_failure(store: &Store, failure: Failure) -> Failure {
     store
         .revocation()
         .map_or(failure, |error| error.clone().into())

@@ -20,6 +20,8 @@ use crate::key::{self, Key, ShardId};
 use crate::ticket::Ticket;
 
 pub use crate::cycle::{LongWait, WaitScope};
+#[cfg(feature = "persistence")]
+pub use crate::erased::AnyPersistent;
 pub use crate::host::{Control, HostMessage};
 #[cfg(feature = "persistence")]
 pub use crate::key_type::{KeyCheck, KeyEvidence};

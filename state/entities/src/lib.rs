@@ -39,6 +39,8 @@ mod cycle;
 #[cfg(feature = "persistence")]
 mod durable;
 mod entity;
+#[cfg(feature = "persistence")]
+mod erased;
 mod eviction;
 mod failures;
 mod gate;

@@ -4,6 +4,7 @@ use std::any::TypeId;
 use std::fmt;
 use std::sync::Arc;
 
+use futures_util::future::BoxFuture;
 use treewarden_cluster::Node;
 use treewarden_consensus::Consensus;
 use treewarden_runtime::System;
@@ -13,7 +14,7 @@ use treewarden_volumes::Volumes;
 
 use super::config::{AppConfig, check_name};
 use super::deployment::Deployment;
-use super::entity::{self, DurableEntity, Entities, EntityOptions};
+use super::entity::{self, Blueprint, DurableEntity, Entities, EntityOptions};
 use super::error::AppError;
 use super::ranges::RangeServices;
 use super::read_models::ReadModels;
@@ -42,7 +43,16 @@ impl App {
     ///
     /// Fails if the settings are invalid or incomplete, if the data directory belongs to another
     /// app, node or deployment, or if the node cannot start.
-    pub async fn open(system: &System, mut config: AppConfig) -> Result<Self, AppError> {
+    pub async fn open(system: &System, config: AppConfig) -> Result<Self, AppError> {
+        Self::open_boxed(system, config).await
+    }
+
+    /// The box keeps the start-up code out of the caller's crate; see [`Blueprint`].
+    fn open_boxed(system: &System, config: AppConfig) -> BoxFuture<'_, Result<Self, AppError>> {
+        Box::pin(Self::check_and_open(system, config))
+    }
+
+    async fn check_and_open(system: &System, mut config: AppConfig) -> Result<Self, AppError> {
         config.check()?;
         super::disk::make_room_to_start(&config);
         let deployment = Deployment::open(system, &mut config).await?;
@@ -76,17 +86,26 @@ impl App {
         &mut self,
         options: EntityOptions,
     ) -> Result<Entities<E>, AppError> {
-        check_name("entity type", E::NAME)?;
-        if self.registry.entity_types.contains_key(E::NAME) {
+        self.add_entities(entity::blueprint::<E>(self.shared.clone()), options)?;
+        Ok(Entities::new(self.shared.clone()))
+    }
+
+    fn add_entities(
+        &mut self,
+        blueprint: Blueprint,
+        options: EntityOptions,
+    ) -> Result<(), AppError> {
+        let name = blueprint.name;
+        check_name("entity type", name)?;
+        if self.registry.entity_types.contains_key(name) {
             return Err(AppError::Invalid(format!(
-                "the app already has an entity type named {:?}; clone its handle instead",
-                E::NAME
+                "the app already has an entity type named {name:?}; clone its handle instead"
             )));
         }
-        let kind = entity::kind::<E>(self.shared.clone(), self.deployment.store_of());
+        let kind = blueprint.into_kind(self.deployment.store_of());
         let requests = self.deployment.add(options.apply(kind))?;
-        self.registry.entity_types.insert(E::NAME, requests);
-        Ok(Entities::new(self.shared.clone()))
+        self.registry.entity_types.insert(name, requests);
+        Ok(())
     }
 
     /// Makes a value, such as an HTTP client, available to handlers as a
@@ -109,6 +128,7 @@ impl App {
     pub fn child(mut self) -> Child {
         super::messaging::install(&mut self);
         super::admin::install(&mut self);
+        super::clocks::install(&mut self);
         super::disk::install(&mut self);
         let kind = self.range_services.into_kind(self.deployment.store_of());
         let calls = self.deployment.add(kind);

@@ -17,6 +17,7 @@
 mod admin;
 mod backups;
 mod builder;
+mod clocks;
 mod config;
 mod data_dir;
 mod deployment;

@@ -2,13 +2,16 @@
 
 use std::env;
 use std::process::ExitCode;
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
-use treewarden_operate::logs::Logs;
+use futures_util::future::BoxFuture;
+use treewarden_cluster::Node;
+use treewarden_operate::logs::{InstalledLogs, Logs};
 use treewarden_operate::{Listen, Operate};
 use treewarden_runtime::{Failure, System};
-use treewarden_supervisor::Supervisor;
+use treewarden_supervisor::{Supervisor, Tree};
 
 use super::builder::App;
 use super::config::{AppConfig, Settings};
@@ -33,28 +36,24 @@ impl App {
         name: &str,
         build: impl AsyncFnOnce(&mut App) -> Result<Router, Failure>,
     ) -> ExitCode {
-        // The log is flushed when this is dropped, after the tree has stopped.
-        let (mut logs, mut node) = (None, None);
+        let mut process = Process::default();
         let code = treewarden_supervisor::run(async {
-            let config = AppConfig::from_env(name).map_err(start_failure)?;
-            let system = System::new(name);
-            let levels = Logs::builder(name).levels(&config.settings.log);
-            logs = levels.map_err(Failure::permanent)?.install().ok();
-            if let Some(logs) = &logs {
-                logs.register(&system);
-            }
-            let mut app = App::open(&system, config).await.map_err(start_failure)?;
-            node = app.node().cloned();
+            let mut app = process.open(name).await?;
             let routes = build(&mut app).await.map_err(build_failure)?;
-            let operate = Operate::attach(&system);
-            operate.notify_systemd()?;
-            Ok(app.with_servers(&operate, routes).start(&system).await?)
+            app.serve(routes).await
         })
         .await;
-        if let Some(node) = node {
-            node.retire(LEAVE_TIMEOUT).await;
-        }
+        process.finish().await;
         code
+    }
+
+    fn serve(self, routes: Router) -> BoxFuture<'static, Result<Tree, Failure>> {
+        Box::pin(async move {
+            let system = self.system().clone();
+            let operate = Operate::attach(&system);
+            operate.notify_systemd()?;
+            Ok(self.with_servers(&operate, routes).start(&system).await?)
+        })
     }
 
     /// The children stop in reverse, so the HTTP server leaves while the entities still reply.
@@ -77,6 +76,41 @@ impl App {
             Some(read) => tree.configured(read),
             None => tree,
         }
+    }
+}
+
+/// The parts of a program that outlast its supervision tree. The futures of this file are boxed, so
+/// that they are not compiled again in each program.
+#[derive(Default)]
+struct Process {
+    node: Option<Arc<Node>>,
+    logs: Option<InstalledLogs>,
+}
+
+impl Process {
+    fn open<'a>(&'a mut self, name: &'a str) -> BoxFuture<'a, Result<App, Failure>> {
+        Box::pin(async move {
+            let config = AppConfig::from_env(name).map_err(start_failure)?;
+            let system = System::new(name);
+            let levels = Logs::builder(name).levels(&config.settings.log);
+            self.logs = levels.map_err(Failure::permanent)?.install().ok();
+            if let Some(logs) = &self.logs {
+                logs.register(&system);
+            }
+            let app = App::open(&system, config).await.map_err(start_failure)?;
+            self.node = app.node().cloned();
+            Ok(app)
+        })
+    }
+
+    /// Leaves the cluster, and then flushes the log.
+    fn finish(self) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            if let Some(node) = self.node {
+                node.retire(LEAVE_TIMEOUT).await;
+            }
+            drop(self.logs);
+        })
     }
 }
 

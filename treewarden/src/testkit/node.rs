@@ -67,7 +67,7 @@ impl<T: Send + 'static> Running<T> {
             .enable_all()
             .build()?;
         let (runtime, name) = (OwnRuntime(Some(runtime)), name.to_owned());
-        let starting = runtime.handle().spawn(async move {
+        let starting = runtime.handle().spawn(erased(async move {
             let system = System::new(name);
             let mut app = App::open(&system, config).await?;
             let built = build(&mut app)?;
@@ -83,7 +83,7 @@ impl<T: Send + 'static> Running<T> {
                 node,
                 tree,
             })
-        });
+        }));
         let parts = starting.await??;
         Ok(Self { runtime, parts })
     }

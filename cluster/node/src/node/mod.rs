@@ -150,6 +150,18 @@ impl Node {
     ///
     /// Panics outside a tokio runtime.
     pub async fn start(system: &System, config: NodeConfig) -> Result<Self, NodeError> {
+        Self::start_boxed(system, config).await
+    }
+
+    /// The box makes the compiler generate the node's tasks here, and not in every program.
+    fn start_boxed(
+        system: &System,
+        config: NodeConfig,
+    ) -> std::pin::Pin<Box<dyn Future<Output = Result<Self, NodeError>> + Send + '_>> {
+        Box::pin(Self::bind_and_start(system, config))
+    }
+
+    async fn bind_and_start(system: &System, config: NodeConfig) -> Result<Self, NodeError> {
         let (keyring, security) = config.checked()?;
         check_runtime().map_err(NodeError::Agent)?;
         #[cfg(feature = "file")]

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::backoff::grown;
 use treewarden_runtime::{AskError, MessageContext};
@@ -35,8 +36,34 @@ fn requests<'a>(shared: &'a Shared, entity_type: &str) -> Result<&'a Requests, C
     })
 }
 
+/// Makes a call. The future is boxed, so that the generic caller does not compile it again.
+pub(super) fn call<'a>(
+    shared: &'a Shared,
+    entity_type: &'a str,
+    key: &'a String,
+    command: Bytes,
+    idempotency_key: Option<String>,
+    limit: Option<Duration>,
+) -> BoxFuture<'a, Result<Bytes, CallError>> {
+    let Some(once) = idempotency_key else {
+        return Box::pin(ask(shared, entity_type, key, command, limit));
+    };
+    let (origin, limit) = (
+        Origin::Call { key: once },
+        limit.unwrap_or(shared.call_timeout),
+    );
+    Box::pin(ask_with_retries(
+        shared,
+        entity_type,
+        key,
+        command,
+        origin,
+        limit,
+    ))
+}
+
 /// Makes a call without an idempotency key.
-pub(super) async fn ask(
+async fn ask(
     shared: &Shared,
     entity_type: &str,
     key: &String,
@@ -85,7 +112,7 @@ pub(in crate::app) async fn ask_once(
 }
 
 /// Makes a call with an idempotency key, and repeats it until it has a response or `limit` is over.
-pub(super) async fn ask_with_retries(
+async fn ask_with_retries(
     shared: &Shared,
     entity_type: &str,
     key: &String,

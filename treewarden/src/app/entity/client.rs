@@ -11,10 +11,10 @@ use serde::de::DeserializeOwned;
 use treewarden_persistence::actor::{CodecError, cbor};
 
 use super::DurableEntity;
-use super::asking::{ask, ask_with_retries};
+use super::asking::call;
 use super::error::CallError;
 use super::request::DELETE;
-use crate::app::messaging::{IdempotencyKey, Origin};
+use crate::app::messaging::IdempotencyKey;
 use crate::app::shared::Shared;
 
 /// The entities of one type, wherever they run. Clones are cheap.
@@ -135,7 +135,8 @@ fn encode<E: DurableEntity>(command: &E::Command, into: &mut Vec<u8>) -> Result<
     };
     match cbor::decode::<E::Command>(into) {
         Err(cause) if cause.to_string().starts_with("unknown variant") => Ok(false),
-        _ => Err(error),
+        Err(_) => Err(format!("it does not decode: {error}").into()),
+        Ok(_) => Err(error),
     }
 }
 
@@ -209,23 +210,15 @@ impl<E: DurableEntity, R: DeserializeOwned + 'static> IntoFuture for Call<E, R> 
         Box::pin(async move {
             let EntityRef { shared, key, .. } = self.to;
             let command = self.command?;
-            let reply = match self.idempotency_key {
-                None => ask(&shared, E::NAME, &key, command, self.timeout).await?,
-                Some(once) => {
-                    let limit = self.timeout.unwrap_or(shared.call_timeout);
-                    let origin = Origin::Call { key: once };
-                    // The box keeps the future of a plain call small.
-                    Box::pin(ask_with_retries(
-                        &shared,
-                        E::NAME,
-                        &key,
-                        command,
-                        origin,
-                        limit,
-                    ))
-                    .await?
-                }
-            };
+            let reply = call(
+                &shared,
+                E::NAME,
+                &key,
+                command,
+                self.idempotency_key,
+                self.timeout,
+            )
+            .await?;
             cbor::decode(&reply).map_err(|error| CallError::BadReply(error.to_string()))
         })
     }

@@ -5,18 +5,18 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_util::FutureExt;
-use treewarden_entities::{Entity, Kind};
+use treewarden_entities::internal::AnyPersistent;
 use treewarden_persistence::actor::{
-    CodecError, Effects, EventSourced, Model, PersistentOptions, Stored, cbor,
+    CodecError, Effects, EventSourced, Model, Persistent, PersistentOptions, Stored, cbor,
 };
 use treewarden_persistence::outbox::plumbing::store_of;
 use treewarden_persistence::{Expected, NewEvent};
 use treewarden_runtime::{Failure, Panic};
 
 use super::DurableEntity;
+use super::blueprint::Blueprint;
 use super::context::{Context, Identity};
 use super::request::{DELETE, NO_REPLY, Refusal, Request, Response, decode_origin};
-use crate::app::deployment::StoreOf;
 use crate::app::messaging::{Admission, Effect, Handled, Names, Origin, Session};
 use crate::app::shared::Shared;
 
@@ -27,16 +27,20 @@ struct Hosted<E: DurableEntity> {
 }
 
 /// Returns the entity type that hosts `E`.
-pub(in crate::app) fn kind<E: DurableEntity>(
-    shared: Arc<Shared>,
-    store_of: StoreOf,
-) -> Kind<impl Entity<Key = String, Msg = Request>> {
-    let options = PersistentOptions::with_model(E::MODEL).snapshots(E::snapshots());
-    let stores = move |shard, token| store_of(shard, token);
-    Kind::persistent_with_fixed_key_type(E::NAME, stores, options, move |key: String, _| {
-        std::future::ready(Hosted::<E>::new(shared.clone(), key))
-    })
-    .normalize_keys(normalize_key::<E>)
+pub(in crate::app) fn blueprint<E: DurableEntity>(shared: Arc<Shared>) -> Blueprint {
+    let options = Arc::new(PersistentOptions::with_model(E::MODEL).snapshots(E::snapshots()));
+    Blueprint {
+        name: E::NAME,
+        create: Box::new(move |key, journal| {
+            let hosted = Hosted::<E>::new(shared.clone(), key)?;
+            Ok(AnyPersistent::new(Persistent::new(
+                hosted,
+                journal,
+                options.clone(),
+            )))
+        }),
+        normalize_key: normalize_key::<E>,
+    }
 }
 
 /// Accepts each form that the key type parses, also within the quotes of the JSON output.
@@ -87,9 +91,8 @@ impl<E: DurableEntity> Hosted<E> {
             Ok(origin) => origin,
             Err(error) => return unknown(error),
         };
-        // The boxes keep the future of a plain call small.
         if let Some(origin) = &origin {
-            match Box::pin(self.admit(origin, &command, effects)).await {
+            match self.admit(origin, &command, effects).await {
                 Ok(Admission::New) => {}
                 Ok(Admission::Repeated(reply)) => return Ok(Ok(reply)),
                 Err(refusal) => return refuse(refusal, effects),
@@ -149,7 +152,7 @@ impl<E: DurableEntity> Hosted<E> {
                 reply: &reply,
             };
             let recording = self.record(origin, handled, cx.effects, effects);
-            if let Err(refusal) = Box::pin(recording).await {
+            if let Err(refusal) = recording.await {
                 return refuse(refusal, effects);
             }
         }
@@ -181,7 +184,7 @@ impl<E: DurableEntity> Hosted<E> {
         let start = || Session::new(messaging, &self.identity.key_text, &store_of(effects));
         let session = self.session.get_or_insert_with(start);
         session
-            .admit(messaging, &entity, origin, command, recode::<E>)
+            .admit_boxed(messaging, &entity, origin, command, recode::<E>)
             .await
     }
 
@@ -196,7 +199,7 @@ impl<E: DurableEntity> Hosted<E> {
         let (messaging, entity) = (self.identity.shared.messaging(), self.identity.address());
         let start = || Session::new(messaging, &self.identity.key_text, &store_of(effects));
         let session = self.session.get_or_insert_with(start);
-        let recording = session.record(messaging, &entity, origin, handled, wanted);
+        let recording = session.record_boxed(messaging, &entity, origin, handled, wanted);
         let writes = recording.await?;
         for (journal, name, payload) in &writes.records {
             effects.persist_beside(journal, Expected::Any, NewEvent::new(name, 1, payload));
@@ -250,9 +253,5 @@ impl<E: DurableEntity> EventSourced for Hosted<E> {
         // Even a repeated reply waits until the entity's earlier writes are durable.
         effects.reply(reply, response);
         Ok(())
-    }
-
-    fn label(_: &Request) -> &'static str {
-        std::any::type_name::<E::Command>()
     }
 }

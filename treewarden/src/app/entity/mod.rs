@@ -5,6 +5,7 @@
 //! as it would in a cluster, and nodes of different versions can exchange the commands they share.
 
 mod asking;
+mod blueprint;
 mod client;
 mod context;
 mod error;
@@ -22,10 +23,11 @@ use treewarden_persistence::actor::{Model, Snapshots, Stored};
 use treewarden_runtime::Failure;
 
 pub(super) use self::asking::{ask_once, deadline, delete};
+pub(super) use self::blueprint::Blueprint;
 pub use self::client::{Call, Entities, EntityRef, IntoKey};
 pub use self::context::Context;
 pub use self::error::CallError;
-pub(super) use self::hosted::kind;
+pub(super) use self::hosted::blueprint;
 pub use self::options::EntityOptions;
 use self::request::Request;
 pub(super) use self::request::{NO_REPLY, Refusal};

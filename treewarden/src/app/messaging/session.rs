@@ -7,6 +7,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use treewarden_persistence::outbox::plumbing::{QUEUED, now_ms};
 use treewarden_persistence::{Journal, ReadError, Store};
@@ -146,8 +147,32 @@ impl Session {
         }
     }
 
+    /// Calls [`admit`](Self::admit) for generic code, which then does not compile it again.
+    pub(in crate::app) fn admit_boxed<'a>(
+        &'a mut self,
+        messaging: &'a Messaging,
+        entity: &'a str,
+        origin: &'a Origin,
+        command: &'a [u8],
+        recode: Recode,
+    ) -> BoxFuture<'a, Result<Admission, Refusal>> {
+        Box::pin(self.admit(messaging, entity, origin, command, recode))
+    }
+
+    /// Calls [`record`](Self::record) in the same way.
+    pub(in crate::app) fn record_boxed<'a>(
+        &'a mut self,
+        messaging: &'a Messaging,
+        entity: &'a str,
+        origin: Option<Origin>,
+        handled: Handled<'a>,
+        effects: Vec<Effect>,
+    ) -> BoxFuture<'a, Result<Writes, Refusal>> {
+        Box::pin(self.record(messaging, entity, origin, handled, effects))
+    }
+
     /// Decides whether the handler runs. `entity` is `type/key`.
-    pub(in crate::app) async fn admit(
+    async fn admit(
         &mut self,
         messaging: &Messaging,
         entity: &str,
@@ -236,7 +261,7 @@ impl Session {
     }
 
     /// Returns the records of a command that has been handled.
-    pub(in crate::app) async fn record(
+    async fn record(
         &mut self,
         messaging: &Messaging,
         entity: &str,
