@@ -71,13 +71,12 @@ impl Stopped {
 /// Nothing relies on the bytes of a failed sync. Opening the log copies its last frame to a new
 /// file, and each replica rewrites its data files from its last durable checkpoint.
 pub(crate) async fn run(stop: Stop, shared: Arc<Shared>) -> Result<(), Failure> {
-    let (mut has_started, mut is_log_new, mut delay) = (false, false, RESTART_DELAY.0);
+    let (mut is_log_new, mut delay) = (false, RESTART_DELAY.0);
+    // It outlasts a disk error, or the requests of other nodes would count as misdirected.
+    let mut exposed = None;
     let ended = loop {
         let ended = match open_log(&shared.config).await {
-            Ok(store) => {
-                has_started = true;
-                run_replicas(&stop, &shared, store, &mut delay).await
-            }
+            Ok(store) => run_replicas(&stop, &shared, store, &mut exposed, &mut delay).await,
             Err(stopped) => Err(stopped),
         };
         match ended {
@@ -87,7 +86,7 @@ pub(crate) async fn run(stop: Stop, shared: Arc<Shared>) -> Result<(), Failure> 
                 Ok(()) => is_log_new = true,
                 Err(failure) => break Err(failure),
             },
-            Err(Stopped::Disk(error)) if has_started => {
+            Err(Stopped::Disk(error)) if exposed.is_some() => {
                 is_log_new = false;
                 let error = error.to_string();
                 if shared.failure.locked().replace(error.clone()).as_ref() != Some(&error) {
@@ -193,6 +192,7 @@ async fn run_replicas(
     stop: &Stop,
     shared: &Arc<Shared>,
     store: Store,
+    exposed: &mut Option<Exposed>,
     restart_delay: &mut Duration,
 ) -> Result<(), Stopped> {
     let local = Arc::new(LocalReplicas {
@@ -206,16 +206,19 @@ async fn run_replicas(
         pool: Pool::bounded(),
         origin: TokioInstant::now(),
     });
-    let name = format!("{}/ingress", shared.path());
-    let ingress =
-        treewarden_cluster::internal::spawn(stop.cx.system(), &name, Ingress(shared.clone()));
-    if let Err(error) = shared.node.expose(&shared.target, &ingress) {
-        ingress.stop();
-        store.close().await.map_err(Stopped::failed)?;
-        return Err(Stopped::failed(error));
+    if exposed.is_none() {
+        let name = format!("{}/ingress", shared.path());
+        let ingress =
+            treewarden_cluster::internal::spawn(stop.cx.system(), &name, Ingress(shared.clone()));
+        if let Err(error) = shared.node.expose(&shared.target, &ingress) {
+            ingress.stop();
+            store.close().await.map_err(Stopped::failed)?;
+            return Err(Stopped::failed(error));
+        }
+        *exposed = Some(Exposed(shared.clone(), ingress));
     }
     shared.set_local(Some(local.clone()));
-    let registration = Registration(shared.clone(), ingress);
+    let registration = Registration(shared.clone());
     stop.cx.ready();
     let ended = tokio::select! {
         ended = follow(stop, shared, &local, restart_delay) => ended,
@@ -244,12 +247,20 @@ async fn run_replicas(
 }
 
 /// Makes the replicas unreachable for local and remote callers when it is dropped.
-struct Registration(Arc<Shared>, ActorRef<Message>);
+struct Registration(Arc<Shared>);
 
 impl Drop for Registration {
     fn drop(&mut self) {
-        self.0.node.withdraw(&self.0.target);
         self.0.set_local(None);
+    }
+}
+
+/// Withdraws and stops the ingress actor when it is dropped.
+struct Exposed(Arc<Shared>, ActorRef<Message>);
+
+impl Drop for Exposed {
+    fn drop(&mut self) {
+        self.0.node.withdraw(&self.0.target);
         self.1.stop();
     }
 }

@@ -3,6 +3,7 @@
 //! - A call is retried only if it is idempotent or certainly had no effect.
 //! - A client has no task. The tasks of a voter end with its child.
 
+mod absent;
 mod bootstrap;
 mod candidacy;
 mod client;

@@ -107,7 +107,7 @@ impl Peers for NodePeers {
             match there.ask(request).timeout(limit).await {
                 Ok(Some(answer)) => Ok(answer.0.into()),
                 Ok(None) => Err(PeerError::Unreachable(
-                    "its node now has a different data directory".into(),
+                    "it has failed, or its node now has a different data directory".into(),
                 )),
                 Err(RemoteAskError::Ask(AskError::Timeout | AskError::Expired)) => {
                     Err(PeerError::TimedOut)

@@ -12,6 +12,7 @@ use treewarden_cluster::Node;
 use treewarden_cluster::remote::RemoteRef;
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply};
 
+use super::absent::Absent;
 use super::bootstrap::{Greeting, Standing, Store, Waits, standing};
 use super::client::{Client, locate};
 use super::handle::Consensus;
@@ -74,6 +75,13 @@ pub(crate) async fn run(stop: Stop, consensus: Consensus) -> Result<(), Failure>
             Err(failure) => failure,
         };
         tracing::error!(%failure, "the voter has failed; retrying in {pause:?}");
+        let actor =
+            treewarden_cluster::internal::spawn(stop.cx.system(), "consensus/absent", Absent);
+        let _absent = Registration {
+            is_exposed: consensus.inner.node.expose(TARGET, &actor).is_ok(),
+            actor,
+            consensus: consensus.clone(),
+        };
         tokio::select! {
             () = sleep(pause) => {}
             () = stop.requested() => return Ok(()),
