@@ -127,6 +127,20 @@ groups:
         annotations:
           summary: 'A Raft voter found damaged files and is being replaced, or was within the last hour.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#voterdamaged
+      - alert: DiskSpaceLow
+        expr: '(treewarden_disk_free_bytes / treewarden_disk_size_bytes) < 0.15'
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'The disk of a data directory has less than 15% free space.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#diskspacelow
+      - alert: DiskNotWriting
+        expr: 'treewarden_disk_writable == 0'
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: 'The disk of a data directory is full, hangs or returns errors.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#disknotwriting
       - alert: StoreNotWriting
         expr: 'treewarden_store_writable == 0'
         for: 1m

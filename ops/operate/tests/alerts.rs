@@ -264,6 +264,9 @@ fn random_history(seed: u64) -> History {
     for (name, well, bad) in [
         ("consensus_voting", 1.0, 0.0),
         ("consensus_damaged", 0.0, 1.0),
+        ("disk_free_bytes{app=\"shop\"}", 50.0, 10.0),
+        ("disk_size_bytes{app=\"shop\"}", 100.0, 100.0),
+        ("disk_writable{app=\"shop\"}", 1.0, 0.0),
         ("store_writable{store=\"orders\"}", 1.0, 0.0),
         ("store_damaged_files{store=\"orders\"}", 0.0, 1.0),
         ("backup_overdue{service=\"shop\"}", 0.0, 1.0),

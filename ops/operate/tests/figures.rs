@@ -102,6 +102,11 @@ async fn figures() -> BTreeSet<String> {
             .any(|it| it.name == "app_queue_pending" && !it.samples.is_empty())
     })
     .await;
+    until_async("the disk is measured", async || {
+        let families = system.metrics().read();
+        families.iter().any(|it| it.name == "disk_free_bytes")
+    })
+    .await;
     let requests = operate.requests("shop");
     requests.record(treewarden_operate::Outcome::Ok, Duration::from_millis(1));
     system.protections().add(|| {

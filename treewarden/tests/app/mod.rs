@@ -5,6 +5,8 @@ mod by_hand;
 mod configuration;
 mod deletion;
 mod deployments;
+#[cfg(unix)]
+mod disks;
 mod large_values;
 mod macros;
 mod messaging;

@@ -282,6 +282,23 @@ pub fn rules() -> Vec<Rule> {
             "A Raft voter found damaged files and is being replaced, or was within the last hour.",
         ),
         rule(
+            "DiskSpaceLow",
+            Ticket,
+            5 * MINUTE,
+            series("disk_free_bytes")
+                .last()
+                .pair(Operator::DividedBy, series("disk_size_bytes").last())
+                .below(0.15),
+            "The disk of a data directory has less than 15% free space.",
+        ),
+        rule(
+            "DiskNotWriting",
+            Page,
+            MINUTE,
+            series("disk_writable").last().pair(Operator::Equals, 0.0),
+            "The disk of a data directory is full, hangs or returns errors.",
+        ),
+        rule(
             "StoreNotWriting",
             Page,
             MINUTE,

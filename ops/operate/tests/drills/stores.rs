@@ -1,12 +1,14 @@
 //! Alerts for stores.
 
+use treewarden::app::{App, AppConfig};
 use treewarden_persistence::backup::service::internal::OneStore;
 use treewarden_persistence::backup::service::{BackupConfig, Backups};
 use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
 use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions};
 use treewarden_runtime::System;
+use treewarden_supervisor::Supervisor;
 
-use super::watch::{Watch, figures, system};
+use super::watch::{Watch, figures, figures_when, system};
 
 fn open(disk: &SimulatedDisk, system: &System) -> Store {
     let store = StoreOptions::new().inline().open_blocking(disk.storage());
@@ -36,6 +38,8 @@ async fn a_store_that_does_not_write_is_told_of_until_it_has_room_or_is_opened_a
 
     disk.set_capacity(disk.used());
     while is_written(&store, 2).await {}
+    // The recovery of an actor commits an empty transaction, which needs no space.
+    store.transaction().commit().await.unwrap();
     assert!(fires(&system, "StoreNotWriting").await);
     disk.set_capacity(u64::MAX);
     assert!(is_written(&store, 3).await && !fires(&system, "StoreNotWriting").await);
@@ -93,4 +97,34 @@ async fn a_missing_backup_is_reported_until_one_is_taken() {
     assert!(backups.take().await.is_err() && is_firing().await);
     std::fs::create_dir(root.path().join("mount")).expect("it is new");
     assert!(backups.take().await.is_ok() && !is_firing().await);
+}
+
+#[tokio::test]
+async fn a_filling_or_failing_disk_is_reported() {
+    let (dir, system) = (treewarden_test_support::temp_dir(), system("shop"));
+    let probe = dir.path().join("disk.probe");
+    std::fs::create_dir(&probe).unwrap();
+    let app = App::open(&system, AppConfig::new("shop").data_dir(dir.path()))
+        .await
+        .unwrap();
+    let tree = Supervisor::one_for_one("app").child(app.child());
+    let tree = tree.start(&system).await.unwrap();
+    let series = |name| format!("treewarden_disk_{name}{{app=\"shop\"}}");
+
+    figures_when(&system, &series("writable"), |value| value == 0.0).await;
+    assert!(fires(&system, "DiskNotWriting").await);
+    std::fs::remove_dir(probe).unwrap();
+    let text = figures_when(&system, &series("writable"), |value| value == 1.0).await;
+    assert!(!fires(&system, "DiskNotWriting").await);
+
+    // The test cannot fill the machine's disk, so it changes the scrape.
+    let (samples, free) = (crate::common::samples(&text), series("free_bytes"));
+    for (share, is_low) in [(0.2, false), (0.1, true)] {
+        let line = |bytes: f64| format!("{free} {bytes}\n");
+        let changed = line(share * samples[&*series("size_bytes")]);
+        let mut watch = Watch::new();
+        watch.pass(6, &text.replace(&line(samples[&*free]), &changed));
+        assert_eq!(watch.fires("DiskSpaceLow"), is_low);
+    }
+    tree.shutdown().await;
 }

@@ -173,7 +173,9 @@ impl Writer {
                 self.log.fence(error);
             }
             let begun = Instant::now();
+            let position = self.log.position();
             let outcomes = self.log.commit(&requests[..count]).await;
+            self.note_space(&outcomes, self.log.position() > position);
             self.count(&outcomes, size, begun.elapsed());
             expected = queue.len() + outcomes.len();
             self.answer(requests.drain(..count), outcomes, size, queue);
@@ -235,6 +237,14 @@ impl Writer {
         }
     }
 
+    /// An empty transaction also succeeds on a full disk, so only a longer log proves free space.
+    fn note_space(&self, outcomes: &[Outcome], has_grown: bool) {
+        let is_full = |outcome: &Outcome| matches!(outcome, Err(AppendError::Full(_)));
+        if has_grown || outcomes.iter().any(is_full) {
+            self.counters.is_full.store(!has_grown, Ordering::Relaxed);
+        }
+    }
+
     fn count(&self, outcomes: &[Outcome], bytes: usize, took: Duration) {
         let written = outcomes.iter().filter(|outcome| outcome.is_ok()).count() as u64;
         let add = |counter: &AtomicU64, by: u64| counter.fetch_add(by, Ordering::Relaxed);
@@ -244,10 +254,6 @@ impl Writer {
         self.counters
             .has_failed
             .store(self.log.has_failed(), Ordering::Relaxed);
-        let is_full = |outcome: &Outcome| matches!(outcome, Err(AppendError::Full(_)));
-        if written > 0 || outcomes.iter().any(is_full) {
-            self.counters.is_full.store(written == 0, Ordering::Relaxed);
-        }
         add(&self.counters.bytes, bytes as u64);
         add(&self.counters.commit_ns, took.as_nanos() as u64);
     }

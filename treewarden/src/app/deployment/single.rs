@@ -28,6 +28,7 @@ use super::{StoreOf, Work};
 use crate::app::backups;
 use crate::app::config::AppConfig;
 use crate::app::data_dir::{self, DataDir, Mode};
+use crate::app::disk;
 use crate::app::error::AppError;
 use crate::app::ranges::{RANGES, Ranges};
 
@@ -211,7 +212,8 @@ impl SingleStore {
 
     async fn open_or_create(&self) -> Result<Store, Failure> {
         let Some(database) = &self.database else {
-            let store = Store::open(Files::at(self.dir.path.join(data_dir::STORE))).await?;
+            let files = Files::at(self.dir.path.join(data_dir::STORE));
+            let store = Store::open(files.file_length(disk::file_length(&self.dir.path))).await?;
             self.dir.record().await?;
             return Ok(store);
         };

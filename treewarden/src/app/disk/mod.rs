@@ -154,7 +154,7 @@ pub(super) fn install(app: &mut App) {
 }
 
 async fn run(cx: TaskContext, disk: Arc<Disk>, peers: Option<Peers>) -> Result<(), Failure> {
-    let mut thread = probe::Thread::start(disk.clone(), cx.system().clone())?;
+    let mut thread = probe::Thread::start(disk.clone())?;
     cx.ready();
     let sharing = async {
         match &peers {
@@ -165,6 +165,7 @@ async fn run(cx: TaskContext, disk: Arc<Disk>, peers: Option<Peers>) -> Result<(
     tokio::select! {
         () = cx.cancelled() => {}
         () = thread.exited() => return Err(Failure::msg("the disk probe has panicked")),
+        never = report::log_changes(cx.system(), &disk) => match never {},
         never = sharing => match never {},
     }
     thread.stop().await;

@@ -7,11 +7,10 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::oneshot;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::System;
 
 use super::reserve::{Reserve, private_file};
 use super::space::{Limits, Parts, Plan, Space};
-use super::{Disk, Findings, measure, report};
+use super::{Disk, Findings, measure};
 
 const FILE: &str = "disk.probe";
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -25,13 +24,13 @@ pub(super) struct Thread {
 }
 
 impl Thread {
-    pub(super) fn start(disk: Arc<Disk>, system: System) -> io::Result<Self> {
+    pub(super) fn start(disk: Arc<Disk>) -> io::Result<Self> {
         let ((stop, stopped), (running, exited)) = (mpsc::channel(), oneshot::channel());
         let mut probe = Probe::new(disk);
         let work = move || {
             let _running = running;
             loop {
-                probe.run(&system);
+                probe.run();
                 if stopped.recv_timeout(INTERVAL) != Err(RecvTimeoutError::Timeout) {
                     return;
                 }
@@ -85,7 +84,7 @@ impl Probe {
         }
     }
 
-    fn run(&mut self, system: &System) {
+    fn run(&mut self) {
         self.disk.findings.locked().probing_since = Some(Instant::now());
         let mut found = Findings::default();
         let (written, space) = (self.write(), measure(&self.disk.dir).ok());
@@ -108,8 +107,7 @@ impl Probe {
         }
         let held = self.reserve.held();
         (found.space, found.reserved) = (measure(&self.disk.dir).ok(), held.start + held.work);
-        let before = std::mem::replace(&mut *self.disk.findings.locked(), found.clone());
-        report::log_change(system, &self.disk, &before, &found);
+        *self.disk.findings.locked() = found;
     }
 
     /// Writes and syncs a new block.

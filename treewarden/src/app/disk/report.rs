@@ -1,23 +1,24 @@
 //! The health check, the metrics and the log messages of the disk. None of them touches the disk.
 
+use std::convert::Infallible;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use treewarden_base::sync::MutexExt;
 use treewarden_consensus::disks::DiskFault;
 use treewarden_runtime::{HealthProblem, MetricFamily, Severity, System, SystemEvent};
 
 use super::space::MIB;
-use super::{Disk, Findings, HANGS_AFTER};
+use super::{Disk, HANGS_AFTER};
+
+const LOG_POLL: Duration = Duration::from_secs(1);
 
 /// Registers the check and the metrics for as long as `disk` exists.
 pub(super) fn register(system: &System, disk: &Arc<Disk>) {
     let weak = Arc::downgrade(disk);
-    system.health().add(move || {
-        let disk = weak.upgrade()?;
-        let found = disk.findings.locked().clone();
-        Some(Vec::from_iter(problem(&disk, &found, Instant::now())))
-    });
+    system
+        .health()
+        .add(move || Some(Vec::from_iter(problem(&*weak.upgrade()?))));
     let weak = Arc::downgrade(disk);
     system
         .metrics()
@@ -30,9 +31,10 @@ fn component(disk: &Disk) -> String {
 
 /// A full process stays ready for reads and deletions. A node of a cluster always does, because it
 /// forwards calls, and because all nodes can have the same fault.
-pub(super) fn problem(disk: &Disk, found: &Findings, now: Instant) -> Option<HealthProblem> {
+fn problem(disk: &Disk) -> Option<HealthProblem> {
+    let found = disk.findings.locked().clone();
     let free = found.space.map_or(0, |space| space.free / MIB);
-    let (reason, detail, serves) = match found.fault(now) {
+    let (reason, detail, serves) = match found.fault(Instant::now()) {
         Some(DiskFault::Full) => {
             let needed = found.needed?.div_ceil(MIB);
             let detail = format!(
@@ -46,7 +48,7 @@ pub(super) fn problem(disk: &Disk, found: &Findings, now: Instant) -> Option<Hea
                 format!("a write has not finished within {HANGS_AFTER:?}; check the device");
             ("the disk hangs", detail, false)
         }
-        Some(_) => ("the disk returns errors", found.error.clone()?, false),
+        Some(_) => ("the disk returns errors", found.error?, false),
         None if found.space?.is_low() => (
             "the disk is almost full",
             format!("{free} MiB are free"),
@@ -62,9 +64,23 @@ pub(super) fn problem(disk: &Disk, found: &Findings, now: Instant) -> Option<Hea
 }
 
 /// Logs the start and the end of a problem, and emits an event for each.
-pub(super) fn log_change(system: &System, disk: &Disk, before: &Findings, after: &Findings) {
-    let now = Instant::now();
-    match (problem(disk, before, now), problem(disk, after, now)) {
+pub(super) async fn log_changes(system: &System, disk: &Disk) -> Infallible {
+    let mut before = None;
+    loop {
+        tokio::time::sleep(LOG_POLL).await;
+        let after = problem(disk);
+        log_change(system, disk, before, after.clone());
+        before = after;
+    }
+}
+
+fn log_change(
+    system: &System,
+    disk: &Disk,
+    before: Option<HealthProblem>,
+    after: Option<HealthProblem>,
+) {
+    match (before, after) {
         (None, None) => {}
         (Some(before), Some(after)) if before.reason == after.reason => {}
         (_, Some(problem)) => {
