@@ -433,7 +433,19 @@ impl Driver {
         order
     }
 
-    fn now_us(&self) -> u64 {
+    /// Makes the outcomes unknown that a rollback of the database can have invalidated: those of the
+    /// writes between the two times, and those of all reads since the first. An active entity serves
+    /// reads from memory until its node notices the rollback.
+    pub(super) fn excuse_rollback(&mut self, from_us: u64, to_us: u64) {
+        for call in &mut self.history {
+            let is_lost = call.is_acknowledged_write() && call.invoked_us < to_us;
+            if call.completed_us >= Some(from_us) && (is_lost || call.is_read()) {
+                call.outcome = Outcome::Unknown("the database was rolled back".into());
+            }
+        }
+    }
+
+    pub(super) fn now_us(&self) -> u64 {
         self.started.elapsed().as_micros() as u64
     }
 

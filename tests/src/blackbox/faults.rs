@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use treewarden::consensus::control::{self, Order};
 
 use super::damage::{self, Damage, Target};
+use super::database;
 use super::deployment::Deployment;
 use super::driver::{Access, Driver, LIMIT, NODES_MAX};
 use super::machine::{sick_disk, wrong_clock};
@@ -40,6 +41,8 @@ enum Needs {
     Volumes,
     App,
     AppWithDisk,
+    Database,
+    ClusterOnPostgres,
 }
 
 impl Fault {
@@ -49,6 +52,8 @@ impl Fault {
             Needs::Nothing => true,
             Needs::Cluster => deployment.is_cluster(),
             Needs::Volumes => deployment.has_volumes(),
+            Needs::Database => deployment.has_database(),
+            Needs::ClusterOnPostgres => deployment == Deployment::ClusterOnPostgres,
             Needs::App => deployment.is_app(),
             Needs::AppWithDisk => deployment.is_app() && deployment != Deployment::Postgres,
         }
@@ -103,6 +108,9 @@ pub const FAULTS: &[Fault] = faults! {
     "disk-fails", AppWithDisk, "all syncs of one disk fail with EIO", |it| sick_disk(it, "disk-fails");
     "clock-ahead", App, "one wall clock is two days ahead", |it| wrong_clock(it, "clock-ahead");
     "clock-behind", App, "one wall clock is two days behind", |it| wrong_clock(it, "clock-behind");
+    "db-crash", Database, "PostgreSQL crashes and restarts", database::crash;
+    "db-rollback", Database, "PostgreSQL fails over to a standby that lags", database::lossy_failover;
+    "db-intruder", ClusterOnPostgres, "another cluster starts on the same schema", database::second_cluster;
     "upgrade", Cluster, "one node restarts with the current version (needs --previous)", upgrade;
     "roll-back", Cluster, "one node restarts with the earlier version (needs --previous)", roll_back;
 };

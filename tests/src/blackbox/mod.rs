@@ -17,12 +17,14 @@
 //! | `faults` | the faults, and the recovery that is required after each |
 //! | `damage` | damage to files |
 //! | `machine` | sick disks and wrong clocks |
+//! | `database` | faults of PostgreSQL |
 //! | `effects` | the checks of an app's effects and idempotency keys |
 //! | `node/` | the code that the node programs share |
 //! | `checker` | the linearizability check |
 
 mod checker;
 mod damage;
+mod database;
 mod deployment;
 mod driver;
 mod effects;
