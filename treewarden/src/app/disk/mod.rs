@@ -10,6 +10,8 @@ mod probe;
 mod report;
 mod reserve;
 mod space;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -147,9 +149,7 @@ pub(super) fn install(app: &mut App) {
         findings: Mutex::default(),
     });
     report::register(&app.shared.system, &disk);
-    let child = Child::task("disk-monitor", move |cx| {
-        run(cx, disk.clone(), peers.clone())
-    });
+    let child = Child::task("$disk", move |cx| run(cx, disk.clone(), peers.clone()));
     app.children.insert(0, child);
 }
 

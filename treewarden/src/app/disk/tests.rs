@@ -1,0 +1,76 @@
+use super::cluster::{Probation, needs_full_disk};
+use super::space::{MIB, Parts, Plan};
+use super::*;
+
+fn parts(start: u64, work: u64) -> Parts {
+    Parts {
+        start: start * MIB,
+        work: work * MIB,
+    }
+}
+
+/// Plans for a disk of 100 GiB. The sizes are in MiB.
+fn plan(free: u64, data: u64, held: Parts, is_released: bool) -> Plan {
+    Limits::of(100 << 30, 256 * MIB).plan(free * MIB, data * MIB, held, is_released)
+}
+
+#[test]
+fn reserve_grows_with_the_data_up_to_its_limit() {
+    for (data, work) in [(0, 16), (70, 80), (5000, 240)] {
+        assert_eq!(
+            plan(9000, data, parts(0, 0), false),
+            Plan::Keep(parts(16, work))
+        );
+    }
+}
+
+#[test]
+fn reserve_takes_at_most_half_of_the_remaining_space() {
+    assert_eq!(
+        plan(116, 5000, parts(0, 0), false),
+        Plan::Keep(parts(16, 34))
+    );
+    for free in [66, 8] {
+        assert_eq!(
+            plan(free, 5000, parts(16, 34), false),
+            Plan::Keep(parts(16, 34))
+        );
+    }
+}
+
+#[test]
+fn disk_stays_full_until_the_whole_reserve_fits_again() {
+    let release = Plan::Release { needed: 256 * MIB };
+    assert_eq!(plan(7, 5000, parts(16, 240), false), release);
+    assert_eq!(plan(247, 5000, parts(16, 0), true), release);
+    assert_eq!(
+        plan(256, 5000, parts(16, 0), true),
+        Plan::Keep(parts(16, 240))
+    );
+}
+
+#[test]
+fn writes_are_rejected_only_if_their_majority_needs_a_full_disk() {
+    let (nodes, full) = (["a", "b", "c"].map(String::from), Some(DiskFault::Full));
+    for (faults, is_rejected) in [
+        (&[full, None, None][..], false),
+        (&[full, full, None], true),
+        (&[full, None], true),
+        (&[None], false),
+    ] {
+        let disks = nodes.iter().cloned().zip(faults.iter().copied()).collect();
+        assert_eq!(needs_full_disk(&nodes, &disks), is_rejected, "{faults:?}");
+    }
+}
+
+#[test]
+fn node_whose_disk_keeps_failing_stops_returning() {
+    let (mut probation, start) = (Probation::default(), Instant::now());
+    let returns = (0..200).filter(|&second| {
+        let fault = (second % 10 == 0).then_some(DiskFault::Failing);
+        probation
+            .apply(start + Duration::from_secs(second), fault)
+            .is_none()
+    });
+    assert!(returns.eq((3..10).chain(16..20)));
+}
