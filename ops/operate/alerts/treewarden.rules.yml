@@ -155,6 +155,27 @@ groups:
         annotations:
           summary: 'A store has a corrupt file.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#storedamaged
+      - alert: DatabaseUnavailable
+        expr: 'treewarden_app_database_available == 0'
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: 'An app cannot use its PostgreSQL schema.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#databaseunavailable
+      - alert: DatabaseRolledBack
+        expr: 'treewarden_app_database_rolled_back > 0'
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: 'PostgreSQL has lost acknowledged commits of an app within the last hour.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#databaserolledback
+      - alert: DatabaseReplaced
+        expr: 'treewarden_app_database_replaced > 0'
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'The database of an app has failed over or was restored within the last hour.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#databasereplaced
       - alert: BackupOverdue
         expr: 'treewarden_backup_overdue > 0'
         for: 15m

@@ -163,6 +163,8 @@ async fn rules_and_dashboard_use_only_figures_that_exist() {
     }
     let wrong: Vec<_> = used
         .iter()
+        // These need PostgreSQL, and their drill checks them.
+        .filter(|(_, metric)| !metric.starts_with("treewarden_app_database_"))
         .filter(|(_, metric)| !figures.contains(metric))
         .collect();
     assert!(

@@ -313,6 +313,29 @@ pub fn rules() -> Vec<Rule> {
             "A store has a corrupt file.",
         ),
         rule(
+            "DatabaseUnavailable",
+            Page,
+            MINUTE,
+            series("app_database_available")
+                .last()
+                .pair(Operator::Equals, 0.0),
+            "An app cannot use its PostgreSQL schema.",
+        ),
+        rule(
+            "DatabaseRolledBack",
+            Page,
+            MINUTE,
+            series("app_database_rolled_back").last().above(0.0),
+            "PostgreSQL has lost acknowledged commits of an app within the last hour.",
+        ),
+        rule(
+            "DatabaseReplaced",
+            Ticket,
+            MINUTE,
+            series("app_database_replaced").last().above(0.0),
+            "The database of an app has failed over or was restored within the last hour.",
+        ),
+        rule(
             "BackupOverdue",
             Ticket,
             15 * MINUTE,

@@ -1,6 +1,8 @@
 //! Drills: the situation of each section of `docs/RUNBOOK.md` is made in a small real service, its steps are followed, and it is well again.
 
 mod alerts;
+#[cfg(unix)]
+mod database;
 mod deliveries;
 mod events;
 mod findings;
@@ -12,7 +14,8 @@ mod watch;
 use crate::common::read;
 
 /// Where drills are. Those that need certificates, stores or faults are beside what makes them.
-const FILES: [&str; 8] = [
+const FILES: [&str; 9] = [
+    "ops/operate/tests/drills/database.rs",
     "ops/operate/tests/drills/deliveries.rs",
     "ops/operate/tests/drills/health.rs",
     "ops/operate/tests/drills/stores.rs",
