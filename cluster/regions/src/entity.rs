@@ -16,7 +16,7 @@ use treewarden_runtime::{AskError, Failure, Reply};
 use treewarden_sharding::Stores;
 
 use crate::crdt::Replica;
-use crate::record::Record;
+use crate::record::{Nesting, Record};
 use crate::replicated::{Change, Replicated, STATE_BYTES_MAX};
 
 /// The message of a replicated entity: a message of the application, or another region's state.
@@ -59,6 +59,7 @@ pub struct ReplicatedEntity<S> {
     sequence: u64,
     state: S,
     bytes: usize,
+    nesting: Nesting,
 }
 
 impl<S: Replicated> ReplicatedEntity<S> {
@@ -69,6 +70,7 @@ impl<S: Replicated> ReplicatedEntity<S> {
             sequence: 0,
             state: S::default(),
             bytes: 0,
+            nesting: Nesting::Limited,
         }
     }
 
@@ -94,7 +96,7 @@ impl<S: Replicated> ReplicatedEntity<S> {
     fn check(&self, key: &S::Key, next: &S, record: &Record) -> Result<(), Failure> {
         let mut merged = self.state.clone();
         merged.merge(next);
-        match Record::new(key, &merged)? == *record {
+        match Record::new(key, &merged, self.nesting)? == *record {
             true => Ok(()),
             false => Err(Failure::msg(
                 "rejected a change that other regions could not reproduce by merging; change fields \
@@ -118,7 +120,10 @@ impl<S: Replicated> Entity for ReplicatedEntity<S> {
         let journal = store.journal(format!("{}/{}", cx.entities().kind(), cx.key().text()));
         self.sequence = journal.last_sequence();
         if let Some(record) = Record::last(&journal).await? {
-            (self.state, self.bytes) = (record.state()?, record.len());
+            (self.state, self.bytes) = (record.state(Nesting::Unlimited)?, record.len());
+            if Record::new(cx.key(), &self.state, Nesting::Limited).is_err() {
+                self.nesting = Nesting::Unlimited;
+            }
         }
         self.journal = Some(journal);
         Ok(())
@@ -141,15 +146,15 @@ impl<S: Replicated> Entity for ReplicatedEntity<S> {
             Source::Application(message) => next.handle(message, &mut change)?,
             // An unreadable state does not fail the entity, which keeps serving its own region.
             Source::Region(record, reply) => {
-                let merged = record.state().map(|theirs| next.merge(&theirs));
+                let merged = record.state(self.nesting).map(|theirs| next.merge(&theirs));
                 change.reply(
                     reply,
                     merged.map(|()| replica).map_err(|why| why.to_string()),
                 );
             }
         }
-        let record = Record::new(key, &next)?;
-        if record != Record::new(key, &self.state)? {
+        let record = Record::new(key, &next, self.nesting)?;
+        if record != Record::new(key, &self.state, self.nesting)? {
             if is_local && record.len() > STATE_BYTES_MAX.max(self.bytes) {
                 tracing::warn!(
                     path = %cx.path(), bytes = record.len(),

@@ -19,9 +19,26 @@ pub(crate) struct Record {
     bytes: SharedBytes,
 }
 
+/// Whether the limit on nesting applies to a state.
+///
+/// Release 0.1.1 had no limit. An entity that finds a deeper state in its own store continues
+/// without one, so that it can still serve, change and merge that state.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Nesting {
+    Limited,
+    Unlimited,
+}
+
 impl Record {
-    pub(crate) fn new<S: Replicated>(key: &S::Key, state: &S) -> Result<Self, Failure> {
-        let bytes = codec::to_vec(&(key, state))?.into();
+    pub(crate) fn new<S: Replicated>(
+        key: &S::Key,
+        state: &S,
+        nesting: Nesting,
+    ) -> Result<Self, Failure> {
+        let bytes = match nesting {
+            Nesting::Limited => codec::to_vec(&(key, state))?.into(),
+            Nesting::Unlimited => postcard::to_allocvec(&(key, state))?.into(),
+        };
         Ok(Self {
             version: S::VERSION,
             bytes,
@@ -69,12 +86,16 @@ impl Record {
         Ok(codec::take_from_bytes(&self.bytes)?.0)
     }
 
-    pub(crate) fn state<S: Replicated>(&self) -> Result<S, Failure> {
+    pub(crate) fn state<S: Replicated>(&self, nesting: Nesting) -> Result<S, Failure> {
         let (_, fields) = codec::take_from_bytes::<S::Key>(&self.bytes)?;
         let (version, known) = (self.version, S::VERSION);
+        let decode = || match nesting {
+            Nesting::Limited => codec::take_from_bytes(fields),
+            Nesting::Unlimited => postcard::take_from_bytes(fields).map_err(codec::Error::Postcard),
+        };
         match version.cmp(&known) {
             Ordering::Less => S::upgrade(version, fields),
-            Ordering::Equal => match codec::take_from_bytes(fields) {
+            Ordering::Equal => match decode() {
                 Ok((state, [])) => Ok(state),
                 Err(error @ codec::Error::TooDeep) => Err(error.into()),
                 _ => Err(Failure::msg(format!(

@@ -396,3 +396,64 @@ async fn a_region_that_is_not_among_all_or_has_a_bad_name_does_not_start() {
         assert!(error.to_string().contains(says), "{error}");
     }
 }
+
+/// A state whose value is its depth.
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Chain(Option<Box<(Chain,)>>);
+
+impl Chain {
+    fn grow(&mut self, links: usize) {
+        (0..links).for_each(|_| *self = Self(Some(Box::new((std::mem::take(self),)))));
+    }
+
+    fn links(&self) -> usize {
+        self.0.as_ref().map_or(0, |next| next.0.links() + 1)
+    }
+}
+
+impl Convergent for Chain {
+    fn merge(&mut self, other: &Self) {
+        self.grow(other.links().saturating_sub(self.links()));
+    }
+}
+
+impl Replicated for Chain {
+    type Key = u64;
+    type Msg = (usize, Reply<usize>);
+    const VERSION: u32 = 1;
+
+    fn handle(
+        &mut self,
+        (links, reply): Self::Msg,
+        cx: &mut Change<'_, Self>,
+    ) -> Result<(), Failure> {
+        self.grow(links);
+        cx.reply(reply, self.links());
+        Ok(())
+    }
+}
+
+#[tokio::test]
+async fn stored_state_beyond_the_nesting_limit_stays_usable() {
+    let store = Store::open(disk().storage()).await.unwrap();
+    let mut deep = Chain::default();
+    deep.grow(300);
+    let bytes = postcard::to_allocvec(&(1_u64, deep)).unwrap();
+    let events = [NewEvent::new("replicated-1", 1, &bytes)];
+    store
+        .journal("chains/1")
+        .append(Expected::Any, &events)
+        .await
+        .unwrap();
+
+    let (system, config) = (System::new("eu"), RegionsConfig::new("eu", ["eu", "us"]));
+    let regions = Regions::join(&system, node("world", "eu"), config)
+        .await
+        .unwrap();
+    let (chains, child) = regions.kind(ReplicatedKind::<Chain>::new("chains"), &store);
+    let tree = Supervisor::one_for_one("app").child(child);
+    let _tree = tree.start(&system).await.unwrap();
+    assert_eq!(chains.ask(&1, |reply| (1, reply)).await, Ok(301));
+    // A new state of the same depth is refused.
+    chains.ask(&2, |reply| (300, reply)).await.unwrap_err();
+}
