@@ -8,7 +8,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The Git repository that a new service depends on by default.
+/// The repository URL in the crates' metadata.
 pub const REPOSITORY: &str = env!("CARGO_PKG_REPOSITORY");
 
 /// The longest name. Addresses, paths and variables are made of it.
@@ -83,6 +83,22 @@ pub enum Source {
     Version(String),
 }
 
+impl Source {
+    /// Returns the source from which this program was built, at another revision if one is given.
+    pub(crate) fn of_this_build(rev: Option<String>) -> Option<Self> {
+        let built_in = Path::new(env!("CARGO_MANIFEST_DIR"));
+        let checkout = built_in.parent().filter(|dir| treewarden_in(dir).is_some());
+        match (checkout, rev) {
+            (Some(checkout), None) => Some(Self::Path(checkout.to_owned())),
+            (Some(checkout), rev) => {
+                let url = format!("file://{}", checkout.display());
+                Some(Self::Git { url, rev })
+            }
+            (None, _) => None,
+        }
+    }
+}
+
 /// The reason why a service was not generated.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -101,7 +117,7 @@ pub enum NewError {
     #[error("{} exists already and was not changed; choose another name", .0.display())]
     Exists(PathBuf),
     /// The path is not a checkout of Treewarden.
-    #[error("there is no Treewarden in {}; pass a checkout of {REPOSITORY}", .0.display())]
+    #[error("there is no Treewarden in {}; pass the directory of a checkout", .0.display())]
     NoTreewarden(PathBuf),
     /// A URL, revision or version has characters that are not allowed in `Cargo.toml`.
     #[error("{0:?} has characters that are not allowed in Cargo.toml")]

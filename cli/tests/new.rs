@@ -19,9 +19,9 @@ fn a_new_service_comes_from_the_repository_and_has_no_word_of_the_template_left(
     assert!(written.status.success(), "{written:?}");
     let shop = scratch.path().join("my-shop");
     let manifest = fs::read_to_string(shop.join("Cargo.toml")).unwrap();
-    let line =
-        "treewarden = { git = \"https://github.com/treewarden/treewarden\", rev = \"v1\", features";
-    assert!(manifest.contains(line), "{manifest}");
+    let checkout = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+    let line = format!("git = \"file://{}\", rev = \"v1\"", checkout.display());
+    assert!(manifest.contains(&line), "{manifest}");
     assert_has_no_placeholders(&shop);
 }
 
@@ -33,6 +33,7 @@ fn durable_service_uses_app_and_has_its_own_name() {
     let shop = scratch.path().join("my-shop");
     let manifest = fs::read_to_string(shop.join("Cargo.toml")).unwrap();
     assert!(manifest.contains("features = [\"app\"]"), "{manifest}");
+    assert!(manifest.contains("treewarden = { path = "), "{manifest}");
     let main = fs::read_to_string(shop.join("src/main.rs")).unwrap();
     assert!(main.contains("App::run(\"my-shop\""), "{main}");
     assert_has_no_placeholders(&shop);

@@ -20,13 +20,13 @@ pub(crate) struct New {
     /// Generate durable entities that run alone, on PostgreSQL or as a cluster
     #[arg(long)]
     durable: bool,
-    /// Depend on this Git repository [default: Treewarden's repository]
+    /// Depend on this Git repository
     #[arg(long, value_name = "URL")]
     git: Option<String>,
     /// Use this commit, branch or tag of the repository
     #[arg(long)]
     rev: Option<String>,
-    /// Depend on a local checkout
+    /// Depend on a local checkout [default: the one that this command was built from]
     #[arg(long, value_name = "CHECKOUT", conflicts_with_all = ["git", "rev", "version"])]
     path: Option<PathBuf>,
     /// Depend on this version from crates.io
@@ -36,13 +36,15 @@ pub(crate) struct New {
 
 impl New {
     pub(super) fn run(self) -> Result<(), Failure> {
-        let source = match (self.path, self.version) {
-            (Some(path), _) => Source::Path(path),
-            (None, Some(version)) => Source::Version(version),
-            (None, None) => Source::Git {
-                url: self.git.unwrap_or_else(|| new::REPOSITORY.to_owned()),
-                rev: self.rev,
-            },
+        let source = match (self.path, self.version, self.git) {
+            (Some(path), ..) => Source::Path(path),
+            (_, Some(version), _) => Source::Version(version),
+            (.., Some(url)) => Source::Git { url, rev: self.rev },
+            (None, None, None) => Source::of_this_build(self.rev).ok_or_else(|| {
+                let message = "the checkout that this command was built from is not on this \
+                               machine; name Treewarden's source with --path, --git or --version";
+                Failure::of(true, message)
+            })?,
         };
         let written = match self.durable {
             true => new::write_durable(&self.dir, &source),
