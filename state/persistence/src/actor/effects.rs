@@ -24,6 +24,8 @@ pub struct Effects<'c, A: EventSourced> {
 /// What a handler has called for.
 pub(super) struct Wanted<A: EventSourced> {
     pub(super) events: Vec<A::Event>,
+    /// An event that is applied but not stored.
+    pub(super) transient: Option<Box<A::Event>>,
     pub(super) beside: Vec<Beside>,
     /// Whether the actor's journal is deleted after the events.
     pub(super) deletes: bool,
@@ -56,6 +58,7 @@ impl<'c, A: EventSourced> Effects<'c, A> {
             store,
             wanted: Wanted {
                 events: Vec::new(),
+                transient: None,
                 beside: Vec::new(),
                 deletes: false,
                 deleted_beside: Vec::new(),
@@ -71,6 +74,12 @@ impl<'c, A: EventSourced> Effects<'c, A> {
     /// [rejected](super#rejected-messages).
     pub fn persist(&mut self, event: A::Event) {
         self.wanted.events.push(event);
+    }
+
+    /// Applies an event that changes nothing that is stored. Not part of the public API.
+    #[doc(hidden)]
+    pub fn apply_transient(&mut self, event: Box<A::Event>) {
+        self.wanted.transient = Some(event);
     }
 
     /// Writes an event to another journal, atomically with the actor's own events. Use it for

@@ -113,8 +113,14 @@ impl<A: EventSourced> Persistent<A> {
     ) {
         let deletes = self.deletes(&wanted);
         let Wanted {
-            events, effects, ..
+            events,
+            effects,
+            transient,
+            ..
         } = wanted;
+        if let Some(event) = transient {
+            A::apply_owned(&mut self.state, *event);
+        }
         let is_writing = prepared.is_some();
         let bytes = prepared.as_ref().map_or(0, |prepared| prepared.bytes);
         let count = events.len();

@@ -41,6 +41,8 @@ impl<E: DurableEntity> Identity<E> {
 pub struct Context<E: DurableEntity> {
     identity: Arc<Identity<E>>,
     pub(super) events: Vec<E::Event>,
+    /// A state that can differ from the stored one only in its `#[serde(skip)]` fields.
+    pub(super) transient: Option<Box<E::Event>>,
     reply: Option<Result<Vec<u8>, CodecError>>,
     pub(super) effects: Vec<Effect>,
     pub(super) deletes: bool,
@@ -54,6 +56,7 @@ impl<E: DurableEntity> Context<E> {
         Self {
             identity,
             events: Vec::new(),
+            transient: None,
             reply: None,
             effects: Vec::new(),
             deletes: false,
@@ -125,7 +128,9 @@ impl<E: DurableEntity> Context<E> {
     pub fn persist_changed(&mut self, before: &E::Event, after: E::Event, is_err: bool) {
         match self.events.last() {
             _ if self.rolls_back => {}
-            None if is_err && is_stored_alike(before, &after) => {}
+            None if is_err && is_stored_alike(before, &after) => {
+                self.transient = E::Event::HAS_SKIPPED_FIELDS.then(|| Box::new(after));
+            }
             None => self.persist(after),
             Some(explicit)
                 if is_stored_alike(before, &after) || is_stored_alike(explicit, &after) => {}

@@ -156,6 +156,9 @@ impl<E: DurableEntity> Hosted<E> {
                 return refuse(refusal, effects);
             }
         }
+        if let Some(state) = cx.transient {
+            effects.apply_transient(state);
+        }
         for event in cx.events {
             effects.persist(event);
         }

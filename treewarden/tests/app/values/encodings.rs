@@ -194,6 +194,11 @@ impl Room {
         self.online += 1;
         self.online
     }
+
+    pub fn knock(&mut self) -> Result<(), u64> {
+        self.online += 1;
+        Err(self.online)
+    }
 }
 
 #[tokio::test]
@@ -202,6 +207,10 @@ async fn skipped_field_of_a_state_lasts_while_the_entity_is_active() {
     let (_service, rooms) = start::<Room>(&dir).await;
     rooms.of(1).join().await.unwrap();
     assert_eq!(rooms.of(1).join().await, Ok(2));
+    for count in 1..=2 {
+        assert_eq!(rooms.of(2).knock().await, Ok(Err(count)));
+    }
+    assert_eq!(rooms.keys(None, 10).await.unwrap().keys.len(), 1);
 }
 
 #[test]
@@ -210,4 +219,46 @@ fn unordered_collections_and_nan_are_accepted() {
     let json = serde_json::json!({ "a": [null, 1.0, -1, u64::MAX] });
     let value = (sets, BinaryHeap::from_iter(0..30), -f32::NAN, Some(json));
     cbor::encode_checked(&value, &mut Vec::new()).unwrap();
+}
+
+#[test]
+fn value_whose_encoding_varies_is_accepted() {
+    #[derive(Clone, Serialize, Deserialize)]
+    #[serde(from = "String", into = "String")]
+    struct Letters(HashSet<char>);
+
+    impl From<String> for Letters {
+        fn from(text: String) -> Self {
+            Self(text.chars().collect())
+        }
+    }
+
+    impl From<Letters> for String {
+        fn from(letters: Letters) -> Self {
+            letters.0.into_iter().collect()
+        }
+    }
+
+    for last in 'b'..='z' {
+        cbor::encode_checked(&Letters(('a'..=last).collect()), &mut Vec::new()).unwrap();
+    }
+}
+
+#[test]
+fn former_version_with_tuple_keys_is_converted() {
+    type Cells = HashMap<(u8, u8), u8>;
+
+    #[derive(Serialize, Deserialize, Stored)]
+    #[stored(name = "board", version = 2, from(1 = Cells))]
+    struct Board(usize);
+
+    impl From<Cells> for Board {
+        fn from(cells: Cells) -> Self {
+            Self(cells.len())
+        }
+    }
+
+    let mut bytes = Vec::new();
+    cbor::encode(&Cells::from([((1, 2), 3)]), &mut bytes).unwrap();
+    assert_eq!(Board::decode("board", 1, &bytes).unwrap().0, 1);
 }

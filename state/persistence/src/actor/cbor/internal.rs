@@ -25,9 +25,20 @@ where
 {
     match decode::<T>(bytes) {
         Ok(decoded) if digest(&decoded)? == digest(value)? => Ok(decoded),
+        Ok(decoded) if varies(&decoded, bytes) => Ok(decoded),
         Ok(decoded) => Err(changed(&Trace::of(value), &Trace::of(&decoded))),
         Err(cause) => Err(undecodable(&cause.to_string(), &Trace::of(value))),
     }
+}
+
+/// Returns whether equal values of a type serialize differently, so that they cannot be compared.
+/// Examples are a field that is encrypted with a random nonce, and a `HashSet` that is joined into
+/// a string. With two items, each attempt finds the latter with a probability of about a half.
+#[cold]
+fn varies<T: Serialize + DeserializeOwned>(decoded: &T, bytes: &[u8]) -> bool {
+    const ATTEMPTS: usize = 48;
+    let first = digest(decoded);
+    (0..ATTEMPTS).any(|_| decode::<T>(bytes).is_ok_and(|again| digest(&again) != first))
 }
 
 fn changed(before: &Trace, after: &Trace) -> CodecError {
@@ -70,7 +81,8 @@ pub fn round_trip<T: Serialize + DeserializeOwned>(
 }
 
 /// Like [`decode_checked`](super::decode_checked), for a former type, which cannot be encoded. It
-/// does not see the fields inside `flatten`, `tag` or `untagged`.
+/// does not see the fields inside `flatten`, `tag` or `untagged`, or those of a value that has a
+/// map with other keys than text and numbers.
 ///
 /// # Errors
 ///
@@ -80,7 +92,10 @@ pub fn decode_former<T: DeserializeOwned>(
     name: &'static str,
     drops: &[&str],
 ) -> Result<T, CodecError> {
-    let WithIgnored(value, ignored) = decode(bytes)?;
+    // `serde_ignored` fails on map keys that it cannot print, such as UUIDs and tuples.
+    let Ok(WithIgnored(value, ignored)) = decode::<WithIgnored<T>>(bytes) else {
+        return decode(bytes);
+    };
     report_ignored(&ignored, name, drops);
     Ok(value)
 }

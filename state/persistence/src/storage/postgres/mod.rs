@@ -199,7 +199,7 @@ impl Postgres {
             }
             let server = Server::shared(&self.url, self.limits)?;
             let member = self.service.clone().map(Member::new);
-let link = Link::new(server, schema, store.into(), self.retry_timeout, member);
+            let link = Link::new(server, schema, store.into(), self.retry_timeout, member);
             Ok(Arc::new(link))
         })
     }

@@ -37,6 +37,9 @@ const TEXT: u8 = b't';
 const BYTES: u8 = b'b';
 const TAGGED: u8 = b'g';
 
+/// The CBOR tag of an integer that is written as bytes.
+const BIG_INTEGER: u64 = 2;
+
 /// Returns the outline of a command, or nothing if it has none.
 pub(super) fn outline(command: &[u8], names: &[&str], key: &str) -> Bytes {
     let Ok(mut value) = cbor::decode(command) else {
@@ -88,11 +91,14 @@ pub(super) fn is_repeated(
     walk(&mut outline, &mut |item| {
         data.extend(item.as_bytes().map(|hash| (hash.clone(), None)));
     });
-    walk(&mut value, &mut |item| {
-        if let Some(slot) = hash(item, &first.key).and_then(|hash| data.get_mut(&hash)) {
-            *slot = Some(std::mem::replace(item, Value::Null));
-        }
-    });
+    // The retry of an older caller lacks the defaults that this release adds.
+    for source in [&mut cbor::decode::<Value>(&current)?, &mut value] {
+        walk(source, &mut |item| {
+            if let Some(slot) = hash(item, &first.key).and_then(|hash| data.get_mut(&hash)) {
+                *slot = Some(std::mem::replace(item, Value::Null));
+            }
+        });
+    }
     if lacks_key(&outline, &names, &|hash| {
         matches!(data.get(hash), Some(None))
     }) {
@@ -106,7 +112,9 @@ pub(super) fn is_repeated(
             if let Value::Bytes(hash) = item {
                 *item = match (data.get(hash), hash.first()) {
                     (Some(Some(data)), _) => data.clone(),
-                    _ if !keeps_type => return,
+                    // An ignored field accepts a `u128`. An untagged enum fails on it, where any
+                    // other wrong type could make it fall back to another variant.
+                    _ if !keeps_type => Value::Tag(BIG_INTEGER, Box::new(hash.clone().into())),
                     (_, Some(&TEXT)) => Value::Text("1".into()),
                     (_, Some(&FLOAT)) => Value::Float(1.0),
                     (_, Some(&BYTES)) => Value::Bytes(vec![1; 16]),

@@ -16,6 +16,19 @@ enum Command {
     Patch {
         patch: Patch,
     },
+    Gift(Gift),
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(untagged)]
+enum Gift {
+    Wrapped { cents: u64, note: Color },
+    Plain { cents: u64 },
+}
+
+#[derive(Serialize, Deserialize)]
+enum Color {
+    Red,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -106,6 +119,13 @@ fn retry_matches_after_each_compatible_change() {
 }
 
 #[test]
+fn retry_from_an_older_caller_matches_the_added_default() {
+    let first = record(&order(json!({ "cents": 30, "currency": "EUR" })));
+    let retry = bytes(&order(json!({ "cents": 30 })));
+    assert!(is_repeated(&first, &retry, recode).unwrap());
+}
+
+#[test]
 fn different_commands_never_match() {
     let commands = [
         order(json!({ "cents": 1 })),
@@ -118,6 +138,8 @@ fn different_commands_never_match() {
         order(json!({ "cents": 30, "image": [7] })),
         json!({ "order": { "lines": [{ "cents": 30 }, { "cents": 40 }] } }),
         json!({ "order": { "lines": [{ "cents": 40 }, { "cents": 30 }] } }),
+        json!({ "gift": { "cents": 30 } }),
+        json!({ "gift": { "cents": 30, "note": "Red" } }),
         json!({ "patch": { "patch": {} } }),
         json!({ "patch": { "patch": { "phone": "123" } } }),
     ];
