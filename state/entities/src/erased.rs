@@ -150,7 +150,8 @@ impl<M: Send + 'static> Actor for AnyPersistent<M> {
 
     async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
         self.0.report_to(cx.failure_handle());
-        self.0.start(cx).await
+        let started = self.0.start(cx).await;
+        started.map_err(|failure| start_failure(self.0.store(), failure))
     }
 
     async fn handle(&mut self, msg: M, cx: &mut Context<Self>) -> Result<(), Failure> {

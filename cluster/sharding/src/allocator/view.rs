@@ -77,7 +77,7 @@ impl Member {
             .is_some_and(|refused| refused.contains(&range))
     }
 
-    pub(super) fn takes_ranges(&self) -> bool {
+    pub(crate) fn takes_ranges(&self) -> bool {
         self.availability == Availability::Active && self.health_percent > 0
     }
 }

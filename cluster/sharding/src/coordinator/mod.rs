@@ -326,8 +326,10 @@ impl Term<'_> {
         let members = self.roster.members.values();
         let members = members.filter(|member| !self.over.contains(&member.owner));
         let mut members: Vec<Member> = members.cloned().collect();
-        for member in &mut members {
-            if disks.evacuates(member.owner.node.name.as_str()) {
+        let is_faulty = |member: &Member| disks.evacuates(member.owner.node.name.as_str());
+        // A node with a faulty disk is still better than no owner.
+        if members.iter().any(|it| it.takes_ranges() && !is_faulty(it)) {
+            for member in members.iter_mut().filter(|it| is_faulty(it)) {
                 member.availability = Availability::Draining;
             }
         }

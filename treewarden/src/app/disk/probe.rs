@@ -56,6 +56,9 @@ struct Probe {
     disk: Arc<Disk>,
     reserve: Reserve,
     is_released: bool,
+    /// The size of the work part before its release. The disk may never have had room for more, so
+    /// writes resume once this much fits again.
+    last_work: u64,
     /// The size of the data, and the free space when it was measured.
     data: Option<(u64, u64)>,
     /// The last sizes that were requested for the reserve, and those that resulted.
@@ -69,6 +72,7 @@ impl Probe {
             disk,
             reserve,
             is_released: false,
+            last_work: u64::MAX,
             data: None,
             resized: None,
         };
@@ -121,10 +125,12 @@ impl Probe {
 
     /// Resizes or releases the reserve. If the disk is full, it returns the free space needed.
     fn adjust(&mut self, space: Space) -> io::Result<Option<u64>> {
-        let (limits, held) = (
-            Limits::of(space.total, self.disk.reserve_max),
-            self.reserve.held(),
-        );
+        let mut limits = Limits::of(space.total, self.disk.reserve_max);
+        let held = self.reserve.held();
+        match self.is_released {
+            true => limits.work_max = limits.work_max.min(self.last_work),
+            false => self.last_work = held.work,
+        }
         self.data
             .take_if(|(_, free)| free.abs_diff(space.free) >= limits.floor);
         let measure = || {
@@ -156,7 +162,7 @@ impl Probe {
     }
 }
 
-fn lacks_space(error: &io::Error) -> bool {
+pub(super) fn lacks_space(error: &io::Error) -> bool {
     matches!(
         error.kind(),
         ErrorKind::StorageFull | ErrorKind::QuotaExceeded

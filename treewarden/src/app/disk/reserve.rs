@@ -80,7 +80,7 @@ fn resize(path: &Path, bytes: u64) -> io::Result<()> {
     }
     let file = private_file().open(path)?;
     match file.allocate(bytes) {
-        Err(error) if error.kind() != io::ErrorKind::Unsupported => Err(error),
+        Err(error) if super::probe::lacks_space(&error) => Err(error),
         // On a file system that cannot allocate space, the metric shows an empty reserve.
         _ => file.set_len(bytes),
     }
