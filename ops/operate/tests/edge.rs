@@ -206,6 +206,28 @@ async fn a_server_in_a_tree_is_ready_again_after_a_restart() {
 }
 
 #[tokio::test]
+async fn route_can_read_the_address_of_its_client() {
+    use axum::extract::ConnectInfo;
+    let peer = async |ConnectInfo(peer): ConnectInfo<std::net::SocketAddr>| format!("{peer} done");
+    let edge = Edge::new();
+    let http = edge.child("http", "127.0.0.1:0", move |_| async move {
+        Ok(Router::new().route("/", get(peer)))
+    });
+    let system = System::new("test");
+    let _tree = Supervisor::one_for_one("shop")
+        .child(http)
+        .start(&system)
+        .await
+        .unwrap();
+    let mut stream = TcpStream::connect(edge.address().unwrap()).await.unwrap();
+    let answer = ask(&mut stream).await;
+    assert!(
+        answer.contains(&stream.local_addr().unwrap().to_string()),
+        "{answer}"
+    );
+}
+
+#[tokio::test]
 async fn an_address_that_is_taken_is_named_when_the_tree_starts() {
     let taken = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = taken.local_addr().unwrap();

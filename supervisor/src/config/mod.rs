@@ -79,6 +79,7 @@
 //! SHOP__TREE__SHOP__PAYMENTS__WORKERS: it is 0; it has to be from 1 to 4096
 //! ```
 
+mod declared;
 mod document;
 mod fields;
 mod place;

@@ -80,7 +80,11 @@ fn attempt<T: DeserializeOwned>(field: &Field, flipped: &[Place]) -> Attempt<T> 
     }
 }
 
-fn unknown(document: &Document, names: &[String], own: &impl Serialize) -> ConfigError {
+fn unknown<T: DeserializeOwned + Serialize>(
+    document: &Document,
+    names: &[String],
+    own: &T,
+) -> ConfigError {
     let (name, sections) = names
         .split_last()
         .map_or(("", names), |(name, sections)| (&**name, sections));
@@ -92,7 +96,10 @@ fn unknown(document: &Document, names: &[String], own: &impl Serialize) -> Confi
     // What the tree has is said beside the program's own.
     let tree = sections.is_empty().then_some("tree");
     let known = section.into_iter().flat_map(|section| section.keys());
-    let wrong = no_such("field", name, known.map(|name| &**name).chain(tree));
+    // A field that is `None` or secret is not serialized.
+    let declared = super::declared::fields::<T>(sections).iter().copied();
+    let known = known.map(|name| &**name).chain(declared).chain(tree);
+    let wrong = no_such("field", name, known);
     let place = document.origin(&document.nearest(names).place);
     ConfigError::new(place, names.join("."), wrong)
 }

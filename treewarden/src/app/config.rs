@@ -16,15 +16,6 @@ use super::error::AppError;
 const PREFIX: &str = "TREEWARDEN";
 /// The variable that names a configuration file.
 const FILE_VARIABLE: &str = "TREEWARDEN_CONFIG";
-/// The settings that select the data. Ignoring a misspelled one would start the app without it.
-const SELECTORS: [&str; 6] = [
-    "DATA_DIR",
-    "DATABASE_URL",
-    "DATABASE_SCHEMA",
-    "NODE_FILE",
-    "RESTORE_FROM",
-    "RESTORE_ID",
-];
 const NAME_BYTES_MAX: usize = 48;
 
 /// The configuration of an [`App`](super::App).
@@ -120,6 +111,14 @@ impl Default for Settings {
     }
 }
 
+impl Settings {
+    fn variable_names() -> Vec<String> {
+        let defaults = serde_json::json!(Self::default());
+        let fields = defaults.as_object().expect("the settings are a struct");
+        fields.keys().map(|name| name.to_uppercase()).collect()
+    }
+}
+
 impl AppConfig {
     /// Creates the default configuration: one process with the directory `data/NAME`.
     ///
@@ -159,7 +158,8 @@ impl AppConfig {
             .map(|(name, value)| (name.into(), value.into()))
             .collect();
         let value_of = |name: &str| variables.iter().find(|(other, _)| other == name);
-        for selector in SELECTORS {
+        // Ignoring such a variable could start the app without its data or its backups.
+        for selector in Settings::variable_names() {
             let (wrong, right) = (
                 format!("{PREFIX}_{selector}"),
                 format!("{PREFIX}__{selector}"),
@@ -350,6 +350,10 @@ impl AppConfig {
             ("backup_dir", &settings.backup_dir),
             ("restore_from", &settings.restore_from),
         ];
+        super::typed_paths::check("data_dir", &self.dir(), false)?;
+        if let Some(dir) = &settings.backup_dir {
+            super::typed_paths::check("backup_dir", dir, true)?;
+        }
         for (setting, dir) in archives {
             if let Some(Err(error)) = dir.as_ref().map(|dir| Archive::at(dir).check()) {
                 return Err(AppError::Invalid(format!(

@@ -29,6 +29,7 @@ mod ranges;
 mod read_models;
 mod run;
 mod shared;
+mod typed_paths;
 
 /// The PostgreSQL client whose transactions a [`PostgresReadModel`] gets.
 pub use tokio_postgres;

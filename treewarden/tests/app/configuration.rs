@@ -53,6 +53,10 @@ async fn incomplete_or_misspelled_settings_are_refused() {
         ("TREEWARDEN__DATABASE_URL", "", "database_url is empty"),
         ("TREEWARDEN_NODE_FILE", "node.toml", "two underscores"),
         ("TREEWARDEN__NODEFILE", "node.toml", "TREEWARDEN__NODEFILE"),
+        ("TREEWARDEN_BACKUP_DIR", "backups", "two underscores"),
+        ("TREEWARDEN__DATABSE_URL", "postgres://", "database_url"),
+        ("TREEWARDEN__DATABASE_URL", "jdbc:x", "invalid database_url"),
+        ("TREEWARDEN__BACKUP_DIR", "~/backups", "full path"),
         ("TREEWARDEN__REPLICAS", "3", "node_file is not"),
         ("TREEWARDEN__DATABASE_SCHEMA", "a", "database_url is not"),
         ("TREEWARDEN__NOTICE", "soon", "TREEWARDEN__NOTICE"),
@@ -62,6 +66,26 @@ async fn incomplete_or_misspelled_settings_are_refused() {
         assert!(error.contains(expected), "{variable}={value}: {error}");
     }
     assert!(!dir.path().join("data").exists());
+}
+
+#[tokio::test]
+async fn data_dir_with_shell_syntax_is_refused_unless_it_is_in_use() {
+    let (dir, system) = (temp_dir(), System::new("test"));
+    let open = async |path: &Path| App::open(&system, AppConfig::new("shop").data_dir(path)).await;
+    for typed in [
+        "\"/data\"",
+        "~/data",
+        "$HOME/data",
+        "data ",
+        "data\r",
+        "s3://bucket/shop",
+    ] {
+        let error = open(typed.as_ref()).await.unwrap_err().to_string();
+        assert!(error.contains("data_dir is invalid"), "{typed}: {error}");
+    }
+    use_once(dir.path(), &[]).await;
+    fs::rename(dir.path().join("data"), dir.path().join("data ")).unwrap();
+    open(&dir.path().join("data ")).await.unwrap();
 }
 
 #[tokio::test]

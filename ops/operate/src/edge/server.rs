@@ -3,9 +3,9 @@
 //! Each incarnation binds the address in its own task, because a listener that outlived it would
 //! accept connections that get no response. Each also has its own edge, whose shutdown is final.
 
-use std::{fmt, io, sync::Arc, time::Duration};
+use std::{fmt, io, net::SocketAddr, sync::Arc, time::Duration};
 
-use axum::Router;
+use axum::{Router, serve::ListenerExt};
 use tokio::net::ToSocketAddrs;
 use treewarden_runtime::Failure;
 use treewarden_supervisor::{Child, Shutdown, Siblings, TaskContext};
@@ -22,7 +22,7 @@ impl Edge {
     /// earlier. Add the child last, so that it [shuts down](Self::leave) first, while its
     /// dependencies still run. Its [`shutdown`](Child::shutdown) timeout allows for that. During a
     /// restart, `/readyz` returns 503. If the child is killed, its port and its connections close
-    /// immediately.
+    /// immediately. Routes can extract the client's address as `ConnectInfo<SocketAddr>`.
     ///
     /// ```no_run
     /// # async fn run(system: treewarden_runtime::System) -> Result<(), treewarden_runtime::Failure> {
@@ -164,7 +164,10 @@ async fn serve<A: ToSocketAddrs + fmt::Display>(
         tracing::info!(path = %cx.path(), %address, "serves HTTP");
     }
     cx.ready();
-    let server = axum::serve(port, routes.layer(edge.layer())).with_graceful_shutdown(edge.left());
+    // axum provides `ConnectInfo` for a custom listener only through `tap_io`.
+    let routes = routes.layer(edge.layer());
+    let service = routes.into_make_service_with_connect_info::<SocketAddr>();
+    let server = axum::serve(port.tap_io(|_| {}), service).with_graceful_shutdown(edge.left());
     let leaving = async {
         cx.cancelled().await;
         whole.tell_of_leaving();

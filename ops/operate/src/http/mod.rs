@@ -24,7 +24,7 @@ use axum::{
     middleware::{from_fn_with_state, map_request},
 };
 use tokio::{runtime::Runtime, sync::watch};
-use treewarden_runtime::System;
+use treewarden_runtime::{Failure, System};
 use treewarden_supervisor::{Child, Shutdown};
 
 pub use self::listen::Listen;
@@ -68,11 +68,16 @@ pub fn child(listen: impl Into<Listen>) -> Child {
     let child = Child::task("operate", move |cx| {
         let listen = listen.clone();
         async move {
-            let server = StopOnDrop(serve(cx.system(), listen)?);
+            let server = serve(cx.system(), listen).map_err(|error| match error.kind() {
+                // A restart cannot fix an invalid configuration.
+                io::ErrorKind::InvalidInput => Failure::permanent(error),
+                _ => error.into(),
+            });
+            let server = StopOnDrop(server?);
             cx.ready();
             cx.cancelled().await;
             server.0.stop().await;
-            io::Result::Ok(())
+            Ok::<_, Failure>(())
         }
     });
     child.shutdown(Shutdown::Timeout(2 * DRAIN_TIMEOUT))

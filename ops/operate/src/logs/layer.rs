@@ -83,6 +83,9 @@ impl LogsBuilder {
 
     /// Sets the level filter, such as `info,treewarden_remote=debug`. The default is `info`.
     ///
+    /// Level names of other logging systems, such as `warning`, are accepted. A module without a
+    /// level logs everything, and the other modules then default to `warn`.
+    ///
     /// The target `openraft` is off unless `levels` names it. That library logs every step of the
     /// Raft protocol, and Treewarden logs the events that operators need.
     ///
@@ -90,7 +93,7 @@ impl LogsBuilder {
     ///
     /// Returns [`LogsError::Levels`] if the filter is invalid.
     pub fn levels(mut self, levels: &str) -> Result<Self, LogsError> {
-        self.levels = levels.parse().map_err(|error| LogsError::Levels {
+        self.levels = super::filter::parse(levels).map_err(|error| LogsError::Levels {
             given: levels.to_owned(),
             why: format!("{error}"),
         })?;

@@ -30,6 +30,7 @@
 //! The level of a module or a subtree of actors can be [changed](Logs::change) temporarily at run
 //! time. Operators can do that too, once the logger is [registered](Logs::register).
 
+mod filter;
 mod install;
 mod layer;
 mod levels;

@@ -29,7 +29,11 @@ impl Database {
         let schema = config.schema();
         let first = cluster.map(|_| store_name(0)).unwrap_or_default();
         let first = Postgres::at(&*url).schema(&schema).store(first);
-        let service = PostgresService::new(&first, &config.name, cluster)?;
+        let service = PostgresService::new(&first, &config.name, cluster);
+        // This only parses the settings, so another start would fail in the same way.
+        let service = service.map_err(|error| {
+            AppError::Invalid(format!("invalid database_url or database_schema: {error}"))
+        })?;
         Ok(Some(Self {
             url,
             schema,
