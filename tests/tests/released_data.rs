@@ -1,7 +1,7 @@
 //! Data that a release wrote opens with the current code, with all of its content.
 
 use treewarden_test_support::postgres as server;
-use treewarden_test_support::{TempDir, temp_dir, write_file};
+use treewarden_test_support::{TempDir, temp_dir};
 
 use std::fs::File;
 use std::path::Path;
@@ -10,14 +10,26 @@ use flate2::read::GzDecoder;
 use treewarden::persistence::backup::{Backup, Moment};
 use treewarden::persistence::storage::{Files, Postgres, Storage};
 use treewarden::persistence::{Expected, NewEvent, Store};
-use treewarden_tests::samples::{cluster, regions, store};
+use treewarden_tests::blackbox::Deployment;
+use treewarden_tests::samples::{app, cluster, dump, regions, store};
 
 /// The releases that have a `data` directory.
-const RELEASES: [&str; 1] = ["8f7e94e"];
+const RELEASES: [&str; 2] = ["8f7e94e", "7e3d4b6"];
+
+const APP_NODE: &str = env!("CARGO_BIN_EXE_app_node");
 
 /// Unpacks the samples with these names into one directory for each release.
 fn unpack(samples: &[&str]) -> Vec<TempDir> {
-    let unpack_release = |release: &str| {
+    unpack_of(&RELEASES, samples)
+}
+
+/// Unpacks the sample of an app for each release but the first, which had no `App`.
+fn unpack_app(deployment: Deployment) -> Vec<TempDir> {
+    unpack_of(&RELEASES[1..], &[&deployment.to_string()])
+}
+
+fn unpack_of(releases: &[&str], samples: &[&str]) -> Vec<TempDir> {
+    let unpack_release = |release: &&str| {
         let data = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("released/{release}/data"));
         let dir = temp_dir();
         for sample in samples {
@@ -27,7 +39,7 @@ fn unpack(samples: &[&str]) -> Vec<TempDir> {
         }
         dir
     };
-    RELEASES.map(unpack_release).into()
+    releases.iter().map(unpack_release).collect()
 }
 
 fn files(dir: &TempDir, name: &str) -> Files {
@@ -94,23 +106,15 @@ async fn verify_postgresql_dump(migrates: bool) {
         let Some(server) = server::Server::start() else {
             return;
         };
-        // Older versions of psql do not know the commands `\restrict` and `\unrestrict`.
-        let dump = std::fs::read_to_string(dir.path().join("postgres/dump.sql")).unwrap();
-        let dump = dump
-            .replace("\n\\restrict ", "\n-- ")
-            .replace("\n\\unrestrict ", "\n-- ");
-        let dump = write_file(dir.path(), "portable.sql", dump.as_bytes());
-        let mut psql = server.program("psql");
-        psql.args(["-X", "-q", "-v", "ON_ERROR_STOP=1", "--file"]);
-        let loaded = psql.arg(dump).output().unwrap();
-        assert!(loaded.status.success(), "{loaded:?}");
+        dump::load(&server, &dir.path().join("postgres")).unwrap();
+        let format = || server.sql("SELECT format FROM sample.store");
+        let released = format();
         let storage = Postgres::at(server.url()).schema("sample");
         if migrates {
-            assert!(storage.migrate_blocking().unwrap());
+            assert_eq!(storage.migrate_blocking().unwrap(), released == "1");
         }
         verify(storage.file_length(64 << 10)).await;
-        let format = server.sql("SELECT format FROM sample.store");
-        assert_eq!(format, if migrates { "2" } else { "1" });
+        assert_eq!(format(), if migrates { "2" } else { &released });
     }
 }
 
@@ -126,5 +130,44 @@ fn released_voters_volumes_and_ranges_open() {
     for dir in unpack(&["cluster"]) {
         let node = env!("CARGO_BIN_EXE_durable_node");
         cluster::verify(&dir.path().join("cluster"), node).unwrap();
+    }
+}
+
+fn verify_app(deployment: Deployment) {
+    if deployment.has_database() && server::programs().is_none() {
+        return treewarden_test_support::skip("PostgreSQL");
+    }
+    for dir in unpack_app(deployment) {
+        let sample = dir.path().join(deployment.to_string());
+        app::verify(&sample, deployment, APP_NODE).unwrap();
+    }
+}
+
+#[test]
+fn released_app_continues_in_a_directory() {
+    verify_app(Deployment::Directory);
+}
+
+#[test]
+fn released_app_continues_on_postgresql() {
+    verify_app(Deployment::Postgres);
+}
+
+#[test]
+fn released_app_continues_on_a_cluster() {
+    verify_app(Deployment::Cluster);
+}
+
+#[test]
+fn released_app_continues_on_a_cluster_with_postgresql() {
+    verify_app(Deployment::ClusterOnPostgres);
+}
+
+#[test]
+fn released_service_backups_restore() {
+    for deployment in Deployment::APPS {
+        for dir in unpack_app(deployment) {
+            app::verify_backup(&dir.path().join(deployment.to_string()), APP_NODE).unwrap();
+        }
     }
 }
