@@ -224,7 +224,7 @@ fn what_is_wrong_is_named_with_its_place_and_what_would_be_right() {
         ),
         (
             "colour = 1",
-            "line 1: colour: there is no such field; there are: bank, listen, tags, tree",
+            "line 1: colour: there is no such field; there are: bank, listen, secret, tags, tree",
         ),
         (
             "[bank]\ntries = 1000",
