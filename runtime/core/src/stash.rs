@@ -179,12 +179,31 @@ struct Stashed<M> {
     waiting: VecDeque<Envelope<M>>,
     /// To be handled before the mailbox.
     replay: VecDeque<Envelope<M>>,
+    round: Round,
+}
+
+/// The minimum number of consecutive task results before the mailbox gets a turn.
+const ROUND_MIN: usize = 16;
+
+/// A run of task results, after which the mailbox gets one turn.
+///
+/// A round includes all results that were queued at its start. Results therefore cannot accumulate,
+/// even if each message starts several tasks.
+#[derive(Default)]
+struct Round {
+    remaining: usize,
+    /// The number of handled messages at the next check, unless the mailbox has had a turn by then.
+    expected: u64,
+}
+
+fn is_task_result<M>(envelope: &Envelope<M>) -> bool {
+    let context = envelope.header.get();
+    context.is_some_and(|context| context.reservation.is_some())
 }
 
 /// Whichever incarnation comes may handle it.
 fn give_to_the_next<M>(envelope: &mut Envelope<M>) {
-    let context = envelope.header.get();
-    if context.is_some_and(|context| context.reservation.is_some()) {
+    if is_task_result(envelope) {
         let context = envelope.header.take();
         let context = context.and_then(MessageContext::without_reservation);
         envelope.header = MessageHeader::context(context);
@@ -199,6 +218,7 @@ impl<M: Send + 'static> Cell<M> {
                 config: Stash::default(),
                 waiting: VecDeque::new(),
                 replay: VecDeque::new(),
+                round: Round::default(),
             };
             let stashed: Box<dyn Any + Send> = Box::new(stashed);
             stashed
@@ -231,6 +251,26 @@ impl<M: Send + 'static> Cell<M> {
             self.core.give_order(order::REPLAY);
         }
         next
+    }
+
+    /// Returns whether the next message comes from the mailbox, although task results are waiting.
+    #[cold]
+    pub(crate) fn is_turn_of_mailbox(&self) -> bool {
+        let handled = self.core.handled();
+        let is_due = self.with_stash(|Stashed { replay, round, .. }| {
+            if round.expected != handled || handled == 0 {
+                round.remaining = replay.len().max(ROUND_MIN);
+            }
+            if round.remaining == 0 {
+                round.remaining = replay.len().max(ROUND_MIN);
+                // An unstashed message is older than all messages in the mailbox.
+                return replay.iter().all(is_task_result);
+            }
+            round.remaining -= 1;
+            round.expected = handled + 1;
+            false
+        });
+        is_due && !self.queue.is_empty()
     }
 
     /// The incarnation has ended: what becomes of the stash.
@@ -268,8 +308,7 @@ impl<M: Send + 'static> Cell<M> {
         });
         self.core.take_orders(order::REPLAY);
         for envelope in discarded {
-            let context = envelope.header.get();
-            let is_result = context.is_some_and(|context| context.reservation.is_some());
+            let is_result = is_task_result(&envelope);
             self.discard(
                 envelope,
                 match is_result {

@@ -21,12 +21,13 @@ use crate::context::Context;
 use crate::dead_letter::DeadLetterReason;
 use crate::envelope::{Envelope, MessageContext, ReservationGuard};
 use crate::owned_task::OwnedTask;
+use crate::panics;
 use crate::reference::ActorRef;
 use crate::tell::TellError;
 
 impl<A: Actor> Context<A> {
     /// Forwards the items of a stream to this actor. `message` makes a message of each item, and of
-    /// `None` at the end of the stream; it must not block.
+    /// `None` at the end of the stream; it must not block. If it panics, this actor fails.
     ///
     /// A full mailbox applies backpressure to the stream if its overflow policy lets senders wait.
     /// Under another policy, an item that does not fit becomes a dead letter, as does an item for
@@ -138,7 +139,17 @@ async fn flow<M, S>(
         let is_end = item.is_none();
         let mut context = MessageContext::new();
         context.reservation = Some(ReservationGuard(attached.clone()));
-        let told = to.tell_with(message(item), context).await;
+        let message = match catch_unwind(AssertUnwindSafe(|| message(item))) {
+            Ok(message) => message,
+            Err(payload) => {
+                let (place, panic) = (
+                    "the mapping function of a stream",
+                    panics::describe(payload),
+                );
+                return to.cell.fail_by_panic(attached.incarnation(), place, &panic);
+            }
+        };
+        let told = to.tell_with(message, context).await;
         // There is nobody to hand it back to.
         let (unsent, reason) = match told {
             Ok(()) if is_end => return,

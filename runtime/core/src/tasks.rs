@@ -41,7 +41,8 @@ const TASKS_MAX: usize = 64;
 
 impl<A: Actor> Context<A> {
     /// Runs `work` in a task while the actor handles other messages. `message` converts its output
-    /// into a message, which is handled before those in the mailbox.
+    /// into a message, which is handled before those in the mailbox. If results keep arriving, the
+    /// mailbox gets a turn after every 16 of them, or after all that were waiting if there were more.
     ///
     /// If `work` panics, this actor fails. It is dropped when the incarnation ends, unless the exit
     /// is orderly: then it is waited for, within the child's `shutdown` time.
@@ -171,11 +172,9 @@ impl<A: Actor> Context<A> {
             match result.unwrap_or_else(|payload| Err(panics::describe(payload))) {
                 Ok(None) => {}
                 Ok(Some(message)) => running.cell.give_result(message, context, task),
-                Err(panic) => {
-                    let failure = Failure::msg(format!("a task of this actor panicked: {panic}"));
-                    running.cell.core.order_failure(task.incarnation(), failure);
-                    running.cell.queue.signal().wake();
-                }
+                Err(panic) => running
+                    .cell
+                    .fail_by_panic(task.incarnation(), "a task", &panic),
             }
         });
     }
@@ -253,6 +252,13 @@ impl<M: Send + 'static> Drop for Running<M> {
 }
 
 impl<M: Send + 'static> Cell<M> {
+    /// Fails an incarnation because its code has panicked outside of a handler.
+    pub(crate) fn fail_by_panic(&self, incarnation: u64, place: &str, panic: &Panic) {
+        let failure = Failure::msg(format!("{place} of this actor panicked: {panic}"));
+        self.core.order_failure(incarnation, failure);
+        self.queue.signal().wake();
+    }
+
     /// Has the result of a task handled next.
     fn give_result(&self, message: M, context: Option<Arc<MessageContext>>, task: Arc<OwnedTask>) {
         // The deadline was for the work. Whoever counts what is under way has to hear of its end.

@@ -185,6 +185,17 @@ async fn a_stream_that_panics_has_ended() {
     assert_eq!(taken(&log), "1 2 end");
 }
 
+#[tokio::test(start_paused = true)]
+async fn panic_in_the_mapping_function_fails_the_actor() {
+    let pool = System::new("test").spawn(Pool::new(&Log::default()));
+    let attach: Attach = Box::new(|cx| cx.attach(stream::iter([1]), |_| panic!("bad item")));
+    pool.tell(Msg::Attach(attach)).await.unwrap();
+    settle().await;
+    assert_eq!(pool.state(), AddressState::Gone);
+    let reason = pool.closed().await.to_string();
+    assert!(reason.contains("bad item"), "{reason}");
+}
+
 struct Lives(mpsc::UnboundedSender<Life>);
 
 impl Observer for Lives {

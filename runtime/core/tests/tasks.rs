@@ -38,6 +38,8 @@ enum Msg {
     Inherited(Reply<[Option<MessageContext>; 2]>),
     GiveInherited(Option<MessageContext>, Reply<[Option<MessageContext>; 2]>),
     Fail,
+    /// Starts a task whose result is the next `Poll`, and then works for 5 ms.
+    Poll,
     Ask(Reply<u32>),
     /// Answered after a second.
     AskLater(Reply<u32>),
@@ -107,6 +109,10 @@ impl Actor for Worker {
                     .await;
             }
             Msg::GiveInherited(context, reply) => reply.send([context, cx.message().cloned()]),
+            Msg::Poll => {
+                cx.pipe(async {}, |()| Msg::Poll).await;
+                sleep(Duration::from_millis(5)).await;
+            }
             Msg::Fail => return Err(Failure::msg("on purpose")),
             Msg::Ask(reply) => reply.send(7),
             Msg::AskLater(reply) => {
@@ -333,4 +339,18 @@ async fn a_snapshot_shows_the_tasks_that_run() {
     sleep(2 * SECOND).await;
     let text = worker.system().snapshot().to_string();
     assert!(!text.contains("tasks"), "{text}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn endless_task_results_do_not_starve_the_mailbox() {
+    for pollers in [1, 16, 100] {
+        let (worker, _) = worker(8);
+        for _ in 0..pollers {
+            worker.tell(Msg::Poll).await.unwrap();
+        }
+        sleep(Duration::from_secs(60)).await;
+        let asked = worker.ask(Msg::Ask).timeout(Duration::from_secs(1)).await;
+        assert!(asked.is_ok(), "{pollers} pollers: {asked:?}");
+        worker.stop();
+    }
 }

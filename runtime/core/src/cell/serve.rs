@@ -168,6 +168,7 @@ fn take_next<A: Actor, W: Watch>(
             Next::Handle
         }
         Some(Err(reason)) => serving.pass_over(reason),
+        None if orders & order::REPLAY != 0 => Next::Replay,
         None if orders & order::DRAIN != 0 && is_drained(cell) => Next::End,
         None => Next::Park,
     }
@@ -181,7 +182,7 @@ fn is_drained<M>(cell: &Cell<M>) -> bool {
 
 /// What the orders say; `None`: to go on.
 #[cold]
-fn next_by_order<M>(cell: &Cell<M>, orders: u32) -> Option<Next> {
+fn next_by_order<M: Send + 'static>(cell: &Cell<M>, orders: u32) -> Option<Next> {
     let core = &cell.core;
     if orders & order::FAIL != 0 {
         if core.is_to_fail() {
@@ -191,12 +192,13 @@ fn next_by_order<M>(cell: &Cell<M>, orders: u32) -> Option<Next> {
     }
     if orders & (order::STOP | order::SHUTDOWN) != 0 && orders & order::DRAIN == 0 {
         Some(Next::End)
-    } else if orders & order::REPLAY != 0 {
+    } else if orders & order::REPLAY != 0 && !cell.is_turn_of_mailbox() {
         Some(Next::Replay)
     } else if orders & order::INJECT != 0 {
         // Not by way of the queue: a message that comes just now is not to slip through.
         Some(match cell.queue.is_empty() {
             false => Next::Inject,
+            true if orders & order::REPLAY != 0 => Next::Replay,
             true if orders & order::DRAIN != 0 && is_drained(cell) => Next::End,
             true => Next::Park,
         })
