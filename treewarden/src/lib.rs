@@ -244,6 +244,9 @@
 
 #![forbid(unsafe_code)]
 
+#[cfg(feature = "app")]
+#[doc(inline)]
+pub use treewarden_app as app;
 #[doc(inline)]
 pub use treewarden_base::lease;
 #[cfg(feature = "chaos")]
@@ -305,8 +308,6 @@ pub use treewarden_supervisor::config;
 #[doc(inline)]
 pub use treewarden_volumes as volumes;
 
-#[cfg(feature = "app")]
-pub mod app;
 pub mod protection;
 pub mod steps;
 #[cfg(feature = "testkit")]

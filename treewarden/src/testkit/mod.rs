@@ -4,17 +4,14 @@
 //! feature `app`, it also has `TestCluster`, which runs several nodes of an app in one process.
 //! With `persistence`, it has `StoredSamples`, which checks that old stored values still decode.
 
-#[cfg(feature = "app")]
-mod cluster;
-#[cfg(feature = "app")]
-mod node;
 #[cfg(feature = "persistence")]
 mod samples;
 
 #[doc(inline)]
 pub use treewarden_testkit::*;
 
-#[cfg(feature = "app")]
-pub use self::cluster::{TestCluster, TestClusterBuilder};
 #[cfg(feature = "persistence")]
 pub use self::samples::StoredSamples;
+#[cfg(feature = "app")]
+#[doc(inline)]
+pub use treewarden_app::testkit::*;

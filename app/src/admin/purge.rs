@@ -1,0 +1,70 @@
+//! Removes deleted data from the disks. Each layer keeps copies of what the one above has deleted,
+//! so they are purged from the top: the journals of messaging, the stores, and then the volumes.
+
+use std::sync::Arc;
+
+use futures_util::future::try_join_all;
+use tokio::sync::Semaphore;
+use treewarden_persistence::Store;
+use treewarden_runtime::Failure;
+use treewarden_sharding::internal::{CONCURRENT_PURGES, READER_TIMEOUT, STEP_TIMEOUT};
+
+use super::{Admin, AdminError, unavailable};
+use crate::ranges::{Range, RangeServices};
+
+const PURGE: &str = "admin/purge";
+
+impl Admin {
+    /// Removes the data of all entities that were deleted before this call from the app's disks,
+    /// including those of all replicas. The app keeps serving in the meantime.
+    ///
+    /// It rewrites all live data, so delete many entities and then purge once. Backups, unexpired
+    /// idempotent replies and undelivered messages do not change. On PostgreSQL, `VACUUM FULL` must
+    /// follow. See `docs/operations/deleting.md`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a range or a replica cannot be reached, or if a read model is stalled. Deleted data
+    /// may then remain on a disk.
+    ///
+    /// # Cancel safety
+    ///
+    /// The steps that have started continue, and no live data is lost.
+    pub async fn purge(&self) -> Result<(), AdminError> {
+        let purged = self.purge_layers().await;
+        purged.map_err(|cause| unavailable("purge deleted data", &cause))
+    }
+
+    async fn purge_layers(&self) -> Result<(), Failure> {
+        let permits = Semaphore::new(CONCURRENT_PURGES);
+        let mut stores = Vec::new();
+        for home in self.shared.homes()? {
+            stores.push(self.purge_store(home, &permits));
+        }
+        try_join_all(stores).await?;
+        if let Some(volumes) = &self.volumes {
+            volumes.purge(STEP_TIMEOUT).await?;
+        }
+        Ok(())
+    }
+
+    async fn purge_store(&self, home: Range, permits: &Semaphore) -> Result<(), Failure> {
+        let _permit = permits.acquire().await?;
+        let shared = &self.shared;
+        shared
+            .call_range_within(home, PURGE, &(), STEP_TIMEOUT)
+            .await
+    }
+}
+
+pub(super) fn serve(services: &mut RangeServices, admin: Arc<Admin>) {
+    services.add(PURGE, move |_, store: Store, (): ()| {
+        let admin = admin.clone();
+        async move {
+            let messaging = admin.shared.messaging();
+            messaging.purge(&store, READER_TIMEOUT).await?;
+            store.purge(READER_TIMEOUT).await?;
+            Ok::<(), Failure>(())
+        }
+    });
+}

@@ -1,0 +1,114 @@
+//! Reports stored data that this release does not know: entity types and fields.
+//!
+//! A node cannot write entities of a type that it does not have, so it checks each store once, when
+//! it becomes the owner.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, Weak};
+
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::Store;
+use treewarden_persistence::actor::cbor::internal::unknown_fields;
+use treewarden_runtime::{HealthProblem, MetricFamily};
+
+use crate::App;
+
+const REMEDY: &str = "its data is kept but cannot be reached; restore the type's name, or declare \
+    it with App::retire_entities";
+
+impl App {
+    /// Declares that an entity type was removed on purpose.
+    ///
+    /// Otherwise, stored entities of a type that the app does not have are logged at start-up and
+    /// degrade its health. Their data is kept in both cases. To erase it,
+    /// [delete](crate::Entities::delete) the entities before you remove their type.
+    pub fn retire_entities(&mut self, name: &'static str) {
+        self.registry.retired_types.push(name);
+    }
+}
+
+/// The unclaimed entity types. Each store that has one holds its `Arc`.
+#[derive(Default)]
+struct Unclaimed(Mutex<BTreeMap<String, Weak<()>>>);
+
+impl Unclaimed {
+    fn hold(&self, app: &str, entity_type: String) -> Arc<()> {
+        let mut types = self.0.locked();
+        if let Some(held) = types.get(&entity_type).and_then(Weak::upgrade) {
+            return held;
+        }
+        let held = Arc::new(());
+        types.insert(entity_type.clone(), Arc::downgrade(&held));
+        drop(types);
+        tracing::warn!(
+            target: "treewarden::app",
+            app,
+            entity_type,
+            "found a stored entity type that this release does not have; {REMEDY}"
+        );
+        held
+    }
+
+    fn problems(&self, app: &str) -> Vec<HealthProblem> {
+        let types = self.0.locked();
+        let held = types.iter().filter(|(_, held)| held.strong_count() > 0);
+        held.map(|(name, _)| {
+            let reason = format!("this release does not have the stored entity type {name}");
+            HealthProblem::degraded(format!("app/{app}/entities/{name}"), reason)
+                .with_detail(REMEDY)
+        })
+        .collect()
+    }
+}
+
+pub(super) fn install(app: &mut App) {
+    let unclaimed = Arc::new(Unclaimed::default());
+    let (system, name) = (&app.shared.system, Arc::<str>::from(&*app.shared.name));
+    let (weak, app_name) = (Arc::downgrade(&unclaimed), name.clone());
+    system
+        .health()
+        .add(move || Some(weak.upgrade()?.problems(&app_name)));
+    let (weak, app_name) = (Arc::downgrade(&unclaimed), name.clone());
+    system
+        .metrics()
+        .add(move || weak.upgrade().map(|_| vec![fields_metric(&app_name)]));
+
+    let mut claimed = app.registry.retired_types.clone();
+    claimed.extend(app.registry.entity_types.keys());
+    app.deployment
+        .for_each_store("entity types", move |_, store| {
+            let others = stored_types(&store).filter(|stored| !claimed.contains(&stored.as_str()));
+            let held: Vec<_> = others.map(|other| unclaimed.hold(&name, other)).collect();
+            let unclaimed = unclaimed.clone();
+            async move {
+                let _reported = (unclaimed, held);
+                std::future::pending().await
+            }
+        });
+}
+
+/// Returns the entity types in a store, with one lookup for each.
+fn stored_types(store: &Store) -> impl Iterator<Item = String> {
+    // The name of a type starts with a lower-case letter, and those of other journals with `$`.
+    let mut after = "a".to_owned();
+    std::iter::from_fn(move || {
+        let journal = store.journals_after("", Some(&after), 1).pop()?;
+        let name = journal.split('/').next()?;
+        // `0` is the character after `/`.
+        after = format!("{name}0");
+        Some(name.to_owned())
+    })
+}
+
+fn fields_metric(app: &str) -> MetricFamily {
+    let help = "Decoded values with a field that this release does not know.";
+    let mut family = MetricFamily::counter("app_unknown_fields_total", help);
+    for ((format, field), count) in unknown_fields() {
+        let labels = [("app", app), ("format", format), ("field", &field)];
+        family.push(
+            labels.map(|(label, value)| (label, value.to_owned().into())),
+            count as f64,
+        );
+    }
+    family
+}

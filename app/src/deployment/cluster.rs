@@ -1,0 +1,129 @@
+//! A node of a cluster, with one store for each range on volumes or in PostgreSQL.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use treewarden_cluster::node::ConsensusSettings;
+use treewarden_cluster::{Node, NodeConfig};
+use treewarden_consensus::{Consensus, ConsensusConfig};
+use treewarden_runtime::System;
+use treewarden_sharding::{Sharding, ShardingConfig, Stores};
+use treewarden_supervisor::Supervisor;
+use treewarden_volumes::{Volumes, VolumesConfig};
+
+use super::database::{Database, store_name};
+use super::database_monitor::{DatabaseMonitor, Membership};
+use crate::backups::restore_source;
+use crate::config::AppConfig;
+use crate::data_dir::{self, DataDir, Mode};
+use crate::disk;
+use crate::error::AppError;
+
+const REPLICAS: usize = 3;
+
+pub(crate) struct Cluster {
+    pub(crate) node: Arc<Node>,
+    pub(crate) consensus: Consensus,
+    pub(crate) volumes: Option<Volumes>,
+    pub(crate) sharding: Sharding,
+    pub(crate) stores: Stores,
+    database_monitor: Option<Arc<DatabaseMonitor>>,
+}
+
+/// Returns the node's configuration, or `None` if the app runs in one process.
+pub(super) fn node_config(config: &mut AppConfig) -> Result<Option<NodeConfig>, AppError> {
+    if let Some(node) = config.node.take() {
+        return Ok(Some(node));
+    }
+    let Some(file) = &config.settings.node_file else {
+        return Ok(None);
+    };
+    let node = NodeConfig::from_file(file)?;
+    // By default a node keeps its Raft data beside its file. An app has a directory for data.
+    let beside_file = file.with_file_name(data_dir::CONSENSUS);
+    let Some(settings) = node
+        .consensus_settings()
+        .filter(|it| it.dir() == beside_file)
+    else {
+        return Ok(Some(node));
+    };
+    let dir = config.dir().join(data_dir::CONSENSUS);
+    let settings = ConsensusSettings::new(settings.voters(), dir).map_err(AppError::invalid)?;
+    Ok(Some(node.consensus(settings)))
+}
+
+impl Cluster {
+    pub(super) async fn open(
+        system: &System,
+        config: &mut AppConfig,
+        node: NodeConfig,
+    ) -> Result<Self, AppError> {
+        let Some(voters) = node.consensus_settings().map(|it| it.voters().len()) else {
+            return Err(AppError::invalid(
+                "the node's configuration has no section [consensus]; add it on all nodes, with \
+                 the same voters = [\"a\", \"b\", \"c\"]",
+            ));
+        };
+        let name = &*config.name;
+        let mode = match config.settings.database_url {
+            Some(_) => Mode::ClusterOnPostgres,
+            None => Mode::Cluster,
+        };
+        let dir = DataDir::check(config.dir(), name, mode, Some(node.name()))?;
+        let database = Database::of(config, Some(node.cluster_identity().0))?;
+        let membership = Membership::of(&node);
+        if let Some(database) = &database {
+            database.check(mode, &dir).await?;
+        }
+        let restore = restore_source(config)?;
+        let node = Arc::new(Node::start(system, node).await?);
+        dir.record().await?;
+
+        let raft = ConsensusConfig::of(&node).map_err(AppError::invalid)?;
+        let consensus = Consensus::new(node.clone(), raft).map_err(AppError::invalid)?;
+        let cluster = Some((membership, consensus.clone()));
+        let database_monitor = database
+            .as_ref()
+            .map(|it| DatabaseMonitor::register(system, name, it, cluster));
+        let (volumes, stores) = match database {
+            Some(database) => (None, Stores::new(move |range| database.of_range(range))),
+            None => {
+                let replicas = config.settings.replicas.unwrap_or(voters.min(REPLICAS));
+                let volumes =
+                    VolumesConfig::new(name, &consensus, dir.path.join(data_dir::VOLUMES))
+                        .log_file_length(disk::file_length(&dir.path));
+                let volumes = Volumes::new(node.clone(), volumes.replicas(replicas));
+                let folders = volumes.clone();
+                let stores = Stores::new(move |range| folders.storage(store_name(range)));
+                (Some(volumes), stores)
+            }
+        };
+        let mut sharding = ShardingConfig::new(name, &consensus);
+        if let Some(session) = config.settings.session {
+            sharding = sharding.session(session.0);
+        }
+        let sharding = Sharding::new(node.clone(), sharding);
+        let sharding = sharding.map_err(AppError::invalid)?;
+        if let Some(source) = restore {
+            sharding.restore_from(source);
+        }
+        Ok(Self {
+            node,
+            consensus,
+            volumes,
+            sharding,
+            stores: stores.of_app(),
+            database_monitor,
+        })
+    }
+
+    /// The children stop in reverse, so ranges move away while the volumes still serve.
+    pub(super) fn into_supervisor(self, id: &str) -> Supervisor {
+        Supervisor::one_for_one(id)
+            .intensity(5, Duration::from_secs(30))
+            .child(self.consensus.child())
+            .children(self.volumes.as_ref().map(Volumes::child))
+            .children(self.database_monitor.map(DatabaseMonitor::child))
+            .child(self.sharding.child())
+    }
+}

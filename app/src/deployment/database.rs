@@ -1,0 +1,97 @@
+//! [`Database`]: the PostgreSQL schema of an app, and the names of its stores.
+
+use treewarden_persistence::storage::{Postgres, PostgresService, StorageErrorKind};
+
+use crate::config::AppConfig;
+use crate::data_dir::{DataDir, Mode};
+use crate::error::AppError;
+
+const RANGES: &str = "ranges/";
+
+/// Returns the name of a range's store, in PostgreSQL and in volumes.
+pub(crate) fn store_name(range: u16) -> String {
+    format!("{RANGES}{range}")
+}
+
+#[derive(Clone)]
+pub(super) struct Database {
+    url: String,
+    schema: String,
+    pub(super) service: PostgresService,
+}
+
+impl Database {
+    /// Returns the database that the settings select. `cluster` is `None` for a single process.
+    pub(super) fn of(config: &AppConfig, cluster: Option<&str>) -> Result<Option<Self>, AppError> {
+        let Some(url) = config.settings.database_url.clone() else {
+            return Ok(None);
+        };
+        let schema = config.schema();
+        let first = cluster.map(|_| store_name(0)).unwrap_or_default();
+        let first = Postgres::at(&*url).schema(&schema).store(first);
+        let service = PostgresService::new(&first, &config.name, cluster);
+        // This only parses the settings, so another start would fail in the same way.
+        let service = service.map_err(|error| {
+            AppError::Invalid(format!("invalid database_url or database_schema: {error}"))
+        })?;
+        Ok(Some(Self {
+            url,
+            schema,
+            service,
+        }))
+    }
+
+    fn storage(&self) -> Postgres {
+        Postgres::at(&*self.url).schema(&self.schema)
+    }
+
+    /// Returns the storage of a single process, which is the schema's default store.
+    pub(super) fn single(&self) -> Postgres {
+        self.service.attach(self.storage())
+    }
+
+    pub(super) fn of_range(&self, range: u16) -> Postgres {
+        self.single().store(store_name(range))
+    }
+
+    /// Returns the names of the schema's stores. The store of a single process has an empty name.
+    pub(super) async fn store_names(&self) -> Result<Vec<String>, AppError> {
+        match self.storage().store_names().await {
+            Err(error) if error.kind == StorageErrorKind::NotFound => Ok(Vec::new()),
+            names => Ok(names?),
+        }
+    }
+
+    /// Refuses a schema that has the stores of the other deployment. The data directory cannot
+    /// reveal that, because a process on PostgreSQL may start with an empty one.
+    ///
+    /// Also refuses a schema that another service owns, or that lacks the store that a single
+    /// process has opened before.
+    pub(super) async fn check(&self, mode: Mode, dir: &DataDir) -> Result<(), AppError> {
+        let names = self.store_names().await?;
+        if mode == Mode::Postgres && names.is_empty() && dir.record_file().exists() {
+            return Err(AppError::OtherData(format!(
+                "the PostgreSQL schema {} has no store, but this app has had one; correct \
+                 database_url, restore a backup, or delete {} to start with no entities",
+                self.schema,
+                dir.record_file().display()
+            )));
+        }
+        let found = names.iter().filter_map(|name| match &**name {
+            "" => Some(Mode::Postgres),
+            name => name.starts_with(RANGES).then_some(Mode::ClusterOnPostgres),
+        });
+        match found.into_iter().find(|found| *found != mode) {
+            Some(found) => Err(AppError::OtherData(format!(
+                "the PostgreSQL schema {} {}",
+                self.schema,
+                mode.conflict_with(found)
+            ))),
+            None => self
+                .service
+                .conflict()
+                .await?
+                .map_or(Ok(()), |refusal| Err(AppError::OtherData(refusal))),
+        }
+    }
+}

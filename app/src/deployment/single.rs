@@ -1,0 +1,377 @@
+//! One process with one store for all ranges, in a directory or in PostgreSQL.
+//!
+//! A store that fails is opened again, and the process is unready in the meantime. A store that
+//! another process has taken over is not, because the two would fence each other forever.
+
+use std::panic::AssertUnwindSafe;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use tokio::sync::{Notify, watch};
+use tokio::time::{Instant, sleep, timeout};
+use treewarden_base::backoff::grown;
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::backup::service::internal::OneStore;
+use treewarden_persistence::backup::service::{
+    RestoreSource, RestoreState, ServiceBackup, ServiceBackupError,
+};
+use treewarden_persistence::storage::{Files, StorageError, StorageErrorKind};
+use treewarden_persistence::{AppendError, Store};
+use treewarden_runtime::{Failure, HealthProblem, System};
+use treewarden_supervisor::{Child, Shutdown, Supervisor, TaskContext};
+
+use super::database::Database;
+use super::database_monitor::DatabaseMonitor;
+use super::{StoreOf, Work};
+use crate::backups;
+use crate::config::AppConfig;
+use crate::data_dir::{self, DataDir, Mode};
+use crate::disk;
+use crate::error::AppError;
+use crate::ranges::{RANGES, Ranges};
+
+/// The first and the longest pause before failed work restarts.
+const BACKOFF: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(10));
+/// The longest pause during a storage outage, which bounds the delay after its end.
+const OUTAGE_PAUSE: Duration = Duration::from_secs(1);
+/// How often an unused store is checked for a failure.
+const CHECK_EVERY: Duration = Duration::from_secs(1);
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(30);
+
+pub(crate) struct Single {
+    store: Arc<SingleStore>,
+    database_monitor: Option<Arc<DatabaseMonitor>>,
+    pub(super) entity_types: Vec<Child>,
+    pub(super) works: Vec<(String, Work)>,
+}
+
+struct SingleStore {
+    dir: DataDir,
+    database: Option<Database>,
+    open: watch::Sender<Option<Store>>,
+    failure_seen: Notify,
+    name: String,
+    restore: Option<RestoreSource>,
+    is_restoring: AtomicBool,
+    was_open: AtomicBool,
+    /// Whether another process has opened the store. This outlasts restarts of the child.
+    is_taken_over: AtomicBool,
+    /// Why the store cannot be written.
+    problem: Mutex<Option<String>>,
+}
+
+impl Single {
+    pub(super) async fn open(system: &System, config: &mut AppConfig) -> Result<Self, AppError> {
+        let mode = match config.settings.database_url {
+            Some(_) => Mode::Postgres,
+            None => Mode::Directory,
+        };
+        let dir = DataDir::check(config.dir(), &config.name, mode, None)?;
+        let database = Database::of(config, None)?;
+        if let Some(database) = &database {
+            database.check(mode, &dir).await?;
+        }
+        let database_monitor = database
+            .as_ref()
+            .map(|it| DatabaseMonitor::register(system, &config.name, it, None));
+        let store = Arc::new(SingleStore {
+            dir,
+            database,
+            open: watch::Sender::default(),
+            failure_seen: Notify::new(),
+            name: config.name.clone(),
+            restore: backups::restore_source(config)?,
+            is_restoring: AtomicBool::new(false),
+            was_open: AtomicBool::new(false),
+            is_taken_over: AtomicBool::new(false),
+            problem: Mutex::default(),
+        });
+        let (weak, component) = (Arc::downgrade(&store), format!("app/{}", config.name));
+        system.health().add(move || {
+            let store = weak.upgrade()?;
+            if store.is_restoring.load(Ordering::Relaxed) {
+                let reason = "the store is being restored from a backup";
+                return Some(vec![HealthProblem::not_ready(&*component, reason)]);
+            }
+            let problem = store.problem.locked().clone();
+            let problem = problem.map(|problem| {
+                HealthProblem::not_ready(&*component, "the store has failed").with_detail(problem)
+            });
+            Some(problem.into_iter().collect())
+        });
+        Ok(Self {
+            store,
+            database_monitor,
+            entity_types: Vec::new(),
+            works: Vec::new(),
+        })
+    }
+
+    pub(super) fn store_of(&self) -> StoreOf {
+        let store = self.store.clone();
+        Arc::new(move |_, _| {
+            let store = store.clone();
+            Box::pin(async move {
+                // A refusal can last until an operator acts, so commands must not queue for its end.
+                match store
+                    .database
+                    .as_ref()
+                    .and_then(|it| it.service.status().refusal)
+                {
+                    Some(refusal) => {
+                        Err(StorageError::new(StorageErrorKind::Failed, refusal).into())
+                    }
+                    None => Ok(store.current().await),
+                }
+            })
+        })
+    }
+
+    pub(super) fn source(&self) -> OneStore {
+        let store = self.store.clone();
+        OneStore {
+            store: Box::new(move || store.open.borrow().clone()),
+            stores: backups::STORES,
+            ranges: RANGES,
+            placement: backups::placement,
+        }
+    }
+
+    pub(super) fn into_supervisor(self, id: &str) -> Supervisor {
+        let store = self.store.clone();
+        let keeper = Child::task("store", move |cx| store.clone().run(cx));
+        let works = self.works.into_iter().map(|(what, work)| {
+            let (store, work) = (self.store.clone(), Arc::new(work));
+            let id = what.replace(['/', ' '], "-");
+            Child::future(id, move || {
+                store.clone().keep_working(what.clone(), work.clone())
+            })
+        });
+        Supervisor::rest_for_one(id)
+            .intensity(5, Duration::from_secs(30))
+            .child(keeper.shutdown(Shutdown::Timeout(CLOSE_TIMEOUT)))
+            .children(self.entity_types)
+            .children(works)
+            .children(self.database_monitor.map(DatabaseMonitor::child))
+    }
+}
+
+/// The failure is not marked as permanent, because a supervisor would then leave the app stopped
+/// in a running process. Instead, every restart fails, and the failure escalates.
+fn taken_over() -> Failure {
+    Failure::msg(
+        "another process has opened this app's store; run one process, or set node_file on all \
+         of them to form a cluster",
+    )
+}
+
+/// Withdraws the store when its task exits or is killed.
+struct Withdraw<'a>(&'a SingleStore);
+
+impl Drop for Withdraw<'_> {
+    fn drop(&mut self) {
+        self.0.open.send_replace(None);
+    }
+}
+
+impl SingleStore {
+    /// Waits until the store is open and has not failed.
+    async fn current(&self) -> Store {
+        let mut open = self.open.subscribe();
+        loop {
+            match &*open.borrow_and_update() {
+                Some(store) if store.has_failed() => self.failure_seen.notify_one(),
+                Some(store) => return store.clone(),
+                None => {}
+            }
+            open.changed().await.expect("`self` holds the sender");
+        }
+    }
+
+    /// Opens the store. Only the first call may create it.
+    async fn open(&self) -> Result<Store, Failure> {
+        if self.was_open.load(Ordering::Relaxed) && !self.exists().await? {
+            return Err(Failure::msg(
+                "the app's store has disappeared; bring back its database or disk, or restore a \
+                 backup",
+            ));
+        }
+        let store = self.open_or_create().await?;
+        self.was_open.store(true, Ordering::Relaxed);
+        Ok(store)
+    }
+
+    async fn exists(&self) -> Result<bool, AppError> {
+        match &self.database {
+            Some(database) => Ok(database.store_names().await?.iter().any(String::is_empty)),
+            None => Ok(self.dir.has_files_in(data_dir::STORE)),
+        }
+    }
+
+    async fn open_or_create(&self) -> Result<Store, Failure> {
+        let Some(database) = &self.database else {
+            let files = Files::at(self.dir.path.join(data_dir::STORE));
+            let store = Store::open(files.file_length(disk::file_length(&self.dir.path))).await?;
+            self.dir.record().await?;
+            return Ok(store);
+        };
+        let store = Store::open(database.single()).await?;
+        // The record only guards against a later start without the URL. The file system of a
+        // process on PostgreSQL may be read-only.
+        if let Err(error) = self.dir.record().await {
+            tracing::debug!(target: "treewarden::app", %error, "failed to record the deployment");
+        }
+        Ok(store)
+    }
+
+    /// Returns the backup that the store must get before it serves, and marks the store. An
+    /// unfinished restore continues without its setting.
+    async fn pending_restore(
+        &self,
+        store: &Store,
+    ) -> Result<Option<ServiceBackup>, ServiceBackupError> {
+        let (source, is_finished) = match (&self.restore, RestoreState::of(store).await?) {
+            (None, None) => return Ok(None),
+            (Some(wish), None) => (wish.clone(), false),
+            (None, Some(state)) => (state.source, state.is_finished),
+            (Some(wish), Some(state)) => (wish.continuing(&state.source).await?, state.is_finished),
+        };
+        if is_finished {
+            return Ok(None);
+        }
+        let backup = source.open(&self.name).await?;
+        if !backup.stores().into_iter().eq([backups::STORES]) {
+            let message = format!("failed to restore {source}: it is not the backup of an app");
+            return Err(ServiceBackupError::OtherService(message));
+        }
+        backup.claim(store).await?;
+        Ok(Some(backup))
+    }
+
+    /// Restores a backup if one is due. The child counts as started during that time, so that the
+    /// process can respond to probes.
+    async fn restore(&self, store: &Store, cx: &TaskContext) -> Result<(), ServiceBackupError> {
+        let Some(backup) = self.pending_restore(store).await? else {
+            return Ok(());
+        };
+        tracing::info!(target: "treewarden::app", "restoring {}", backup.source());
+        self.is_restoring.store(true, Ordering::Relaxed);
+        cx.ready();
+        backup.restore_into(store, |_, _| true).await?;
+        self.is_restoring.store(false, Ordering::Relaxed);
+        tracing::info!(target: "treewarden::app", "the restore has finished");
+        Ok(())
+    }
+
+    async fn run(self: Arc<Self>, cx: TaskContext) -> Result<(), Failure> {
+        if self.is_taken_over.load(Ordering::Relaxed) {
+            return Err(taken_over());
+        }
+        let _withdraw = Withdraw(&self);
+        let mut store = self.open().await?;
+        tokio::select! {
+            () = cx.cancelled() => return Ok(store.close().await?),
+            restored = self.restore(&store, &cx) => match restored {
+                Ok(()) => {}
+                Err(error @ ServiceBackupError::Unavailable(_)) => return Err(error.into()),
+                Err(error) => return Err(Failure::permanent(error)),
+            },
+        }
+        loop {
+            store.register_metrics(cx.system(), "app");
+            *self.problem.locked() = None;
+            self.open.send_replace(Some(store.clone()));
+            cx.ready();
+            tokio::select! {
+                () = cx.cancelled() => {
+                    self.open.send_replace(None);
+                    return Ok(store.close().await?);
+                }
+                () = self.until_failed(&store) => {}
+                () = store.revoked() => {}
+            }
+            self.open.send_replace(None);
+            let cause = match store.revocation().cloned() {
+                Some(error) if error.kind == StorageErrorKind::Fenced => {
+                    Some(AppendError::Fenced(error))
+                }
+                Some(error) => Some(AppendError::Failed(error)),
+                None => store.transaction().commit().await.err(),
+            };
+            *self.problem.locked() = cause.as_ref().map(AppendError::to_string);
+            // The store has logged its failure, which is also the result of closing it.
+            drop(store.close().await);
+            if let Some(AppendError::Fenced(_)) = cause {
+                self.is_taken_over.store(true, Ordering::Relaxed);
+                return Err(taken_over());
+            }
+            let reopened = tokio::select! {
+                () = cx.cancelled() => return Ok(()),
+                store = self.reopen() => store,
+            };
+            std::mem::replace(&mut store, reopened).supersede();
+        }
+    }
+
+    async fn until_failed(&self, store: &Store) {
+        while !store.has_failed() {
+            let _ = timeout(CHECK_EVERY, self.failure_seen.notified()).await;
+        }
+    }
+
+    async fn reopen(&self) -> Store {
+        let mut failures = 0;
+        loop {
+            failures += 1;
+            sleep(grown(BACKOFF.0, OUTAGE_PAUSE, 2.0, failures)).await;
+            match self.open().await {
+                Ok(store) => {
+                    tracing::info!(target: "treewarden::app", "opened the store again");
+                    return store;
+                }
+                Err(error) => {
+                    let error = format!("{error:#}");
+                    if self.problem.locked().replace(error.clone()).as_ref() != Some(&error) {
+                        tracing::error!(
+                            target: "treewarden::app",
+                            error, "failed to open the store again; retrying"
+                        );
+                    }
+                }
+            }
+        }
+    }
+
+    async fn keep_working(self: Arc<Self>, what: String, work: Arc<Work>) {
+        let mut failures = 0;
+        loop {
+            let store = self.current().await;
+            let (begun, mut open) = (Instant::now(), self.open.subscribe());
+            let working = AssertUnwindSafe(async { work(Ranges::All, store).await });
+            let error = tokio::select! {
+                result = working.catch_unwind() => match result {
+                    // The child must not exit, because its supervisor would restart it.
+                    Ok(Ok(())) => return std::future::pending().await,
+                    Ok(Err(error)) => error,
+                    Err(_) => Failure::msg("the work panicked"),
+                },
+                _ = open.changed() => continue,
+            };
+            failures = match begun.elapsed() > BACKOFF.1 {
+                true => 1,
+                false => failures + 1,
+            };
+            tracing::warn!(
+                target: "treewarden::app",
+                what, %error, "background work has failed; restarting it"
+            );
+            let longest = match error.chain().any(Store::is_outage) {
+                true => OUTAGE_PAUSE,
+                false => BACKOFF.1,
+            };
+            let _ = timeout(grown(BACKOFF.0, longest, 2.0, failures), open.changed()).await;
+        }
+    }
+}

@@ -1,0 +1,264 @@
+//! How callers reach entities: [`Entities`], [`EntityRef`] and [`Call`].
+
+use std::fmt::{self, Display};
+use std::marker::PhantomData;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use serde::de::DeserializeOwned;
+use treewarden_persistence::actor::{CodecError, cbor};
+
+use super::DurableEntity;
+use super::asking::call;
+use super::error::CallError;
+use super::request::DELETE;
+use crate::messaging::IdempotencyKey;
+use crate::shared::Shared;
+
+/// The entities of one type, wherever they run. Clones are cheap.
+pub struct Entities<E> {
+    shared: Arc<Shared>,
+    entity: PhantomData<fn() -> E>,
+}
+
+impl<E: DurableEntity> Entities<E> {
+    pub(crate) fn new(shared: Arc<Shared>) -> Self {
+        Self {
+            shared,
+            entity: PhantomData,
+        }
+    }
+
+    /// Returns the client of the entity with this key. Every key has an entity, which starts as the
+    /// default value and is stored by its first change.
+    pub fn of(&self, key: impl IntoKey<E::Key>) -> E::Client {
+        EntityRef::new(self.shared.clone(), key.into_text()).into()
+    }
+
+    /// Prepares a call that [deletes](super::Context::delete) an entity without running a handler.
+    ///
+    /// It succeeds if the entity does not exist. Like any other call, it can have an idempotency
+    /// key, or be sent as a durable message.
+    pub fn delete(&self, key: impl IntoKey<E::Key>) -> Call<E, ()> {
+        Call {
+            to: EntityRef::new(self.shared.clone(), key.into_text()),
+            command: Ok(DELETE),
+            is_known: true,
+            timeout: None,
+            idempotency_key: None,
+            reply: PhantomData,
+        }
+    }
+
+    pub(crate) fn shared(&self) -> &Shared {
+        &self.shared
+    }
+}
+
+/// A key of the type `K`, a reference to one, or a `&str` if the key is a `String`.
+pub trait IntoKey<K> {
+    /// Returns the text that identifies the entity.
+    fn into_text(self) -> String;
+}
+
+impl<K: Display> IntoKey<K> for K {
+    fn into_text(self) -> String {
+        self.to_string()
+    }
+}
+
+impl<K: Display> IntoKey<K> for &K {
+    fn into_text(self) -> String {
+        self.to_string()
+    }
+}
+
+impl IntoKey<String> for &str {
+    fn into_text(self) -> String {
+        self.to_owned()
+    }
+}
+
+/// The address of one entity. A typed client wraps it.
+pub struct EntityRef<E> {
+    shared: Arc<Shared>,
+    key: String,
+    entity: PhantomData<fn() -> E>,
+}
+
+impl<E: DurableEntity> EntityRef<E> {
+    pub(super) fn new(shared: Arc<Shared>, key: String) -> Self {
+        Self {
+            shared,
+            key,
+            entity: PhantomData,
+        }
+    }
+
+    /// Returns the text of the entity's key.
+    #[must_use]
+    pub fn key(&self) -> &str {
+        &self.key
+    }
+
+    /// Prepares a call. `R` is the type that the handler [replies](super::Context::reply) with, or
+    /// `()` if it does not reply.
+    pub fn call<R>(&self, command: E::Command) -> Call<E, R> {
+        let mut bytes = Vec::with_capacity(32);
+        let encoded = encode::<E>(&command, &mut bytes).map_err(|error| {
+            CallError::Rejected(format!(
+                "failed to encode a command of {}: {error}",
+                E::NAME
+            ))
+        });
+        Call {
+            to: self.clone(),
+            is_known: matches!(encoded, Ok(true)),
+            command: encoded.map(|_| bytes.into()),
+            timeout: None,
+            idempotency_key: None,
+            reply: PhantomData,
+        }
+    }
+}
+
+/// Encodes a command, and checks that it decodes as the same value. The owner could not tell such a
+/// failure from a command of another release.
+///
+/// Returns `false` for a variant that this release can only send, which a newer owner may handle.
+fn encode<E: DurableEntity>(command: &E::Command, into: &mut Vec<u8>) -> Result<bool, CodecError> {
+    cbor::encode(command, into)?;
+    let Err(error) = cbor::internal::decode_same::<E::Command, _>(command, into) else {
+        return Ok(true);
+    };
+    match cbor::decode::<E::Command>(into) {
+        Err(cause) if cause.to_string().starts_with("unknown variant") => Ok(false),
+        Err(_) => Err(format!("it does not decode: {error}").into()),
+        Ok(_) => Err(error),
+    }
+}
+
+/// A command for an entity. Await it to get the reply, once the command's effects are durable.
+///
+/// # Cancel safety
+///
+/// If the future is dropped, the command may or may not take effect.
+#[must_use = "a call does nothing until it is awaited or sent"]
+pub struct Call<E, R> {
+    to: EntityRef<E>,
+    command: Result<Bytes, CallError>,
+    /// Whether this release can handle the command.
+    is_known: bool,
+    timeout: Option<Duration>,
+    idempotency_key: Option<String>,
+    reply: PhantomData<fn() -> R>,
+}
+
+impl<E: DurableEntity, R> Call<E, R> {
+    /// Sets a deadline for this call, instead of the app's `call_timeout`. The entity does not
+    /// handle a command whose deadline has passed.
+    pub fn timeout(mut self, timeout: Duration) -> Self {
+        self.timeout = Some(timeout);
+        self
+    }
+
+    /// Makes this call safe to repeat. The entity handles the first call with this key, and returns
+    /// that call's reply to later ones, also after a crash or a move to another node.
+    ///
+    /// A key belongs to one entity, has 1 to 255 bytes, and is kept for the app's
+    /// [`idempotency_retention`](crate::AppConfig::idempotency_retention), 24 hours by default.
+    /// The same key with another command fails with [`CallError::KeyReused`]. A call that fails
+    /// without an effect does not use up its key.
+    ///
+    /// The call repeats itself after a lost response or a failover, until its deadline. An
+    /// [`IdempotencyKey`] of a request without the header, or `None`, leaves the call without a key.
+    pub fn idempotency_key(mut self, key: impl Into<IdempotencyKey>) -> Self {
+        match key.into().checked() {
+            Ok(key) => self.idempotency_key = key,
+            Err(error) => self.command = Err(error),
+        }
+        self
+    }
+
+    /// Returns the receiver's key and the command, for a message or a timer.
+    pub(super) fn into_stored(self) -> Result<(String, Bytes), String> {
+        if self.idempotency_key.is_some() {
+            return Err(
+                "a message or a timer takes effect once, and has no idempotency key".into(),
+            );
+        }
+        match self.command {
+            Ok(command) if self.is_known => Ok((self.to.key, command)),
+            // The receiver would retry it forever.
+            Ok(_) => Err(format!(
+                "a command for {} does not decode after it was encoded: unknown variant",
+                E::NAME
+            )),
+            Err(CallError::Rejected(cause)) => Err(cause),
+            Err(error) => Err(error.to_string()),
+        }
+    }
+}
+
+impl<E: DurableEntity, R: DeserializeOwned + 'static> IntoFuture for Call<E, R> {
+    type Output = Result<R, CallError>;
+    type IntoFuture = BoxFuture<'static, Self::Output>;
+
+    fn into_future(self) -> Self::IntoFuture {
+        Box::pin(async move {
+            let EntityRef { shared, key, .. } = self.to;
+            let command = self.command?;
+            let reply = call(
+                &shared,
+                E::NAME,
+                &key,
+                command,
+                self.idempotency_key,
+                self.timeout,
+            )
+            .await?;
+            cbor::decode(&reply).map_err(|error| CallError::BadReply(error.to_string()))
+        })
+    }
+}
+
+impl<E> Clone for Entities<E> {
+    fn clone(&self) -> Self {
+        Self {
+            shared: self.shared.clone(),
+            entity: PhantomData,
+        }
+    }
+}
+
+impl<E> Clone for EntityRef<E> {
+    fn clone(&self) -> Self {
+        Self {
+            shared: self.shared.clone(),
+            key: self.key.clone(),
+            entity: PhantomData,
+        }
+    }
+}
+
+impl<E: DurableEntity> fmt::Debug for Entities<E> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Entities({})", E::NAME)
+    }
+}
+
+impl<E: DurableEntity> fmt::Debug for EntityRef<E> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "EntityRef({}/{})", E::NAME, self.key.escape_debug())
+    }
+}
+
+impl<E: DurableEntity, R> fmt::Debug for Call<E, R> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Call")
+            .field("to", &self.to)
+            .finish_non_exhaustive()
+    }
+}

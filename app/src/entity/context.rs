@@ -1,0 +1,335 @@
+//! [`Context`]: collects the effects of one command.
+
+use std::any::type_name;
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use treewarden_persistence::actor::{CodecError, Stored, cbor};
+use treewarden_persistence::outbox::{Outgoing, plumbing};
+
+use super::DurableEntity;
+use super::client::{Call, EntityRef, IntoKey};
+use crate::messaging::{Effect, PAYLOAD_BYTES_MAX, Timer};
+use crate::shared::Shared;
+
+/// The limit of a journal's name, which an entity's type and key form.
+const ADDRESS_BYTES_MAX: usize = 1024;
+const TIMER_NAME_BYTES_MAX: usize = 255;
+
+/// What does not change while an entity is active.
+pub(super) struct Identity<E: DurableEntity> {
+    pub(super) shared: Arc<Shared>,
+    pub(super) key: E::Key,
+    pub(super) key_text: String,
+}
+
+impl<E: DurableEntity> Identity<E> {
+    /// Returns `type/key`.
+    pub(super) fn address(&self) -> String {
+        [E::NAME, "/", &self.key_text].concat()
+    }
+}
+
+/// The context of a [`DurableEntity`]'s handler.
+///
+/// Its effects are collected, and committed in one transaction after the handler has returned. If
+/// one of them is invalid, none takes place, and the caller gets an error.
+pub struct Context<E: DurableEntity> {
+    identity: Arc<Identity<E>>,
+    pub(super) events: Vec<E::Event>,
+    /// A state that can differ from the stored one only in its `#[serde(skip)]` fields.
+    pub(super) transient: Option<Box<E::Event>>,
+    reply: Option<Result<Vec<u8>, CodecError>>,
+    pub(super) effects: Vec<Effect>,
+    pub(super) deletes: bool,
+    rolls_back: bool,
+    /// Why the command is rejected.
+    rejection: Option<String>,
+}
+
+impl<E: DurableEntity> Context<E> {
+    pub(super) fn new(identity: Arc<Identity<E>>) -> Self {
+        Self {
+            identity,
+            events: Vec::new(),
+            transient: None,
+            reply: None,
+            effects: Vec::new(),
+            deletes: false,
+            rolls_back: false,
+            rejection: None,
+        }
+    }
+
+    /// Returns this entity's key.
+    #[must_use]
+    pub fn key(&self) -> &E::Key {
+        &self.identity.key
+    }
+
+    /// Stores an event. It is [applied](DurableEntity::apply) after the handler has returned, in
+    /// the form that a recovery decodes.
+    ///
+    /// The event of a state-stored entity is its new state. A `&mut self` command that persists one
+    /// state and changes `self` to another is rejected.
+    pub fn persist(&mut self, event: E::Event) {
+        self.events.push(event);
+    }
+
+    /// Deletes this entity after the other effects of this command: its events, state, snapshots
+    /// and timers. The next command finds the default value.
+    ///
+    /// Read models receive this command's events, and then the deletion. Messages and deliveries
+    /// that the entity has sent still take effect. Replies to calls with an idempotency key are kept
+    /// until they expire, so a repeated call does not create the entity again.
+    ///
+    /// The bytes leave the disks with compaction, or with a [purge](crate::Admin::purge). The
+    /// first deletion upgrades a store to a format that earlier releases refuse to open.
+    pub fn delete(&mut self) {
+        if !std::mem::replace(&mut self.deletes, true) {
+            self.effects.push(Effect::CancelTimers);
+        }
+    }
+
+    /// Sets the reply, which the caller gets once the effects are durable. The default is `()`.
+    ///
+    /// Prefer [`reply_checked`](Self::reply_checked), which generated entities use.
+    pub fn reply(&mut self, reply: &impl Serialize) {
+        let mut bytes = Vec::with_capacity(16);
+        self.reply = Some(cbor::encode(reply, &mut bytes).map(|()| bytes));
+    }
+
+    /// Like [`reply`](Self::reply), and rejects the command unless the caller can decode the same
+    /// value. `R` is the type of the reply, or its owned form, such as `String` for a `&str`.
+    pub fn reply_checked<R: Serialize + DeserializeOwned>(&mut self, reply: &impl Serialize) {
+        self.reply(reply);
+        if let Some(Ok(bytes)) = &self.reply
+            && let Err(error) = cbor::internal::decode_same::<R, _>(reply, bytes)
+        {
+            self.reply = Some(Err(error));
+        }
+    }
+
+    /// Discards this command's state change, events, messages, timer changes, deliveries and
+    /// deletion, whether they are requested before or after this call.
+    ///
+    /// The caller still gets the reply, which an idempotency key keeps. A message or a timer still
+    /// counts as handled. An entity with `rollback_on_err` calls this when a method returns `Err`.
+    pub fn roll_back(&mut self) {
+        self.rolls_back = true;
+    }
+
+    /// Stores the state that a `&mut self` command has left. Not part of the public API.
+    #[doc(hidden)]
+    pub fn persist_changed(&mut self, before: &E::Event, after: E::Event, is_err: bool) {
+        match self.events.last() {
+            _ if self.rolls_back => {}
+            None if is_err && is_stored_alike(before, &after) => {
+                self.transient = E::Event::HAS_SKIPPED_FIELDS.then(|| Box::new(after));
+            }
+            None => self.persist(after),
+            Some(explicit)
+                if is_stored_alike(before, &after) || is_stored_alike(explicit, &after) => {}
+            Some(_) => self.reject(
+                "it changed `self` and passed another state to cx.persist; do only one of the two",
+            ),
+        }
+    }
+
+    /// Ends the command. Returns its reply, or the reason why it is rejected.
+    pub(super) fn finish(&mut self) -> Result<Option<Vec<u8>>, String> {
+        if self.rolls_back {
+            self.events.clear();
+            self.effects.clear();
+            (self.deletes, self.rejection) = (false, None);
+        }
+        let reply = self.reply.take().transpose().unwrap_or_else(|error| {
+            self.reject(format_args!("failed to encode the reply: {error}"));
+            None
+        });
+        self.rejection.take().map_or(Ok(reply), Err)
+    }
+
+    /// Sends a durable message: `cx.send(cx.of::<Stock>(item).reserve(2))`.
+    ///
+    /// The message commits with this command's events, and takes effect exactly once. Messages from
+    /// one entity to another are handled in order. A message whose handler fails is retried until
+    /// it succeeds or an operator discards it, so the call's own timeout does not apply.
+    ///
+    /// Only a command without a result can be sent, because no caller would see an error. To report
+    /// an outcome, the receiver sends a message back. A command can have up to 1 MiB.
+    pub fn send<T: DurableEntity>(&mut self, call: Call<T, ()>) {
+        let Some((key, command)) = self.stored(call) else {
+            return;
+        };
+        let receiver = [T::NAME, "/", &key].concat();
+        if receiver.len() > ADDRESS_BYTES_MAX {
+            let bytes_max = ADDRESS_BYTES_MAX - (receiver.len() - key.len());
+            return self.reject(format_args!(
+                "a key of {} has {} bytes; the limit is {bytes_max}",
+                T::NAME,
+                key.len()
+            ));
+        }
+        self.effects.push(Effect::Send { receiver, command });
+    }
+
+    /// Sets a durable timer: `cx.timer("expire", delay, cx.myself().expire())`.
+    ///
+    /// The timer commits with this command's events, and replaces a timer of the same name. After
+    /// `delay`, the entity handles the command exactly once. It is activated for that if necessary.
+    ///
+    /// The call must be to [this entity](Self::myself). An entity can have 1,000 timers, with names
+    /// of up to 255 bytes.
+    pub fn timer(&mut self, name: impl Into<String>, delay: Duration, call: Call<E, ()>) {
+        self.set_timer(name.into(), delay, None, call);
+    }
+
+    /// Sets a [timer](Self::timer) that fires after each `period` until it is cancelled or replaced.
+    ///
+    /// If several ticks were missed, for example while the app was stopped, it fires once and then
+    /// returns to its schedule. The period must not be zero.
+    pub fn periodic_timer(&mut self, name: impl Into<String>, period: Duration, call: Call<E, ()>) {
+        if period.is_zero() {
+            return self.reject("the period of a timer is zero");
+        }
+        self.set_timer(name.into(), period, Some(period), call);
+    }
+
+    /// Cancels a timer, if it exists. It no longer takes effect, even if it is already due.
+    pub fn cancel_timer(&mut self, name: impl Into<String>) {
+        self.effects.push(Effect::Timer(name.into(), None));
+    }
+
+    /// Queues a message for an outside system, in the [outbox](crate::App::outbox) of its type.
+    ///
+    /// The message commits with this command's events, and is delivered at least once, in any
+    /// order. It can have up to 4 MiB.
+    pub fn deliver<T: Stored + 'static>(&mut self, message: T) {
+        self.queue(Outgoing::new(message));
+    }
+
+    /// Like [`deliver`](Self::deliver), but after the earlier messages that this entity has queued
+    /// in order in the same outbox. They are delivered one at a time. If one becomes a dead letter,
+    /// the later ones continue.
+    pub fn deliver_in_order<T: Stored + 'static>(&mut self, message: T) {
+        self.queue(Outgoing::new(message).in_order(self.identity.address()));
+    }
+
+    /// Returns the client of another entity.
+    pub fn of<T: DurableEntity>(&self, key: impl IntoKey<T::Key>) -> T::Client {
+        EntityRef::new(self.identity.shared.clone(), key.into_text()).into()
+    }
+
+    /// Returns this entity's own client.
+    #[must_use]
+    pub fn myself(&self) -> E::Client {
+        let identity = &self.identity;
+        EntityRef::new(identity.shared.clone(), identity.key_text.clone()).into()
+    }
+
+    /// Returns the value of this type that was given to [`App::provide`](crate::App::provide).
+    ///
+    /// # Panics
+    ///
+    /// Panics if there is none. The command then fails, and the entity recovers its stored state.
+    #[must_use]
+    #[track_caller]
+    pub fn resource<T: 'static>(&self) -> &T {
+        let Some(resource) = self.identity.shared.resource() else {
+            panic!(
+                "the app has no {}; add it with App::provide",
+                type_name::<T>()
+            );
+        };
+        resource
+    }
+
+    /// Returns the receiver's key and the command, or rejects the current command.
+    fn stored<T: DurableEntity>(&mut self, call: Call<T, ()>) -> Option<(String, Bytes)> {
+        match call.into_stored() {
+            Ok((key, command)) if command.len() <= PAYLOAD_BYTES_MAX => {
+                return Some((key, command));
+            }
+            Ok((_, command)) => self.reject(format_args!(
+                "a command for {} has {} bytes; the limit is {PAYLOAD_BYTES_MAX}",
+                T::NAME,
+                command.len()
+            )),
+            Err(cause) => self.reject(cause),
+        }
+        None
+    }
+
+    fn set_timer(
+        &mut self,
+        name: String,
+        delay: Duration,
+        period: Option<Duration>,
+        call: Call<E, ()>,
+    ) {
+        let Some((key, command)) = self.stored(call) else {
+            return;
+        };
+        if name.len() > TIMER_NAME_BYTES_MAX {
+            return self.reject(format_args!(
+                "the name of a timer has {} bytes; the limit is {TIMER_NAME_BYTES_MAX}",
+                name.len()
+            ));
+        }
+        if key != self.identity.key_text {
+            return self.reject(format_args!(
+                "the timer {name:?} calls another entity; call cx.myself(), and send a message \
+                 when the timer fires"
+            ));
+        }
+        let timer = Timer {
+            delay,
+            period,
+            command,
+        };
+        self.effects.push(Effect::Timer(name, Some(timer)));
+    }
+
+    fn queue<T: Stored + 'static>(&mut self, outgoing: Outgoing<T>) {
+        let outboxes = &self.identity.shared.messaging().outboxes;
+        let Some(outbox) = outboxes.name_of::<T>().cloned() else {
+            return self.reject(format_args!(
+                "the app has no outbox for {}; add one with App::outbox",
+                type_name::<T>()
+            ));
+        };
+        match plumbing::encode(outgoing) {
+            Ok((_, queued)) => self.effects.push(Effect::Deliver(outbox, queued)),
+            Err(error) => self.reject(error),
+        }
+    }
+
+    /// Discards all effects of this command. The first cause is returned to the caller.
+    pub(crate) fn reject(&mut self, cause: impl fmt::Display) {
+        self.rejection
+            .get_or_insert_with(|| format!("{} rejected a command: {cause}", E::NAME));
+    }
+}
+
+/// A value that fails to encode differs from all others, so that storing it reports the failure.
+fn is_stored_alike<T: Stored>(one: &T, other: &T) -> bool {
+    let encoded = |value: &T| {
+        let mut bytes = Vec::with_capacity(128);
+        value.encode(&mut bytes).ok().map(|()| bytes)
+    };
+    one.format() == other.format() && encoded(one).is_some_and(|one| Some(one) == encoded(other))
+}
+
+impl<E: DurableEntity> fmt::Debug for Context<E> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Context")
+            .field("key", &self.identity.key_text)
+            .field("events", &self.events.len())
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,57 @@
+//! [`App`]: durable entities that run unchanged in one process or on a cluster.
+//!
+//! **Maturity: beta.** It is complete, but still being hardened.
+//!
+//! An app joins the stores, sharding, Raft and volumes of the other modules. Its
+//! [configuration](AppConfig) alone selects where the data is kept:
+//!
+//! | Configuration | Processes | Data |
+//! |---|---|---|
+//! | none | one | a directory |
+//! | `database_url` | one | PostgreSQL |
+//! | `node_file` | three or more | Raft volumes on the nodes' own disks |
+//! | both | three or more | PostgreSQL |
+//!
+//! See `docs/concepts/app.md` for an example, and for the guarantees.
+
+#![forbid(unsafe_code)]
+
+mod admin;
+mod backups;
+mod builder;
+mod clocks;
+mod config;
+mod data_dir;
+mod deployment;
+mod disk;
+mod entity;
+mod error;
+mod messaging;
+mod ranges;
+mod read_models;
+mod run;
+mod shared;
+#[cfg(feature = "testkit")]
+pub mod testkit;
+mod typed_paths;
+
+/// The PostgreSQL client whose transactions a [`PostgresReadModel`] gets.
+pub use tokio_postgres;
+pub use treewarden_macros::Stored;
+pub use treewarden_persistence::actor::{Model, Snapshots, Stored};
+pub use treewarden_persistence::outbox::{Delivery, NotDelivered, SenderOptions};
+
+pub use self::admin::{Admin, AdminError, EventPage, KeyPage, StoredEvent};
+pub use self::builder::App;
+pub use self::config::AppConfig;
+#[doc(hidden)]
+pub use self::entity::Returned;
+pub use self::entity::{
+    Call, CallError, Context, DurableEntity, Entities, EntityOptions, EntityRef, IntoKey,
+};
+pub use self::error::AppError;
+pub use self::messaging::{IdempotencyKey, OutboxHandler};
+pub use self::read_models::{
+    Page, PostgresReadModel, PostgresTarget, ReadModel, ReadModelError, ReadModelOptions,
+    ReadModelStatus, View,
+};

@@ -1,0 +1,63 @@
+//! Deletes the finished records of messaging at once, because they name entities and contain their
+//! commands. Pending records are copied to the end of their journals.
+
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep};
+use treewarden_persistence::Store;
+use treewarden_persistence::outbox::plumbing::is_same_opening;
+use treewarden_runtime::Failure;
+
+use super::{Messaging, upkeep};
+
+const CHECK_EVERY: Duration = Duration::from_millis(20);
+
+impl Messaging {
+    /// Deletes all records of a store's ranges that are finished now.
+    pub(crate) async fn purge(&self, store: &Store, limit: Duration) -> Result<(), Failure> {
+        let deadline = Instant::now() + limit;
+        let mut states = Vec::new();
+        loop {
+            // The workers of a store start a moment after it was opened.
+            states.extend(self.served());
+            states.retain(|state| is_same_opening(&state.store, store));
+            if !states.is_empty() {
+                break;
+            }
+            pause(deadline, "the messaging of the range is not running").await?;
+        }
+        let mut requested = Vec::new();
+        for state in states {
+            let receipts = &state.receipts;
+            if receipts.journal.first_sequence() <= receipts.journal.last_sequence() {
+                receipts.catch_up().await?;
+                upkeep::merge(receipts).await?;
+            }
+            // Otherwise the courier could copy a timer whose cancellation it has not read yet.
+            state.timers.catch_up().await?;
+            for ledger in state.ledgers() {
+                let last = ledger.journal.last_sequence();
+                if ledger.journal.first_sequence() <= last {
+                    ledger.with(|ledger, _| ledger.purge_to = ledger.purge_to.max(last));
+                    ledger.wake();
+                    requested.push((ledger.journal.clone(), last));
+                }
+            }
+        }
+        for (journal, last) in requested {
+            while journal.first_sequence() <= last {
+                pause(deadline, &format!("{journal:?} was not compacted in time")).await?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Waits a moment, or fails with `problem` after the deadline.
+async fn pause(deadline: Instant, problem: &str) -> Result<(), Failure> {
+    if Instant::now() >= deadline {
+        return Err(Failure::msg(problem.to_owned()));
+    }
+    sleep(CHECK_EVERY).await;
+    Ok(())
+}

@@ -1,0 +1,73 @@
+//! The sans-I/O deduplication of messages.
+//!
+//! The messages of a range are numbered by its journal, and reach each receiver one at a time, in
+//! order. So one number for each receiver separates finished messages from new ones. Most receivers
+//! share that number, and only the exceptions are stored. The state of a pair of ranges therefore
+//! depends on the messages that are in flight or stuck, and not on the history.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use treewarden_persistence::Event;
+use treewarden_persistence::actor::CodecError;
+
+use super::records::{Received, Record};
+use super::table::{Now, Table};
+
+/// Which messages from one range to another are finished: handled, or discarded by an operator.
+///
+/// Such a statement stays true forever. Statements can be merged in any order and any number of
+/// times.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Progress {
+    /// Messages with lower IDs are finished.
+    pub(super) below: u64,
+    /// The receivers for which another number applies.
+    pub(super) except: BTreeMap<String, u64>,
+}
+
+impl Progress {
+    fn bound(&self, receiver: &str) -> u64 {
+        self.except.get(receiver).copied().unwrap_or(self.below)
+    }
+
+    pub(super) fn is_finished(&self, receiver: &str, id: u64) -> bool {
+        id < self.bound(receiver)
+    }
+
+    pub(super) fn merge(&mut self, other: &Self) {
+        for receiver in other.except.keys() {
+            if !self.except.contains_key(receiver) {
+                self.except.insert(receiver.clone(), self.below);
+            }
+        }
+        let below = self.below.max(other.below);
+        self.below = below;
+        self.except.retain(|receiver, bound| {
+            *bound = other.bound(receiver).max(*bound);
+            *bound != below
+        });
+    }
+}
+
+/// What one range has received, by the sending range.
+#[derive(Default)]
+pub(super) struct Receipts(pub(super) BTreeMap<u16, Progress>);
+
+impl Receipts {
+    pub(super) fn has(&self, from: u16, receiver: &str, id: u64) -> bool {
+        let progress = self.0.get(&from);
+        progress.is_some_and(|progress| progress.is_finished(receiver, id))
+    }
+}
+
+impl Table for Receipts {
+    /// The sending range and the ID of a message.
+    type Mark = (u16, u64);
+
+    fn apply(&mut self, event: &Event<'_>, _: Now) -> Result<(), CodecError> {
+        let Received { from, progress } = Received::of_event(event)?;
+        self.0.entry(from).or_default().merge(&progress);
+        Ok(())
+    }
+}

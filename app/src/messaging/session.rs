@@ -1,0 +1,437 @@
+//! [`Session`]: an entity's side of messaging. It recognizes repeated requests, and turns a
+//! command's effects into records that commit with its events.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use serde::{Deserialize, Serialize};
+use treewarden_persistence::outbox::plumbing::{QUEUED, now_ms};
+use treewarden_persistence::{Journal, ReadError, Store};
+use treewarden_runtime::Failure;
+
+use super::keys::fingerprint;
+use super::ledger::DELAY_MAX;
+use super::range::RangeState;
+use super::receipts::Progress;
+use super::records::{Message, Received, Record, Replied, TimerEnded, TimerSet};
+use super::retries::{Recode, is_repeated, outline};
+use super::table::{Followed, Table, Writing};
+use super::{Messaging, PAYLOAD_BYTES_MAX};
+use crate::entity::{NO_REPLY, Refusal};
+use crate::ranges::Range;
+
+const TIMERS_MAX: usize = 1000;
+
+/// Why a command must take effect only once. It travels with the request as CBOR. A later version
+/// can add fields, and a node refuses a variant that it does not know.
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Origin {
+    /// A call with an idempotency key.
+    Call { key: String },
+    /// The message `id` of the range `from`.
+    Message {
+        from: u16,
+        id: u64,
+        progress: Progress,
+        /// The timeline of the store that it was read from.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        timeline: Option<u64>,
+    },
+    Timer {
+        name: String,
+        id: u64,
+        due_ms: u64,
+        period_ms: Option<u64>,
+        /// The timeline of the store that it was read from.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        timeline: Option<u64>,
+    },
+}
+
+/// What a handler has requested besides its events and its reply.
+pub(crate) enum Effect {
+    Send {
+        receiver: String,
+        command: Bytes,
+    },
+    /// Sets or cancels the timer with this name.
+    Timer(String, Option<Timer>),
+    /// Cancels all timers of the entity, including those that this command sets.
+    CancelTimers,
+    /// The name of an outbox, and the payload of a `queued` event.
+    Deliver(Arc<str>, Vec<u8>),
+}
+
+pub(crate) struct Timer {
+    pub(crate) delay: Duration,
+    pub(crate) period: Option<Duration>,
+    pub(crate) command: Bytes,
+}
+
+pub(crate) enum Admission {
+    New,
+    /// The request has already taken effect with this reply, or must no longer take effect.
+    Repeated(Bytes),
+}
+
+/// A command whose handler has returned.
+pub(crate) struct Handled<'a> {
+    pub(crate) command: &'a Bytes,
+    /// The names of its fields and variants, if it has an idempotency key.
+    pub(crate) names: &'a [&'static str],
+    pub(crate) reply: &'a Bytes,
+}
+
+/// The records of one command.
+#[derive(Default)]
+pub(crate) struct Writes {
+    pub(crate) records: Vec<(Journal, &'static str, Vec<u8>)>,
+    marks: Vec<Box<dyn Writing>>,
+}
+
+impl Writes {
+    fn add<T: Table>(
+        &mut self,
+        (to, writer): (&Arc<Followed<T>>, u32),
+        mark: T::Mark,
+        name: &'static str,
+        payload: Vec<u8>,
+    ) {
+        self.records.push((to.journal.clone(), name, payload));
+        self.marks.push(to.mark(writer, mark));
+    }
+
+    /// Returns the function to call once the records are durable, and to drop otherwise.
+    pub(crate) fn on_durable(self) -> impl FnOnce() + Send {
+        let marks = self.marks;
+        move || marks.into_iter().for_each(|mut mark| mark.is_durable())
+    }
+}
+
+/// The state of one incarnation of an entity, from its first use of messaging.
+pub(crate) struct Session {
+    state: Arc<RangeState>,
+    writer: u32,
+    /// Whether each table has the writes of earlier incarnations.
+    has_keys: bool,
+    has_receipts: bool,
+    has_timers: bool,
+}
+
+async fn load<T: Table>(table: &Followed<T>, is_loaded: &mut bool) -> Result<(), Refusal> {
+    if !*is_loaded {
+        table.catch_up().await.map_err(unavailable)?;
+        *is_loaded = true;
+    }
+    Ok(())
+}
+
+fn unavailable(error: Failure) -> Refusal {
+    Refusal::overload(format!("{error:#}"))
+}
+
+impl Session {
+    /// Starts a session. The entity has recovered, so its earlier writes have ended.
+    pub(crate) fn new(messaging: &Messaging, key: &String, store: &Store) -> Self {
+        let state = messaging.range(Range::of(key), store);
+        Self {
+            writer: state.writers.fetch_add(1, Ordering::Relaxed),
+            state,
+            has_keys: false,
+            has_receipts: false,
+            has_timers: false,
+        }
+    }
+
+    /// Calls [`admit`](Self::admit) for generic code, which then does not compile it again.
+    pub(crate) fn admit_boxed<'a>(
+        &'a mut self,
+        messaging: &'a Messaging,
+        entity: &'a str,
+        origin: &'a Origin,
+        command: &'a [u8],
+        recode: Recode,
+    ) -> BoxFuture<'a, Result<Admission, Refusal>> {
+        Box::pin(self.admit(messaging, entity, origin, command, recode))
+    }
+
+    /// Calls [`record`](Self::record) in the same way.
+    pub(crate) fn record_boxed<'a>(
+        &'a mut self,
+        messaging: &'a Messaging,
+        entity: &'a str,
+        origin: Option<Origin>,
+        handled: Handled<'a>,
+        effects: Vec<Effect>,
+    ) -> BoxFuture<'a, Result<Writes, Refusal>> {
+        Box::pin(self.record(messaging, entity, origin, handled, effects))
+    }
+
+    /// Decides whether the handler runs. `entity` is `type/key`.
+    async fn admit(
+        &mut self,
+        messaging: &Messaging,
+        entity: &str,
+        origin: &Origin,
+        command: &[u8],
+        recode: Recode,
+    ) -> Result<Admission, Refusal> {
+        let state = &*self.state;
+        // After a rollback, one of the two sides remembers what the database has lost, and IDs are
+        // used again. That side is about to reopen its store.
+        if let Origin::Message { timeline, .. } | Origin::Timer { timeline, .. } = origin
+            && timeline
+                .zip(state.store.timeline())
+                .is_some_and(|(theirs, own)| theirs != own)
+        {
+            let cause = "the sender and the receiver use different timelines of the database; \
+                         if this lasts, check that all nodes reach the same server";
+            return Err(Refusal::overload(cause.into()));
+        }
+        let is_new = match origin {
+            Origin::Call { key } => {
+                return self
+                    .admit_call(messaging, entity, key, command, recode)
+                    .await;
+            }
+            &Origin::Message { from, id, .. } => {
+                load(&state.receipts, &mut self.has_receipts).await?;
+                state.receipts.view(self.writer, |receipts, marks| {
+                    let mut later = marks.filter(|mark| mark.0 == from && mark.1 >= id);
+                    later.next().is_none() && !receipts.has(from, entity, id)
+                })
+            }
+            Origin::Timer { name, id, .. } => {
+                // The table must have the timer before its absence means that it has ended.
+                state.timers.catch_up().await.map_err(unavailable)?;
+                let (is_pending, is_changing) = state.timers.view(self.writer, |ledger, marks| {
+                    let is_changing = marks.flatten().any(|(changed, _)| changed == name);
+                    (ledger.timer(entity, name) == Some(*id), is_changing)
+                });
+                // The mark may be that of this very timer. The next attempt will tell.
+                if *id > state.timers.journal.last_sequence() || (is_pending && is_changing) {
+                    return Err(Refusal::overload("the timer is being changed".into()));
+                }
+                is_pending
+            }
+        };
+        Ok(match is_new {
+            true => Admission::New,
+            false => Admission::Repeated(NO_REPLY),
+        })
+    }
+
+    async fn admit_call(
+        &mut self,
+        messaging: &Messaging,
+        entity: &str,
+        key: &str,
+        command: &[u8],
+        recode: Recode,
+    ) -> Result<Admission, Refusal> {
+        let keys = &self.state.keys;
+        load(keys, &mut self.has_keys).await?;
+        let (mut first, sequence) = keys.view(self.writer, |keys, marks| {
+            let marked = marks.filter(|replied| replied.key == key).last();
+            (marked.cloned(), keys.find(entity, key))
+        });
+        if let (None, Some(sequence)) = (&first, sequence) {
+            first = read_reply(keys, sequence).await.map_err(unavailable)?;
+        }
+        match first {
+            Some(first) => match is_repeated(&first, command, recode) {
+                Ok(true) => Ok(Admission::Repeated(first.reply)),
+                Ok(false) => Err(Refusal::key_reused()),
+                Err(error) => Err(Refusal::unknown_command(format!(
+                    "failed to decode a command with a known idempotency key: {error}"
+                ))),
+            },
+            None if messaging.keys.load(Ordering::Relaxed) >= messaging.keys_max => {
+                Err(Refusal::overload(format!(
+                    "the node has reached idempotency_keys_max ({})",
+                    messaging.keys_max
+                )))
+            }
+            None => Ok(Admission::New),
+        }
+    }
+
+    /// Returns the records of a command that has been handled.
+    async fn record(
+        &mut self,
+        messaging: &Messaging,
+        entity: &str,
+        origin: Option<Origin>,
+        Handled {
+            command,
+            names,
+            reply,
+        }: Handled<'_>,
+        effects: Vec<Effect>,
+    ) -> Result<Writes, Refusal> {
+        let (state, writer, now_ms) = (self.state.clone(), self.writer, now_ms());
+        let mut writes = Writes::default();
+        let (mut timers, mut cancels_all) = (BTreeMap::new(), false);
+        // A refused message would stay in the backlog, which could then never drain.
+        let is_message = matches!(origin, Some(Origin::Message { .. }));
+        match origin {
+            None => {}
+            Some(Origin::Call { .. }) if reply.len() > PAYLOAD_BYTES_MAX => {
+                return Err(Refusal::rejected(format!(
+                    "the reply has {} bytes; with an idempotency key, the limit is \
+                     {PAYLOAD_BYTES_MAX}",
+                    reply.len()
+                )));
+            }
+            Some(Origin::Call { key }) => {
+                let replied = Replied {
+                    entity: entity.into(),
+                    outline: outline(command, names, &key),
+                    key,
+                    at_ms: now_ms,
+                    command: fingerprint(command),
+                    reply: reply.clone(),
+                };
+                let record = replied.encode();
+                writes.add((&state.keys, writer), replied, Replied::NAME, record);
+            }
+            Some(Origin::Message {
+                from, id, progress, ..
+            }) => {
+                let record = Received { from, progress }.encode();
+                writes.add(
+                    (&state.receipts, writer),
+                    (from, id),
+                    Received::NAME,
+                    record,
+                );
+            }
+            Some(Origin::Timer {
+                name,
+                due_ms,
+                period_ms,
+                ..
+            }) => {
+                let next = period_ms.map(|period_ms| Timer {
+                    delay: Duration::from_millis(until_next_tick(due_ms, period_ms, now_ms)),
+                    period: Some(Duration::from_millis(period_ms)),
+                    command: command.clone(),
+                });
+                timers.insert(name, next);
+            }
+        }
+        let admit = |receiver: &str| match is_message || messaging.backlog.admits(receiver) {
+            true => Ok(()),
+            false => Err(Refusal::overload(format!(
+                "too many messages wait for {receiver:?}; see the setting backlog_max"
+            ))),
+        };
+        for effect in effects {
+            match effect {
+                Effect::Send { receiver, command } => {
+                    admit(&receiver)?;
+                    let from = entity.into();
+                    let queued = Message { from, command }.queued(&receiver, now_ms);
+                    writes.add((&state.messages, writer), None, QUEUED, queued);
+                }
+                Effect::Deliver(outbox, queued) => {
+                    admit(&outbox)?;
+                    let outbox = state.outbox(messaging, &outbox);
+                    writes.add((&outbox, writer), None, QUEUED, queued);
+                }
+                Effect::Timer(name, timer) => drop(timers.insert(name, timer)),
+                Effect::CancelTimers => cancels_all = true,
+            }
+        }
+        if cancels_all {
+            load(&state.timers, &mut self.has_timers).await?;
+            timers = state.timers.view(writer, |ledger, marks| {
+                let names = ledger.timers_of(entity).map(|name| (name.to_owned(), None));
+                let mut all: BTreeMap<String, Option<Timer>> = names.collect();
+                all.extend(marks.flatten().map(|(name, _)| (name.clone(), None)));
+                all
+            });
+        }
+        if !timers.is_empty() {
+            load(&state.timers, &mut self.has_timers).await?;
+            self.record_timers(entity, timers, now_ms, &mut writes)?;
+        }
+        Ok(writes)
+    }
+
+    fn record_timers(
+        &self,
+        entity: &str,
+        mut changes: BTreeMap<String, Option<Timer>>,
+        now_ms: u64,
+        writes: &mut Writes,
+    ) -> Result<(), Refusal> {
+        let timers = &self.state.timers;
+        let count = timers.view(self.writer, |ledger, marks| {
+            let mut pending: BTreeSet<&str> = ledger.timers_of(entity).collect();
+            for (name, is_pending) in marks.flatten() {
+                match is_pending {
+                    true => pending.insert(name),
+                    false => pending.remove(&**name),
+                };
+            }
+            changes.retain(|name, timer| timer.is_some() | pending.remove(&**name));
+            pending.len() + changes.values().flatten().count()
+        });
+        if count > TIMERS_MAX {
+            return Err(Refusal::rejected(format!(
+                "the entity would have {count} timers; the limit is {TIMERS_MAX}"
+            )));
+        }
+        for (name, timer) in changes {
+            let (mark, entity) = (Some((name.clone(), timer.is_some())), entity.into());
+            let (event, record) = match timer {
+                None => (TimerEnded::NAME, TimerEnded { entity, name }.encode()),
+                Some(timer) => {
+                    let set = TimerSet {
+                        entity,
+                        name,
+                        period_ms: timer.period.map(millis),
+                        command: timer.command,
+                    };
+                    // The clock is rounded down, and a timer must not fire early.
+                    (QUEUED, set.queued("", now_ms + millis(timer.delay) + 1))
+                }
+            };
+            writes.add((timers, self.writer), mark, event, record);
+        }
+        Ok(())
+    }
+}
+
+/// Returns `None` if the record has just expired.
+async fn read_reply<T: Table>(
+    keys: &Followed<T>,
+    sequence: u64,
+) -> Result<Option<Replied>, Failure> {
+    let mut replay = keys.journal.replay(sequence..=sequence);
+    let event = match replay.next().await {
+        Err(ReadError::Gone { .. }) => return Ok(None),
+        events => events?.and_then(|events| events.iter().next()),
+    };
+    let replied = event.ok_or_else(|| "it is missing".into());
+    let replied = replied.and_then(|event| Replied::of_event(&event));
+    Ok(Some(
+        replied.map_err(|cause| keys.unreadable(sequence, &cause))?,
+    ))
+}
+
+fn millis(duration: Duration) -> u64 {
+    duration.min(DELAY_MAX).as_nanos().div_ceil(1_000_000) as u64
+}
+
+/// Returns the delay that keeps a periodic timer on its schedule, and skips the ticks that were
+/// missed. It allows for the millisecond that is added to every delay.
+pub(super) fn until_next_tick(due_ms: u64, period_ms: u64, now_ms: u64) -> u64 {
+    let period_ms = period_ms.max(1);
+    period_ms - now_ms.saturating_sub(due_ms) % period_ms - 1
+}

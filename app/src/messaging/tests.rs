@@ -1,0 +1,377 @@
+//! Seeded histories of the sans-I/O state machines.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use treewarden_persistence::outbox::plumbing::{DONE, Letter, QUEUED, numbers};
+use treewarden_resilience::retry::Class;
+use treewarden_test_support::seeds::{Random, for_seeds};
+
+use super::backlog::Backlog;
+use super::keys::{Keys, fingerprint};
+use super::ledger::{Kind, Ledger};
+use super::range::entity_rules;
+use super::receipts::Progress;
+use super::records::{self, Message, Received, Record, Replied, TimerEnded, TimerSet};
+use super::session::until_next_tick;
+use super::table::{Now, Table};
+use crate::ranges::Range;
+
+/// A ledger with its journal.
+struct Stored {
+    events: Vec<(&'static str, Vec<u8>)>,
+    deleted: u64,
+    read: u64,
+    ledger: Ledger,
+    backlog: Arc<Backlog>,
+    now: Now,
+}
+
+impl Stored {
+    fn new(kind: Kind) -> Self {
+        let (backlog, instant) = (Arc::new(Backlog::new(1)), Instant::now());
+        Self {
+            events: Vec::new(),
+            deleted: 0,
+            read: 0,
+            ledger: Ledger::new(kind, entity_rules(), backlog.clone()),
+            backlog,
+            now: Now {
+                instant,
+                unix_ms: 0,
+            },
+        }
+    }
+
+    fn append(&mut self, name: &'static str, payload: Vec<u8>) -> u64 {
+        self.events.push((name, payload));
+        self.events.len() as u64
+    }
+
+    fn catch_up(&mut self) {
+        for (name, payload) in &self.events[self.read as usize..] {
+            self.read += 1;
+            let ledger = &mut self.ledger;
+            let applied = ledger.apply_event(self.read, (name, 1), payload, self.now);
+            applied.unwrap();
+        }
+        self.ledger.caught_up();
+    }
+
+    fn crash(&mut self) {
+        let kind = self.ledger.kind.clone();
+        self.ledger = Ledger::new(kind, entity_rules(), self.backlog.clone());
+        self.read = self.deleted;
+        self.catch_up();
+    }
+
+    fn copy_of(&self, id: u64) -> Vec<u8> {
+        let (place, _) = self.ledger.queue.find(id).unwrap();
+        let letter = records::letter(&self.events[place as usize - 1].1).unwrap();
+        let mut copy = Vec::new();
+        Letter { id, ..letter }.put(&mut copy);
+        copy
+    }
+
+    /// Deletes events as the courier does.
+    fn compact(&mut self) {
+        self.catch_up();
+        for id in std::mem::take(&mut self.ledger.stale_copies) {
+            self.append(DONE, numbers(&[id]));
+        }
+        self.deleted = self.ledger.queue.first_needed(self.read) - 1;
+    }
+}
+
+/// Returns entities of one range.
+fn neighbors(count: usize) -> Vec<String> {
+    let keys = (0_u32..).map(|key| key.to_string());
+    let keys = keys.filter(|key| Range::of(key) == Range(0));
+    keys.take(count).map(|key| format!("t/{key}")).collect()
+}
+
+/// One range sends to another over a network that delays, repeats and loses requests.
+struct Link {
+    sender: Stored,
+    sent: BTreeMap<String, Vec<u64>>,
+    /// Every request ever made, which can arrive at any time.
+    requests: Vec<(u64, String, Progress)>,
+    in_flight: Vec<usize>,
+    received: Progress,
+    handled: BTreeMap<String, Vec<u64>>,
+}
+
+impl Link {
+    fn new() -> Self {
+        Self {
+            sender: Stored::new(Kind::Messages),
+            sent: BTreeMap::new(),
+            requests: Vec::new(),
+            in_flight: Vec::new(),
+            received: Progress::default(),
+            handled: BTreeMap::new(),
+        }
+    }
+
+    fn send(&mut self, receiver: &str) {
+        let (from, command) = (String::new(), Bytes::new());
+        let queued = Message { from, command }.queued(receiver, 0);
+        let id = self.sender.append(QUEUED, queued);
+        self.sent.entry(receiver.into()).or_default().push(id);
+    }
+
+    fn begin(&mut self) {
+        self.sender.catch_up();
+        let ledger = &mut self.sender.ledger;
+        while let Some((begin, progress)) = ledger.begin(self.sender.now.instant, 0) {
+            let receiver = ledger.queue.order(begin.id).unwrap().to_string();
+            self.in_flight.push(self.requests.len());
+            self.requests.push((begin.id, receiver, progress));
+        }
+    }
+
+    fn arrive(&mut self, request: usize) {
+        let (id, receiver, progress) = &self.requests[request];
+        if !self.received.is_finished(receiver, *id) {
+            self.handled.entry(receiver.clone()).or_default().push(*id);
+            self.received.merge(progress);
+        }
+    }
+
+    fn end(&mut self, request: usize, succeeds: bool) {
+        let (id, now) = (self.requests[request].0, self.sender.now.instant);
+        if succeeds {
+            self.arrive(request);
+        }
+        let ledger = &mut self.sender.ledger;
+        match succeeds {
+            true => ledger.end(id, now),
+            false => drop(ledger.failed(id, (Class::MaybeHandled.into(), ""), true, now, 0)),
+        }
+    }
+
+    /// Makes attempts until none is left to make now.
+    fn drain(&mut self, succeeds: impl Fn(&str) -> bool) {
+        self.begin();
+        while let Some(request) = self.in_flight.pop() {
+            self.end(request, succeeds(&self.requests[request].1));
+            self.begin();
+        }
+    }
+
+    fn finish(&mut self) {
+        self.sender.now.instant += Duration::from_secs(60);
+        self.drain(|_| true);
+        (0..self.requests.len()).for_each(|request| self.arrive(request));
+        assert_eq!(self.handled, self.sent);
+        assert!(self.sender.backlog.admits(""), "the backlog is empty");
+    }
+}
+
+#[test]
+fn messages_are_handled_once_and_in_order_in_any_history() {
+    let receivers = neighbors(5);
+    for_seeds(100, |seed| {
+        let (mut random, mut link) = (Random::new(seed), Link::new());
+        for _ in 0..300 {
+            let mut pick = |count: usize| random.below(count as u64) as usize;
+            match pick(20) {
+                0..5 => link.send(&receivers[pick(5)]),
+                5..8 => link.begin(),
+                8..14 if !link.in_flight.is_empty() => {
+                    let request = link.in_flight.swap_remove(pick(link.in_flight.len()));
+                    let succeeds = pick(3) > 0;
+                    link.end(request, succeeds);
+                    // A crash can lose the `done` event.
+                    if succeeds && pick(3) > 0 {
+                        link.sender
+                            .append(DONE, numbers(&[link.requests[request].0]));
+                    }
+                }
+                14 | 15 if !link.requests.is_empty() => link.arrive(pick(link.requests.len())),
+                16 => link.sender.now.instant += Duration::from_secs(1),
+                17 => {
+                    let oldest = link.sender.ledger.queue.ids().next();
+                    if let Some(copy) = oldest.map(|id| link.sender.copy_of(id)) {
+                        link.sender.append(QUEUED, copy);
+                    }
+                    link.sender.compact();
+                }
+                18 if pick(3) == 0 => {
+                    link.in_flight.clear();
+                    link.sender.crash();
+                }
+                _ => {}
+            }
+        }
+        link.finish();
+    });
+}
+
+#[test]
+fn receipts_grow_with_stuck_receivers_and_not_with_history() {
+    let receivers = neighbors(300);
+    // The second count exceeds what a message can name.
+    for (stuck, most) in [(2, 2), (150, 300)] {
+        let mut link = Link::new();
+        for _ in 0..3 {
+            for receiver in &receivers {
+                link.send(receiver);
+                link.drain(|it| !receivers[..stuck].iter().any(|stuck| stuck == it));
+            }
+        }
+        assert!(link.received.except.len() <= most);
+        link.finish();
+        link.send(&receivers[0]);
+        link.finish();
+        assert_eq!(link.received.except, BTreeMap::new());
+    }
+}
+
+#[test]
+fn compaction_never_revives_or_loses_a_timer() {
+    for_seeds(100, |seed| {
+        let (mut random, mut stored) = (Random::new(seed), Stored::new(Kind::Timers));
+        let (mut pending, mut copies) = (BTreeMap::new(), Vec::new());
+        for _ in 0..300 {
+            let (entity, name) = ("t/1".to_owned(), random.below(4).to_string());
+            match random.below(8) {
+                0 | 1 => {
+                    let timer = TimerSet {
+                        entity,
+                        name: name.clone(),
+                        period_ms: None,
+                        command: Bytes::new(),
+                    };
+                    pending.insert(name, stored.append(QUEUED, timer.queued("", 1)));
+                }
+                2 => {
+                    pending.remove(&name);
+                    stored.append(TimerEnded::NAME, TimerEnded { entity, name }.encode());
+                }
+                // Entities write while the copies are on their way.
+                3 if copies.is_empty() => {
+                    let ids = stored.ledger.queue.ids().filter(|_| random.one_in(2));
+                    copies = ids.map(|id| stored.copy_of(id)).collect();
+                }
+                step @ 4..7 => {
+                    for copy in std::mem::take(&mut copies) {
+                        stored.append(QUEUED, copy);
+                    }
+                    match step {
+                        4 => stored.crash(),
+                        _ => stored.compact(),
+                    }
+                }
+                _ => {
+                    stored.catch_up();
+                    let ledger = &stored.ledger;
+                    let found = ledger.timers_of(&entity);
+                    let found = found.map(|it| (it.to_owned(), ledger.timer(&entity, it).unwrap()));
+                    assert_eq!(found.collect::<BTreeMap<_, _>>(), pending);
+                    assert_eq!(ledger.queue.len(), pending.len());
+                }
+            }
+        }
+    });
+}
+
+#[test]
+fn due_timers_of_one_entity_take_one_slot() {
+    let mut stored = Stored::new(Kind::Timers);
+    for (entity, name) in [("t/1", "a"), ("t/1", "b"), ("t/2", "a")] {
+        let timer = TimerSet {
+            entity: entity.into(),
+            name: name.into(),
+            period_ms: None,
+            command: Bytes::new(),
+        };
+        stored.append(QUEUED, timer.queued("", 1000));
+    }
+    stored.catch_up();
+    let begin = |ledger: &mut Ledger, now| -> Vec<u64> {
+        std::iter::from_fn(|| Some(ledger.begin(now, 0)?.0.id)).collect()
+    };
+    let (ledger, due) = (
+        &mut stored.ledger,
+        stored.now.instant + Duration::from_secs(1),
+    );
+    assert_eq!(begin(ledger, due - Duration::from_millis(1)), [0; 0]);
+    assert_eq!(begin(ledger, due), [1, 3]);
+    ledger.end(1, due);
+    assert_eq!(begin(ledger, due), [2]);
+}
+
+#[test]
+fn periodic_timer_keeps_its_schedule_and_skips_missed_ticks() {
+    let next = |now_ms| now_ms + until_next_tick(1000, 100, now_ms) + 1;
+    assert_eq!([1000, 1099, 1100, 1750].map(next), [1100, 1100, 1200, 1800]);
+    // After the clock was set back, the next tick is one period away.
+    assert_eq!(next(10), 110);
+}
+
+#[test]
+fn keys_are_found_until_they_expire() {
+    for_seeds(50, |seed| {
+        let (mut random, total) = (Random::new(seed), Arc::new(AtomicUsize::new(0)));
+        let (mut keys, mut records) = (Keys::new(total.clone()), BTreeSet::new());
+        for sequence in 7..200 {
+            let key = random.below(10);
+            keys.insert(sequence, "t/1", &key.to_string());
+            records.insert((key, sequence));
+            if random.one_in(5) {
+                let cutoff = sequence.saturating_sub(random.below(20));
+                keys.expire(cutoff);
+                records.retain(|record| record.1 > cutoff);
+            }
+            let key = random.below(10);
+            let newest = records.range((key, 0)..(key + 1, 0)).next_back();
+            assert_eq!(keys.find("t/1", &key.to_string()), newest.map(|it| it.1));
+            assert_eq!(keys.find("t/", &format!("1{key}")), None);
+            assert_eq!(total.load(Ordering::Relaxed), records.len());
+        }
+        drop(keys);
+        assert_eq!(total.load(Ordering::Relaxed), 0);
+    });
+}
+
+#[test]
+fn stuck_receivers_leave_capacity_for_others() {
+    let backlog = Backlog::new(1000);
+    let stuck: Vec<Arc<str>> = (0..9).map(|n| n.to_string().into()).collect();
+    for receiver in stuck.iter().cycle().take(5000) {
+        if backlog.admits(receiver) {
+            backlog.add(receiver);
+        }
+    }
+    assert!(!stuck.iter().any(|receiver| backlog.admits(receiver)));
+    assert!(backlog.admits("other"));
+}
+
+#[test]
+fn stored_records_keep_their_format() {
+    fn check<R: Record>(name: &str, bytes: &[u8]) {
+        assert_eq!(R::decode(name, 1, bytes).unwrap().encode(), bytes);
+        assert!(R::decode(name, 2, bytes).is_err());
+        assert!((0..bytes.len()).all(|cut| R::decode(name, 1, &bytes[..cut]).is_err()));
+    }
+    check::<Message>("message", b"\xa2\x64from\x63t/1\x67command\x41\xf6");
+    check::<TimerSet>(
+        "timer",
+        b"\xa4\x66entity\x63t/1\x64name\x61n\x69period_ms\x05\x67command\x41\xf6",
+    );
+    check::<TimerEnded>("timer-ended", b"\xa2\x66entity\x63t/1\x64name\x61n");
+    check::<Received>(
+        "received",
+        b"\xa2\x64from\x07\x68progress\xa2\x65below\x09\x66except\xa1\x63t/1\x03",
+    );
+    check::<Replied>(
+        "replied",
+        b"\xa5\x66entity\x63t/1\x63key\x61k\x65at_ms\x01\x67command\x41\x00\x65reply\x41\xf6",
+    );
+    let digest = fingerprint(b"\xa2\x61b\x02\x61a\x01");
+    assert_eq!(format!("{digest:x}"), "7be58f31f65acb9a19f52444f43af6d5");
+}

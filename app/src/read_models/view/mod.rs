@@ -1,0 +1,206 @@
+//! [`View`]: a read model with up to one row for each entity, kept in the entity's own store.
+
+mod projection;
+mod row;
+mod table;
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::marker::PhantomData;
+use std::ops::Deref;
+use std::sync::Arc;
+
+use futures_util::future::try_join_all;
+use serde::Serialize;
+use treewarden_runtime::Failure;
+use treewarden_sharding::internal::Merge;
+
+use self::projection::{Update, ViewTarget};
+use self::row::{RowData, RowId};
+use self::table::Table;
+use super::{ReadModel, ReadModelError, ReadModelOptions, parse_key};
+use crate::ranges::Range;
+use crate::{App, AppError, DurableEntity, Entities, IntoKey, Stored};
+
+const PAGE_MAX: usize = 1000;
+
+impl App {
+    /// Adds a view: a read model with up to one row for each entity, which needs no database.
+    ///
+    /// `update` gets the entity's row, its key and its next event, and creates, changes or removes
+    /// the row. For a state-stored entity, each event is a whole state. The function must be
+    /// deterministic and must not block. If it panics, the view is reported as failing at that event.
+    /// The row of a deleted entity is removed.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the name is invalid or taken, or if the entity type deletes its events and the
+    /// options do not [accept that](ReadModelOptions::without_deleted).
+    pub fn view<E, Row>(
+        &mut self,
+        _entities: &Entities<E>,
+        options: impl Into<ReadModelOptions>,
+        update: impl Fn(&mut Option<Row>, &E::Key, &E::Event) + Send + Sync + 'static,
+    ) -> Result<View<E, Row>, AppError>
+    where
+        E: DurableEntity,
+        Row: Stored + 'static,
+    {
+        let options = options.into();
+        let update: Arc<Update<E, Row>> = Arc::new(update);
+        let (name, version) = (Arc::<str>::from(&*options.name), options.version);
+        let target = move |ranges, store| ViewTarget::<E, Row> {
+            table: Table::new(store, ranges, name.clone(), version),
+            update: update.clone(),
+        };
+        let (read_model, parts) = self.add_read_model::<E, _>(&options, target)?;
+        // The owner responds with the reason before the caller's own timeout.
+        let (services, wait) = (&mut self.range_services, self.shared.call_timeout / 2);
+        read_model.add_service(services, &parts, "ids", move |part, request| async move {
+            let ((after, limit), table) = (request, &part.target.table);
+            let generation = table.built(&part.projection, wait).await?;
+            table.ids(generation, after, limit).await
+        });
+        read_model.add_service(services, &parts, "rows", move |part, ids| async move {
+            let table = &part.target.table;
+            let generation = table.built(&part.projection, wait).await?;
+            table.rows(generation, ids).await
+        });
+        Ok(View {
+            read_model,
+            types: PhantomData,
+        })
+    }
+}
+
+/// The rows that [`App::view`] maintains. Any node can query them. Clones are cheap.
+///
+/// Queries are eventually consistent: they may lack the latest events. It dereferences to
+/// [`ReadModel`], which has the status, `caught_up` and `rebuild`.
+pub struct View<E, Row> {
+    read_model: ReadModel,
+    types: PhantomData<fn() -> (E, Row)>,
+}
+
+/// Consecutive rows of a [`View`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Page<Key, Row> {
+    /// The rows with their keys.
+    pub rows: Vec<(Key, Row)>,
+    /// The `after` argument for the next page, or `None` if this is the last page.
+    pub next: Option<String>,
+}
+
+impl<E: DurableEntity, Row: Stored> View<E, Row> {
+    /// Returns the row of an entity, if it has one.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the entity's range cannot be reached, if it is still being built after half of the
+    /// app's `call_timeout`, or if the row cannot be decoded.
+    pub fn get(
+        &self,
+        key: impl IntoKey<E::Key>,
+    ) -> impl Future<Output = Result<Option<Row>, ReadModelError>> + Send {
+        let (read_model, id) = (&self.read_model, RowId::of(&key.into_text()));
+        async move {
+            let rows = fetch(read_model, id.range, vec![id]).await;
+            let rows = rows.map_err(|error| read_model.unavailable("query", &error))?;
+            let row = rows.first().map(|(_, row)| row.decode());
+            row.transpose().map_err(|error| bad_row(read_model, &error))
+        }
+    }
+
+    /// Returns up to `limit` rows in the order of their keys' text. Pass `None` for the first page,
+    /// and then each page's [`next`](Page::next).
+    ///
+    /// The pages are not a snapshot, but a row that exists throughout is returned exactly once. All
+    /// ranges are asked concurrently, so a page usually takes two or three round trips.
+    ///
+    /// # Errors
+    ///
+    /// Fails if `limit` is not from 1 to 1,000, or for the reasons of [`get`](Self::get) in any
+    /// range. It never returns a page that lacks the rows of a range.
+    pub async fn list(
+        &self,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Page<E::Key, Row>, ReadModelError> {
+        if !(1..=PAGE_MAX).contains(&limit) {
+            return Err(ReadModelError::InvalidLimit(limit));
+        }
+        let read_model = &self.read_model;
+        let page = page(read_model, after, limit).await;
+        let (rows, next) = page.map_err(|error| read_model.unavailable("list", &error))?;
+        let decode = |row: RowData| Ok((parse_key::<E>(row.key())?, row.decode()?));
+        let rows: Result<_, Failure> = rows.into_iter().map(decode).collect();
+        let rows = rows.map_err(|error| bad_row(read_model, &error))?;
+        Ok(Page { rows, next })
+    }
+}
+
+/// Finds the IDs of a page in the owners' memory, and then reads only those rows.
+async fn page(
+    view: &ReadModel,
+    after: Option<&str>,
+    limit: usize,
+) -> Result<(Vec<RowData>, Option<String>), Failure> {
+    let mut merge = Merge::<_, RowId>::new(view.layout.homes(), after, limit);
+    while let Some(requests) = merge.requests() {
+        let ask = |(home, request)| async move { view.call(home, "ids", &request).await };
+        merge.add(try_join_all(requests.into_iter().map(ask)).await?);
+    }
+    let (ids, next) = merge.finish();
+    let mut by_home = BTreeMap::<_, Vec<_>>::new();
+    for id in ids {
+        let home = view.layout.home(id.range);
+        by_home.entry(home).or_default().push(id);
+    }
+    let fetches = by_home.into_iter();
+    let found = try_join_all(fetches.map(|(home, ids)| fetch(view, home, ids))).await?;
+    let sorted: BTreeMap<_, _> = found.into_iter().flatten().collect();
+    Ok((sorted.into_values().collect(), next))
+}
+
+/// Returns those of the rows that exist. The owner splits large responses.
+async fn fetch(
+    view: &ReadModel,
+    home: Range,
+    mut ids: Vec<RowId>,
+) -> Result<Vec<(RowId, RowData)>, Failure> {
+    let mut found = Vec::new();
+    while !ids.is_empty() {
+        let rows: Vec<Option<RowData>> = view.call(home, "rows", &ids).await?;
+        let returned = ids.drain(..rows.len()).zip(rows);
+        found.extend(returned.filter_map(|(id, row)| Some((id, row?))));
+    }
+    Ok(found)
+}
+
+fn bad_row(view: &ReadModel, cause: &Failure) -> ReadModelError {
+    ReadModelError::BadRow(format!("failed to read {}: {cause:#}", view.name()))
+}
+
+impl<E, Row> Deref for View<E, Row> {
+    type Target = ReadModel;
+
+    fn deref(&self) -> &ReadModel {
+        &self.read_model
+    }
+}
+
+impl<E, Row> Clone for View<E, Row> {
+    fn clone(&self) -> Self {
+        Self {
+            read_model: self.read_model.clone(),
+            types: PhantomData,
+        }
+    }
+}
+
+impl<E, Row> fmt::Debug for View<E, Row> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "View({})", self.name())
+    }
+}

@@ -1,0 +1,75 @@
+//! The identity and the encoded form of a row. Both are stored and sent as CBOR arrays.
+
+use std::fmt::Write;
+
+use bytes::Bytes;
+use ring::digest::{SHA256, digest};
+use serde::{Deserialize, Serialize};
+use treewarden_runtime::Failure;
+
+use crate::Stored;
+use crate::ranges::Range;
+
+/// A longer key is shortened, because the name of its row's journal could exceed 1024 bytes.
+const KEY_BYTES_MAX: usize = 800;
+
+/// Identifies a row. IDs are ordered by their slots.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) struct RowId {
+    /// The text of the key. A long one is cut, and ends with its hash.
+    pub(super) slot: String,
+    pub(super) range: Range,
+}
+
+impl AsRef<str> for RowId {
+    fn as_ref(&self) -> &str {
+        &self.slot
+    }
+}
+
+impl RowId {
+    pub(super) fn of(key: &str) -> Self {
+        let mut slot = key.to_owned();
+        let range = Range::of(&slot);
+        if key.len() > KEY_BYTES_MAX {
+            // The result is longer than any key that is not cut, so the two cannot collide.
+            slot.truncate(key.floor_char_boundary(KEY_BYTES_MAX));
+            for byte in digest(&SHA256, key.as_bytes()).as_ref() {
+                write!(slot, "{byte:02x}").expect("a string accepts all writes");
+            }
+        }
+        Self { slot, range }
+    }
+}
+
+/// The text of a row's key, and the name, version and bytes of its [`Stored`] format.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct RowData(String, String, u32, Bytes);
+
+impl RowData {
+    pub(super) fn encode(key: &str, row: &impl Stored) -> Result<Self, Failure> {
+        let ((name, version), mut bytes) = (row.format(), Vec::new());
+        row.encode(&mut bytes).map_err(|error| {
+            Failure::msg(format!("failed to encode the row of {key:?}: {error}"))
+        })?;
+        Ok(Self(key.into(), name.into(), version, bytes.into()))
+    }
+
+    pub(super) fn decode<Row: Stored>(&self) -> Result<Row, Failure> {
+        let Self(key, name, version, bytes) = self;
+        Row::decode(name, *version, bytes).map_err(|error| {
+            Failure::msg(format!(
+                "the row of {key:?}, {name:?} version {version}, cannot be decoded: {error}; if \
+                 the type of the rows has changed, raise the view's version"
+            ))
+        })
+    }
+
+    pub(super) fn key(&self) -> &str {
+        &self.0
+    }
+
+    pub(super) fn size(&self) -> usize {
+        self.0.len() + self.3.len()
+    }
+}

@@ -1,0 +1,384 @@
+//! [`TestCluster`].
+
+use std::fmt::{self, Display};
+use std::net::{SocketAddr, TcpListener, UdpSocket};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tempfile::TempDir;
+use tokio::time::{Instant, sleep};
+use treewarden_cluster::NodeConfig;
+use treewarden_cluster::node::{ConsensusSettings, Key};
+use treewarden_cluster::transport::Gate;
+use treewarden_runtime::{Failure, System};
+
+use super::node::{Build, Running};
+use crate::{App, AppConfig};
+
+/// How long a cluster may take to become ready. It only guards against hangs.
+const READY_TIMEOUT: Duration = Duration::from_secs(120);
+const POLL_EVERY: Duration = Duration::from_millis(100);
+/// Unoptimized nodes on a busy machine would keep losing sessions of the default length.
+const SESSION: Duration = Duration::from_secs(10);
+
+type Configure = Box<dyn Fn(AppConfig) -> AppConfig + Send + Sync>;
+
+/// Several nodes of an [`App`] in one process, which a test can kill, restart and partition.
+///
+/// Each node has its own tokio runtime, system and temporary directory. The nodes run the
+/// production code, with real files and loopback sockets, so every message between them is
+/// serialized. They use the real clock; do not pause tokio's.
+///
+/// `T` is what the test's `build` function returns on each node, usually the handles of its entity
+/// types. Nodes are numbered from 0. A method panics if it is given a node that does not exist or
+/// is in the wrong state. Dropping the cluster kills its nodes and deletes their data.
+///
+/// `docs/guides/testing.md` has an example.
+pub struct TestCluster<T> {
+    nodes: Vec<Slot<T>>,
+    build: Build<T>,
+    configure: Configure,
+    /// The names of the Raft voters. There are none in a single process.
+    voters: Vec<String>,
+    key: [u8; 32],
+    /// The nodes that are cut off from the others.
+    isolated: Vec<usize>,
+    /// Declared last, so that it is deleted after the nodes have stopped.
+    dir: TempDir,
+}
+
+struct Slot<T> {
+    running: Option<Running<T>>,
+    build: Build<T>,
+    address: Option<SocketAddr>,
+    gate: Gate,
+}
+
+/// The configuration of a [`TestCluster`].
+#[must_use = "call `start`"]
+pub struct TestClusterBuilder {
+    nodes: usize,
+    configure: Configure,
+}
+
+impl TestClusterBuilder {
+    /// Creates the configuration of a cluster with this many nodes. One node runs as a single
+    /// process, without a network. Otherwise there must be at least three, and the first three are
+    /// the Raft voters.
+    pub fn new(nodes: usize) -> Self {
+        let configure = Box::new(|config| config);
+        Self { nodes, configure }
+    }
+
+    /// Changes each node's configuration, for example to set a
+    /// [database](AppConfig::database_url). The app's name is `test`, and its
+    /// [session](AppConfig::session) lasts 10 seconds.
+    pub fn configure(
+        mut self,
+        configure: impl Fn(AppConfig) -> AppConfig + Send + Sync + 'static,
+    ) -> Self {
+        self.configure = Box::new(configure);
+        self
+    }
+
+    /// Starts the nodes, and waits until they are [ready](TestCluster::ready). `build` runs at each
+    /// start of a node.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the number of nodes is 0 or 2, or if a node cannot start.
+    pub async fn start<T: Send + 'static>(
+        self,
+        build: impl Fn(&mut App) -> Result<T, Failure> + Send + Sync + 'static,
+    ) -> Result<TestCluster<T>, Failure> {
+        let voters = match self.nodes {
+            1 => Vec::new(),
+            3.. => (0..3).map(name).collect(),
+            _ => return Err(Failure::msg("a test cluster has 1 node, or at least 3")),
+        };
+        let mut cluster = TestCluster {
+            nodes: Vec::new(),
+            build: Arc::new(build),
+            configure: self.configure,
+            voters,
+            key: Key::generate()?.to_bytes(),
+            isolated: Vec::new(),
+            dir: tempfile::Builder::new().prefix("treewarden-").tempdir()?,
+        };
+        for _ in 0..self.nodes {
+            cluster.push().await?;
+        }
+        cluster.ready().await;
+        Ok(cluster)
+    }
+}
+
+fn name(node: usize) -> String {
+    format!("n{node}")
+}
+
+impl<T: Send + 'static> TestCluster<T> {
+    /// Starts a cluster with the default configuration. See [`TestClusterBuilder`].
+    ///
+    /// # Errors
+    ///
+    /// See [`TestClusterBuilder::start`].
+    pub async fn start(
+        nodes: usize,
+        build: impl Fn(&mut App) -> Result<T, Failure> + Send + Sync + 'static,
+    ) -> Result<Self, Failure> {
+        TestClusterBuilder::new(nodes).start(build).await
+    }
+
+    /// Returns what `build` has returned at this node's latest start.
+    #[track_caller]
+    pub fn node(&self, node: usize) -> &T {
+        &self.running_node(node).parts.built
+    }
+
+    /// Returns a node's system, for its health, metrics and operator actions.
+    #[track_caller]
+    pub fn system(&self, node: usize) -> &System {
+        &self.running_node(node).parts.system
+    }
+
+    /// Returns a node's data directory.
+    pub fn data_dir(&self, node: usize) -> PathBuf {
+        self.dir.path().join(name(node))
+    }
+
+    /// Returns the numbers of the running nodes.
+    pub fn running(&self) -> Vec<usize> {
+        let all = 0..self.nodes.len();
+        all.filter(|&node| self.nodes[node].running.is_some())
+            .collect()
+    }
+
+    /// Returns the node that owns a key, according to the first running node that is not isolated.
+    /// Returns `None` while the key has no owner.
+    pub fn owner(&self, key: impl Display) -> Option<usize> {
+        let observer = *self.connected().first()?;
+        let Some(sharding) = &self.running_node(observer).parts.sharding else {
+            return Some(observer);
+        };
+        let owner = sharding.locate(&key.to_string()).owner?;
+        (0..self.nodes.len()).find(|&node| is_named(&owner, node))
+    }
+
+    /// Stops a node at once, as if its process had been killed. It hands over no ranges and does
+    /// not leave the cluster. Its files stay, including writes that were not synced.
+    #[track_caller]
+    pub fn kill(&mut self, node: usize) {
+        drop(self.take(node));
+    }
+
+    /// Stops a node gracefully, as `SIGTERM` would. Its ranges move to the other nodes.
+    pub async fn stop(&mut self, node: usize) {
+        self.take(node).stop().await;
+    }
+
+    /// Starts a node that was killed or stopped, with its data. It does not wait until the node is
+    /// [ready](Self::ready).
+    ///
+    /// # Errors
+    ///
+    /// Fails if the node cannot start.
+    pub async fn restart(&mut self, node: usize) -> Result<(), Failure> {
+        assert!(self.nodes[node].running.is_none(), "node {node} is running");
+        let (config, slot) = (self.config(node)?, &mut self.nodes[node]);
+        let running = Running::start(&name(node), config, slot.build.clone()).await?;
+        slot.address = running.address();
+        slot.running = Some(running);
+        self.apply_partition();
+        Ok(())
+    }
+
+    /// Like [`restart`](Self::restart), with another version of the program. Use it to test a
+    /// rolling upgrade. Later restarts of this node use that version too.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the node cannot start.
+    pub async fn restart_with(
+        &mut self,
+        node: usize,
+        build: impl Fn(&mut App) -> Result<T, Failure> + Send + Sync + 'static,
+    ) -> Result<(), Failure> {
+        self.nodes[node].build = Arc::new(build);
+        self.restart(node).await
+    }
+
+    /// Starts another node, and returns its number.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the node cannot start, or if the app runs as a single process.
+    pub async fn add(&mut self) -> Result<usize, Failure> {
+        if self.voters.is_empty() {
+            return Err(Failure::msg("a single process cannot be given more nodes"));
+        }
+        self.push().await
+    }
+
+    /// Cuts the network between these nodes and all others, in both directions. It replaces the
+    /// previous partition.
+    pub fn partition(&mut self, nodes: &[usize]) {
+        assert!(nodes.iter().all(|&node| node < self.nodes.len()));
+        self.isolated = nodes.to_vec();
+        self.apply_partition();
+    }
+
+    /// Ends the partition.
+    pub fn heal(&mut self) {
+        self.partition(&[]);
+    }
+
+    /// Waits until all running nodes that are not isolated are ready, and own all ranges between
+    /// them with their stores open and no move in progress.
+    ///
+    /// # Panics
+    ///
+    /// Panics with the remaining problems after two minutes.
+    pub async fn ready(&self) {
+        let deadline = Instant::now() + READY_TIMEOUT;
+        loop {
+            let problems = self.problems();
+            if problems.is_empty() {
+                return;
+            }
+            let is_in_time = Instant::now() < deadline;
+            assert!(is_in_time, "the cluster is not ready: {problems:#?}");
+            sleep(POLL_EVERY).await;
+        }
+    }
+
+    fn problems(&self) -> Vec<String> {
+        let (connected, mut problems) = (self.connected(), Vec::new());
+        for &node in &connected {
+            let parts = &self.running_node(node).parts;
+            let unready = parts.system.health().read().into_iter();
+            let unready = unready.filter(|problem| problem.blocks_readiness);
+            problems.extend(unready.map(|problem| format!("node {node}: {problem}")));
+            let Some(report) = parts.sharding.as_ref().map(|sharding| sharding.report()) else {
+                continue;
+            };
+            let owners = report.nodes.iter().filter(|(_, node)| node.ranges > 0);
+            let owners: Vec<&String> = owners.map(|(owner, _)| owner).collect();
+            let owns = |&node: &usize| owners.iter().any(|owner| is_named(owner, node));
+            let is_settled = report.has_session
+                && report.unowned == 0
+                && report.nodes.values().all(|node| node.arriving == 0)
+                && owners.len() == connected.len()
+                && connected.iter().all(owns);
+            if !is_settled {
+                problems.push(format!("node {node}: {report}"));
+            }
+            let own = report
+                .ranges
+                .iter()
+                .filter(|it| it.owner.as_ref() == Some(&report.node));
+            let own = own.map(|it| it.range);
+            if parts
+                .stores
+                .as_ref()
+                .is_some_and(|stores| !stores.are_open(own))
+            {
+                problems.push(format!("node {node}: some of its stores are not open"));
+            }
+        }
+        problems
+    }
+
+    async fn push(&mut self) -> Result<usize, Failure> {
+        self.nodes.push(Slot {
+            running: None,
+            build: self.build.clone(),
+            address: None,
+            gate: Gate::new(),
+        });
+        let node = self.nodes.len() - 1;
+        self.restart(node).await.map(|()| node)
+    }
+
+    fn config(&self, node: usize) -> Result<AppConfig, Failure> {
+        let dir = self.data_dir(node);
+        let mut config = AppConfig::new("test").data_dir(&dir);
+        if !self.voters.is_empty() {
+            let others = self.nodes.iter().filter(|slot| slot.running.is_some());
+            let mut settings = NodeConfig::new("test", name(node))
+                .seeds(others.filter_map(|slot| slot.address))
+                .key(Key::from_bytes(self.key))
+                .plaintext_links_on_loopback()
+                .gate(self.nodes[node].gate.clone())
+                .consensus(ConsensusSettings::new(&self.voters, dir.join("consensus"))?);
+            // A node keeps its address, unless another program has taken it.
+            let is_free = |&address: &SocketAddr| {
+                TcpListener::bind(address).is_ok() && UdpSocket::bind(address).is_ok()
+            };
+            if let Some(address) = self.nodes[node].address.filter(is_free) {
+                settings = settings.listen(address);
+            }
+            config = config.node(settings).session(SESSION);
+        }
+        Ok((self.configure)(config))
+    }
+
+    fn apply_partition(&self) {
+        for (node, slot) in self.nodes.iter().enumerate() {
+            for (other, peer) in self.nodes.iter().enumerate() {
+                let is_cut = self.isolated.contains(&node) != self.isolated.contains(&other);
+                match peer.address {
+                    Some(address) if is_cut => slot.gate.cut(address),
+                    Some(address) => slot.gate.heal(address),
+                    None => {}
+                }
+            }
+        }
+    }
+
+    fn connected(&self) -> Vec<usize> {
+        let mut nodes = self.running();
+        nodes.retain(|node| !self.isolated.contains(node));
+        nodes
+    }
+
+    #[track_caller]
+    fn running_node(&self, node: usize) -> &Running<T> {
+        match &self.nodes[node].running {
+            Some(running) => running,
+            None => panic!("node {node} is not running"),
+        }
+    }
+
+    #[track_caller]
+    fn take(&mut self, node: usize) -> Running<T> {
+        match self.nodes[node].running.take() {
+            Some(running) => running,
+            None => panic!("node {node} is not running"),
+        }
+    }
+}
+
+/// Returns whether an owner in a report is this node. An owner's text starts with the node's name.
+fn is_named(owner: &str, node: usize) -> bool {
+    let rest = owner.strip_prefix(&name(node));
+    rest.is_some_and(|rest| !rest.starts_with(|c: char| c.is_ascii_digit()))
+}
+
+impl<T> fmt::Debug for TestCluster<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("TestCluster")
+            .field("nodes", &self.nodes.len())
+            .field("dir", &self.dir.path())
+            .finish_non_exhaustive()
+    }
+}
+
+impl fmt::Debug for TestClusterBuilder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("TestClusterBuilder")
+            .field("nodes", &self.nodes)
+            .finish_non_exhaustive()
+    }
+}
