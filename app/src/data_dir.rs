@@ -4,11 +4,12 @@
 //! empty. The record is written once the deployment has opened its data, so that a first start with
 //! wrong settings leaves nothing to clean up.
 
-use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
+use treewarden_base::env::fs::{self, File};
+use treewarden_base::env::thread::spawn_blocking;
 use treewarden_base::text;
 
 use super::error::AppError;
@@ -178,10 +179,10 @@ impl DataDir {
     /// Writes the record durably, unless it exists.
     pub(super) async fn record(&self) -> Result<(), AppError> {
         let (dir, path) = (self.clone(), self.record_file());
-        if path.exists() {
+        if fs::exists(&path) {
             return Ok(());
         }
-        let written = tokio::task::spawn_blocking(move || write(&dir.path, &dir.record)).await;
+        let written = spawn_blocking(move || write(&dir.path, &dir.record)).await;
         let written = written.unwrap_or_else(|error| Err(io::Error::other(error)));
         written.map_err(|error| AppError::Io { path, error })
     }

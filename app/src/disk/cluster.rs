@@ -4,6 +4,7 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use treewarden_base::env;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_consensus::Consensus;
@@ -39,7 +40,7 @@ impl Peers {
         let (mut probation, mut triage) = (Probation::default(), Triage::default());
         let mut has_failed = false;
         loop {
-            let now = Instant::now();
+            let now = env::now();
             let fault = probation.apply(now, disk.findings.locked().fault(now));
             let published = disks::publish(&self.node, fault).await;
             if let (Err(error), false) = (&published, has_failed) {

@@ -19,6 +19,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use treewarden_base::env::fs;
 use treewarden_base::sync::MutexExt;
 use treewarden_consensus::disks::DiskFault;
 use treewarden_runtime::Failure;
@@ -125,6 +126,9 @@ pub(super) fn file_length(dir: &Path) -> u64 {
 }
 
 fn measure(dir: &Path) -> std::io::Result<Space> {
+    if let Some(disk) = fs::simulated(dir) {
+        return disk.space().map(|(total, free)| Space { total, free });
+    }
     let stats = fs4::statvfs(dir)?;
     match (stats.total_space(), stats.available_space()) {
         // Some virtual file systems have no size.

@@ -2,10 +2,11 @@
 
 use std::io::{self, ErrorKind, Write};
 use std::sync::Arc;
-use std::sync::mpsc::{self, RecvTimeoutError};
-use std::time::{Duration, Instant};
+use std::sync::mpsc::RecvTimeoutError;
+use std::time::Duration;
 
 use tokio::sync::oneshot;
+use treewarden_base::env::{self, thread};
 use treewarden_base::sync::MutexExt;
 
 use super::reserve::{Reserve, private_file};
@@ -19,13 +20,13 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The running thread. It stops when this is dropped.
 pub(super) struct Thread {
-    stop: mpsc::Sender<()>,
+    stop: thread::Sender<()>,
     exited: oneshot::Receiver<()>,
 }
 
 impl Thread {
     pub(super) fn start(disk: Arc<Disk>) -> io::Result<Self> {
-        let ((stop, stopped), (running, exited)) = (mpsc::channel(), oneshot::channel());
+        let ((stop, stopped), (running, exited)) = (thread::channel(), oneshot::channel());
         let mut probe = Probe::new(disk);
         let work = move || {
             let _running = running;
@@ -36,9 +37,7 @@ impl Thread {
                 }
             }
         };
-        std::thread::Builder::new()
-            .name("disk-probe".into())
-            .spawn(work)?;
+        thread::spawn("disk-probe", work)?;
         Ok(Self { stop, exited })
     }
 
@@ -89,7 +88,7 @@ impl Probe {
     }
 
     fn run(&mut self) {
-        self.disk.findings.locked().probing_since = Some(Instant::now());
+        self.disk.findings.locked().probing_since = Some(env::now());
         let mut found = Findings::default();
         let (written, space) = (self.write(), measure(&self.disk.dir).ok());
         let is_full = written.as_ref().is_err_and(lacks_space);

@@ -2,8 +2,9 @@
 
 use std::convert::Infallible;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use treewarden_base::env;
 use treewarden_base::sync::MutexExt;
 use treewarden_consensus::disks::DiskFault;
 use treewarden_runtime::{HealthProblem, MetricFamily, Severity, System, SystemEvent};
@@ -34,7 +35,7 @@ fn component(disk: &Disk) -> String {
 fn problem(disk: &Disk) -> Option<HealthProblem> {
     let found = disk.findings.locked().clone();
     let free = found.space.map_or(0, |space| space.free / MIB);
-    let (reason, detail, serves) = match found.fault(Instant::now()) {
+    let (reason, detail, serves) = match found.fault(env::now()) {
         Some(DiskFault::Full) => {
             let needed = found.needed?.div_ceil(MIB);
             let detail = format!(
@@ -104,7 +105,7 @@ fn metrics(disk: &Disk) -> Vec<MetricFamily> {
     let mut families = vec![gauge(
         "disk_writable",
         "0 if the disk of the data directory is full, hangs or returns errors.",
-        found.fault(Instant::now()).is_none().into(),
+        found.fault(env::now()).is_none().into(),
     )];
     if let Some(space) = found.space {
         families.extend([

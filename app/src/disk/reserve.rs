@@ -3,11 +3,11 @@
 //! Their space is allocated but never written, so creating them takes almost no time. An empty
 //! file for the work part records across restarts that the reserve is released.
 
-use std::fs::{self, File, OpenOptions};
 use std::io;
 use std::path::{Path, PathBuf};
 
 use fs4::FileExt;
+use treewarden_base::env::fs::{self, File, OpenOptions};
 
 use super::space::Parts;
 
@@ -32,7 +32,11 @@ impl Reserve {
     pub(super) fn held(&self) -> Parts {
         let size = |path| -> io::Result<u64> {
             let file = File::open(path)?;
-            Ok(file.allocated_size()?.min(file.metadata()?.len()))
+            let length = file.metadata()?.len();
+            match file {
+                File::Os(file) => Ok(file.allocated_size()?.min(length)),
+                File::Simulated(..) => Ok(length),
+            }
         };
         Parts {
             start: size(&self.start).unwrap_or(0),
@@ -79,6 +83,10 @@ fn resize(path: &Path, bytes: u64) -> io::Result<()> {
         return unless_missing(fs::remove_file(path));
     }
     let file = private_file().open(path)?;
+    // A simulated file is never sparse.
+    let File::Os(file) = file else {
+        return file.set_len(bytes);
+    };
     match file.allocate(bytes) {
         Err(error) if super::probe::lacks_space(&error) => Err(error),
         // On a file system that cannot allocate space, the metric shows an empty reserve.
@@ -90,8 +98,7 @@ fn resize(path: &Path, bytes: u64) -> io::Result<()> {
 pub(super) fn private_file() -> OpenOptions {
     let mut options = OpenOptions::new();
     options.write(true).create(true).truncate(false);
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    options.mode(0o600);
     options
 }
 

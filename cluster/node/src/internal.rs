@@ -2,6 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use treewarden_base::env::PerProcess;
 use treewarden_runtime::{Actor, ActorRef, System};
 
 /// Spawns one of Treewarden's own actors at the path `/$NAME#NUMBER`.
@@ -9,8 +10,8 @@ use treewarden_runtime::{Actor, ActorRef, System};
 /// `name` starts with the component, as in `sharding/shop/control`. The dashboard groups the actors
 /// by that first segment. The number keeps the path unique when a component restarts.
 pub fn spawn<A: Actor>(system: &System, name: &str, actor: A) -> ActorRef<A::Msg> {
-    static SPAWNED: AtomicU64 = AtomicU64::new(1);
-    let name = format!("${name}#{}", SPAWNED.fetch_add(1, Ordering::Relaxed));
+    static SPAWNED: PerProcess<AtomicU64> = PerProcess::new(|| AtomicU64::new(1));
+    let name = format!("${name}#{}", SPAWNED.get().fetch_add(1, Ordering::Relaxed));
     let actor = system.spawn_named(&*name, actor);
     let actor = actor.expect("the number makes the name unique");
     // The registry would keep the actor alive, and list it among the user's names.

@@ -9,11 +9,12 @@
 
 use std::{
     cmp::Reverse,
-    collections::{BinaryHeap, HashMap, hash_map::Entry},
+    collections::{BinaryHeap, hash_map::Entry},
     time::Duration,
 };
 
 use tokio::time::Instant;
+use treewarden_base::env::HashMap;
 
 use treewarden_membership::swim::{BootUid, NodeName};
 
@@ -61,7 +62,7 @@ struct OfSender<W> {
 impl<W> Default for Deliveries<W> {
     fn default() -> Self {
         Self {
-            of_senders: HashMap::new(),
+            of_senders: HashMap::default(),
         }
     }
 }
@@ -87,7 +88,7 @@ impl<W> Deliveries<W> {
             .of_senders
             .entry(sender.clone())
             .or_insert_with(|| OfSender {
-                deliveries: HashMap::new(),
+                deliveries: HashMap::default(),
                 expiry: BinaryHeap::new(),
             });
         of_sender.expire(now);

@@ -1,12 +1,13 @@
 //! What this node exposes: names under which actors can be reached from other nodes.
 
 use std::{
-    collections::{HashMap, hash_map::Entry},
+    collections::hash_map::Entry,
     fmt,
     marker::PhantomData,
     sync::{Arc, Mutex},
 };
 
+use treewarden_base::env::HashMap;
 use treewarden_runtime::{ActorId, ActorRef, Monitor};
 
 use super::{

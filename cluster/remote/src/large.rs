@@ -3,10 +3,11 @@
 //! Fragments of several such messages, and whole small frames between them, take turns on the line, so that a long message delays the others
 //! by the time of one fragment each. Within a channel nothing overtakes: its next message waits until the last fragment has gone.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::VecDeque;
 use std::hash::Hash;
 
 use bytes::Bytes;
+use treewarden_base::env::HashMap;
 
 use super::{frame::FRAGMENT_BYTES, outbox::Batch};
 
@@ -115,7 +116,7 @@ pub(crate) struct NotAsAnnounced;
 impl<K: Eq + Hash, T> LargeIn<K, T> {
     pub(crate) fn new() -> Self {
         Self {
-            arriving: HashMap::new(),
+            arriving: HashMap::default(),
         }
     }
 

@@ -6,7 +6,6 @@
 //! older one ends, wholly, before the newer one is read.
 
 use std::{
-    collections::HashMap,
     fmt, io,
     net::SocketAddr,
     sync::{
@@ -22,6 +21,7 @@ use tokio::{
     task::JoinSet,
     time::{sleep, timeout},
 };
+use treewarden_base::env::HashMap;
 use treewarden_runtime::ActorRef;
 use treewarden_runtime::plumbing::erased;
 

@@ -12,6 +12,7 @@ use std::{
 
 use serde::{Serialize, de::DeserializeOwned};
 use tokio::time::Instant;
+use treewarden_base::env::PerProcess;
 use treewarden_base::local::LocalExt;
 use treewarden_runtime::{
     AskError, Criticality, MessageContext,
@@ -190,8 +191,8 @@ impl Drop for Sink {
 
 /// A number for a reply, or for whatever else is answered by its number: none of this process is used twice.
 pub(crate) fn next_number() -> u64 {
-    static NUMBERS: AtomicU64 = AtomicU64::new(1);
-    NUMBERS.fetch_add(1, Ordering::Relaxed)
+    static NUMBERS: PerProcess<AtomicU64> = PerProcess::new(|| AtomicU64::new(1));
+    NUMBERS.get().fetch_add(1, Ordering::Relaxed)
 }
 
 thread_local! {

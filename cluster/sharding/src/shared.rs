@@ -1,11 +1,12 @@
 //! [`Shared`]: the state of one sharding on one node, including its entity types.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::time::Instant;
+use treewarden_base::env::HashMap;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::membership::NodeId;
 use treewarden_cluster::remote::RemoteAskError;
@@ -112,7 +113,7 @@ impl Shared {
     /// Returns the ranges that are open for all entity types, with their fencing tokens.
     pub(crate) fn open(&self) -> HashMap<Range, u64> {
         let kinds = self.kinds();
-        let mut open: HashMap<Range, (u64, usize)> = HashMap::new();
+        let mut open: HashMap<Range, (u64, usize)> = HashMap::default();
         for kind in &kinds {
             for (range, token) in kind.open() {
                 let (first, count) = open.entry(range).or_insert((token, 0));

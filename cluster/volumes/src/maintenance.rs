@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep, sleep_until};
+use treewarden_base::env::thread::spawn_blocking;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{Action, Failure, Severity, System, SystemEvent};
 
@@ -126,7 +127,7 @@ async fn delete_old_files(shared: &Shared, local: &LocalReplicas) {
             let is_rebuilt = |volume, group| rebuilt.get(&volume) == Some(&group);
             set_aside::delete_rebuilt(&dir, is_rebuilt, all)
         };
-        match tokio::task::spawn_blocking(delete).await {
+        match spawn_blocking(delete).await {
             Ok(Ok(true)) => sleep(POLL).await,
             Ok(Err(error)) => {
                 let dir = shared.config.dir.display();

@@ -7,6 +7,8 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::future::try_join_all;
+use treewarden_base::env::fs;
+use treewarden_base::env::thread::spawn_blocking;
 use treewarden_cluster::membership::{NodeId, State};
 use treewarden_persistence::storage::{Replicas, StorageError, StorageErrorKind, StorageFuture};
 use treewarden_runtime::Failure;
@@ -123,7 +125,7 @@ pub(crate) async fn here(shared: &Shared, mut applied: BTreeMap<u16, u64>) -> Re
 async fn check_no_old_replicas(shared: &Shared) -> Result<(), String> {
     let dir = shared.config.dir.clone();
     let list = move || io::Result::Ok((set_aside::damaged(&dir)?, set_aside::replicas(&dir)?));
-    let listed = tokio::task::spawn_blocking(list).await;
+    let listed = spawn_blocking(list).await;
     let listed = listed.map_err(|error| error.to_string())?;
     let (old, replicas) =
         listed.map_err(|error| format!("failed to list the volumes directory: {error}"))?;
@@ -150,7 +152,7 @@ async fn check_no_old_replicas(shared: &Shared) -> Result<(), String> {
 }
 
 fn has_data(replica: &Path) -> bool {
-    let files = std::fs::read_dir(replica);
+    let files = fs::read_dir(replica);
     files.is_ok_and(|files| files.flatten().any(|file| file.file_name() != "LOCK"))
 }
 

@@ -14,6 +14,8 @@ use openraft::Instant as _;
 use openraft_rt_tokio::TokioInstant;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
+use treewarden_base::env::fs;
+use treewarden_base::env::thread::spawn_blocking;
 use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::membership::{NodeId, State};
@@ -143,7 +145,7 @@ async fn replace_log(shared: &Shared, why: &str) -> Result<(), Failure> {
              from a backup"
         )));
     }
-    let moved = tokio::task::spawn_blocking(move || set_aside::move_all(&dir)).await?;
+    let moved = spawn_blocking(move || set_aside::move_all(&dir)).await?;
     let moved = moved.map_err(|error| {
         Failure::msg(format!("{what}: {why}. Failed to move it aside: {error}"))
     })?;
@@ -163,7 +165,7 @@ async fn replace_log(shared: &Shared, why: &str) -> Result<(), Failure> {
 async fn open_log(config: &VolumesConfig) -> Result<Store, Stopped> {
     let dir = &config.dir;
     let checked = dir.to_owned();
-    let is_missing = tokio::task::spawn_blocking(move || {
+    let is_missing = spawn_blocking(move || {
         create_private_directory(&checked)?;
         set_aside::is_log_missing(&checked)
     });
@@ -451,7 +453,7 @@ async fn remove(
     group: u64,
 ) -> Result<(), Failure> {
     let folder = folder(&shared.config.dir, volume, group);
-    let removed = tokio::task::spawn_blocking(move || std::fs::remove_dir_all(folder)).await?;
+    let removed = spawn_blocking(move || fs::remove_dir_all(folder)).await?;
     match removed {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(error.into()),
         _ => {}

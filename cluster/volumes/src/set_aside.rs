@@ -9,10 +9,10 @@
 //!
 //! All functions block.
 
-use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
+use treewarden_base::env::fs;
 use treewarden_consensus::host::{create_private_directory, sync_directory};
 
 /// The directory of the Raft log that all replicas of a node share.
@@ -93,7 +93,9 @@ pub(crate) fn replicas(dir: &Path) -> io::Result<Vec<((u16, u64), PathBuf)>> {
 
 /// Returns the directories that were set aside, with their numbers.
 pub(crate) fn damaged(dir: &Path) -> io::Result<Vec<(u64, PathBuf)>> {
-    let entries = entries(dir)?.into_iter().filter(|(_, path)| path.is_dir());
+    let entries = entries(dir)?
+        .into_iter()
+        .filter(|(_, path)| fs::is_dir(path));
     let damaged = entries.filter_map(|(name, path)| Some((damaged_number(&name)?, path)));
     Ok(damaged.collect())
 }

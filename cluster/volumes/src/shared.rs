@@ -1,17 +1,19 @@
 //! The state that the handle, the child and the storages of a node share.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use futures_util::future::join_all;
-use openraft_rt_tokio::{TokioInstant, TokioRuntime};
+use openraft_rt_tokio::TokioInstant;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
+use treewarden_base::env::{HashMap, HashSet};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::membership::{NodeId, State};
 use treewarden_cluster::remote::RemoteRef;
+use treewarden_consensus::raft::TokioRuntime;
 use treewarden_persistence::Store;
 
 use crate::commit::Committer;

@@ -8,11 +8,11 @@ use std::future::ready;
 use std::pin::pin;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
-use std::task::{Context, Poll, Wake};
-use std::thread::{self, Thread};
+use std::task::{Context, Poll};
 use std::time::Duration;
 
 use tokio::time::{Instant, timeout};
+use treewarden_base::env::thread;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_persistence::storage::{
@@ -364,13 +364,7 @@ fn views(files: Vec<(String, u64)>, seen: u64) -> BTreeMap<FileName, View> {
 
 /// Waits for a future on the calling thread.
 fn block_on<F: Future>(future: F) -> F::Output {
-    struct Unpark(Thread);
-    impl Wake for Unpark {
-        fn wake(self: Arc<Self>) {
-            self.0.unpark();
-        }
-    }
-    let waker = Arc::new(Unpark(thread::current())).into();
+    let waker = thread::unparker();
     // A blocked task never gets a new budget from tokio.
     let mut future = pin!(tokio::task::coop::unconstrained(future));
     loop {

@@ -7,6 +7,8 @@
 //! |---|---|
 //! | `clock` | The wall clock, and monotonic clocks that count during a suspend |
 //! | `skewed-clocks` | Clocks that a test can move |
+//! | `net`, `task` | Sockets and blocking tasks that a simulation can replace |
+//! | `simulation` | Lets a simulator replace the environment of its own thread |
 //! | `config` | The reader of all TOML formats |
 //! | `tls` | TLS for connections to external servers |
 //! | `postgres` | The same as `tls`; PostgreSQL connections are in `treewarden-postgres` |
@@ -24,6 +26,8 @@ pub mod config;
 pub mod drivers;
 #[doc(hidden)]
 pub mod duration;
+#[doc(hidden)]
+pub mod env;
 pub mod lease;
 #[doc(hidden)]
 pub mod local;

@@ -34,11 +34,12 @@ pub fn below(random: u64, bound: usize) -> usize {
     ((u128::from(random) * bound as u128) >> 64) as usize
 }
 
-/// A seed that differs from process to process and from call to call.
+/// A seed that differs from process to process and from call to call. In a simulation, it follows
+/// from the seed of the run.
 #[must_use]
 pub fn fresh_seed() -> u64 {
     // The standard library's hash keys are random for each process, and differ for each `RandomState`.
-    RandomState::new().build_hasher().finish()
+    crate::env::seeded().unwrap_or_else(|| RandomState::new().build_hasher().finish())
 }
 
 /// A generator for one owner. The same seed always gives the same sequence.

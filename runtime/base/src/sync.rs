@@ -16,6 +16,18 @@ pub trait MutexExt<T: ?Sized> {
 impl<T: ?Sized> MutexExt<T> for Mutex<T> {
     #[inline]
     fn locked(&self) -> MutexGuard<'_, T> {
+        // Simulated threads share one real thread, which must not block on one of them.
+        #[cfg(feature = "simulation")]
+        loop {
+            match self.try_lock() {
+                Ok(guard) => return guard,
+                Err(TryLockError::Poisoned(poisoned)) => return poisoned.into_inner(),
+                Err(TryLockError::WouldBlock) => match crate::env::simulated() {
+                    Some(process) => process.wait_for_lock(),
+                    None => break,
+                },
+            }
+        }
         self.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

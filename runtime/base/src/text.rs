@@ -6,7 +6,6 @@
 
 use std::{
     fmt,
-    fs::File,
     io::{self, Read},
     path::Path,
 };
@@ -34,7 +33,7 @@ pub fn read(path: &Path) -> io::Result<String> {
 /// As for [`read`].
 pub fn read_bytes(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
-    File::open(path)?
+    crate::env::fs::File::open(path)?
         .take(bytes_max + 1)
         .read_to_end(&mut bytes)?;
     match bytes.len() as u64 > bytes_max {

@@ -10,6 +10,7 @@ use std::{
     sync::{Arc, Mutex},
 };
 
+use treewarden_base::env::Home;
 use treewarden_base::sync::MutexExt;
 
 use crate::Failure;
@@ -88,6 +89,7 @@ pub struct Action {
     /// Only programs use it: see [`for_programs`](Self::for_programs).
     pub is_for_programs: bool,
     act: Arc<Act>,
+    home: Home,
 }
 
 impl Action {
@@ -105,6 +107,7 @@ impl Action {
         F: Future<Output = Result<String, Failure>> + Send + 'static,
     {
         Self {
+            home: Home::default(),
             path: path.into(),
             verb,
             effect: effect.into(),
@@ -136,7 +139,9 @@ impl Action {
     ///
     /// Fails if the action fails or the value is invalid. The error includes the remedy.
     pub fn act(&self, order: ActionOrder) -> Acting {
-        (self.act)(order)
+        let acting = self.home.call(|| (self.act)(order));
+        self.home
+            .run(acting, || Err(Failure::msg("the node has stopped")))
     }
 }
 
@@ -152,6 +157,7 @@ type Offer = dyn Fn() -> Option<Vec<Action>> + Send + Sync;
 #[derive(Default)]
 pub struct Actions {
     offers: Mutex<Vec<Arc<Offer>>>,
+    home: Home,
 }
 
 impl Actions {
@@ -169,7 +175,7 @@ impl Actions {
         let mut actions = Vec::new();
         let mut over = Vec::new();
         for offer in offers {
-            match offer() {
+            match self.home.call(&*offer) {
                 Some(offered) => actions.extend(offered),
                 None => over.push(offer),
             }

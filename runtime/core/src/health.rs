@@ -8,6 +8,7 @@ use std::{
     sync::{Arc, Mutex},
 };
 
+use treewarden_base::env::Home;
 use treewarden_base::sync::MutexExt;
 
 /// A problem that a health check reports for as long as its cause lasts.
@@ -96,6 +97,7 @@ impl fmt::Display for HealthProblem {
 #[derive(Default)]
 pub struct HealthChecks {
     checks: Mutex<Vec<Check>>,
+    home: Home,
 }
 
 #[derive(Clone)]
@@ -125,6 +127,10 @@ impl HealthChecks {
 
     /// Runs all checks and returns their problems, those that block readiness first.
     pub fn read(&self) -> Vec<HealthProblem> {
+        self.home.call(|| self.collect())
+    }
+
+    fn collect(&self) -> Vec<HealthProblem> {
         let checks = self.checks.locked().clone();
         let mut problems = Vec::new();
         for check in checks {

@@ -8,6 +8,7 @@ use std::{
     sync::{Arc, Mutex},
 };
 
+use treewarden_base::env::Home;
 use treewarden_base::sync::MutexExt;
 
 /// The type of a metric.
@@ -94,6 +95,7 @@ type Read = dyn Fn() -> Option<Vec<MetricFamily>> + Send + Sync;
 #[derive(Default)]
 pub struct Metrics {
     sources: Mutex<Vec<Arc<Read>>>,
+    home: Home,
 }
 
 impl Metrics {
@@ -107,6 +109,10 @@ impl Metrics {
     /// Returns the current values of all metrics. Families with the same name are merged into one
     /// with the samples of all.
     pub fn read(&self) -> Vec<MetricFamily> {
+        self.home.call(|| self.collect())
+    }
+
+    fn collect(&self) -> Vec<MetricFamily> {
         let sources = self.sources.locked().clone();
         let mut families: Vec<MetricFamily> = Vec::new();
         let mut over = Vec::new();

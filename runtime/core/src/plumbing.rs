@@ -16,6 +16,7 @@
 pub use crate::{
     cell::poll_budget::YieldNow,
     host, injection,
+    mailbox::Standing,
     system::{Root, RootAttachment},
     task_scheduler::{Task, TaskScheduler},
 };

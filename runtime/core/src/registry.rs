@@ -2,10 +2,12 @@
 
 use std::{
     any::{Any, type_name},
-    collections::{HashSet, hash_map::Entry},
+    collections::hash_map::Entry,
     fmt,
     sync::Arc,
 };
+
+use treewarden_base::env::HashSet;
 
 use crate::{id::ActorId, reference::ActorRef, sharded_map::ShardedMap};
 

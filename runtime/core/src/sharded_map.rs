@@ -4,10 +4,11 @@
 
 use std::{
     borrow::Borrow,
-    collections::HashMap,
     hash::Hash,
     sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard},
 };
+
+use treewarden_base::env::HashMap;
 
 use crate::id::ActorId;
 

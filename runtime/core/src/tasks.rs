@@ -24,6 +24,7 @@ use std::{
 
 use pin_project_lite::pin_project;
 use tokio::{sync::Notify, task::JoinHandle};
+use treewarden_base::env::thread::spawn_blocking;
 
 use crate::{
     actor::Actor,
@@ -121,7 +122,7 @@ impl<A: Actor> Context<A> {
             let _taken = taken;
             work()
         };
-        let work = async move { Blocking(tokio::task::spawn_blocking(blocking)).await };
+        let work = async move { Blocking(spawn_blocking(blocking)).await };
         self.start(place, work, |output| {
             output.map(|output| Some(message(output)))
         });

@@ -27,7 +27,7 @@ pub(crate) type NormalizeKey = fn(&str) -> Option<String>;
 
 impl Default for Config {
     fn default() -> Self {
-        let cores = std::thread::available_parallelism().map_or(1, usize::from);
+        let cores = treewarden_base::env::cores().unwrap_or(1);
         Self {
             hosts: (2 * cores).next_power_of_two().min(HOSTS_MAX),
             queue: 256,

@@ -13,11 +13,11 @@
 //! - Messages that were in the mailbox when the gate closed still arrive, so a queue can exceed its
 //!   capacity by that many.
 
-use std::collections::HashMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use tokio::sync::Semaphore;
+use treewarden_base::env::HashMap;
 use treewarden_base::sync::MutexExt;
 
 /// The reason why a gate is closed.

@@ -49,12 +49,12 @@ mod wire;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use openraft::AsyncRuntime;
-use openraft_rt_tokio::TokioRuntime;
 use tokio::sync::watch;
 use tokio::time::Instant;
+use treewarden_base::clock::wall_clock;
+use treewarden_base::env::thread::spawn_blocking;
 use treewarden_base::random::fresh_seed;
 
 use self::core::{Core, Environment, LOG_BOUNDS};
@@ -66,6 +66,7 @@ pub use self::status::{NoMajority, Role, Status};
 pub use self::voters::VoterChange;
 pub use crate::log::OpenError;
 use crate::log::{self, Journal};
+use crate::raft::TokioRuntime;
 use crate::state::State;
 
 /// One voter of the Raft store.
@@ -118,7 +119,7 @@ impl Engine {
             });
             return Ok(Self { core: core.await? });
         }
-        let opened = tokio::task::spawn_blocking(open).await;
+        let opened = spawn_blocking(open).await;
         let journal = opened.map_err(|error| OpenError::Failed(error.to_string()))??;
         let core = Core::open(environment, journal, |journal| {
             log::run_in_thread(journal).map_err(|error| OpenError::Failed(error.to_string()))
@@ -145,8 +146,7 @@ impl Engine {
         &self,
         voters: BTreeMap<VoterId, String>,
     ) -> Result<(), InitializeError> {
-        let now = SystemTime::now().duration_since(UNIX_EPOCH);
-        let now = now.map_or(0, |now| now.as_millis() as u64);
+        let now = wall_clock().as_millis() as u64;
         self.core.initialize(voters, fresh_seed() | 1, now).await
     }
 

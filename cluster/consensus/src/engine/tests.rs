@@ -6,7 +6,6 @@ use std::time::Duration;
 use openraft::StorageError;
 use openraft::storage::RaftLogStorage;
 use openraft::testing::log::{StoreBuilder, Suite};
-use openraft_rt_tokio::TokioRuntime;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::storage::SimulatedDisk;
 
@@ -14,6 +13,7 @@ use super::Timing;
 use super::applied::{Applied, Image};
 use super::machine::Machine;
 use crate::log::{self, Change, Disk, DurableState, Entry, Journal};
+use crate::raft::TokioRuntime;
 use crate::raft::{Content, LogStore, MachineAdapter, Position, Snapshot, StateMachine, Types};
 
 type Config = Types<TokioRuntime>;

@@ -4,9 +4,10 @@
 //! full TTL again, so renewals need no log entry. An expiry does need one.
 
 use std::cmp::Reverse;
-use std::collections::{BinaryHeap, HashMap};
+use std::collections::BinaryHeap;
 use std::time::Duration;
 
+use treewarden_base::env::HashMap;
 use treewarden_base::lease::Token;
 
 use super::Timing;
@@ -86,7 +87,7 @@ impl LeaseTimers {
     pub(super) fn observe_term(&mut self, leader_term: LeaderTerm) {
         if leader_term > self.leader_term && self.is_current {
             self.is_current = false;
-            self.leases = HashMap::new();
+            self.leases = HashMap::default();
             self.checks = BinaryHeap::new();
         }
     }

@@ -12,12 +12,15 @@ use std::sync::Mutex;
 use futures_util::future::BoxFuture;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
+use treewarden_base::env::PerProcess;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::Failure;
 use treewarden_supervisor::TaskContext;
 
 /// The directories of killed children. Each channel closes when its child has finished.
-static CLOSING: Mutex<Vec<(PathBuf, watch::Sender<bool>)>> = Mutex::new(Vec::new());
+static CLOSING: PerProcess<Mutex<Vec<Killed>>> = PerProcess::new(Mutex::default);
+
+type Killed = (PathBuf, watch::Sender<bool>);
 
 /// Tells a child when to stop.
 pub struct Stop {
@@ -52,7 +55,8 @@ where
     F: Future<Output = Result<(), Failure>> + Send + 'static,
 {
     let predecessors: Vec<_> = {
-        let mut closing = CLOSING.locked();
+        let closing = CLOSING.get();
+        let mut closing = closing.locked();
         closing.retain(|(_, child)| !child.is_closed());
         let same = closing.iter().filter(|(other, _)| *other == dir);
         same.map(|(_, child)| child.clone()).collect()
@@ -97,7 +101,10 @@ impl Drop for Running {
         // Without a runtime, the child's other tasks are gone too.
         if let (Some(child), Ok(runtime)) = (self.child.take(), Handle::try_current()) {
             self.kill.send_replace(true);
-            CLOSING.locked().push((self.dir.clone(), self.kill.clone()));
+            CLOSING
+                .get()
+                .locked()
+                .push((self.dir.clone(), self.kill.clone()));
             runtime.spawn(child);
         }
     }

@@ -1,16 +1,14 @@
 //! Data directories. All functions block.
 
-use std::fs::{DirBuilder, File};
 use std::io;
 use std::path::Path;
+
+use treewarden_base::env::fs::{self, File};
 
 /// Creates a directory that only its owner can use, with any missing parents. An existing
 /// directory keeps its permissions.
 pub fn create_private_directory(dir: &Path) -> io::Result<()> {
-    let mut builder = DirBuilder::new();
-    #[cfg(unix)]
-    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
-    builder.recursive(true).create(dir)
+    fs::create_dir_with(dir, 0o700, true)
 }
 
 /// Makes a rename durable. Only Unix can open a directory as a file and sync it.

@@ -2,13 +2,14 @@
 //! share the next one.
 
 use std::future::Future;
+use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::sync::mpsc::RecvTimeoutError;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
-use std::{io, thread};
 
 use tokio::sync::oneshot;
+use treewarden_base::env::thread::{self, Receiver, channel};
 use treewarden_persistence::storage::{StorageError, StorageErrorKind};
 
 use super::{Change, Journal};
@@ -204,9 +205,7 @@ pub(crate) fn run_in_thread(journal: Journal) -> io::Result<Disk> {
     let (send, jobs) = channel();
     let writer = Writer::new(journal);
     let state = writer.state.clone();
-    thread::Builder::new()
-        .name("consensus-log".into())
-        .spawn(move || work(writer, &jobs))?;
+    thread::spawn("consensus-log", move || work(writer, &jobs))?;
     Ok(Disk {
         // Sending fails only after the writer was closed.
         send: Arc::new(move |job| drop(send.send(job))),

@@ -16,9 +16,9 @@ use openraft::{
     AsyncRuntime, Config, Instant, LinearizerOption, Raft, RaftMetrics, SnapshotPolicy,
     StepDownPolicy,
 };
-use openraft_rt_tokio::TokioRuntime;
 use tokio::sync::oneshot;
 
+use super::TokioRuntime;
 use super::batches::{Batches, Written};
 use super::compaction::{LogEnds, Work};
 use super::network::Network;

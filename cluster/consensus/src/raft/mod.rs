@@ -19,6 +19,7 @@ mod machine;
 mod network;
 mod piggyback;
 mod resign;
+mod runtime;
 mod stall;
 mod types;
 
@@ -30,4 +31,5 @@ pub use self::group::{Build, Group, GroupError, Setup, build_on_tokio};
 pub use self::log::{Done, LogChange, LogStore, LogWriter, REQUEST_BYTES};
 pub use self::machine::{MachineAdapter, Outcome, Progress, Snapshot, StateMachine};
 pub use self::network::{Request, Response, Transport, encode};
+pub use self::runtime::TokioRuntime;
 pub use self::types::{Command, Leader, Proposal, Types};

@@ -1,11 +1,11 @@
 //! Sends a call to a voter that can serve it. This is the driver of [`Search`]. It has no task, and
 //! remembers only which voters responded last.
 
-use std::collections::{HashMap, HashSet};
 use std::sync::Mutex;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
+use treewarden_base::env::{HashMap, HashSet};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::membership::{NodeId, State};
@@ -97,7 +97,7 @@ impl Client {
             },
             None => why.into(),
         };
-        let mut silent = HashSet::new();
+        let mut silent = HashSet::default();
         loop {
             let voter = match search.next() {
                 Step::Ask(voter) => voter,

@@ -4,10 +4,10 @@
 //! uses the id again; it continues as a [successor](Identity::successor) with a new id.
 
 use std::fmt;
-use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use treewarden_base::env::fs::{self, OpenOptions};
 use treewarden_base::text;
 
 use crate::host::{create_private_directory, sync_directory};
@@ -76,8 +76,7 @@ impl Identity {
         let write = || {
             create_private_directory(dir)?;
             let mut options = OpenOptions::new();
-            #[cfg(unix)]
-            std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+            options.mode(0o600);
             let options = options.write(true).create(true).truncate(true);
             let mut file = options.open(&draft)?;
             file.write_all(text.as_bytes())?;
@@ -191,7 +190,7 @@ fn has_logs(dir: &Path) -> io::Result<bool> {
             .file_name()
             .and_then(|name| name.to_str()?.strip_prefix("log-"));
         let id = id.and_then(|id| u64::from_str_radix(id, 16).ok());
-        if id.is_some_and(|id| log == log_dir(dir, id)) && log.is_dir() {
+        if id.is_some_and(|id| log == log_dir(dir, id)) && fs::is_dir(&log) {
             let mut files = fs::read_dir(&log).map_err(|error| at(&log, &error))?;
             if files.next().is_some() {
                 return Ok(true);

@@ -140,6 +140,10 @@ async fn open(consensus: &Consensus) -> Result<Voter, Failure> {
 /// Starts the admin socket. The voter also works if that fails.
 #[cfg(unix)]
 fn open_admin_socket(consensus: &Consensus) -> Option<JoinSet<()>> {
+    // No other program can connect to a simulated process.
+    if treewarden_base::env::is_simulated() {
+        return None;
+    }
     match super::control::listen(&consensus.inner.dir) {
         Ok(listener) => {
             let mut socket = JoinSet::new();

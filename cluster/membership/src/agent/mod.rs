@@ -32,8 +32,8 @@ mod view;
 
 use std::net::SocketAddr;
 
-use tokio::net::{TcpListener, UdpSocket};
 use tokio::sync::{broadcast, mpsc};
+use treewarden_base::env::net::{TcpListener, UdpSocket};
 
 use lease::LeaseDesk;
 use prepared::Prepared;
@@ -110,9 +110,10 @@ impl Agent {
     /// See [`AgentError`]. Nothing is left running after an error.
     pub fn start_on_both<T: DatagramTransport>(
         transport: T,
-        listener: TcpListener,
+        listener: tokio::net::TcpListener,
         config: AgentConfig,
     ) -> Result<AgentHandle, AgentError> {
+        let listener = TcpListener::Os(listener);
         Self::start_with(transport, Incoming::Listener(listener), config)
     }
 
@@ -266,7 +267,8 @@ fn fresh_boot(before: BootUid) -> Result<BootUid, AgentError> {
 }
 
 fn random_u64() -> Result<u64, AgentError> {
-    getrandom::u64().map_err(|_| AgentError::Randomness)
+    let random = treewarden_base::env::seeded().map_or_else(getrandom::u64, Ok);
+    random.map_err(|_| AgentError::Randomness)
 }
 
 /// Nonces. The operating system's source was there at the start and does not fail later on any system that is supported; should it all

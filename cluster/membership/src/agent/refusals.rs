@@ -6,8 +6,8 @@
 use std::io;
 use std::time::Duration;
 
-use tokio::net::TcpStream;
 use tokio::time::timeout;
+use treewarden_base::env::net::TcpStream;
 
 use super::AgentHandle;
 use crate::swim::NodeId;

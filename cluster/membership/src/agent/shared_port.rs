@@ -2,7 +2,8 @@
 
 use std::io;
 
-use tokio::{net::TcpStream, sync::mpsc};
+use tokio::sync::mpsc;
+use treewarden_base::env::net::TcpStream;
 
 use crate::datagram::GREETING;
 

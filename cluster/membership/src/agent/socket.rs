@@ -12,10 +12,10 @@ use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::runtime::Handle;
 use tokio::sync::Notify;
 use treewarden_base::drivers::MissingDriver;
+use treewarden_base::env::net::{TcpListener, TcpStream, UdpSocket};
 use treewarden_base::sync::MutexExt;
 
 use super::{AgentError, DatagramTransport};
@@ -75,11 +75,20 @@ impl DatagramTransport for Closable<UdpSocket> {
     }
 
     fn try_recv_from(&self, buffer: &mut [u8]) -> io::Result<(usize, SocketAddr)> {
-        self.with(|socket| DatagramTransport::try_recv_from(socket, buffer))
+        self.with(|socket| match socket {
+            UdpSocket::Os(socket) => DatagramTransport::try_recv_from(socket, buffer),
+            UdpSocket::Simulated(socket) => socket.try_recv_from(buffer),
+        })
     }
 
     fn try_send_to(&self, datagram: &[u8], to: SocketAddr) -> io::Result<usize> {
-        self.with(|socket| DatagramTransport::try_send_to(socket, datagram, to))
+        self.with(|socket| match socket {
+            UdpSocket::Os(socket) => DatagramTransport::try_send_to(socket, datagram, to),
+            UdpSocket::Simulated(socket) => {
+                socket.send_to(datagram, to);
+                Ok(datagram.len())
+            }
+        })
     }
 
     fn local_addr(&self) -> io::Result<SocketAddr> {
@@ -128,7 +137,7 @@ pub(super) fn check_timers() -> Result<(), AgentError> {
 pub fn check_runtime() -> Result<(), AgentError> {
     check_timers()?;
     // Binding to an address needs no lookup, so the first poll registers the socket.
-    let bind = pin!(UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)));
+    let bind = pin!(UdpSocket::bind((Ipv4Addr::LOCALHOST, 0).into()));
     let socket = MissingDriver::Io.detect(|| bind.poll(&mut Context::from_waker(Waker::noop())));
     socket.map(drop).map_err(|_| AgentError::NoIo)
 }

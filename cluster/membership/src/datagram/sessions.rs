@@ -2,7 +2,7 @@
 
 mod sent;
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::VecDeque;
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
@@ -12,6 +12,7 @@ use super::seal::{COOKIE_BYTES, Envelope, Kind, open, seal};
 use crate::swim::BootUid;
 use crate::window::Window;
 use sent::Sent;
+use treewarden_base::env::HashMap;
 
 /// Payloads kept for an address until it has answered.
 const WAITING_MAX: usize = 2;
@@ -132,7 +133,7 @@ impl SecureSessions {
             cookie_key: Key::from_bytes(secret),
             entropy,
             next_sequence: 1,
-            peers: HashMap::new(),
+            peers: HashMap::default(),
             peers_max: peers_max.max(1),
             sent: Sent::default(),
             refusals: Refusals::default(),

@@ -16,10 +16,7 @@ mod operations;
 mod setup;
 
 use std::{
-    collections::hash_map::RandomState,
-    fmt,
-    hash::{BuildHasher, Hasher},
-    io,
+    fmt, io,
     net::SocketAddr,
     pin::Pin,
     sync::{
@@ -30,10 +27,11 @@ use std::{
 };
 
 use tokio::{
-    net::{TcpListener, UdpSocket},
     sync::{mpsc, watch},
     time::timeout,
 };
+use treewarden_base::env::net::{TcpListener, UdpSocket};
+use treewarden_base::random::fresh_seed;
 use treewarden_runtime::{ActorRef, Inspect, Root, RootAttachment, Setup, System, TreeSnapshot};
 
 use self::bridge::{Members, look_at_suspects, tell_links};
@@ -203,11 +201,11 @@ impl Node {
         };
         let started = match security {
             LinkSecurity::Tls(credentials) => {
-                let transport = Tls::new(listener, credentials).on_shared_port(port);
+                let transport = Tls::on(listener, credentials).on_shared_port(port);
                 start_links(transport, gate, identity, link_config, members)
             }
             LinkSecurity::PlaintextOnLoopback => {
-                let transport = Tcp::new(listener).on_shared_port(port);
+                let transport = Tcp::on(listener).on_shared_port(port);
                 start_links(transport, gate, identity, link_config, members)
             }
         };
@@ -221,8 +219,7 @@ impl Node {
                 });
             }
         };
-        let seed = RandomState::new().build_hasher().finish();
-        let replica = Replica::new(agent.id(), groups::SYNC_INTERVAL, seed);
+        let replica = Replica::new(agent.id(), groups::SYNC_INTERVAL, fresh_seed());
         let directory = Directory::new(replica, links.weak());
         let directory_actor =
             crate::internal::spawn(system, "node/directory", DirectoryActor(directory.clone()));

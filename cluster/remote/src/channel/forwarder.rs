@@ -20,6 +20,7 @@ use std::{
 };
 
 use bytes::Bytes;
+use treewarden_base::env::thread::spawn_blocking;
 use treewarden_runtime::{AskError, MessageContext, Tell, TellError, wire};
 
 use super::mailbox::{Mailbox, Receiver, drop_refused};
@@ -220,7 +221,7 @@ impl<M: Send + 'static> Forwarder<M> {
             let (decoded, has_reply) = wire::receive(answering, || wire::has_reply(decode));
             Some((decoded?, has_reply))
         };
-        let decoded = tokio::task::spawn_blocking(work).await;
+        let decoded = spawn_blocking(work).await;
         being_decoded.0 = None;
         decoded.ok().flatten()
     }

@@ -9,15 +9,13 @@ mod channels;
 mod receipts;
 mod watch;
 
-use std::{
-    collections::HashMap,
-    sync::{Arc, Mutex, atomic::Ordering},
-};
+use std::sync::{Arc, Mutex, atomic::Ordering};
 
 use tokio::{
     task::{AbortHandle, JoinSet, yield_now},
     time::Instant,
 };
+use treewarden_base::env::HashMap;
 use treewarden_runtime::wire;
 
 use super::{
@@ -72,7 +70,7 @@ pub(crate) async fn serve(
         config: environment.config,
         channels: Numbered::default(),
         messages: LargeIn::new(),
-        monitors: HashMap::new(),
+        monitors: HashMap::default(),
         tasks: JoinSet::new(),
     };
     let reading = async {

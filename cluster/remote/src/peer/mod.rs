@@ -28,6 +28,7 @@ use std::{
 };
 
 use tokio::{sync::watch, time::Instant};
+use treewarden_base::env::thread::spawn_blocking;
 use treewarden_runtime::AskError;
 
 use super::{
@@ -373,7 +374,7 @@ impl Peer {
                     Some((answer, ())) if answer.len() >= LONG_BYTES => {
                         if let Some(ask) = self.take_ask(number) {
                             let (node, counters) = (self.id.clone(), self.counters.clone());
-                            tokio::task::spawn_blocking(move || {
+                            spawn_blocking(move || {
                                 settle(&node, &counters, ask, Ok(answer), None);
                             });
                         }

@@ -1,12 +1,13 @@
 //! What the one lock of a peer holds, and how it changes. No foreign code runs here, and nothing waits.
 
 use std::{
-    collections::{HashMap, VecDeque},
+    collections::VecDeque,
     sync::{Arc, Weak},
     task::Waker,
 };
 
 use tokio::time::Instant;
+use treewarden_base::env::HashMap;
 use treewarden_runtime::AskError;
 
 use super::{
@@ -110,14 +111,14 @@ impl State {
             queue: Queue::default(),
             failures: 0,
             channels: Places::new(),
-            slot_of_key: HashMap::new(),
+            slot_of_key: HashMap::default(),
             idle: VecDeque::new(),
-            slot_of_number: HashMap::new(),
+            slot_of_number: HashMap::default(),
             next_channel_number: 0,
             waiting_for_room: VecDeque::new(),
             asks: Numbered::default(),
             answers: LargeIn::new(),
-            monitors: HashMap::new(),
+            monitors: HashMap::default(),
             warned_at: None,
         }
     }

@@ -2,8 +2,7 @@
 
 use std::{io, net::SocketAddr};
 
-use tokio::net::{TcpListener, TcpStream};
-
+use treewarden_base::env::net::{TcpListener, TcpStream};
 use treewarden_membership::agent::{Closable, SharedPort};
 
 use super::{Arriving, BINDING_BYTES, Boxed, Connection, Transport};
@@ -19,7 +18,12 @@ impl Tcp {
     /// Creates a transport that accepts connections on `listener`, and connects only to loopback
     /// addresses.
     #[must_use]
-    pub fn new(listener: TcpListener) -> Self {
+    pub fn new(listener: tokio::net::TcpListener) -> Self {
+        Self::on(TcpListener::Os(listener))
+    }
+
+    #[doc(hidden)]
+    pub fn on(listener: TcpListener) -> Self {
         Self {
             listener: Closable::new(listener),
             shared: None,
@@ -93,8 +97,8 @@ fn connection(stream: TcpStream) -> io::Result<Connection> {
     stream.set_nodelay(true)?;
     let (reader, writer) = stream.into_split();
     Ok(Connection {
-        reader: Box::new(reader),
-        writer: Box::new(writer),
+        reader,
+        writer,
         identity: None,
         binding: [0; BINDING_BYTES],
     })

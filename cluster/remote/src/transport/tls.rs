@@ -12,10 +12,7 @@ use std::{
 };
 
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
-use tokio::{
-    io::{AsyncRead, BufReader, ReadBuf},
-    net::{TcpListener, TcpStream},
-};
+use tokio::io::{AsyncRead, BufReader, ReadBuf};
 use tokio_rustls::{
     TlsAcceptor, TlsConnector, TlsStream,
     rustls::{
@@ -28,6 +25,7 @@ use tokio_rustls::{
         server::ParsedCertificate,
     },
 };
+use treewarden_base::env::net::{TcpListener, TcpStream};
 
 use treewarden_membership::agent::{Closable, SharedPort};
 
@@ -56,7 +54,12 @@ impl Tls {
     /// Creates a transport that accepts connections on `listener`, and authenticates with
     /// `credentials` as both client and server.
     #[must_use]
-    pub fn new(listener: TcpListener, credentials: Credentials) -> Self {
+    pub fn new(listener: tokio::net::TcpListener, credentials: Credentials) -> Self {
+        Self::on(TcpListener::Os(listener), credentials)
+    }
+
+    #[doc(hidden)]
+    pub fn on(listener: TcpListener, credentials: Credentials) -> Self {
         Self {
             listener: Closable::new(listener),
             credentials,

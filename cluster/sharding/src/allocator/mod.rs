@@ -24,8 +24,9 @@ mod primaries;
 mod tests;
 mod view;
 
-use std::collections::HashMap;
 use std::time::Duration;
+
+use treewarden_base::env::HashMap;
 
 pub(crate) use self::links::{BrokenLinks, Reports};
 use self::loads::{Loads, Weights};
@@ -82,8 +83,8 @@ impl Allocator {
     pub(crate) fn new(limits: Limits) -> Self {
         Self {
             limits,
-            steps: HashMap::new(),
-            previous: HashMap::new(),
+            steps: HashMap::default(),
+            previous: HashMap::default(),
             members: (Vec::new(), Duration::ZERO),
             is_balancing: false,
             weights: Weights::default(),
@@ -101,7 +102,7 @@ impl Allocator {
         let mut changes = Vec::new();
         let mut moving = 0;
         let mut free = Vec::new();
-        let mut steps = HashMap::new();
+        let mut steps = HashMap::default();
         for (range, place) in table.places() {
             if let Some(previous) = place.from.first() {
                 self.previous.insert(range, previous.clone());

@@ -4,8 +4,9 @@
 //! thus gather on its leader, and their writes need no extra round trip. The choice of the leader
 //! does not depend on the ranges, so the two cannot chase each other.
 
-use std::collections::HashMap;
 use std::time::Duration;
+
+use treewarden_base::env::HashMap;
 
 use super::View;
 use crate::table::{Owner, Range};

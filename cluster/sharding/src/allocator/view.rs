@@ -1,8 +1,9 @@
 //! The state of the nodes, as they have reported it to the coordinator.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
+use treewarden_base::env::HashMap;
 
 use crate::table::{Owner, Range};
 
@@ -57,8 +58,8 @@ impl Member {
             version: String::new(),
             zone: String::new(),
             health_percent: 100,
-            open: HashMap::new(),
-            busy: HashMap::new(),
+            open: HashMap::default(),
+            busy: HashMap::default(),
             near: BTreeSet::new(),
             refused: Some(BTreeSet::new()),
             awaited: BTreeSet::new(),

@@ -20,7 +20,6 @@ mod wire;
 pub(crate) use self::send::Router;
 pub(crate) use self::versions::expose_types;
 
-use std::collections::HashMap;
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 
@@ -29,6 +28,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
+use treewarden_base::env::HashMap;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::RemoteMessage;
 use treewarden_entities::internal::{Envelope, OpenShardError, Shards, Suspension};

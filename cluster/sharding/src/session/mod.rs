@@ -23,6 +23,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::clock::Clock;
+use treewarden_base::env::PerProcess;
 use treewarden_base::lease::{Lease, Token};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
@@ -51,8 +52,8 @@ pub(crate) fn lease_name(space: &str, node: &str) -> String {
 /// Returns a name for the holder of a lease that no earlier session or term of this node has used.
 /// A holder that reused a name would get the old lease while its work may still be running.
 pub(crate) fn unique_holder(node: &NodeId) -> String {
-    static NEXT: AtomicU64 = AtomicU64::new(1);
-    format!("{node}/{}", NEXT.fetch_add(1, Ordering::Relaxed))
+    static NEXT: PerProcess<AtomicU64> = PerProcess::new(|| AtomicU64::new(1));
+    format!("{node}/{}", NEXT.get().fetch_add(1, Ordering::Relaxed))
 }
 
 impl Session {

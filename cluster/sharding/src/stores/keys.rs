@@ -4,7 +4,7 @@ use std::any::TypeId;
 use std::panic::resume_unwind;
 use std::sync::{Arc, Mutex};
 
-use tokio::task::spawn_blocking;
+use treewarden_base::env::thread::spawn_blocking;
 use treewarden_base::sync::MutexExt;
 use treewarden_entities::internal::{KeyCheck, KeyEvidence};
 use treewarden_entities::{Key, KeyTypeError, ShardId};

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
 use tokio::sync::Semaphore;
-use tokio::task::{JoinError, spawn_blocking};
+use tokio::task::JoinError;
 use tokio::time::timeout;
+use treewarden_base::env::thread::spawn_blocking;
 use treewarden_persistence::backup::{BackupError, StoreFiles, StoreView};
 
 use super::Stores;

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
 use serde::{Deserialize, Serialize};
-use tokio::task::spawn_blocking;
+use treewarden_base::env::thread::spawn_blocking;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::backup::StoreView;
 use treewarden_persistence::{Expected, NewEvent, Snapshot, Store};

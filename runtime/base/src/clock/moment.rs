@@ -8,6 +8,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use crate::env;
+
 /// Shorter differences between clocks come from reading one after the other.
 const SUSPENSION_LEAST: Duration = Duration::from_millis(100);
 
@@ -24,7 +26,7 @@ impl Moment {
     pub fn now() -> Self {
         Self {
             at: Instant::now(),
-            running: std::time::Instant::now(),
+            running: env::now(),
             unbroken: unbroken(),
         }
     }
@@ -38,7 +40,7 @@ impl Moment {
     fn suspended(&self) -> Duration {
         // In this order a pause between the two readings makes the result smaller, not greater.
         let unbroken = unbroken().saturating_sub(self.unbroken);
-        let suspended = unbroken.saturating_sub(self.running.elapsed());
+        let suspended = unbroken.saturating_sub(env::since(self.running));
         match suspended >= SUSPENSION_LEAST {
             true => suspended,
             false => Duration::ZERO,
@@ -84,6 +86,9 @@ impl Clock {
 ///
 /// It reads one system clock, and ignores tokio's paused time.
 pub fn unbroken() -> Duration {
+    if let Some(process) = env::simulated() {
+        return process.uptime();
+    }
     let unbroken = read_unbroken();
     #[cfg(any(test, feature = "skewed-clocks"))]
     let unbroken = unbroken + super::skew::SUSPENDED.get();

@@ -14,6 +14,9 @@ static READ: AtomicU64 = AtomicU64::new(0);
 
 /// The time of day, as far as this process knows it.
 pub fn now() -> SystemTime {
+    if let Some(process) = crate::env::simulated() {
+        return process.wall_clock();
+    }
     let now = SystemTime::now();
     #[cfg(any(test, feature = "skewed-clocks"))]
     let now = now + super::skew::AHEAD.get();

@@ -158,6 +158,10 @@ impl PollBudget {
 /// what the application calls time.
 pub(super) fn micros_now() -> NonZeroU32 {
     static EPOCH: OnceLock<Instant> = OnceLock::new();
+    // A simulated poll takes no time.
+    if treewarden_base::env::is_simulated() {
+        return NonZeroU32::MIN;
+    }
     let micros = EPOCH.get_or_init(Instant::now).elapsed().as_micros() as u32;
     // One microsecond in 71 minutes is counted as the one after it.
     NonZeroU32::new(micros).unwrap_or(NonZeroU32::MIN)

@@ -75,7 +75,7 @@ mod tests;
 
 pub use config::{Mailbox, WeighsOtherMessages};
 pub use policy::{ByClass, MailboxLoad, OnFull, Overflow, OverflowPolicy};
-pub use sojourn::Shedding;
+pub use sojourn::{Shedding, Standing};
 
 pub(crate) use config::Accessors;
 pub(crate) use message_header::MessageHeader;

@@ -24,6 +24,7 @@ use std::{
     },
 };
 
+use treewarden_base::env::PerProcess;
 use treewarden_base::sync::MutexExt;
 
 use self::index::{Index, Wanted};
@@ -280,10 +281,10 @@ impl MemoryHolder for Roots {
 
 /// Threads begin at different shards, so that those that spawn at the same time seldom meet.
 fn shard_of_this_thread() -> usize {
-    static THREADS: AtomicUsize = AtomicUsize::new(0);
+    static THREADS: PerProcess<AtomicUsize> = PerProcess::new(|| AtomicUsize::new(0));
     thread_local! {
         static INSERTED: Cell<usize> =
-            Cell::new(5 * RUN * THREADS.fetch_add(1, Ordering::Relaxed));
+            Cell::new(5 * RUN * THREADS.get().fetch_add(1, Ordering::Relaxed));
     }
     // A thread that is ending has no such number any more, but may still spawn.
     let inserted = INSERTED.try_with(|inserted| inserted.replace(inserted.get().wrapping_add(1)));

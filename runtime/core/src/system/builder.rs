@@ -6,6 +6,7 @@ use std::{
 };
 
 use tokio::runtime::Handle;
+use treewarden_base::env;
 
 use super::{Inner, System};
 use crate::{
@@ -106,7 +107,10 @@ impl SystemBuilder {
                 watchdog: Arc::new(Watchdog::new(self.hung_max)),
                 deadlock_detector: Arc::default(),
                 wheels: Wheels::default(),
-                seed: self.seed.unwrap_or_else(|| std::process::id().into()),
+                seed: self
+                    .seed
+                    .or_else(env::seeded)
+                    .unwrap_or_else(|| std::process::id().into()),
                 task_scheduler: self.task_scheduler,
                 closed: AtomicBool::new(false),
             }),

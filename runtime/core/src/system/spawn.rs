@@ -3,6 +3,7 @@
 use std::{fmt, future::Future, sync::Arc};
 
 use tokio::runtime::Handle;
+use treewarden_base::env;
 
 use super::{System, coop_budget::SpendsCoopBudget};
 use crate::{
@@ -264,6 +265,7 @@ impl System {
         Ok(match dispatcher {
             Dispatcher::Caller => ResolvedDispatcher::Here,
             Dispatcher::Dispatcher(_) => ResolvedDispatcher::Task(self.runtime(dispatcher)?),
+            Dispatcher::OwnThread if env::is_simulated() => ResolvedDispatcher::Here,
             Dispatcher::OwnThread => ResolvedDispatcher::Thread(Handle::current()),
         })
     }

@@ -12,6 +12,7 @@ use std::sync::{
 };
 use std::time::{Duration, Instant};
 
+use treewarden_base::env;
 use treewarden_base::sync::MutexExt;
 
 use super::entry::{HandlerView, WatchEntry};
@@ -84,9 +85,7 @@ impl Watchdog {
         let mut list = self.list.locked();
         if !list.runs {
             let watchdog = self.clone();
-            std::thread::Builder::new()
-                .name("treewarden watchdog".into())
-                .spawn(move || watchdog.run())?;
+            env::thread::spawn("treewarden watchdog", move || watchdog.run())?;
             list.runs = true;
         }
         list.new.push(Tracked {
@@ -117,9 +116,14 @@ impl Watchdog {
                 .min()
                 .unwrap_or(PAUSE_MAX)
                 .clamp(PAUSE_MIN, PAUSE_MAX);
+            // A simulated thread cannot wait on a condition variable.
+            let is_simulated = env::is_simulated();
+            if is_simulated && !all.is_empty() {
+                env::thread::sleep(pause);
+            }
             {
                 let mut list = self.list.locked();
-                if list.new.is_empty() {
+                if list.new.is_empty() && !is_simulated {
                     let waited = self.added.wait_timeout(list, pause);
                     list = waited.unwrap_or_else(|poisoned| poisoned.into_inner()).0;
                 }
@@ -130,7 +134,7 @@ impl Watchdog {
                     return;
                 }
             }
-            let now = Instant::now();
+            let now = env::now();
             for tracked in &mut all {
                 // An address may end just now, and what its user gave it be dropped here. The others are still to be watched.
                 if catch_unwind(AssertUnwindSafe(|| self.look(tracked, now))).is_err() {

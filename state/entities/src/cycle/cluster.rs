@@ -5,14 +5,14 @@
 //! cycle's edges that lead to another node, the greatest one fails. All nodes choose the same edge,
 //! and only the node that has it acts.
 
-use std::collections::{HashMap, HashSet};
 use std::num::NonZeroUsize;
 use std::time::Duration;
 
 use tokio::time::Instant;
+use treewarden_base::env::{HashMap, HashSet};
 use treewarden_base::sync::MutexExt;
 
-use super::{GRAPH, TIMEOUT, has_path, table};
+use super::{GRAPH, TIMEOUT, has_path, table_of};
 
 /// A waiting entity and the entity that it has asked. The numbers are the same on all nodes.
 pub type LongWait = (u64, u64);
@@ -45,7 +45,7 @@ impl WaitScope {
     #[must_use]
     pub fn long_waits(self) -> Vec<LongWait> {
         let (now, mut waits) = (Instant::now(), Vec::new());
-        for table in &*GRAPH {
+        for table in &*GRAPH.get() {
             for (waiter, edges) in &table.locked().edges {
                 for edge in edges {
                     let is_own = edge.sharded.as_ref().is_none_or(|(of, _)| *of == self);
@@ -66,7 +66,8 @@ impl WaitScope {
         let now = Instant::now();
         for (waiter, target) in victims(own, others) {
             let [waiter, target] = [waiter, target].map(|entity| self.convert(entity) as usize);
-            let mut table = table(waiter).locked();
+            let graph = GRAPH.get();
+            let mut table = graph[table_of(waiter)].locked();
             let edges = table.edges.get_mut(&waiter).into_iter().flatten();
             let signals: Vec<_> = edges
                 .filter(|edge| edge.target == target && now.duration_since(edge.since) >= TIMEOUT)
@@ -82,7 +83,7 @@ impl WaitScope {
 /// Returns the edges of `own` that must fail.
 fn victims(own: &[LongWait], others: &[Vec<LongWait>]) -> Vec<LongWait> {
     // The target of each edge, and whether the edge leaves its node.
-    let mut graph: HashMap<u64, Vec<(u64, bool)>> = HashMap::new();
+    let mut graph: HashMap<u64, Vec<(u64, bool)>> = HashMap::default();
     for report in others.iter().map(Vec::as_slice).chain([own]) {
         let local: HashSet<u64> = report.iter().map(|wait| wait.0).collect();
         for &(waiter, target) in report {

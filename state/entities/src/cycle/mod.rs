@@ -11,15 +11,16 @@
 mod cluster;
 
 use std::cell::Cell;
-use std::collections::HashMap;
 use std::future::{Future, poll_fn};
 use std::pin::{Pin, pin};
-use std::sync::{LazyLock, Mutex};
+use std::sync::Mutex;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
 use tokio::sync::oneshot;
 use tokio::time::{Instant, Sleep, sleep};
+use treewarden_base::env::HashMap;
+use treewarden_base::env::PerProcess;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::plumbing::guest;
 
@@ -47,17 +48,17 @@ struct Edge {
     sharded: Option<(WaitScope, oneshot::Sender<()>)>,
 }
 
-static GRAPH: LazyLock<[Mutex<Table>; TABLES]> =
-    LazyLock::new(|| std::array::from_fn(|_| Mutex::default()));
+static GRAPH: PerProcess<[Mutex<Table>; TABLES]> =
+    PerProcess::new(|| std::array::from_fn(|_| Mutex::default()));
 
 thread_local! {
     /// The entity whose actor is being polled, or 0.
     static ACTOR_ENTITY: Cell<usize> = const { Cell::new(0) };
 }
 
-fn table(waiter: usize) -> &'static Mutex<Table> {
+fn table_of(waiter: usize) -> usize {
     // Guest numbers are odd.
-    &GRAPH[(waiter >> 1) % TABLES]
+    (waiter >> 1) % TABLES
 }
 
 /// Returns the entity whose handler is being polled on this thread, or 0.
@@ -138,7 +139,8 @@ impl Wait {
             .unzip();
         let since = Instant::now();
         let id = {
-            let mut table = table(waiter).locked();
+            let graph = GRAPH.get();
+            let mut table = graph[table_of(waiter)].locked();
             table.last_id += 1;
             let id = table.last_id;
             table.edges.entry(waiter).or_default().push(Edge {
@@ -173,7 +175,8 @@ impl Wait {
 
     fn is_in_cycle(&self) -> bool {
         has_path(self.target, self.waiter, |entity| {
-            let table = table(entity).locked();
+            let graph = GRAPH.get();
+            let table = graph[table_of(entity)].locked();
             let edges = table.edges.get(&entity).into_iter().flatten();
             edges.map(|edge| edge.target).collect()
         })
@@ -184,7 +187,8 @@ impl Drop for Wait {
     fn drop(&mut self) {
         // The signal would wake the caller when the edge is dropped under the lock.
         self.broken = None;
-        let mut table = table(self.waiter).locked();
+        let graph = GRAPH.get();
+        let mut table = graph[table_of(self.waiter)].locked();
         if let Some(edges) = table.edges.get_mut(&self.waiter) {
             let index = edges.iter().position(|edge| edge.id == self.id);
             index.map(|index| edges.swap_remove(index));

@@ -158,7 +158,7 @@ where
 
     fn note_pace(&mut self, begun: Instant) {
         // A replayed schedule must not depend on real time.
-        if !self.lifecycle.system.has_task_scheduler() {
+        if !self.lifecycle.system.has_task_scheduler() && !treewarden_base::env::is_simulated() {
             self.pace.note(begun.elapsed());
             self.lifecycle.takes_turns = self.pace.is_slow();
         }

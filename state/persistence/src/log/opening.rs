@@ -11,6 +11,7 @@
 
 use std::sync::{Arc, Mutex, RwLock};
 
+use treewarden_base::env;
 use treewarden_base::lease::Token;
 
 use super::end::Recorder;
@@ -304,8 +305,10 @@ impl Log {
 }
 
 pub(crate) fn random() -> Result<u64, OpenError> {
-    getrandom::u64().map_err(|error| {
-        let attempt = "draw a random number from the operating system";
-        OpenError::Storage(StorageError::io(attempt, std::io::Error::other(error)))
-    })
+    env::seeded()
+        .map_or_else(getrandom::u64, Ok)
+        .map_err(|error| {
+            let attempt = "draw a random number from the operating system";
+            OpenError::Storage(StorageError::io(attempt, std::io::Error::other(error)))
+        })
 }

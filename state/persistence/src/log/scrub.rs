@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use treewarden_base::env::{self, PerProcess};
 use treewarden_base::sync::MutexExt;
 
 use super::survey::{OnDamage, Survey};
@@ -23,7 +24,7 @@ const SHARED_RATE: u64 = 16 << 20;
 const START_COST: u64 = 128 << 10;
 
 /// When the bytes that all stores have scrubbed so far are paid for at the shared rate.
-static SHARED_UNTIL: Mutex<Option<Instant>> = Mutex::new(None);
+static SHARED_UNTIL: PerProcess<Mutex<Option<Instant>>> = PerProcess::new(Mutex::default);
 
 /// What was found so far.
 #[derive(Debug, Default)]
@@ -55,7 +56,8 @@ impl Pacer {
 
     /// Returns how long `bytes` must wait for their share of the shared rate.
     fn reserve_shared(&self, bytes: u64) -> Duration {
-        let (now, mut until) = (Instant::now(), SHARED_UNTIL.locked());
+        let shared = SHARED_UNTIL.get();
+        let (now, mut until) = (env::now(), shared.locked());
         let start = until.map_or(now, |until| until.max(now));
         *until = Some(start + time_for(bytes, self.bytes_per_second.max(SHARED_RATE)));
         start - now

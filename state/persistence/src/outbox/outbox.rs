@@ -4,6 +4,7 @@ use std::fmt;
 use std::marker::PhantomData;
 use std::sync::{Arc, Mutex};
 
+use treewarden_base::env;
 use treewarden_resilience::IdempotencyKey;
 
 use super::backlog::Backlog;
@@ -157,6 +158,11 @@ pub fn encode<T: Stored>(outgoing: Outgoing<T>) -> Result<(IdempotencyKey, Vec<u
 }
 
 fn random_key() -> Result<IdempotencyKey, OutboxError> {
+    if let Some((high, low)) = env::seeded().zip(env::seeded()) {
+        return Ok(IdempotencyKey::new(
+            u128::from(high) << 64 | u128::from(low),
+        ));
+    }
     let mut bits = [0; 16];
     getrandom::fill(&mut bits).map_err(|error| {
         let error = format!("failed to generate its idempotency key: {error}");

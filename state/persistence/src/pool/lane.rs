@@ -4,11 +4,12 @@
 //! replaced by a spare thread, so that a hanging storage does not stop the other stores.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, LazyLock, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::Wake;
 use std::thread::{self, Thread, ThreadId};
 use std::time::{Duration, Instant};
 
+use treewarden_base::env::{self, PerProcess};
 use treewarden_base::sync::MutexExt;
 
 use super::{Task, timer};
@@ -20,12 +21,12 @@ const STUCK_AFTER: Duration = Duration::from_millis(250);
 /// The number of stuck threads that a lane replaces.
 const SPARES_MAX: usize = 32;
 
-static CORES: LazyLock<usize> =
-    LazyLock::new(|| thread::available_parallelism().map_or(2, |cores| cores.get().clamp(2, 16)));
+static CORES: PerProcess<usize> =
+    PerProcess::new(|| env::cores().map_or(2, |cores| cores.clamp(2, 16)));
 
 /// Returns how many threads the reads of one store may occupy. One thread is left for the others.
 pub(crate) fn reads_per_store() -> usize {
-    *CORES
+    *CORES.get()
 }
 
 /// A kind of work. Lanes share no threads, so work in one lane never queues behind another's.
@@ -65,9 +66,9 @@ static LANES: [Mutex<State>; 5] = [const {
 impl Lane {
     fn size(self) -> usize {
         match self {
-            Self::Commit | Self::Open | Self::Internal => *CORES + 2,
+            Self::Commit | Self::Open | Self::Internal => *CORES.get() + 2,
             Self::Read => reads_per_store() + 1,
-            Self::Background => *CORES / 2,
+            Self::Background => *CORES.get() / 2,
         }
     }
 

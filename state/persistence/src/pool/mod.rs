@@ -2,7 +2,8 @@
 //!
 //! The I/O of a store is asynchronous code. On a blocking storage its futures block when they are
 //! polled, so they run on a thread of a [`Lane`]. On an asynchronous storage they hold no thread
-//! while they wait. Nothing here needs a tokio runtime.
+//! while they wait. Nothing here needs a tokio runtime. In a simulation, each task has a simulated
+//! thread instead of a lane, and deadlines use the virtual clock.
 //!
 //! | file | subject |
 //! |---|---|
@@ -15,9 +16,9 @@ mod task;
 mod timer;
 
 use std::pin::pin;
-use std::sync::Arc;
-use std::task::{Context, Poll, Wake, Waker};
-use std::thread::{self, Thread};
+use std::task::{Context, Poll, Waker};
+
+use treewarden_base::env::thread;
 
 pub(crate) use self::lane::{Lane, reads_per_store};
 pub(crate) use self::task::{AbortOnDrop, Task};
@@ -25,12 +26,6 @@ pub(crate) use self::timer::{Alarm, sleep};
 
 /// Blocks the current thread on a future that needs no runtime.
 pub(crate) fn block_on<F: Future>(future: F) -> F::Output {
-    struct Unpark(Thread);
-    impl Wake for Unpark {
-        fn wake(self: Arc<Self>) {
-            self.0.unpark();
-        }
-    }
     // A tokio task that has used up its budget would wait for its next turn, which does not come
     // while it blocks.
     let mut future = pin!(tokio::task::coop::unconstrained(future));
@@ -39,7 +34,7 @@ pub(crate) fn block_on<F: Future>(future: F) -> F::Output {
     if let Poll::Ready(output) = future.as_mut().poll(&mut cx) {
         return output;
     }
-    let waker = Arc::new(Unpark(thread::current())).into();
+    let waker = thread::unparker();
     let mut cx = Context::from_waker(&waker);
     loop {
         match future.as_mut().poll(&mut cx) {

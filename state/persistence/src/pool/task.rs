@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll, Wake, Waker};
 
 use tokio::runtime::Handle;
+use treewarden_base::env;
 use treewarden_base::sync::MutexExt;
 
 use super::Lane;
@@ -15,6 +16,8 @@ type BoxFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
 /// A spawned future. It keeps running when its handles are dropped.
 pub(crate) struct Task {
     lane: Lane,
+    /// A simulated task stays with its [`Proxy`], and ends with its process.
+    is_simulated: bool,
     state: Mutex<State>,
     /// Locked only by the thread that has set [`Phase::Running`].
     future: Mutex<Option<BoxFuture>>,
@@ -42,6 +45,7 @@ impl Task {
     fn new(lane: Lane, is_on_runtime: bool, future: BoxFuture) -> Arc<Self> {
         Arc::new(Self {
             lane,
+            is_simulated: env::is_simulated(),
             state: Mutex::new(State {
                 phase: Phase::Scheduled,
                 is_on_runtime,
@@ -57,8 +61,12 @@ impl Task {
         lane: Lane,
         future: impl Future<Output = ()> + Send + 'static,
     ) -> Arc<Self> {
-        let task = Self::new(lane, false, Box::pin(future));
-        lane.push(task.clone());
+        let process = env::simulated();
+        let task = Self::new(lane, process.is_some(), Box::pin(future));
+        match process {
+            Some(process) => process.spawn_thread(Box::pin(Proxy(task.clone()))),
+            None => lane.push(task.clone()),
+        }
         task
     }
 
@@ -78,7 +86,7 @@ impl Task {
     /// because the runtime may need that very thread to poll it.
     pub(crate) fn leave_runtime(self: &Arc<Self>) {
         let mut state = self.state.locked();
-        if !std::mem::take(&mut state.is_on_runtime) {
+        if self.is_simulated || !std::mem::take(&mut state.is_on_runtime) {
             return;
         }
         let (proxy, phase) = (state.proxy.take(), state.phase);
@@ -187,6 +195,10 @@ impl Future for Proxy {
 
 impl Drop for Proxy {
     fn drop(&mut self) {
+        if self.0.is_simulated {
+            let future = self.0.future.locked().take();
+            drop(future);
+        }
         self.0.leave_runtime();
     }
 }

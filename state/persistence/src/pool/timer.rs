@@ -1,11 +1,14 @@
 //! One thread for the deadlines of all stores. It uses real time, and only wakes tasks.
 
 use std::collections::BTreeMap;
+use std::pin::Pin;
 use std::sync::{Condvar, Mutex, PoisonError};
 use std::task::{Context, Poll, Waker};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use tokio::time::{Sleep, sleep_until};
+use treewarden_base::env;
 use treewarden_base::sync::MutexExt;
 
 use super::lane::KEEP_ALIVE;
@@ -48,7 +51,7 @@ pub(super) fn wake_at(deadline: Instant, waker: Waker) -> Key {
 fn run() {
     let mut timers = TIMERS.locked();
     loop {
-        let now = Instant::now();
+        let now = env::now();
         let wait = match timers.wakers.first_entry() {
             Some(first) if first.key().0 <= now => {
                 let waker = first.remove();
@@ -71,7 +74,10 @@ fn run() {
 
 /// A deadline that is cheap to postpone: it keeps an earlier registration until that has fired.
 #[derive(Default)]
-pub(crate) struct Alarm(Option<(Key, Waker)>);
+pub(crate) struct Alarm {
+    registered: Option<(Key, Waker)>,
+    simulated: Option<Pin<Box<Sleep>>>,
+}
 
 impl Alarm {
     /// Returns whether `deadline` has passed. `None` is never reached.
@@ -80,22 +86,30 @@ impl Alarm {
             self.cancel();
             return Poll::Pending;
         };
-        let now = Instant::now();
+        let now = env::now();
         if now >= deadline {
             return Poll::Ready(());
         }
-        let is_set = self.0.as_ref().is_some_and(|((at, _), waker)| {
+        if env::is_simulated() {
+            let sleep = self
+                .simulated
+                .get_or_insert_with(|| Box::pin(sleep_until(deadline.into())));
+            sleep.as_mut().reset(deadline.into());
+            return sleep.as_mut().poll(&mut Context::from_waker(cx.waker()));
+        }
+        let is_set = self.registered.as_ref().is_some_and(|((at, _), waker)| {
             now < *at && *at <= deadline && waker.will_wake(cx.waker())
         });
         if !is_set {
             self.cancel();
-            self.0 = Some((wake_at(deadline, cx.waker().clone()), cx.waker().clone()));
+            self.registered = Some((wake_at(deadline, cx.waker().clone()), cx.waker().clone()));
         }
         Poll::Pending
     }
 
     fn cancel(&mut self) {
-        if let Some((key, _waker)) = self.0.take() {
+        self.simulated = None;
+        if let Some((key, _waker)) = self.registered.take() {
             let mut timers = TIMERS.locked();
             timers.wakers.remove(&key);
             if timers.wakers.is_empty() {
@@ -113,6 +127,6 @@ impl Drop for Alarm {
 }
 
 pub(crate) async fn sleep(duration: Duration) {
-    let (mut alarm, deadline) = (Alarm::default(), Instant::now().checked_add(duration));
+    let (mut alarm, deadline) = (Alarm::default(), env::now().checked_add(duration));
     std::future::poll_fn(|cx| alarm.poll(cx, deadline)).await;
 }

@@ -5,12 +5,13 @@
 //! for that moment instead of being refused.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, mpsc};
+use std::sync::{Arc, Mutex, mpsc};
 use std::time::{Duration, Instant};
 
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::sync::{oneshot, watch};
 use tokio::task::{JoinError, JoinHandle};
+use treewarden_base::env::{self, PerProcess};
 use treewarden_base::sync::MutexExt;
 
 use super::{Epoch, Storage, StorageError, StorageErrorKind};
@@ -21,7 +22,7 @@ pub(crate) type Ended = watch::Receiver<Option<Result<(), StorageError>>>;
 
 type IsRunning = Box<dyn Fn() -> bool + Send>;
 
-static CLOSING: Mutex<Vec<IsRunning>> = Mutex::new(Vec::new());
+static CLOSING: PerProcess<Mutex<Vec<IsRunning>>> = PerProcess::new(Mutex::default);
 
 /// How long a claim waits for such work. A disk that takes longer should be reported.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -30,7 +31,7 @@ const PAUSE: Duration = Duration::from_millis(2);
 /// Makes claims wait for as long as `is_running` returns `true`.
 pub(crate) fn wait_for(is_running: impl Fn() -> bool + Send + 'static) {
     if is_running() {
-        running().push(Box::new(is_running));
+        with_running(|running| running.push(Box::new(is_running)));
     }
 }
 
@@ -71,7 +72,9 @@ pub(crate) async fn spawn<T: Send + 'static>(
 /// Keeps a paused tokio clock from jumping ahead until the result is dropped. Otherwise a timeout
 /// around an open or a read would expire at once in a test. Only a blocking task of tokio does that.
 fn hold_paused_clock() -> Option<mpsc::Sender<()>> {
-    let runtime = Handle::try_current().ok()?;
+    let runtime = Handle::try_current()
+        .ok()
+        .filter(|_| !env::is_simulated())?;
     let (before, tokio_now) = (Instant::now(), tokio::time::Instant::now().into_std());
     let is_real_time = (before..=Instant::now()).contains(&tokio_now);
     if is_real_time || runtime.runtime_flavor() != RuntimeFlavor::CurrentThread {
@@ -98,7 +101,7 @@ pub(crate) async fn spawn_blocking<T: Send + 'static>(
         }
     }
 
-    let mut task = Task(tokio::task::spawn_blocking(work));
+    let mut task = Task(env::thread::spawn_blocking(work));
     (&mut task.0).await
 }
 
@@ -142,16 +145,16 @@ pub(crate) async fn claim_unless(
     storage: &mut dyn Storage,
     floor: Epoch,
 ) -> Result<Epoch, StorageError> {
-    let begun = Instant::now();
+    let begun = env::now();
     loop {
         cancellation.check()?;
         // Checked first: work that ends in between has released its storage before the attempt.
-        let may_be_ours = !running().is_empty();
+        let may_be_ours = with_running(|running| !running.is_empty());
         match storage.io().claim(floor).await {
             Err(error)
                 if error.kind == StorageErrorKind::InUse
                     && may_be_ours
-                    && begun.elapsed() < TIMEOUT =>
+                    && env::since(begun) < TIMEOUT =>
             {
                 pool::sleep(PAUSE).await;
             }
@@ -160,8 +163,9 @@ pub(crate) async fn claim_unless(
     }
 }
 
-fn running() -> MutexGuard<'static, Vec<IsRunning>> {
-    let mut closing = CLOSING.locked();
+fn with_running<T>(access: impl FnOnce(&mut Vec<IsRunning>) -> T) -> T {
+    let closing = CLOSING.get();
+    let mut closing = closing.locked();
     closing.retain(|is_running| is_running());
-    closing
+    access(&mut closing)
 }

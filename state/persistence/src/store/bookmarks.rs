@@ -4,7 +4,6 @@
 //! for each file of the log, not for each event: the follower itself knows where exactly it is.
 
 use std::any::Any;
-use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use super::Store;
@@ -12,6 +11,7 @@ use super::transaction::{Expected, NewEvent};
 use crate::AppendError;
 use crate::log::format::varint;
 use crate::log::{Hold, Shared};
+use treewarden_base::env::HashMap;
 use treewarden_base::sync::MutexExt;
 
 const PREFIX: &str = "$follower/";

@@ -8,6 +8,7 @@ use std::task::Poll;
 use std::time::{Duration, Instant};
 
 use tokio::sync::{Notify, oneshot, watch};
+use treewarden_base::env;
 use treewarden_base::sync::MutexExt;
 
 use super::queue::Queue;
@@ -86,7 +87,7 @@ impl Copies {
         let mut state = self.state.locked();
         state.held.push_back(Held {
             position,
-            since: Instant::now(),
+            since: env::now(),
             weight,
             answers,
         });
@@ -118,7 +119,7 @@ impl Copies {
         };
         let state = self.state.locked();
         let oldest = state.held.front()?;
-        Some(limit.saturating_sub(oldest.since.elapsed()))
+        Some(limit.saturating_sub(env::since(oldest.since)))
     }
 
     /// Goes on alone if no copy has had the oldest answer for too long.
@@ -144,7 +145,7 @@ impl Copies {
             Waiting::Yes(limit) => limit.unwrap_or(CLOSING_MAX),
             Waiting::No => return,
         };
-        let (mut alarm, deadline) = (Alarm::default(), Instant::now().checked_add(limit));
+        let (mut alarm, deadline) = (Alarm::default(), env::now().checked_add(limit));
         let mut all_answered = pin!(async {
             while !self.state.locked().held.is_empty() {
                 self.answered.notified().await;

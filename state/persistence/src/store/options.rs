@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::sync::{Semaphore, watch};
+use treewarden_base::env;
 use treewarden_base::lease::Token;
 
 use super::bookmarks::Bookmarks;
@@ -331,6 +332,8 @@ impl StoreOptions {
         let runtime = runtime.filter(|_| is_async);
         let gather = match runtime {
             Some(_) => Gather::Yield,
+            // Simulated time stands still during a spin.
+            None if env::is_simulated() => Gather::Never,
             // Spinning pays only for callers that wait for a local sync and append again at once.
             None if !is_async && !self.is_internal => Gather::Spin(lane),
             None => Gather::Never,

@@ -7,6 +7,7 @@ use std::task::Poll;
 
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
+use treewarden_base::env;
 
 use super::Store;
 use crate::pool::{self, Lane};
@@ -98,7 +99,8 @@ pub(crate) async fn blocking<T: Send + 'static>(
     if store.is_inline() {
         return work();
     }
-    let runtime = Handle::try_current().ok();
+    // A simulated thread is already inside its runtime.
+    let runtime = Handle::try_current().ok().filter(|_| !env::is_simulated());
     let work = async move {
         let _context = runtime.as_ref().map(Handle::enter);
         work()

@@ -4,10 +4,11 @@ use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::Arc;
 use std::task::Poll;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tokio::sync::{oneshot, watch};
 use treewarden_base::backoff::grown;
+use treewarden_base::env;
 use treewarden_base::sync::MutexExt;
 
 use super::Store;
@@ -57,7 +58,7 @@ pub(super) fn start(shared: Arc<Shared>, queue: Arc<Queue>) -> watch::Sender<()>
 
 /// Waits for a notification or a retry. Returns `false` if the store has closed.
 async fn until_due(notified: &mut watch::Receiver<()>, failures: u32) -> bool {
-    let retry_at = (failures > 0).then(|| Instant::now() + grown(RETRY.0, RETRY.1, 2.0, failures));
+    let retry_at = (failures > 0).then(|| env::now() + grown(RETRY.0, RETRY.1, 2.0, failures));
     let (mut changed, mut alarm) = (pin!(notified.changed()), Alarm::default());
     poll_fn(|cx| match changed.as_mut().poll(cx) {
         Poll::Ready(changed) => Poll::Ready(changed.is_ok()),

@@ -7,9 +7,10 @@ use std::ops::RangeInclusive;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::task::Poll;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tokio::sync::watch;
+use treewarden_base::env;
 
 use super::copies::Copies;
 use super::gathering::Gathering;
@@ -80,9 +81,9 @@ async fn yield_to_callers(queued: impl Fn() -> usize, expected: usize, limit: Du
     if !SMALL_GROUP.contains(&expected) {
         return;
     }
-    let begun = Instant::now();
+    let begun = env::now();
     for _ in 0..YIELDS_MAX {
-        if queued() >= expected || begun.elapsed() >= limit {
+        if queued() >= expected || env::since(begun) >= limit {
             return;
         }
         tokio::task::yield_now().await;
@@ -99,13 +100,13 @@ impl Writer {
     ) -> Result<(), StorageError> {
         let (mut gathering, mut alarm) = (Gathering::default(), Alarm::default());
         let mut requests = Vec::new();
-        let (mut wrote_at, mut is_released) = (Instant::now(), false);
+        let (mut wrote_at, mut is_released) = (env::now(), false);
         loop {
             let seal_at = wrote_at.checked_add(seal_after);
             let seal_at = seal_at.filter(|_| self.log.is_unproven());
             let release_at = (!is_released).then_some(wrote_at + IDLE_AFTER);
             let patience = self.copies.patience();
-            let expire_at = patience.and_then(|left| Instant::now().checked_add(left));
+            let expire_at = patience.and_then(|left| env::now().checked_add(left));
             let deadline = [seal_at, release_at, expire_at].into_iter().flatten().min();
             let taken = poll_fn(|cx| match queue.poll_take(cx, &mut requests) {
                 Poll::Pending => alarm.poll(cx, deadline).map(|()| Taken::Nothing),
@@ -114,10 +115,10 @@ impl Writer {
             match taken.await {
                 Taken::Requests => {
                     let committing = queue.committing.lock().await;
-                    let begun = Instant::now();
+                    let begun = env::now();
                     let expected = self.write(&mut requests, queue).await;
                     drop(committing);
-                    (wrote_at, is_released) = (Instant::now(), false);
+                    (wrote_at, is_released) = (env::now(), false);
                     if let Gather::Yield = gather {
                         yield_to_callers(|| queue.len(), expected, wrote_at - begun).await;
                     } else if let Gather::Spin(lane) = gather
@@ -125,10 +126,10 @@ impl Writer {
                         && !lane.has_backlog()
                     {
                         let until = wrote_at + limit;
-                        while queue.len() < expected && Instant::now() < until {
+                        while queue.len() < expected && env::now() < until {
                             std::thread::yield_now();
                         }
-                        gathering.waited(Instant::now() < until);
+                        gathering.waited(env::now() < until);
                     }
                     if queue.len() > 0 {
                         pool::yield_now().await;
@@ -136,7 +137,7 @@ impl Writer {
                 }
                 Taken::Nothing if deadline == seal_at => {
                     self.log.seal().await;
-                    (wrote_at, is_released) = (Instant::now(), false);
+                    (wrote_at, is_released) = (env::now(), false);
                 }
                 Taken::Nothing if deadline == release_at => {
                     requests = Vec::new();
@@ -172,11 +173,11 @@ impl Writer {
             if let Some(error) = self.fence.get() {
                 self.log.fence(error);
             }
-            let begun = Instant::now();
+            let begun = env::now();
             let position = self.log.position();
             let outcomes = self.log.commit(&requests[..count]).await;
             self.note_space(&outcomes, self.log.position() > position);
-            self.count(&outcomes, size, begun.elapsed());
+            self.count(&outcomes, size, env::since(begun));
             expected = queue.len() + outcomes.len();
             self.answer(requests.drain(..count), outcomes, size, queue);
             self.tidy_up_if_due(queue);

@@ -34,6 +34,7 @@ mod standing;
 pub(super) use adaptive_queue::AdaptiveQueue;
 pub(super) use codel_queue::CodelQueue;
 pub use config::Shedding;
+pub use standing::Standing;
 
 use super::discipline::QueueDiscipline;
 

@@ -7,9 +7,9 @@
 
 use std::time::{Duration, Instant};
 
-/// See the [module](self).
+/// Detects a congested queue: one whose oldest message stays above a target delay for an interval.
 #[derive(Debug)]
-pub(super) struct Standing {
+pub struct Standing {
     target: Duration,
     interval: Duration,
     above_since: Option<Instant>,
@@ -17,7 +17,8 @@ pub(super) struct Standing {
 }
 
 impl Standing {
-    pub(super) fn new(target: Duration, interval: Duration) -> Self {
+    /// Creates the detector of a queue that is not congested.
+    pub fn new(target: Duration, interval: Duration) -> Self {
         Self {
             target,
             interval,
@@ -27,12 +28,12 @@ impl Standing {
     }
 
     /// What the last look found.
-    pub(super) fn stands(&self) -> bool {
+    pub fn stands(&self) -> bool {
         self.stands
     }
 
     /// Looks: `oldest_waited` is `None` if nothing waits.
-    pub(super) fn look(&mut self, now: Instant, oldest_waited: Option<Duration>) {
+    pub fn look(&mut self, now: Instant, oldest_waited: Option<Duration>) {
         match oldest_waited {
             Some(waited) if waited >= self.target => {
                 let since = *self.above_since.get_or_insert(now);

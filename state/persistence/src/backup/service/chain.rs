@@ -1,10 +1,11 @@
 //! [`ServiceBackup`]: a backup together with the earlier ones that it builds on.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use serde::de::DeserializeOwned;
+use treewarden_base::env::HashMap;
 
 use super::archive::Archive;
 use super::error::{Result, ServiceBackupError};
@@ -168,7 +169,7 @@ impl ServiceBackup {
 
     /// Returns the journals of a part, without reading their events.
     pub(super) async fn fold(&self, part: usize) -> Result<HashMap<String, Folded>> {
-        let mut journals = HashMap::<String, Folded>::new();
+        let mut journals = HashMap::<String, Folded>::default();
         for (number, (pack, block)) in self.blocks(part).into_iter().enumerate() {
             for change in self.read::<Change>(pack, block.changes).await? {
                 let before = journals.remove(&change.journal);

@@ -1,7 +1,8 @@
 //! A drill restores each range into a temporary store, opens that again, and reads it.
 
-use std::fs;
 use std::path::Path;
+
+use treewarden_base::env::fs;
 
 use super::chain::ServiceBackup;
 use super::error::{Result, ServiceBackupError};

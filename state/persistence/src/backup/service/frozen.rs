@@ -6,11 +6,11 @@
 //! not prove equal events. A journal is known to continue an earlier backup if some of its data is
 //! in a segment that was finished before that backup. Otherwise its checksum decides.
 
-use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use treewarden_base::env::HashMap;
 
 use super::cut::Placement;
 use super::format::{self, Body, Change, Mark, Summary, Value};
@@ -155,7 +155,7 @@ impl Frozen {
     }
 
     fn place_journals(&self) -> HashMap<u16, Vec<Arc<str>>> {
-        let mut by_range = HashMap::<_, Vec<_>>::new();
+        let mut by_range = HashMap::<_, Vec<_>>::default();
         for journal in crate::backup::files::journals_of(&self.shared) {
             // These describe the store itself, and mean nothing in another one.
             let is_local = *journal.name == *MARKER || journal.name.starts_with("$follower/");

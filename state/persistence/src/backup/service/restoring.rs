@@ -4,13 +4,13 @@
 //! write in between is skipped if the store has it, so an interrupted restore can continue.
 
 use std::fmt;
-use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
 use futures_util::future::try_join_all;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use serde::{Deserialize, Serialize};
+use treewarden_base::env::fs;
 use treewarden_base::text;
 
 use super::archive::Archive;

@@ -4,8 +4,7 @@
 //! start skips them again. Each record is a journal number and a sequence number as varints, then
 //! the journal name.
 
-use std::collections::HashMap;
-
+use treewarden_base::env::HashMap;
 use treewarden_runtime::Failure;
 
 use super::EventId;

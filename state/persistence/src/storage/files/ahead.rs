@@ -8,15 +8,14 @@
 //!
 //! The files have the epoch of their owner in their name, and are never used by a later one: an owner that was fenced may not know it yet, and go on writing.
 
-use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
+use treewarden_base::env::fs::{self, File};
 use treewarden_base::sync::MutexExt;
 
 use super::Mode;
-use super::reading::write_all_at;
 use crate::pool::{self, Lane, Task};
 use crate::storage::{Epoch, StorageError};
 
@@ -306,7 +305,7 @@ pub(super) fn write_zeros(file: &File, from: u64, to: u64) -> io::Result<()> {
     let mut offset = from;
     while offset < to {
         let piece = (to - offset).min(UNIT);
-        write_all_at(file, &ZEROS[..piece as usize], offset)?;
+        file.write_all_at(&ZEROS[..piece as usize], offset)?;
         offset += piece;
     }
     Ok(())

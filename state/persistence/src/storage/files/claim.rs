@@ -6,11 +6,12 @@
 //! - The epoch is the *name* of an empty file, `EPOCH.<number>`. To claim is to create the next one, which only one process can do,
 //!   and to remove the others. Whoever finds its own gone is fenced. It needs no lock, so it also holds where locks lie.
 
-use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::thread;
 use std::time::Duration;
+
+use treewarden_base::env::fs::{self, File};
+use treewarden_base::env::thread;
 
 use super::{Mode, sync_directory};
 use crate::storage::{Epoch, StorageError, StorageErrorKind};

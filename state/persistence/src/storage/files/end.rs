@@ -4,11 +4,11 @@
 //! it when the process is killed. After a power cut, the disk holds an earlier mark or a torn one,
 //! and neither claims more than was synced.
 
-use std::fs::{self, File};
 use std::io;
 use std::path::Path;
 
-use super::reading::write_all_at;
+use treewarden_base::env::fs::{self, File};
+
 use super::{Mode, sync_directory};
 use crate::storage::{DurableEnd, FileName, StorageError};
 
@@ -46,7 +46,7 @@ impl EndFile {
             Some(file) => file,
             closed => closed.insert(open(directory, mode)?),
         };
-        let written = write_all_at(file, &end.encode(), 0);
+        let written = file.write_all_at(&end.encode(), 0);
         written.map_err(|error| failed("write", directory, error))?;
         self.is_dirty = true;
         if self.synced.as_ref() != Some(&end.file) {

@@ -4,10 +4,11 @@
 //! another inode, however it was made. Moving a store, and putting one back by hand, look the same. So a copy is refused only while the original is in use.
 //! Otherwise it is taken as it is, and begins a history of its own, which does no harm to one that was only moved.
 
-use std::fs::{self, File, Metadata};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
+
+use treewarden_base::env::fs::{self, File, Metadata};
 
 use super::claim::LOCK;
 use super::{Mode, sync_directory};
@@ -83,7 +84,7 @@ impl Home {
         let original = record.as_ref().and_then(|record| look(record, &here));
         let identity = here.as_ref().and_then(identity_of);
         let verdict = judge(record.as_ref(), identity, original);
-        let is_stale = match (&record, directory.canonicalize()) {
+        let is_stale = match (&record, fs::canonicalize(directory)) {
             (Some(record), Ok(here)) => record.directory != here,
             _ => true,
         };
@@ -124,7 +125,7 @@ impl Home {
 
 /// Returns whether the directory was ever settled.
 pub(super) fn exists(directory: &Path) -> bool {
-    directory.join(HOME).exists()
+    fs::exists(&directory.join(HOME))
 }
 
 fn look(record: &Record, here: &Option<Metadata>) -> Option<Original> {
@@ -141,7 +142,7 @@ fn look(record: &Record, here: &Option<Metadata>) -> Option<Original> {
 }
 
 fn write(directory: &Path, mode: Mode) -> io::Result<()> {
-    let (new, place) = (directory.join(HOME_NEW), directory.canonicalize()?);
+    let (new, place) = (directory.join(HOME_NEW), fs::canonicalize(directory)?);
     let mut file = mode.writing().create(true).truncate(true).open(&new)?;
     let Some(Identity { inode, created }) = identity_of(&file.metadata()?) else {
         return fs::remove_file(&new);
@@ -169,19 +170,17 @@ fn parse(text: &str) -> Option<Record> {
 
 #[cfg(unix)]
 fn identity_of(metadata: &Metadata) -> Option<Identity> {
-    use std::os::unix::fs::MetadataExt;
     let created = metadata.created().ok();
     let created = created.and_then(|created| created.duration_since(UNIX_EPOCH).ok());
     Some(Identity {
-        inode: metadata.ino(),
+        inode: metadata.id().1,
         created: created.map_or(0, |created| created.as_nanos()),
     })
 }
 
 #[cfg(unix)]
 fn is_same(a: &Metadata, b: &Metadata) -> bool {
-    use std::os::unix::fs::MetadataExt;
-    (a.dev(), a.ino()) == (b.dev(), b.ino())
+    a.id() == b.id()
 }
 
 /// Other systems don't say which file it is, so copies are not recognised there.

@@ -24,10 +24,11 @@ mod reading;
 mod resumed;
 mod writing;
 
-use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+
+use treewarden_base::env::fs::{self, File};
 
 use self::ahead::Ahead;
 use self::claim::Claim;
@@ -254,7 +255,7 @@ impl Storage for Files {
         self.check_right(file)?;
         let path = self.path(file);
         // Never over a file that exists: whoever numbers files twice must hear of it.
-        if path.exists() {
+        if fs::exists(&path) {
             let attempt = format!("create {}, which exists already", path.display());
             return Err(StorageError::new(StorageErrorKind::Failed, attempt));
         }
@@ -297,7 +298,7 @@ impl Storage for Files {
     fn append(&mut self, file: &FileName, offset: u64, bytes: &[u8]) -> Result<(), StorageError> {
         self.check_right(file)?;
         let opened = self.open.change(&self.directory, file)?;
-        let written = reading::write_all_at(&opened.file, bytes, offset);
+        let written = opened.file.write_all_at(bytes, offset);
         let filled = &mut opened.filled;
         filled.bytes = offset + bytes.len() as u64;
         filled.appends += 1;
@@ -421,7 +422,7 @@ impl Storage for Files {
 
 /// Creates the directory and those above it, each durably.
 fn create_directory(directory: &Path, mode: Mode) -> Result<(), StorageError> {
-    if directory.is_dir() {
+    if fs::is_dir(directory) {
         return Ok(());
     }
     let above = match directory.parent() {

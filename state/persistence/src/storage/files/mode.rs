@@ -1,12 +1,13 @@
 //! The permissions of new files and directories.
 
-use std::fs::{DirBuilder, OpenOptions};
 use std::io;
 use std::path::Path;
 
+use treewarden_base::env::fs::{self, OpenOptions};
+
 /// The Unix mode of new files. On other systems, files inherit the rules of their directory.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Mode(#[cfg_attr(not(unix), expect(dead_code, reason = "Unix only"))] u32);
+pub(crate) struct Mode(u32);
 
 impl Mode {
     pub(crate) const OWNER_ONLY: Self = Self(0o600);
@@ -20,16 +21,12 @@ impl Mode {
     pub(crate) fn writing(self) -> OpenOptions {
         let mut options = OpenOptions::new();
         options.write(true);
-        #[cfg(unix)]
-        std::os::unix::fs::OpenOptionsExt::mode(&mut options, self.0);
+        options.mode(self.0);
         options
     }
 
     /// Creates a directory that the readers of its files can enter.
     pub(crate) fn create_directory(self, path: &Path) -> io::Result<()> {
-        let builder = &mut DirBuilder::new();
-        #[cfg(unix)]
-        std::os::unix::fs::DirBuilderExt::mode(builder, self.0 | ((self.0 & 0o444) >> 2));
-        builder.create(path)
+        fs::create_dir_with(path, self.0 | ((self.0 & 0o444) >> 2), false)
     }
 }

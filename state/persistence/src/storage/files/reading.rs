@@ -1,7 +1,5 @@
-//! The files of a directory for readers, and reading and writing at an offset.
+//! The files of a directory for readers.
 
-use std::collections::HashMap;
-use std::fs::File;
 use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
@@ -9,6 +7,8 @@ use std::time::Duration;
 
 use crate::pool::{self, Lane, Task};
 use crate::storage::{FileName, Reader, StorageError};
+use treewarden_base::env::HashMap;
+use treewarden_base::env::fs::File;
 use treewarden_base::sync::MutexExt;
 
 /// How many files are kept open for readers.
@@ -64,7 +64,7 @@ impl FileReader {
         let mut open = self.open.locked();
         let open = open.get_or_insert_with(|| {
             self.close_later();
-            HashMap::new()
+            HashMap::default()
         });
         if let Some(file) = open.get(name) {
             return Ok(file.clone());
@@ -86,7 +86,7 @@ impl Reader for FileReader {
             let opened = self.opened(file)?;
             let mut filled = 0;
             while filled < into.len() {
-                match read_at(&opened, &mut into[filled..], offset + filled as u64) {
+                match opened.read_at(&mut into[filled..], offset + filled as u64) {
                     Ok(0) => break,
                     Ok(read) => filled += read,
                     Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
@@ -100,36 +100,4 @@ impl Reader for FileReader {
             StorageError::io(format!("read {} at offset {offset}", path.display()), error)
         })
     }
-}
-
-#[cfg(unix)]
-fn read_at(file: &File, into: &mut [u8], offset: u64) -> io::Result<usize> {
-    std::os::unix::fs::FileExt::read_at(file, into, offset)
-}
-
-#[cfg(windows)]
-fn read_at(file: &File, into: &mut [u8], offset: u64) -> io::Result<usize> {
-    std::os::windows::fs::FileExt::seek_read(file, into, offset)
-}
-
-/// Writes all of it, also when the operating system takes less at a time, or is interrupted.
-#[cfg(unix)]
-pub(super) fn write_all_at(file: &File, bytes: &[u8], offset: u64) -> io::Result<()> {
-    std::os::unix::fs::FileExt::write_all_at(file, bytes, offset)
-}
-
-#[cfg(windows)]
-pub(super) fn write_all_at(file: &File, mut bytes: &[u8], mut offset: u64) -> io::Result<()> {
-    while !bytes.is_empty() {
-        match std::os::windows::fs::FileExt::seek_write(file, bytes, offset) {
-            Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
-            Ok(written) => {
-                bytes = &bytes[written..];
-                offset += written as u64;
-            }
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-            Err(error) => return Err(error),
-        }
-    }
-    Ok(())
 }

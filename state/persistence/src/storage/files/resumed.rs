@@ -3,7 +3,7 @@
 //! Only the writer may write zeros there, because any other thread could overwrite an append. It
 //! does so in small steps, and only once the store is busy again.
 
-use std::fs::File;
+use treewarden_base::env::fs::File;
 
 use super::ahead::{Filled, write_zeros};
 use crate::storage::FileName;

@@ -1,8 +1,9 @@
 //! The files that are open for writing: a few, however many were written.
 
 use std::collections::{BTreeSet, VecDeque};
-use std::fs::{File, OpenOptions};
 use std::path::Path;
+
+use treewarden_base::env::fs::{File, OpenOptions};
 
 use super::ahead::Filled;
 use crate::storage::{FileName, StorageError};

@@ -1,12 +1,13 @@
 //! An archive in a directory.
 
-use std::fs::{self, File};
-use std::io::{self, Read, Seek, SeekFrom, Write};
+use std::io::{self, Read, Write};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use bytes::Bytes;
+use treewarden_base::env::fs::{self, File};
+use treewarden_base::env::thread::spawn_blocking;
 use treewarden_base::random;
 
 use super::{Location, Pending};
@@ -37,7 +38,7 @@ impl Location for Directory {
     fn read<'a>(&'a self, file: &'a Path, range: Range<u64>) -> Pending<'a, Vec<u8>> {
         blocking(self.0.join(file), move |path| {
             let (mut file, mut bytes) = (File::open(path)?, Vec::new());
-            file.seek(SeekFrom::Start(range.start))?;
+            file.seek_to(range.start)?;
             file.take(range.end - range.start).read_to_end(&mut bytes)?;
             Ok(bytes)
         })
@@ -117,5 +118,5 @@ pub(crate) fn blocking<T: Send + 'static>(
     path: PathBuf,
     work: impl FnOnce(&Path) -> io::Result<T> + Send + 'static,
 ) -> Pending<'static, T> {
-    Box::pin(async { tokio::task::spawn_blocking(move || work(&path)).await? })
+    Box::pin(async { spawn_blocking(move || work(&path)).await? })
 }
