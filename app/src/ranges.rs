@@ -17,7 +17,7 @@ use treewarden_cluster::remote::RemoteMessage;
 use treewarden_entities::{Entities, Entity, EntityContext, Kind, ShardId};
 use treewarden_persistence::Store;
 use treewarden_persistence::actor::cbor;
-use treewarden_runtime::{Failure, Reply};
+use treewarden_runtime::{AskError, Failure, Reply};
 
 use super::deployment::StoreOf;
 use super::shared::Shared;
@@ -206,13 +206,14 @@ impl Shared {
         let calls = self.range_calls();
         let calls = calls.ok_or_else(|| Failure::msg("the app has not been started"))?;
         let (service, request) = (service.to_owned(), encode(request)?);
-        let ask = calls.ask(range.key(), |reply| RangeCall {
+        let call = |reply| RangeCall {
             service,
             request,
             reply,
-        });
+        };
+        let ask = Box::pin(async move { calls.ask(range.key(), call).timeout(timeout).await });
         let failed = |cause: String| Failure::msg(format!("range {range}: {cause}"));
-        let reply = ask.timeout(timeout).await;
+        let reply = self.home.run(ask, || Err(AskError::Disconnected)).await;
         let reply = reply.map_err(|error| failed(error.to_string()))?;
         cbor::decode(&reply.map_err(failed)?).map_err(|error| failed(error.to_string()))
     }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use treewarden_base::env::Home;
 use treewarden_runtime::{Failure, System};
 
 use super::disk::WriteGate;
@@ -17,6 +18,7 @@ use super::read_models::Layout;
 pub(super) struct Shared {
     pub(super) name: String,
     pub(super) system: System,
+    pub(super) home: Home,
     pub(super) call_timeout: Duration,
     pub(super) write_gate: Arc<WriteGate>,
     registry: OnceLock<Registry>,
@@ -41,6 +43,7 @@ impl Shared {
         Arc::new(Self {
             name,
             system,
+            home: Home::default(),
             call_timeout,
             write_gate: Arc::default(),
             registry: OnceLock::new(),

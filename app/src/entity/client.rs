@@ -210,15 +210,16 @@ impl<E: DurableEntity, R: DeserializeOwned + 'static> IntoFuture for Call<E, R> 
         Box::pin(async move {
             let EntityRef { shared, key, .. } = self.to;
             let command = self.command?;
-            let reply = call(
+            let calling = call(
                 &shared,
                 E::NAME,
                 &key,
                 command,
                 self.idempotency_key,
                 self.timeout,
-            )
-            .await?;
+            );
+            let stopped = || Err(treewarden_runtime::AskError::Disconnected.into());
+            let reply = shared.home.run(calling, stopped).await?;
             cbor::decode(&reply).map_err(|error| CallError::BadReply(error.to_string()))
         })
     }

@@ -3,7 +3,7 @@
 use std::any::type_name;
 use std::fmt;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 use serde::Serialize;
@@ -69,6 +69,16 @@ impl<E: DurableEntity> Context<E> {
     #[must_use]
     pub fn key(&self) -> &E::Key {
         &self.identity.key
+    }
+
+    /// Returns the wall-clock time of this node. Use it instead of `SystemTime::now`, so that a
+    /// simulation can control it.
+    ///
+    /// It can go backward when the clock is set, or when the entity moves to another node. To use it
+    /// in [`apply`](DurableEntity::apply), store it in the event.
+    #[must_use]
+    pub fn now(&self) -> SystemTime {
+        treewarden_base::clock::now()
     }
 
     /// Stores an event. It is [applied](DurableEntity::apply) after the handler has returned, in

@@ -99,6 +99,14 @@ impl Messaging {
         state
     }
 
+    /// Returns the time until the next timer of this process is due.
+    #[cfg(feature = "testkit")]
+    pub(super) fn next_timer(&self) -> Option<Duration> {
+        let next = |state: Arc<RangeState>| state.timers.with(|ledger, _| ledger.queue.next_at());
+        let due = self.served().filter_map(next).min()?;
+        Some(due.saturating_duration_since(tokio::time::Instant::now().into_std()))
+    }
+
     /// Returns the ranges that this process serves.
     fn served(&self) -> impl Iterator<Item = Arc<RangeState>> {
         self.ranges.iter().filter_map(|states| {

@@ -7,13 +7,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tempfile::TempDir;
+use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 use treewarden_cluster::NodeConfig;
 use treewarden_cluster::node::{ConsensusSettings, Key};
 use treewarden_cluster::transport::Gate;
-use treewarden_runtime::{Failure, System};
+use treewarden_runtime::{ActionOrder, Failure, System};
 
+use super::faults::NodeFault;
 use super::node::{Build, Running};
+use super::simulation::{Machine, Simulation, World};
 use crate::{App, AppConfig};
 
 /// How long a cluster may take to become ready. It only guards against hangs.
@@ -21,7 +24,11 @@ const READY_TIMEOUT: Duration = Duration::from_secs(120);
 const POLL_EVERY: Duration = Duration::from_millis(100);
 /// Unoptimized nodes on a busy machine would keep losing sessions of the default length.
 const SESSION: Duration = Duration::from_secs(10);
+pub(super) const VOTERS: usize = 3;
+const SIMULATED_PORT: u16 = 7000;
 
+/// Is called when a node starts or stops.
+type Observer<T> = Box<dyn Fn(usize, Option<&T>) + Send + Sync>;
 type Configure = Box<dyn Fn(AppConfig) -> AppConfig + Send + Sync>;
 
 /// Several nodes of an [`App`] in one process, which a test can kill, restart and partition.
@@ -30,13 +37,17 @@ type Configure = Box<dyn Fn(AppConfig) -> AppConfig + Send + Sync>;
 /// production code, with real files and loopback sockets, so every message between them is
 /// serialized. They use the real clock; do not pause tokio's.
 ///
+/// Inside a [`Simulation`], the same code runs on simulated machines instead. The test can then
+/// [advance](Self::advance) time and [inject](Self::inject) many more faults.
+///
 /// `T` is what the test's `build` function returns on each node, usually the handles of its entity
 /// types. Nodes are numbered from 0. A method panics if it is given a node that does not exist or
 /// is in the wrong state. Dropping the cluster kills its nodes and deletes their data.
 ///
 /// `docs/guides/testing.md` has an example.
 pub struct TestCluster<T> {
-    nodes: Vec<Slot<T>>,
+    pub(super) nodes: Vec<Slot<T>>,
+    pub(super) observers: Vec<Observer<T>>,
     build: Build<T>,
     configure: Configure,
     /// The names of the Raft voters. There are none in a single process.
@@ -48,8 +59,11 @@ pub struct TestCluster<T> {
     dir: TempDir,
 }
 
-struct Slot<T> {
-    running: Option<Running<T>>,
+pub(super) struct Slot<T> {
+    /// `None` outside a simulation.
+    machine: Option<Arc<Machine>>,
+    pub(super) faults: Vec<NodeFault>,
+    pub(super) running: Option<Running<T>>,
     build: Build<T>,
     address: Option<SocketAddr>,
     gate: Gate,
@@ -73,7 +87,7 @@ impl TestClusterBuilder {
 
     /// Changes each node's configuration, for example to set a
     /// [database](AppConfig::database_url). The app's name is `test`, and its
-    /// [session](AppConfig::session) lasts 10 seconds.
+    /// [session](AppConfig::session) lasts 10 seconds, except in a simulation.
     pub fn configure(
         mut self,
         configure: impl Fn(AppConfig) -> AppConfig + Send + Sync + 'static,
@@ -94,11 +108,12 @@ impl TestClusterBuilder {
     ) -> Result<TestCluster<T>, Failure> {
         let voters = match self.nodes {
             1 => Vec::new(),
-            3.. => (0..3).map(name).collect(),
+            VOTERS.. => (0..VOTERS).map(name).collect(),
             _ => return Err(Failure::msg("a test cluster has 1 node, or at least 3")),
         };
         let mut cluster = TestCluster {
             nodes: Vec::new(),
+            observers: Vec::new(),
             build: Arc::new(build),
             configure: self.configure,
             voters,
@@ -134,18 +149,21 @@ impl<T: Send + 'static> TestCluster<T> {
     /// Returns what `build` has returned at this node's latest start.
     #[track_caller]
     pub fn node(&self, node: usize) -> &T {
-        &self.running_node(node).parts.built
+        &self.running_node(node).parts().built
     }
 
     /// Returns a node's system, for its health, metrics and operator actions.
     #[track_caller]
     pub fn system(&self, node: usize) -> &System {
-        &self.running_node(node).parts.system
+        &self.running_node(node).parts().system
     }
 
-    /// Returns a node's data directory.
+    /// Returns a node's data directory. In a simulation, only that node can open it.
     pub fn data_dir(&self, node: usize) -> PathBuf {
-        self.dir.path().join(name(node))
+        match self.nodes.get(node).and_then(|slot| slot.machine.as_ref()) {
+            Some(machine) => machine.disk.home.clone(),
+            None => self.dir.path().join(name(node)),
+        }
     }
 
     /// Returns the numbers of the running nodes.
@@ -159,10 +177,13 @@ impl<T: Send + 'static> TestCluster<T> {
     /// Returns `None` while the key has no owner.
     pub fn owner(&self, key: impl Display) -> Option<usize> {
         let observer = *self.connected().first()?;
-        let Some(sharding) = &self.running_node(observer).parts.sharding else {
+        let Some(sharding) = &self.running_node(observer).parts().sharding else {
             return Some(observer);
         };
-        let owner = sharding.locate(&key.to_string()).owner?;
+        let owner = self
+            .running_node(observer)
+            .inspect(|_| sharding.locate(&key.to_string()))
+            .owner?;
         (0..self.nodes.len()).find(|&node| is_named(&owner, node))
     }
 
@@ -170,11 +191,13 @@ impl<T: Send + 'static> TestCluster<T> {
     /// not leave the cluster. Its files stay, including writes that were not synced.
     #[track_caller]
     pub fn kill(&mut self, node: usize) {
+        Simulation::note(format_args!("node {node}: Kill"));
         drop(self.take(node));
     }
 
     /// Stops a node gracefully, as `SIGTERM` would. Its ranges move to the other nodes.
     pub async fn stop(&mut self, node: usize) {
+        Simulation::note(format_args!("node {node}: stopping"));
         self.take(node).stop().await;
     }
 
@@ -186,10 +209,18 @@ impl<T: Send + 'static> TestCluster<T> {
     /// Fails if the node cannot start.
     pub async fn restart(&mut self, node: usize) -> Result<(), Failure> {
         assert!(self.nodes[node].running.is_none(), "node {node} is running");
+        Simulation::note(format_args!("node {node}: starting"));
         let (config, slot) = (self.config(node)?, &mut self.nodes[node]);
-        let running = Running::start(&name(node), config, slot.build.clone()).await?;
+        let running = Running::start(
+            &name(node),
+            slot.machine.as_ref(),
+            config,
+            slot.build.clone(),
+        )
+        .await?;
         slot.address = running.address();
-        slot.running = Some(running);
+        slot.faults.retain(|fault| *fault != NodeFault::Pause);
+        self.set_running(node, Some(running));
         self.apply_partition();
         Ok(())
     }
@@ -221,10 +252,51 @@ impl<T: Send + 'static> TestCluster<T> {
         self.push().await
     }
 
+    /// Removes a running node permanently, as `treewarden nodes remove` does, and then stops it.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the other nodes cannot take its work, or have not done so after two minutes.
+    pub async fn remove(&mut self, node: usize) -> Result<(), Failure> {
+        Simulation::note(format_args!("node {node}: removing"));
+        remove(self.system(node).clone(), name(node)).await?;
+        self.stop(node).await;
+        Ok(())
+    }
+
+    /// Stops and restarts each running node in turn, and waits until the cluster is
+    /// [ready](Self::ready) after each.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a node cannot start.
+    pub async fn rolling_restart(&mut self) -> Result<(), Failure> {
+        for node in self.running() {
+            self.stop(node).await;
+            self.restart(node).await?;
+            self.ready().await;
+        }
+        Ok(())
+    }
+
+    /// Runs a task in a node's process, until it finishes or the node stops.
+    ///
+    /// In a simulation, use it for code that needs the node's clock, disk or network. Entity calls,
+    /// views, health checks, metrics and operator actions do not need it.
+    #[track_caller]
+    pub fn spawn<R: Send + 'static>(
+        &self,
+        node: usize,
+        task: impl Future<Output = R> + Send + 'static,
+    ) -> JoinHandle<R> {
+        self.running_node(node).handle().spawn(task)
+    }
+
     /// Cuts the network between these nodes and all others, in both directions. It replaces the
     /// previous partition.
     pub fn partition(&mut self, nodes: &[usize]) {
         assert!(nodes.iter().all(|&node| node < self.nodes.len()));
+        Simulation::note(format_args!("isolated nodes: {nodes:?}"));
         self.isolated = nodes.to_vec();
         self.apply_partition();
     }
@@ -256,11 +328,13 @@ impl<T: Send + 'static> TestCluster<T> {
     fn problems(&self) -> Vec<String> {
         let (connected, mut problems) = (self.connected(), Vec::new());
         for &node in &connected {
-            let parts = &self.running_node(node).parts;
+            let running = self.running_node(node);
+            let parts = running.parts();
             let unready = parts.system.health().read().into_iter();
             let unready = unready.filter(|problem| problem.blocks_readiness);
             problems.extend(unready.map(|problem| format!("node {node}: {problem}")));
-            let Some(report) = parts.sharding.as_ref().map(|sharding| sharding.report()) else {
+            let report = running.inspect(|parts| Some(parts.sharding.as_ref()?.report()));
+            let Some(report) = report else {
                 continue;
             };
             let owners = report.nodes.iter().filter(|(_, node)| node.ranges > 0);
@@ -291,13 +365,15 @@ impl<T: Send + 'static> TestCluster<T> {
     }
 
     async fn push(&mut self) -> Result<usize, Failure> {
+        let node = self.nodes.len();
         self.nodes.push(Slot {
+            machine: World::current().map(|world| Machine::new(&world, &name(node))),
+            faults: Vec::new(),
             running: None,
             build: self.build.clone(),
             address: None,
             gate: Gate::new(),
         });
-        let node = self.nodes.len() - 1;
         self.restart(node).await.map(|()| node)
     }
 
@@ -305,29 +381,48 @@ impl<T: Send + 'static> TestCluster<T> {
         let dir = self.data_dir(node);
         let mut config = AppConfig::new("test").data_dir(&dir);
         if !self.voters.is_empty() {
-            let others = self.nodes.iter().filter(|slot| slot.running.is_some());
+            let slot = &self.nodes[node];
+            // No other program can take the address of a simulated node that is down.
+            let is_seed = |other: &&Slot<T>| {
+                other.running.is_some() || other.machine.is_some() && other.address != slot.address
+            };
+            let others = self.nodes.iter().filter(is_seed);
             let mut settings = NodeConfig::new("test", name(node))
                 .seeds(others.filter_map(|slot| slot.address))
                 .key(Key::from_bytes(self.key))
                 .plaintext_links_on_loopback()
-                .gate(self.nodes[node].gate.clone())
                 .consensus(ConsensusSettings::new(&self.voters, dir.join("consensus"))?);
+            if let Some(machine) = &slot.machine {
+                let settings = settings.listen(SocketAddr::new(machine.ip, SIMULATED_PORT));
+                return Ok((self.configure)(config.node(settings)));
+            }
             // A node keeps its address, unless another program has taken it.
             let is_free = |&address: &SocketAddr| {
                 TcpListener::bind(address).is_ok() && UdpSocket::bind(address).is_ok()
             };
-            if let Some(address) = self.nodes[node].address.filter(is_free) {
+            if let Some(address) = slot.address.filter(is_free) {
                 settings = settings.listen(address);
             }
-            config = config.node(settings).session(SESSION);
+            config = config
+                .node(settings.gate(slot.gate.clone()))
+                .session(SESSION);
         }
         Ok((self.configure)(config))
     }
 
-    fn apply_partition(&self) {
+    pub(super) fn apply_partition(&self) {
         for (node, slot) in self.nodes.iter().enumerate() {
             for (other, peer) in self.nodes.iter().enumerate() {
                 let is_cut = self.isolated.contains(&node) != self.isolated.contains(&other);
+                if let (Some(from), Some(to)) = (&slot.machine, &peer.machine) {
+                    let is_cut = is_cut
+                        || slot.faults.iter().any(|it| it.blocks_sending_to(other))
+                        || peer.faults.iter().any(NodeFault::blocks_receiving);
+                    from.world
+                        .network
+                        .set_cut(from.ip, to.ip, is_cut && node != other);
+                    continue;
+                }
                 match peer.address {
                     Some(address) if is_cut => slot.gate.cut(address),
                     Some(address) => slot.gate.heal(address),
@@ -340,11 +435,12 @@ impl<T: Send + 'static> TestCluster<T> {
     fn connected(&self) -> Vec<usize> {
         let mut nodes = self.running();
         nodes.retain(|node| !self.isolated.contains(node));
+        nodes.retain(|&node| !self.nodes[node].faults.iter().any(NodeFault::disables));
         nodes
     }
 
     #[track_caller]
-    fn running_node(&self, node: usize) -> &Running<T> {
+    pub(super) fn running_node(&self, node: usize) -> &Running<T> {
         match &self.nodes[node].running {
             Some(running) => running,
             None => panic!("node {node} is not running"),
@@ -352,10 +448,45 @@ impl<T: Send + 'static> TestCluster<T> {
     }
 
     #[track_caller]
+    pub(super) fn machine(&self, node: usize) -> &Arc<Machine> {
+        let machine = self.nodes[node].machine.as_ref();
+        machine.expect("this works only in a simulation; run the test with `simulate`")
+    }
+
+    /// Replaces a node's process, and kills the previous one.
+    pub(super) fn set_running(&mut self, node: usize, running: Option<Running<T>>) {
+        let built = running.as_ref().map(|running| &running.parts().built);
+        self.observers
+            .iter()
+            .for_each(|observe| observe(node, built));
+        self.nodes[node].running = running;
+    }
+
+    #[track_caller]
     fn take(&mut self, node: usize) -> Running<T> {
-        match self.nodes[node].running.take() {
+        let running = self.nodes[node].running.take();
+        self.set_running(node, None);
+        match running {
             Some(running) => running,
             None => panic!("node {node} is not running"),
+        }
+    }
+}
+
+async fn remove(system: System, node: String) -> Result<(), Failure> {
+    let act = |verb| {
+        let mut actions = system.actions().all().into_iter();
+        let action = actions.find(|it| &*it.path == "nodes" && it.verb == verb);
+        let action = action.ok_or_else(|| Failure::msg("a single process cannot be removed"));
+        action.map(|action| action.act(ActionOrder::by("test").value(&node)))
+    };
+    act("remove")?.await?;
+    let deadline = Instant::now() + READY_TIMEOUT;
+    loop {
+        match act("progress")?.await? {
+            progress if progress.starts_with("done") => return Ok(()),
+            _ if Instant::now() < deadline => sleep(POLL_EVERY).await,
+            progress => return Err(Failure::msg(format!("failed to remove {node}: {progress}"))),
         }
     }
 }

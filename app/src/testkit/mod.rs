@@ -1,6 +1,13 @@
-//! [`TestCluster`], which runs several nodes of an app in one process.
+//! [`TestCluster`], which runs several nodes of an app in one process, and [`Simulation`].
 
+mod advance;
+mod client;
 mod cluster;
+mod faults;
 mod node;
+mod simulation;
 
+pub use self::client::TestClient;
 pub use self::cluster::{TestCluster, TestClusterBuilder};
+pub use self::faults::NodeFault;
+pub use self::simulation::{Simulation, SimulationRun, simulate};

@@ -7,13 +7,16 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::runtime::{Builder, Runtime};
+use futures_util::FutureExt;
+use tokio::runtime::{Builder, Handle, Runtime};
 use treewarden_cluster::Node;
 use treewarden_runtime::plumbing::erased;
 use treewarden_runtime::{Failure, System};
 use treewarden_sharding::{Sharding, Stores};
 use treewarden_supervisor::{Supervisor, Tree};
 
+use super::simulation::{Machine, Process};
+use crate::shared::Shared;
 use crate::{App, AppConfig};
 
 pub(super) type Build<T> = Arc<dyn Fn(&mut App) -> Result<T, Failure> + Send + Sync>;
@@ -22,9 +25,17 @@ pub(super) type Build<T> = Arc<dyn Fn(&mut App) -> Result<T, Failure> + Send + S
 const KILL_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(super) struct Running<T> {
-    /// Declared first, so that the tasks are gone before their handles are dropped.
     runtime: OwnRuntime,
-    pub(super) parts: Parts<T>,
+    /// `None` only during the drop.
+    parts: Option<Parts<T>>,
+}
+
+impl<T> Drop for Running<T> {
+    fn drop(&mut self) {
+        // The tasks must be gone before their handles are dropped.
+        self.runtime.kill();
+        self.runtime.enter(|| self.parts = None);
+    }
 }
 
 pub(super) struct Parts<T> {
@@ -34,45 +45,77 @@ pub(super) struct Parts<T> {
     pub(super) stores: Option<Stores>,
     node: Option<Arc<Node>>,
     tree: Tree,
+    shared: Arc<Shared>,
 }
 
 /// A runtime that can be dropped inside another one.
-struct OwnRuntime(Option<Runtime>);
+enum OwnRuntime {
+    Real(Option<Runtime>),
+    Simulated(Arc<Process>),
+}
 
 impl Drop for OwnRuntime {
     fn drop(&mut self) {
-        if let Some(runtime) = self.0.take() {
-            let stopping = std::thread::spawn(move || runtime.shutdown_timeout(KILL_TIMEOUT));
-            // A panic there has been printed, and this may be running during another one.
-            drop(stopping.join());
-        }
+        self.kill();
     }
 }
 
 impl OwnRuntime {
-    fn handle(&self) -> &tokio::runtime::Handle {
-        self.0.as_ref().expect("it is taken on drop").handle()
+    fn start(name: &str, machine: Option<&Arc<Machine>>) -> std::io::Result<Self> {
+        if let Some(machine) = machine {
+            return Ok(Self::Simulated(Process::start(machine)));
+        }
+        let runtime = Builder::new_multi_thread()
+            .worker_threads(2)
+            .thread_name(format!("node-{name}"))
+            .enable_all()
+            .build()?;
+        Ok(Self::Real(Some(runtime)))
+    }
+
+    fn handle(&self) -> &Handle {
+        match self {
+            Self::Real(runtime) => runtime.as_ref().expect("it is taken on drop").handle(),
+            Self::Simulated(process) => &process.handle,
+        }
+    }
+
+    fn enter<R>(&self, work: impl FnOnce() -> R) -> R {
+        match self {
+            Self::Real(_) => work(),
+            Self::Simulated(process) => process.enter(work),
+        }
+    }
+
+    fn kill(&mut self) {
+        match self {
+            Self::Real(runtime) => {
+                let Some(runtime) = runtime.take() else {
+                    return;
+                };
+                let stopping = std::thread::spawn(move || runtime.shutdown_timeout(KILL_TIMEOUT));
+                // A panic there has been printed, and this may be running during another one.
+                drop(stopping.join());
+            }
+            Self::Simulated(process) => process.kill(),
+        }
     }
 }
 
 impl<T: Send + 'static> Running<T> {
     pub(super) async fn start(
         name: &str,
+        machine: Option<&Arc<Machine>>,
         config: AppConfig,
         build: Build<T>,
     ) -> Result<Self, Failure> {
-        let runtime = Builder::new_multi_thread()
-            .worker_threads(2)
-            .thread_name(format!("node-{name}"))
-            .enable_all()
-            .build()?;
-        let (runtime, name) = (OwnRuntime(Some(runtime)), name.to_owned());
+        let (runtime, name) = (OwnRuntime::start(name, machine)?, name.to_owned());
         let starting = runtime.handle().spawn(erased(async move {
             let system = System::new(name);
             let mut app = App::open(&system, config).await?;
             let built = build(&mut app)?;
             let (node, sharding) = (app.node().cloned(), app.sharding().cloned());
-            let stores = app.stores().cloned();
+            let (stores, shared) = (app.stores().cloned(), app.shared.clone());
             let tree = Supervisor::one_for_one("test").child(app.child());
             let tree = tree.start(&system).await?;
             Ok::<_, Failure>(Parts {
@@ -82,19 +125,49 @@ impl<T: Send + 'static> Running<T> {
                 stores,
                 node,
                 tree,
+                shared,
             })
         }));
-        let parts = starting.await??;
+        let parts = Some(starting.await??);
         Ok(Self { runtime, parts })
     }
 
+    pub(super) fn parts(&self) -> &Parts<T> {
+        self.parts.as_ref().expect("they are taken on drop")
+    }
+
+    /// Calls `inspect` with the node's own clock.
+    pub(super) fn inspect<R>(&self, inspect: impl FnOnce(&Parts<T>) -> R) -> R {
+        self.runtime.enter(|| inspect(self.parts()))
+    }
+
+    pub(super) fn handle(&self) -> &Handle {
+        self.runtime.handle()
+    }
+
+    pub(super) fn set_paused(&self, is_paused: bool) {
+        if let OwnRuntime::Simulated(process) = &self.runtime {
+            process.set_paused(is_paused);
+        }
+    }
+
+    /// Returns whether the app has failed permanently. A real process would have exited.
+    pub(super) fn has_exited(&self) -> bool {
+        self.inspect(|parts| parts.tree.wait().now_or_never().is_some())
+    }
+
+    /// Returns the time until the next durable timer of this node.
+    pub(super) fn next_timer(&self) -> Option<Duration> {
+        self.inspect(|parts| parts.shared.messaging().next_timer())
+    }
+
     pub(super) fn address(&self) -> Option<SocketAddr> {
-        self.parts.node.as_ref().map(|node| node.local_addr())
+        self.parts().node.as_ref().map(|node| node.local_addr())
     }
 
     /// Hands the ranges to other nodes, closes the stores, and leaves the cluster.
     pub(super) async fn stop(self) {
-        let (tree, node) = (self.parts.tree.clone(), self.parts.node.clone());
+        let (tree, node) = (self.parts().tree.clone(), self.parts().node.clone());
         let stopping = self.runtime.handle().spawn(erased(async move {
             tree.shutdown().await;
             if let Some(node) = node {

@@ -1,0 +1,61 @@
+//! Skips the virtual time between the durable timers of a simulated [`TestCluster`].
+
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep};
+
+use super::TestCluster;
+use super::simulation::{Simulation, World};
+
+/// How time is skipped.
+struct Pace {
+    /// How long the nodes run before and after each skip.
+    margin: Duration,
+    /// The least number of skips, so that periodic upkeep also runs.
+    skips: u32,
+}
+
+const SINGLE: Pace = Pace {
+    margin: Duration::from_millis(250),
+    skips: 32,
+};
+/// A skip ends the sessions of all nodes, and they need time to take their ranges again.
+const CLUSTER: Pace = Pace {
+    margin: Duration::from_secs(20),
+    skips: 1,
+};
+
+impl<T: Send + 'static> TestCluster<T> {
+    /// Moves virtual time forward by hours or months, at the cost of the timers that fire.
+    ///
+    /// Each durable timer fires at its time, and idle entities are passivated. The time between two
+    /// timers is skipped, as if all machines were suspended. Use tokio's `sleep` instead while calls
+    /// are in progress, or to run every heartbeat and retry.
+    ///
+    /// In a single process, idempotency keys expire too. In a cluster, each skip causes a failover,
+    /// and may not count toward the age of a key.
+    ///
+    /// # Panics
+    ///
+    /// Panics outside a [`Simulation`].
+    pub async fn advance(&self, duration: Duration) {
+        World::expect();
+        Simulation::note(format_args!("advancing by {duration:?}"));
+        let Pace { margin, skips } = if self.nodes.len() == 1 {
+            SINGLE
+        } else {
+            CLUSTER
+        };
+        let end = Instant::now() + duration;
+        while Instant::now() < end {
+            sleep((2 * margin).min(end - Instant::now())).await;
+            let running = self.nodes.iter().flat_map(|slot| &slot.running);
+            let timers = running.filter_map(|running| running.next_timer());
+            let idle = timers.fold(end - Instant::now(), Duration::min);
+            if idle > 4 * margin {
+                let skip = (idle - margin).min(duration / skips).as_millis() as u64;
+                tokio::time::advance(Duration::from_millis(skip)).await;
+            }
+        }
+    }
+}

@@ -1,0 +1,263 @@
+//! The faults of a simulated [`TestCluster`], scripted or chosen by the seed.
+
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep};
+use treewarden_runtime::Failure;
+
+use super::cluster::{TestCluster, VOTERS};
+use super::simulation::{Condition, Simulation};
+
+/// Random faults add no node to a cluster of this size.
+const NODES_MAX: usize = 5;
+
+/// A fault of one simulated node. It lasts until the node is [repaired](TestCluster::repair).
+#[derive(Clone, Copy, Debug, PartialEq)]
+#[non_exhaustive]
+pub enum NodeFault {
+    /// The process is killed. Its machine closes its connections, and keeps unsynced writes.
+    Kill,
+    /// The machine stops without closing its connections. Unsynced writes are lost or torn.
+    PowerLoss,
+    /// The process does not run, while its clocks do, as after `SIGSTOP`.
+    Pause,
+    /// No packet reaches or leaves the node.
+    Isolated,
+    /// The node receives packets, but none of its own arrive.
+    CannotSend,
+    /// The node's packets arrive, but it receives none.
+    CannotReceive,
+    /// The node's packets do not arrive at this other node.
+    CannotSendTo(usize),
+    /// The node's packets are delayed, reordered, duplicated and lost.
+    BadNetwork {
+        /// The longest delay.
+        delay: Duration,
+        /// The share of lost packets, from 0 to 1. TCP repeats such a packet after 200 ms.
+        loss: f64,
+    },
+    /// Another program takes all free space. The node can reuse the space that it frees later.
+    DiskFull,
+    /// Each sync takes this long.
+    DiskSlow(Duration),
+    /// No disk operation returns.
+    DiskHangs,
+    /// Each write and each sync returns an error.
+    DiskFails,
+    /// One bit flips in a file of a store, a volume or the Raft store. A repair does not undo it.
+    DiskCorrupt,
+    /// The wall clock jumps by this many seconds. A repair sets it right again.
+    ClockJump(i64),
+}
+
+fn below(end: usize) -> usize {
+    Simulation::random(0..end as u64) as usize
+}
+
+fn pick<T: Copy>(items: &[T]) -> T {
+    items[below(items.len())]
+}
+
+/// Returns a duration that is about as often too short to be noticed as long enough for a failover.
+fn random_span() -> Duration {
+    Duration::from_millis(Simulation::random(1..pick(&[500, 4_000, 10_000, 25_000])))
+}
+
+fn random_fault(peers: &[usize]) -> NodeFault {
+    let millis = |range| Duration::from_millis(Simulation::random(range));
+    let mut faults = vec![
+        NodeFault::Kill,
+        NodeFault::PowerLoss,
+        NodeFault::Pause,
+        NodeFault::DiskFull,
+        NodeFault::DiskSlow(millis(10..500)),
+        NodeFault::DiskHangs,
+        NodeFault::DiskFails,
+        NodeFault::ClockJump(pick(&[-1, 1]) * pick(&[5, 3600, 400 * 24 * 3600])),
+    ];
+    if !peers.is_empty() {
+        faults.extend([
+            NodeFault::Isolated,
+            NodeFault::CannotSend,
+            NodeFault::CannotReceive,
+            NodeFault::CannotSendTo(pick(peers)),
+            NodeFault::BadNetwork {
+                delay: millis(0..200),
+                loss: pick(&[0.0, 0.02, 0.2]),
+            },
+        ]);
+    }
+    pick(&faults)
+}
+
+/// These methods panic outside a [`Simulation`].
+impl<T: Send + 'static> TestCluster<T> {
+    /// Starts a fault on a node. A node can have several faults.
+    ///
+    /// [`ready`](Self::ready) and [`owner`](Self::owner) ignore a node that is paused, cannot send
+    /// or receive, or has a disk that is full, hangs or fails.
+    #[track_caller]
+    pub fn inject(&mut self, node: usize, fault: NodeFault) {
+        let machine = self.machine(node).clone();
+        let (network, disk) = (&machine.world.network, &machine.disk);
+        Simulation::note(format_args!("node {node}: {fault:?}"));
+        match fault {
+            NodeFault::Kill => self.set_running(node, None),
+            NodeFault::PowerLoss => {
+                self.set_running(node, None);
+                network.set_powered(machine.ip, false);
+                disk.lose_power();
+            }
+            NodeFault::Pause => self.running_node(node).set_paused(true),
+            NodeFault::Isolated | NodeFault::CannotSend | NodeFault::CannotReceive => {}
+            NodeFault::CannotSendTo(peer) => {
+                assert!(peer < self.nodes.len(), "there is no node {peer}")
+            }
+            NodeFault::BadNetwork { delay, loss } => network.impair(machine.ip, delay, loss),
+            NodeFault::DiskFull => disk.set_full(true),
+            NodeFault::DiskSlow(latency) => disk.set_condition(Condition::Slow(latency)),
+            NodeFault::DiskHangs => disk.set_condition(Condition::Hanging),
+            NodeFault::DiskFails => disk.set_condition(Condition::Failing),
+            NodeFault::DiskCorrupt => {
+                let (file, offset) = disk.corrupt().expect("the node has written no data");
+                Simulation::note(format_args!(
+                    "node {node}: damaged {file} at offset {offset}"
+                ));
+            }
+            NodeFault::ClockJump(seconds) => _ = machine.clock_offset.fetch_add(seconds, Relaxed),
+        }
+        self.nodes[node].faults.push(fault);
+        self.apply_partition();
+    }
+
+    /// Starts a fault that the seed chooses, on a running node, and returns both. The fault is
+    /// never [`DiskCorrupt`](NodeFault::DiskCorrupt), which can destroy the last copy of some data.
+    #[track_caller]
+    pub fn inject_random(&mut self) -> (usize, NodeFault) {
+        let mut peers = self.running();
+        let node = peers.remove(below(peers.len()));
+        let fault = random_fault(&peers);
+        self.inject(node, fault);
+        (node, fault)
+    }
+
+    /// Ends the faults of a node. If its process is not running or its app has failed, it is
+    /// started again. This does not wait until the node is [ready](Self::ready).
+    ///
+    /// # Errors
+    ///
+    /// Fails if the node cannot start.
+    pub async fn repair(&mut self, node: usize) -> Result<(), Failure> {
+        Simulation::note(format_args!("node {node}: repaired"));
+        let machine = self.machine(node);
+        machine
+            .world
+            .network
+            .impair(machine.ip, Duration::ZERO, 0.0);
+        machine.disk.set_full(false);
+        machine.disk.set_condition(Condition::Healthy);
+        machine.clock_offset.store(0, Relaxed);
+        self.nodes[node].faults.clear();
+        self.apply_partition();
+        match &self.nodes[node].running {
+            Some(running) if !running.has_exited() => running.set_paused(false),
+            _ => {
+                self.set_running(node, None);
+                self.restart(node).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Injects and repairs faults that the seed chooses, for at least this long, and then waits
+    /// until the cluster is [ready](Self::ready). Run a workload beside it, with a
+    /// [`client`](Self::client).
+    ///
+    /// It uses every [`NodeFault`], on one or two nodes at a time. It also cuts the power of all
+    /// nodes, restarts them in turn, and adds and removes nodes. It corrupts a disk only while the
+    /// other replicas are intact, so the app must lose no acknowledged data.
+    ///
+    /// # Panics
+    ///
+    /// Panics if a node cannot start, or if the cluster does not recover.
+    pub async fn random_faults(&mut self, duration: Duration) {
+        let started = Instant::now();
+        while started.elapsed() < duration {
+            sleep(random_span() / 2).await;
+            if let Err(error) = self.random_episode().await {
+                panic!("the cluster has not recovered from a fault: {error:#}");
+            }
+        }
+        self.ready().await;
+    }
+
+    async fn random_episode(&mut self) -> Result<(), Failure> {
+        let nodes = self.running();
+        let (is_cluster, last) = (nodes.len() >= VOTERS, nodes[nodes.len() - 1]);
+        let mut faulty = Vec::new();
+        match below(16) {
+            0 => {
+                self.ready().await;
+                return self.rolling_restart().await;
+            }
+            1 if is_cluster && nodes.len() < NODES_MAX => return self.add().await.map(drop),
+            2 | 3 if is_cluster && last >= VOTERS && nodes.len() > VOTERS => {
+                self.ready().await;
+                return self.remove(last).await;
+            }
+            4 if is_cluster => {
+                // A node checks its files when it starts, so no damage is left for a later episode.
+                self.ready().await;
+                let node = pick(&nodes);
+                self.inject(node, NodeFault::DiskCorrupt);
+                sleep(random_span()).await;
+                self.inject(node, NodeFault::Kill);
+                self.repair(node).await?;
+                self.ready().await;
+                return Ok(());
+            }
+            5 => {
+                faulty = nodes;
+                faulty
+                    .iter()
+                    .for_each(|&node| self.inject(node, NodeFault::PowerLoss));
+            }
+            _ => faulty.push(self.inject_random().0),
+        }
+        sleep(random_span()).await;
+        if !self.running().is_empty() && below(3) == 0 {
+            faulty.push(self.inject_random().0);
+            faulty.dedup();
+            sleep(random_span()).await;
+        }
+        for node in faulty {
+            self.repair(node).await?;
+        }
+        Ok(())
+    }
+}
+
+impl NodeFault {
+    /// Returns whether the other nodes are expected to take over the work.
+    pub(super) fn disables(&self) -> bool {
+        matches!(
+            self,
+            Self::Pause
+                | Self::Isolated
+                | Self::CannotSend
+                | Self::CannotReceive
+                | Self::DiskFull
+                | Self::DiskHangs
+                | Self::DiskFails
+        )
+    }
+
+    pub(super) fn blocks_sending_to(&self, peer: usize) -> bool {
+        matches!(self, Self::Isolated | Self::CannotSend) || *self == Self::CannotSendTo(peer)
+    }
+
+    pub(super) fn blocks_receiving(&self) -> bool {
+        matches!(self, Self::Isolated | Self::CannotReceive)
+    }
+}

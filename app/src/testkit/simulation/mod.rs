@@ -1,0 +1,200 @@
+//! [`Simulation`]: the [environment](treewarden_base::env) of a whole cluster, on one thread.
+//!
+//! | File | Subject |
+//! |---|---|
+//! | `world` | the state of one run, and the loop that moves its time |
+//! | `process` | machines, and processes with their tokio runtimes |
+//! | `thread` | threads that can block, as coroutines |
+//! | `network`, `socket` | packets in flight, and the sockets at their ends |
+//! | `disk`, `content` | file systems, and what a power loss leaves of a file |
+//! | `trace` | the fingerprint, the timeline and the log |
+//!
+//! Everything runs on one real thread, so no lock here is ever contended. The locks exist because
+//! the production code requires `Send`. None is held while a simulated thread blocks.
+
+mod content;
+mod disk;
+mod network;
+mod process;
+mod socket;
+mod thread;
+mod trace;
+mod world;
+
+use std::fmt::Display;
+use std::ops::Range;
+use std::panic::resume_unwind;
+use std::time::Duration;
+
+use futures_util::future::LocalBoxFuture;
+use treewarden_base::sync::MutexExt;
+
+pub(super) use self::disk::Condition;
+pub(super) use self::process::{Machine, Process};
+pub(super) use self::world::World;
+
+/// Unoptimized futures are large, and the nodes share the stack of the test.
+const STACK_BYTES: usize = 32 << 20;
+
+type Test<'a> = &'a (dyn Fn() -> LocalBoxFuture<'a, ()> + Sync);
+
+/// Runs a test in a deterministic simulation, with one seed. See [`Simulation`].
+///
+/// # Panics
+///
+/// Panics if the test does.
+#[track_caller]
+pub fn simulate(test: impl AsyncFn() + Sync) {
+    Simulation::new().run(test);
+}
+
+/// Runs a test with simulated clocks, networks and disks, on one thread and from a seed.
+///
+/// A [`TestCluster`](super::TestCluster) that the test starts runs the production code on
+/// simulated machines. Time is virtual: a sleep costs only the work that the nodes do during it.
+/// Call [`run`](Self::run) from a plain `#[test]`.
+///
+/// A seed repeats its run exactly if the test is built with `--cfg tokio_unstable`. Everything else
+/// works without that flag. `docs/guides/simulation.md` has examples.
+///
+/// | Variable | Effect |
+/// |---|---|
+/// | `TREEWARDEN_SEED=7` | Runs only this seed |
+/// | `TREEWARDEN_SEEDS=100` | Runs this many seeds |
+/// | `TREEWARDEN_SIMULATION_LOG=info` | Prints the nodes' logs; `trace` adds packets and writes |
+#[derive(Clone, Debug)]
+#[must_use = "call `run`"]
+pub struct Simulation {
+    seeds: Range<u64>,
+    is_fixed: bool,
+    time_limit: Duration,
+}
+
+/// The result of one seed that has passed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SimulationRun {
+    /// The seed.
+    pub seed: u64,
+    /// The virtual time that the test took.
+    pub elapsed: Duration,
+    /// A hash of the time, place and size of each packet and disk write, and of the timeline. If it
+    /// differs between two runs of a seed, the test is not deterministic.
+    pub fingerprint: u64,
+}
+
+impl Default for Simulation {
+    fn default() -> Self {
+        Self {
+            seeds: 0..1,
+            is_fixed: false,
+            time_limit: Duration::from_secs(3600),
+        }
+    }
+}
+
+impl Simulation {
+    /// Creates a simulation that runs the seed 0.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Runs the seeds below `count`, unless an environment variable selects others.
+    pub fn seeds(mut self, count: u64) -> Self {
+        (self.seeds, self.is_fixed) = (0..count, false);
+        self
+    }
+
+    /// Runs only this seed, and ignores the variables that select seeds.
+    pub fn seed(mut self, seed: u64) -> Self {
+        (self.seeds, self.is_fixed) = (seed..seed, true);
+        self
+    }
+
+    /// Sets the virtual time after which a test counts as hanging, and fails. Time that
+    /// [`advance`](super::TestCluster::advance) skips does not count. The default is one hour.
+    pub fn time_limit(mut self, limit: Duration) -> Self {
+        self.time_limit = limit;
+        self
+    }
+
+    /// Runs the test once for each seed.
+    ///
+    /// # Panics
+    ///
+    /// Panics at the first seed that fails. The message has the seed, the timeline of the faults,
+    /// the nodes' last warnings, and the command that replays the run.
+    #[track_caller]
+    pub fn run(&self, test: impl AsyncFn() + Sync) -> Vec<SimulationRun> {
+        self.run_erased(&|| Box::pin(test()))
+    }
+
+    #[track_caller]
+    fn run_erased(&self, test: Test<'_>) -> Vec<SimulationRun> {
+        let name = std::thread::current().name().unwrap_or("").to_owned();
+        let mut runs = Vec::new();
+        for seed in self.selected_seeds() {
+            // On a new thread, no thread-local carries over from an earlier run.
+            let thread = std::thread::Builder::new().name(name.clone());
+            let result = std::thread::scope(|scope| {
+                let run = || World::run(seed, self.time_limit, test);
+                let running = thread.stack_size(STACK_BYTES).spawn_scoped(scope, run);
+                running.expect("failed to start a thread").join()
+            });
+            match result.unwrap_or_else(|panic| resume_unwind(panic)) {
+                Ok(run) => runs.push(run),
+                Err(report) => panic!("{report}\n{}", replay_hint(seed, &name)),
+            }
+        }
+        runs
+    }
+
+    fn selected_seeds(&self) -> Vec<u64> {
+        match (variable("TREEWARDEN_SEED"), variable("TREEWARDEN_SEEDS")) {
+            _ if self.is_fixed => vec![self.seeds.start],
+            (Some(seed), _) => vec![seed],
+            (None, Some(count)) => (0..count).collect(),
+            (None, None) => self.seeds.clone().collect(),
+        }
+    }
+
+    /// Returns a number in this range that follows from the seed.
+    ///
+    /// # Panics
+    ///
+    /// Panics outside a simulation, or if the range is empty.
+    #[track_caller]
+    pub fn random(range: Range<u64>) -> u64 {
+        assert!(!range.is_empty(), "the range {range:?} is empty");
+        let world = World::expect();
+        range.start + world.random.locked().up_to(range.end - range.start - 1)
+    }
+
+    /// Adds a line to the timeline that a failure prints. It does nothing outside a simulation.
+    pub fn note(text: impl Display) {
+        if let Some(world) = World::current() {
+            world.trace.note(text.to_string());
+        }
+    }
+}
+
+fn variable<T: std::str::FromStr<Err: Display>>(name: &str) -> Option<T> {
+    let value = std::env::var(name).ok()?;
+    let parsed = value.parse();
+    Some(parsed.unwrap_or_else(|error| panic!("{name}={value} is invalid: {error}")))
+}
+
+/// The test harness names each thread after its test.
+fn replay_hint(seed: u64, thread: &str) -> String {
+    let mut hint = format!("replay it with:\n  TREEWARDEN_SEED={seed} cargo test");
+    if let Ok(package) = std::env::var("CARGO_PKG_NAME") {
+        hint += &format!(" -p {package}");
+    }
+    if !matches!(thread, "" | "main") {
+        hint += &format!(" -- --exact {thread}");
+    }
+    if !cfg!(tokio_unstable) {
+        hint += "\nthe replay may differ, because this build lacks `--cfg tokio_unstable`";
+    }
+    hint
+}

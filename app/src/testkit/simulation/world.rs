@@ -1,0 +1,200 @@
+//! [`World`]: the state of one run, and the loop that moves its time.
+//!
+//! Each process has its own paused tokio runtime, so that it can be killed and paused. Tokio does
+//! not reveal a runtime's next timer, so time moves in rounds. In each round, the network delivers
+//! the packets that are due, the test runs until its clock moves, and each node then runs up to
+//! that time. Timers are exact, and only an effect on another process waits for the next round.
+//! Rounds grow longer while there are no such effects.
+
+use std::cell::RefCell;
+use std::future::poll_fn;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::pin;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, Mutex};
+use std::task::{Context, Poll, Wake, Waker};
+use std::time::Duration;
+
+use futures_util::future::LocalBoxFuture;
+use futures_util::task::AtomicWaker;
+use tokio::time::{Instant, sleep_until};
+use treewarden_base::random::{Random, mix};
+use treewarden_base::sync::MutexExt;
+
+use super::network::Network;
+use super::process::{Machine, Process};
+use super::trace::Trace;
+use super::{SimulationRun, Test};
+
+/// The longest round while any node listens on the network, and otherwise.
+const ROUND_MAX: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(250));
+
+thread_local! {
+    static CURRENT: RefCell<Option<Arc<World>>> = const { RefCell::new(None) };
+}
+
+pub(crate) struct World {
+    pub(crate) random: Mutex<Random>,
+    pub(crate) network: Arc<Network>,
+    pub(super) trace: Arc<Trace>,
+    /// The processes of the nodes.
+    pub(super) processes: Mutex<Vec<Arc<Process>>>,
+    /// The length of a busy round. It is the least latency between two processes.
+    tick: Duration,
+    /// Set when the test has used a node.
+    pub(super) activity: Arc<Flag>,
+    /// The time of the test's clock at the start of the round.
+    round_start: Mutex<Option<Instant>>,
+}
+
+/// Interrupts the test's part of a round.
+#[derive(Default)]
+pub(super) struct Flag {
+    is_set: AtomicBool,
+    round: AtomicWaker,
+}
+
+impl Flag {
+    fn take(&self, cx: &Context<'_>) -> bool {
+        self.round.register(cx.waker());
+        self.is_set.swap(false, Relaxed)
+    }
+}
+
+impl Wake for Flag {
+    fn wake(self: Arc<Self>) {
+        self.is_set.store(true, Relaxed);
+        self.round.wake();
+    }
+}
+
+impl World {
+    pub(crate) fn current() -> Option<Arc<Self>> {
+        CURRENT.with_borrow(Clone::clone)
+    }
+
+    #[track_caller]
+    pub(crate) fn expect() -> Arc<Self> {
+        Self::current().expect("this works only in a simulation; run the test with `simulate`")
+    }
+
+    /// Runs one seed on this thread. The error is the report of the failure.
+    pub(super) fn run(seed: u64, limit: Duration, test: Test<'_>) -> Result<SimulationRun, String> {
+        let (mut random, trace) = (Random::new(mix(seed)), Arc::new(Trace::new()));
+        let _log = trace.capture_log();
+        let world = Arc::new(Self {
+            network: Arc::new(Network::new(random.next_u64(), trace.clone())),
+            tick: Duration::from_millis(1 + random.up_to(3)),
+            random: Mutex::new(random),
+            trace: trace.clone(),
+            processes: Mutex::default(),
+            activity: Arc::default(),
+            round_start: Mutex::default(),
+        });
+        CURRENT.set(Some(world.clone()));
+        let driver = Process::of_test(&Machine::new(&world, "test"));
+        let mut future = Box::pin(async { test().await }) as LocalBoxFuture<'_, ()>;
+        let result = catch_unwind(AssertUnwindSafe(|| {
+            world.drive(&driver, &mut future, limit)
+        }));
+        let elapsed = driver.elapsed();
+        let result = match result {
+            Ok(()) => Ok(SimulationRun {
+                seed,
+                elapsed,
+                fingerprint: trace.fingerprint(),
+            }),
+            Err(panic) => Err(trace.report(seed, elapsed, &*panic)),
+        };
+        driver.enter(|| drop(future));
+        let nodes = world.processes.locked().clone();
+        nodes.iter().chain([&driver]).for_each(Process::kill);
+        CURRENT.take();
+        result
+    }
+
+    fn drive(&self, driver: &Arc<Process>, test: &mut LocalBoxFuture<'_, ()>, limit: Duration) {
+        let woken = Arc::<Flag>::default();
+        woken.wake_by_ref();
+        let [mut now, mut active_at, mut spent] = [Duration::ZERO; 3];
+        loop {
+            let traffic = self.network.deliver(now);
+            let longest = match traffic.has_listeners {
+                true => ROUND_MAX.0,
+                false => ROUND_MAX.1,
+            };
+            if traffic.has_delivered {
+                active_at = now;
+            }
+            let length = traffic.next_in.min(now - active_at);
+            let round = self.run_test(test, &woken, length.clamp(self.tick, longest));
+            let Some(was_active) = driver.block_on(round) else {
+                return;
+            };
+            let end = driver.elapsed();
+            // The test has called tokio's `advance`.
+            let is_leap = end - now > 2 * longest;
+            if was_active || is_leap {
+                active_at = end;
+            }
+            let start = if is_leap { end } else { now };
+            let nodes = self.processes.locked().clone();
+            for node in nodes {
+                node.run_round(start, end);
+            }
+            (now, spent) = (end, spent + (end - start));
+            assert!(
+                spent <= limit,
+                "the test has not finished within {limit:?} of virtual time; if it does not hang, \
+                 skip time with `TestCluster::advance`, or raise `Simulation::time_limit`"
+            );
+        }
+    }
+
+    /// Runs the test and its tasks until their clock moves, by at most `length`. Returns whether
+    /// the test has done anything, or `None` once it has finished.
+    async fn run_test(
+        &self,
+        test: &mut LocalBoxFuture<'_, ()>,
+        woken: &Arc<Flag>,
+        length: Duration,
+    ) -> Option<bool> {
+        let (start, mut was_active) = (Instant::now(), false);
+        *self.round_start.locked() = Some(start);
+        let (mut end, waker) = (
+            pin!(sleep_until(start + length)),
+            Waker::from(woken.clone()),
+        );
+        poll_fn(|cx| {
+            if Instant::now() > start {
+                return Poll::Ready(Some(was_active));
+            }
+            let is_woken = woken.take(cx);
+            if is_woken
+                && test
+                    .as_mut()
+                    .poll(&mut Context::from_waker(&waker))
+                    .is_ready()
+            {
+                return Poll::Ready(None);
+            }
+            if (self.activity.take(cx) || is_woken) && !std::mem::replace(&mut was_active, true) {
+                end.as_mut().reset(start + self.tick);
+            }
+            end.as_mut().poll(cx).map(|()| Some(was_active))
+        })
+        .await
+    }
+
+    /// Ends the test's part of a round if its clock has moved. The tasks whose timers have fired
+    /// then run only after the nodes have caught up.
+    pub(super) fn test_has_unparked(&self) {
+        if *self.round_start.locked() != Some(Instant::now()) {
+            self.activity.round.wake();
+        }
+    }
+
+    pub(crate) fn next_seed(&self) -> u64 {
+        self.random.locked().next_u64()
+    }
+}
