@@ -183,6 +183,13 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
         }
     }
 
+    fn has_no_data(&mut self) -> bool {
+        match &mut self.stage {
+            Stage::Light(light) => self.recipe.driver().has_no_data(light.actor()),
+            Stage::Stopped | Stage::Running(_) => false,
+        }
+    }
+
     fn check_background(&mut self) -> Result<(), Failure> {
         match &mut self.stage {
             Stage::Light(light) => self.recipe.driver().check(light.actor()),

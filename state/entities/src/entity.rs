@@ -130,6 +130,13 @@ pub trait Entity: Sized + Send + 'static {
         false
     }
 
+    /// Returns whether the entity has stored nothing, and so is evicted first. Not part of the
+    /// public API.
+    #[doc(hidden)]
+    fn has_no_data(&mut self) -> bool {
+        false
+    }
+
     /// Returns the failure of the entity's background work, if it has failed. Not part of the
     /// public API.
     #[doc(hidden)]

@@ -20,6 +20,11 @@ use crate::key::ShardId;
 use crate::kind::Kind;
 use crate::light::{Driver, Services, Work};
 
+/// The assumed ratio of the memory of a value to its encoded size.
+const DECODED_FACTOR: usize = 2;
+/// An allowance for the copies of an entity's key, and for the handle of its journal.
+const OVERHEAD_BYTES: usize = 250;
+
 /// Any persistent actor with the message type `M`.
 pub struct AnyPersistent<M>(Box<dyn Erased<M>>);
 
@@ -47,7 +52,9 @@ impl<M: Send + 'static> AnyPersistent<M> {
                 factory(key, opening.await?.journal(journal))
             })
         };
-        Kind::made_by(name, Arc::new(make), Some(&InHost)).with_journals()
+        Kind::made_by(name, Arc::new(make), Some(&InHost))
+            .memory_of(|actor| actor.0.memory())
+            .with_journals()
     }
 }
 
@@ -58,6 +65,9 @@ trait Erased<M>: Send {
     fn settled(&mut self) -> BoxFuture<'_, ()>;
     fn check(&mut self) -> Result<(), Failure>;
     fn store(&self) -> &Store;
+    fn has_no_data(&self) -> bool;
+    /// Estimates the memory of the actor, in bytes.
+    fn memory(&self) -> usize;
     fn report_to(&mut self, incarnation: FailureHandle<M>);
 }
 
@@ -80,6 +90,19 @@ impl<A: EventSourced> Erased<A::Msg> for Persistent<A> {
 
     fn store(&self) -> &Store {
         Self::store(self)
+    }
+
+    fn has_no_data(&self) -> bool {
+        Self::has_no_data(self)
+    }
+
+    fn memory(&self) -> usize {
+        // A state without a destructor has no heap memory, however many events it has.
+        let decoded = match std::mem::needs_drop::<A::State>() {
+            true => self.stored_bytes().saturating_mul(DECODED_FACTOR),
+            false => 0,
+        };
+        decoded.saturating_add(size_of::<Self>() + OVERHEAD_BYTES)
     }
 
     fn report_to(&mut self, incarnation: FailureHandle<A::Msg>) {
@@ -203,6 +226,14 @@ impl<M: Send + 'static> Driver<AnyPersistent<M>> for InHost {
 
     fn has_store_failed(&self, actor: &AnyPersistent<M>) -> bool {
         actor.0.store().has_failed()
+    }
+
+    fn has_no_data(&self, actor: &AnyPersistent<M>) -> bool {
+        actor.0.has_no_data()
+    }
+
+    fn limits_crashes(&self) -> bool {
+        false
     }
 
     fn report_to(&self, actor: &mut AnyPersistent<M>, incarnation: FailureHandle<M>) {

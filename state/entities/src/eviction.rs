@@ -10,7 +10,7 @@
 //!
 //! See "FIFO queues are all you need for cache eviction" (Yang et al., SOSP 2023).
 
-use std::collections::VecDeque;
+use std::collections::{HashSet, VecDeque};
 
 /// The state of an eviction candidate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,8 +56,10 @@ impl Eviction {
         }
         // Entities that stopped for other reasons are still in the queues.
         if self.new.len() + self.main.len() > 2 * count + 64 {
-            for queue in [&mut self.new, &mut self.main] {
-                queue.retain(|hash| awake.see(*hash) != Candidate::Gone);
+            // An entity that was activated again has several entries.
+            let mut seen = HashSet::new();
+            for queue in [&mut self.main, &mut self.new] {
+                queue.retain(|hash| awake.see(*hash) != Candidate::Gone && seen.insert(*hash));
             }
         }
     }

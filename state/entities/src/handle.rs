@@ -62,6 +62,8 @@ pub(crate) struct SharedHost<K, M> {
     pub(crate) gates: Gates,
     pub(crate) stragglers: Stragglers,
     pub(crate) metrics: HostMetrics,
+    /// This host's share of an app's memory budget, in bytes.
+    pub(crate) memory_budget: AtomicU64,
 }
 
 impl<K: Key, M: Send + 'static> Entities<K, M> {
@@ -75,6 +77,7 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
             gates: Gates::default(),
             stragglers: Stragglers::default(),
             metrics: HostMetrics::default(),
+            memory_budget: AtomicU64::new(u64::MAX),
         };
         let balanced = if remote.is_some() { SHARDS } else { 0 };
         let inner = Inner {

@@ -25,9 +25,11 @@ pub use crate::erased::AnyPersistent;
 pub use crate::host::{Control, HostMessage};
 #[cfg(feature = "persistence")]
 pub use crate::key_type::{KeyCheck, KeyEvidence};
+pub use crate::protection::Protection;
 #[cfg(feature = "persistence")]
 pub use crate::reminders::ReminderCheck;
 pub use crate::session::{ReplyGuard, Session};
+pub use crate::shedding::{Backlog, Terms};
 pub use crate::suspension::Suspension;
 
 /// A message with its key and context. If it expects a reply, the reply is in the message.

@@ -17,6 +17,7 @@ use crate::host::{Host, HostMessage, run};
 use crate::internal::RemoteShards;
 use crate::key::ShardId;
 use crate::monitor;
+use crate::protection::Protection;
 
 /// An entity type: its name, how to create an entity, and its passivation and failure limits.
 ///
@@ -56,6 +57,7 @@ pub(crate) struct Callbacks<E: Entity> {
     /// Creates an entity at its activation.
     pub(crate) factory: Factory<E>,
     pub(crate) watch_shards: Option<ShardWatcher>,
+    pub(crate) protection: Option<Protection<E::Msg>>,
 }
 
 /// A change in the shards that this process owns.
@@ -90,6 +92,7 @@ impl<E: Entity> Kind<E> {
             callbacks: Callbacks {
                 factory: Arc::new(factory),
                 watch_shards: None,
+                protection: None,
             },
             config: Config::default(),
         }
@@ -204,6 +207,13 @@ impl<E: Entity> Kind<E> {
         self
     }
 
+    /// Adds the limits of an app.
+    #[doc(hidden)]
+    pub fn protected(mut self, protection: Protection<E::Msg>) -> Self {
+        self.callbacks.protection = Some(protection);
+        self
+    }
+
     /// Applies `adjust` to each entity after it is created.
     pub(crate) fn adjusted(mut self, adjust: impl Fn(&mut E) + Send + Sync + 'static) -> Self {
         let factory = self.callbacks.factory;
@@ -240,6 +250,7 @@ impl<E: Entity> Kind<E> {
         }
         let entities = Entities::new(name.clone(), &config, remote);
         let shutdown = config.shutdown;
+        let watchdog = callbacks.protection.and_then(|it| it.watchdog);
         let (config, is_registered) = (Arc::new(config), Arc::new(AtomicBool::new(false)));
         let (known, count) = (entities.clone(), config.hosts);
         let hosts = PartitionSupervisor::new(name, count, move |number| {
@@ -259,6 +270,10 @@ impl<E: Entity> Kind<E> {
                     async move { host }
                 },
             );
+            let host = match watchdog {
+                Some(budget) => host.handler_budget(budget),
+                None => host,
+            };
             // The host drains, because its entities may be waiting for each other's replies.
             host.drain(true).shutdown(Shutdown::Timeout(shutdown))
         });
@@ -292,6 +307,7 @@ impl<E: Entity> Clone for Callbacks<E> {
         Self {
             factory: self.factory.clone(),
             watch_shards: self.watch_shards.clone(),
+            protection: self.protection,
         }
     }
 }

@@ -58,12 +58,14 @@ mod light;
 mod locate;
 mod metrics;
 mod monitor;
+mod protection;
 mod recipient;
 #[cfg(feature = "persistence")]
 mod reminders;
 mod restarter;
 mod running;
 mod session;
+mod shedding;
 mod stragglers;
 mod suspension;
 mod tell;

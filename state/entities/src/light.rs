@@ -54,6 +54,17 @@ pub(crate) trait Driver<A: Actor>: Sync {
     /// Returns whether the actor's store accepts no more writes.
     fn has_store_failed(&self, actor: &A) -> bool;
 
+    /// Returns whether the actor has stored nothing.
+    fn has_no_data(&self, _actor: &A) -> bool {
+        false
+    }
+
+    /// Returns whether crashes count toward a limit. If not, a crash only passivates the entity, so
+    /// that bad messages cannot take it away from other senders.
+    fn limits_crashes(&self) -> bool {
+        true
+    }
+
     /// Prepares the actor to continue in a task, where it has to report such failures itself.
     fn report_to(&self, actor: &mut A, incarnation: FailureHandle<A::Msg>);
 }
@@ -264,6 +275,10 @@ impl<K: Key, A: Actor> WholeActor<K, A> {
         }
         if is_of_storage && address.is_none() {
             tracing::debug!(%path, %reason, "passivating an entity after a storage error");
+            return cx.stop();
+        }
+        if !self.recipe.driver().limits_crashes() && address.is_none() {
+            restarter::log_failure(&path, &reason, Recovery::Restart);
             return cx.stop();
         }
         let restarts = lineage.restarts();

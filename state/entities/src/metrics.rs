@@ -42,6 +42,7 @@ pub(crate) struct HostMetrics {
     /// The memory that the entities report.
     pub(crate) memory_bytes: Metric,
     pub(crate) handled: Metric,
+    pub(crate) shed: Metric,
     pub(crate) started: Metric,
     pub(crate) failed: Metric,
     /// Entities that reject messages because they failed too often.

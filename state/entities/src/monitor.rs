@@ -88,6 +88,11 @@ fn read<K, M>(inner: &Inner<K, M>) -> Vec<MetricFamily> {
         counter("entities_failed_total", "Failures of entities.", |f| {
             f.failed.get()
         }),
+        counter(
+            "entities_shed_total",
+            "Requests that busy entities have refused before they started.",
+            |f| f.shed.get(),
+        ),
         ended,
         latency(
             "entities_ask_median_seconds",

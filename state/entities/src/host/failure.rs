@@ -1,7 +1,5 @@
 //! Applies the failure policy to an entity, and reports its failures.
 
-use std::mem;
-
 use tokio::time::Instant;
 use treewarden_base::lease::Token;
 use treewarden_runtime::{DeadLetterReason, ExitReason, Severity, SystemEvent};
@@ -59,7 +57,7 @@ where
     fn take_down(&mut self, resident: &mut Resident<E>) {
         self.gates().shut(resident.hash);
         self.metrics().down.add(1);
-        let queue = mem::take(&mut resident.extra().queue);
+        let queue = resident.extra().take_queue();
         resident.extra().is_full = false;
         self.note_dequeued(queue.len());
         for envelope in queue {

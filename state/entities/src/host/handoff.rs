@@ -91,7 +91,7 @@ where
         let mut envelopes = Vec::new();
         for resident in shard.table.iter_mut() {
             if let Some(extra) = &mut resident.extra {
-                let queue = std::mem::take(&mut extra.queue);
+                let queue = extra.take_queue();
                 let queued = queue.len();
                 // The stashed messages arrived before the queued ones.
                 envelopes.extend(std::mem::take(&mut extra.stash));

@@ -17,7 +17,8 @@ use std::future::Future;
 use std::mem;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
-use std::time::Duration;
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
 
 use treewarden_base::lease::Token;
 use treewarden_runtime::plumbing::guest::{self, Guest, Travelling};
@@ -25,6 +26,8 @@ use treewarden_runtime::{ActorRef, DeadLetterReason, ExitReason, Failure, Panic,
 
 use super::handlers::{Done, DoneTask, Handlers, Task, Work};
 use super::message::HostMessage;
+use super::overload::Overload;
+use super::pace::TURN_MAX;
 use super::requests::cancel;
 use super::resident::{Resident, Stage};
 use crate::config::Config;
@@ -35,6 +38,7 @@ use crate::handle::{Entities, SharedHost};
 use crate::internal::{Envelope, Session};
 use crate::kind::{Callbacks, ShardChange};
 use crate::metrics::HostMetrics;
+use crate::protection::Protection;
 use crate::ticket::Ticket;
 
 /// An entity handles this many messages in a row before others run.
@@ -56,6 +60,13 @@ pub(super) struct Lifecycle<E: Entity, F, R> {
     pub(super) session: Option<Arc<dyn Session>>,
     /// Whether entities handle only one message per turn.
     pub(super) takes_turns: bool,
+    /// Its uses also test `E::FORWARDS`, so that they are not compiled for plain entities.
+    pub(super) protection: Option<Protection<E::Msg>>,
+    pub(super) overload: Overload,
+    /// When the current turn began, if it is measured.
+    pub(super) turn_began: Option<Instant>,
+    /// The hashes of the entities that may have no data, the oldest first.
+    pub(super) without_data: VecDeque<u64>,
     pub(super) deferred: Vec<Deferred<E>>,
     /// The entities that have work and wait for their turn.
     pub(super) run_queue: VecDeque<(u64, E::Key)>,
@@ -80,6 +91,8 @@ pub(super) enum Deferred<E: Entity> {
     RestFor(Duration, u64, E::Key),
     /// Starts the periodic check for idle entities.
     Tick,
+    /// Starts the periodic check of waiting requests.
+    CheckBacklogs,
 }
 
 impl<E: Entity, F, R> Lifecycle<E, F, R> {
@@ -156,7 +169,13 @@ where
         Self {
             session: remote.and_then(|remote| remote.session()),
             handlers: Handlers::new(run, myself),
-            has_limits: config.active_max.is_some() || config.memory_max.is_some(),
+            has_limits: config.active_max.is_some()
+                || config.memory_max.is_some()
+                || callbacks.protection.is_some(),
+            protection: callbacks.protection,
+            overload: Overload::default(),
+            turn_began: None,
+            without_data: VecDeque::new(),
             config,
             callbacks,
             entities,
@@ -197,6 +216,9 @@ where
             };
             while left > 0 && self.step(resident, token, &mut next) {
                 left -= 1;
+                if E::FORWARDS && resident.has_queue() && self.is_turn_over() {
+                    break;
+                }
             }
         }
         if let Some(envelope) = next {
@@ -208,6 +230,23 @@ where
             }
             resident.tidy();
         }
+    }
+
+    /// Starts to measure a turn of a protected type.
+    #[inline]
+    pub(super) fn begin_turn(&mut self) {
+        if E::FORWARDS && self.protection.is_some_and(|it| it.uses_real_time) {
+            self.turn_began = Some(Instant::now());
+        }
+    }
+
+    /// Returns whether the host must return to its mailbox, and let other tasks run.
+    #[inline]
+    pub(super) fn is_turn_over(&self) -> bool {
+        E::FORWARDS
+            && self
+                .turn_began
+                .is_some_and(|began| began.elapsed() >= TURN_MAX)
     }
 
     /// Returns whether the limit on waiting handlers is reached.
@@ -286,11 +325,17 @@ where
         let Stage::Idle(entity) = mem::replace(&mut resident.stage, Stage::Waiting) else {
             unreachable!("the stage was checked above");
         };
+        let protection = self.protection.as_ref().filter(|_| E::FORWARDS);
+        let id = protection.and_then(|it| (it.id_of)(&message));
         let task = match ticket {
             None => Task::Handle(message),
             Some(_) => Task::Remind(message),
         };
-        self.begin(resident, entity, token, (key, travelling), task)
+        let is_done = self.begin(resident, entity, token, (key, travelling), task);
+        if !is_done && id.is_some() {
+            resident.extra().running = id;
+        }
+        is_done
     }
 
     #[cold]
@@ -397,7 +442,11 @@ where
         work: Work,
         done: Result<Done<E>, Panic>,
     ) {
-        let Done { entity, cx, task } = match done {
+        let Done {
+            mut entity,
+            cx,
+            task,
+        } = match done {
             Ok(done) => done,
             Err(panic) => {
                 if work != Work::Starting {
@@ -422,7 +471,7 @@ where
                 travelling.handled();
                 self.metrics().handled.add(1);
                 resident.note_use(self.now);
-                self.weigh(resident, &entity);
+                self.weigh(resident, &mut entity);
                 resident.stage = Stage::Idle(entity);
             }
             DoneTask::Handled(Err(failure)) => {
@@ -436,7 +485,7 @@ where
                 if requests.as_ref().is_some_and(|requests| requests.stops) {
                     resident.extra().stopped_at_start = true;
                 }
-                self.weigh(resident, &entity);
+                self.weigh(resident, &mut entity);
                 resident.stage = Stage::Idle(entity);
             }
             DoneTask::Started(Err(failure)) => {
@@ -444,7 +493,7 @@ where
                 return self.failed(resident, work, ExitReason::Failed(failure));
             }
             DoneTask::Repaired => {
-                self.weigh(resident, &entity);
+                self.weigh(resident, &mut entity);
                 resident.stage = Stage::Idle(entity);
             }
             DoneTask::Ended(reason) => {
@@ -485,11 +534,19 @@ where
     }
 
     #[inline]
-    fn weigh(&mut self, resident: &mut Resident<E>, entity: &E) {
+    fn weigh(&mut self, resident: &mut Resident<E>, entity: &mut E) {
+        if E::FORWARDS && self.protection.is_some() {
+            let was_listed = mem::replace(&mut resident.has_no_data, entity.has_no_data());
+            if resident.has_no_data && !was_listed {
+                self.without_data.push_back(resident.hash);
+                self.has_grown = true;
+            }
+        }
         let bytes = u32::try_from(entity.memory()).unwrap_or(u32::MAX);
         if bytes != resident.memory_bytes {
             let before = mem::replace(&mut resident.memory_bytes, bytes);
-            self.has_grown |= bytes > before && self.config.memory_max.is_some();
+            self.has_grown |=
+                bytes > before && (self.config.memory_max.is_some() || self.protection.is_some());
             let memory = &self.metrics().memory_bytes;
             memory.add(bytes.into());
             memory.subtract(before.into());
@@ -542,9 +599,11 @@ where
         let is_above =
             |limit: Option<u64>, value| limit.is_some_and(|limit| value > config.part(limit));
         let has_others = awake > 1;
+        let memory = metrics.memory_bytes.get();
+        let budget = self.shared_host().memory_budget.load(Ordering::Relaxed);
         is_above(config.active_max.map(|max| max as u64), awake)
             || (has_others
                 && leaving == 0
-                && is_above(config.memory_max, metrics.memory_bytes.get()))
+                && (memory > budget || is_above(config.memory_max, memory)))
     }
 }

@@ -47,6 +47,12 @@ pub enum Control<K, M> {
     Tick,
     /// Continues a check for idle entities.
     Sweep,
+    /// Refuses the requests that have waited too long.
+    CheckBacklogs,
+    /// Evicts entities, because the memory budget has shrunk.
+    Evict,
+    /// Requests whether any message is queued or being handled.
+    HasWork(Reply<bool>),
     /// A timer of an entity is due.
     Timer {
         /// The timer.

@@ -20,6 +20,7 @@ mod handlers;
 mod handoff;
 mod lifecycle;
 mod message;
+mod overload;
 mod pace;
 mod passivation;
 mod queue;
@@ -65,6 +66,8 @@ pub use self::message::{Control, HostMessage};
 const RESUME_MAX: usize = 64;
 /// While entities take turns, this many messages are queued between two turns.
 const MESSAGES_PER_TURN: u32 = 16;
+/// The same for a protected type, which can refuse a request only after it has left the mailbox.
+const REQUESTS_PER_TURN: u32 = 1024;
 
 /// The host actor. `F` is the future that `R`, which is [`run`], returns.
 pub(crate) struct Host<E: Entity, F, R> {
@@ -129,10 +132,12 @@ where
             return self.receive_sampled(hash, envelope, weight);
         }
         let (resident, token) = self.shards.resident(hash, &envelope.key);
+        self.lifecycle.begin_turn();
         self.lifecycle.serve(resident, token, Some(envelope));
         if resident.is_gone() {
             self.shards.remove_gone(hash);
         }
+        self.end_turn();
     }
 
     /// Delivers a sampled message and measures its handler. If handlers are slow, only queues it.
@@ -151,9 +156,21 @@ where
             return self.lifecycle.defer(resident, envelope);
         }
         let begun = Instant::now();
+        self.lifecycle.begin_turn();
         self.lifecycle.serve(resident, token, Some(envelope));
         self.note_pace(begun);
+        self.end_turn();
         self.shards.remove_gone(hash);
+    }
+
+    #[inline]
+    fn end_turn(&mut self) {
+        if E::FORWARDS
+            && let Some(began) = self.lifecycle.turn_began.take()
+        {
+            self.pace.note_turn(began.elapsed());
+            self.lifecycle.takes_turns = self.pace.is_slow();
+        }
     }
 
     fn note_pace(&mut self, begun: Instant) {
@@ -186,10 +203,19 @@ where
             }
             Control::Woken => {
                 self.lifecycle.handlers.note_woken();
-                self.since_turn = MESSAGES_PER_TURN;
+                self.since_turn = REQUESTS_PER_TURN;
             }
             Control::Tick => self.tick(cx),
             Control::Sweep => self.sweep_on(cx),
+            Control::CheckBacklogs => {
+                if E::FORWARDS {
+                    self.check_backlogs(cx);
+                }
+            }
+            Control::Evict => self.evict(),
+            Control::HasWork(reply) => {
+                reply.send(self.lifecycle.queued + self.lifecycle.handlers.waiting() > 0)
+            }
             Control::Timer {
                 timer,
                 is_last,
@@ -284,7 +310,7 @@ where
                 Stage::Retrying => "retrying its start",
                 Stage::Down => "down: it failed too often",
             },
-            queued: extra.map_or(0, |extra| extra.queue.len()),
+            queued: extra.map_or(0, |extra| extra.queued()),
             stashed: extra.map_or(0, |extra| extra.stash.len()),
             timers: extra.map_or(0, |extra| extra.timers.len()),
         }
@@ -314,10 +340,20 @@ where
         // While entities take turns, a bounded number of messages is queued first. The alarm stays
         // raised in the meantime.
         self.since_turn += 1;
-        if self.pace.is_slow() && self.since_turn < MESSAGES_PER_TURN {
+        let protection = self.lifecycle.protection.filter(|_| E::FORWARDS);
+        let per_turn = protection.map_or(MESSAGES_PER_TURN, |_| REQUESTS_PER_TURN);
+        if self.pace.is_slow() && self.since_turn < per_turn {
             return;
         }
         self.since_turn = 0;
+        match protection.filter(|_| self.pace.is_computing()) {
+            Some(protection) => (protection.compute)(&mut || self.take_turn()),
+            None => self.take_turn(),
+        }
+    }
+
+    fn take_turn(&mut self) {
+        self.lifecycle.begin_turn();
         self.lifecycle.handlers.lower_alarm();
         let mut left = RESUME_MAX;
         while left > 0
@@ -334,9 +370,14 @@ where
             && let Some((handler, done)) = self.lifecycle.handlers.next()
         {
             self.resume(handler, done);
-            left -= 1;
+            left = if self.lifecycle.is_turn_over() {
+                0
+            } else {
+                left - 1
+            };
         }
         self.serve_run_queue();
+        self.end_turn();
         if left == 0 || (!self.lifecycle.run_queue.is_empty() && !self.lifecycle.is_crowded()) {
             self.lifecycle.handlers.raise_alarm();
         }
@@ -354,6 +395,9 @@ where
         let is_closing = self.shards.of(handler.hash).closing.is_some();
         let found = self.shards.find(handler.hash, &handler.key);
         let (resident, token) = found.expect("an entity stays in its table while it waits");
+        if let Some(extra) = &mut resident.extra {
+            extra.running = None;
+        }
         self.lifecycle.settle(resident, handler.work, done);
         self.lifecycle.serve(resident, token, None);
         if is_closing && !resident.has_queue() {
@@ -362,9 +406,14 @@ where
         self.after(handler.hash);
     }
 
-    /// Serves each entity in the run queue once, or only the first if handlers are slow.
+    /// Serves each entity in the run queue once, or only the first if handlers are slow. A measured
+    /// turn is limited by time instead.
     fn serve_run_queue(&mut self) {
-        let most = if self.pace.is_slow() { 1 } else { usize::MAX };
+        let most = if self.pace.is_slow() && self.lifecycle.turn_began.is_none() {
+            1
+        } else {
+            usize::MAX
+        };
         for _ in 0..self.lifecycle.run_queue.len().min(most) {
             if self.lifecycle.is_crowded() {
                 return;
@@ -378,6 +427,9 @@ where
                 self.lifecycle.serve(resident, token, None);
                 self.note_pace(begun);
                 self.after(hash);
+            }
+            if self.lifecycle.is_turn_over() {
+                return;
             }
         }
     }
@@ -402,6 +454,7 @@ where
                             .set_rest_timer(cx.send_after(time, rest_timer));
                     }
                 }
+                Deferred::CheckBacklogs => self.check_backlogs_later(cx),
                 Deferred::Tick => self.start_ticking(cx),
             }
         }
@@ -510,6 +563,7 @@ where
 
     async fn stopped(&mut self, _reason: &ExitReason, _cx: &mut Context<Self>) {
         self.stop_ticking();
+        self.lifecycle.overload.stop();
         self.end_all().await;
     }
 
@@ -535,7 +589,7 @@ impl<E: Entity, F, R> Drop for Host<E, F, R> {
                 let Some(mut extra) = resident.extra.take() else {
                     continue;
                 };
-                let (stash, queue) = (mem::take(&mut extra.stash), mem::take(&mut extra.queue));
+                let (stash, queue) = (mem::take(&mut extra.stash), extra.take_queue());
                 for envelope in stash.into_iter().chain(queue) {
                     self.lifecycle.discard(envelope, DeadLetterReason::Stopped);
                 }

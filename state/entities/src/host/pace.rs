@@ -8,6 +8,10 @@
 //!
 //! A new or slow host measures every message. Each fast measurement doubles the sampling interval,
 //! so a fast host reads the clock only twice in [`SAMPLE_INTERVAL_MAX`] messages.
+//!
+//! The host of a protected entity type also measures whole turns. Tokio polls its sockets and timers
+//! only once in 61 polls of busy tasks, so long turns would delay heartbeats until the node loses its
+//! session. After a long turn, the following ones hand their worker to another thread.
 
 use std::time::Duration;
 
@@ -17,6 +21,10 @@ const LONG: Duration = Duration::from_micros(50);
 pub(super) const SAMPLE_INTERVAL_MAX: u32 = 64;
 /// The inverse weight of one measurement in the moving average.
 const WEIGHT: u32 = 4;
+/// A measured turn starts no further handler after this time.
+pub(super) const TURN_MAX: Duration = Duration::from_millis(1);
+/// A turn of this length counts as a computation.
+const COMPUTATION: Duration = Duration::from_millis(3);
 
 #[derive(Debug)]
 pub(super) struct Pace {
@@ -25,6 +33,8 @@ pub(super) struct Pace {
     /// The sampling interval, and the messages left in it.
     every: u32,
     left: u32,
+    /// The number of turns that are still expected to be computations.
+    computations: u32,
 }
 
 impl Default for Pace {
@@ -34,6 +44,7 @@ impl Default for Pace {
             is_slow: false,
             every: 1,
             left: 1,
+            computations: 0,
         }
     }
 }
@@ -53,7 +64,22 @@ impl Pace {
     /// Returns whether entities take turns.
     #[inline]
     pub(super) fn is_slow(&self) -> bool {
-        self.is_slow
+        self.is_slow || self.is_computing()
+    }
+
+    /// Returns whether the next turn must not keep its worker.
+    #[inline]
+    pub(super) fn is_computing(&self) -> bool {
+        self.computations > 0
+    }
+
+    /// Records the time of a whole turn. A computation affects one turn for each of its
+    /// milliseconds, so the cost stays small if the thread was only preempted.
+    pub(super) fn note_turn(&mut self, took: Duration) {
+        self.computations = self.computations.saturating_sub(1);
+        if took >= COMPUTATION {
+            self.computations = self.computations.max(took.as_millis().min(10_000) as u32);
+        }
     }
 
     /// Records the time of a handler, without its waits.

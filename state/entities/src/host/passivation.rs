@@ -20,6 +20,10 @@ use crate::entity::{EndReason, Entity};
 const TICKS: u16 = 4;
 /// This many entities are checked before the host returns to its mailbox.
 const CHECKS_MAX: usize = 8 << 10;
+/// The most active entities of a protected type that have no data.
+const WITHOUT_DATA_MAX: u64 = 16 << 10;
+/// One eviction skips at most this many of them because they are busy.
+const SKIPS_MAX: usize = 16;
 
 /// The progress of the check for idle entities.
 #[derive(Debug, Default)]
@@ -105,6 +109,29 @@ where
         count
     }
 
+    /// Evicts entities without data while there are too many of them, or a limit is exceeded.
+    fn evict_without_data(&mut self) {
+        let most = self.lifecycle.config.part(WITHOUT_DATA_MAX) as usize;
+        let mut skips = 0;
+        while skips < SKIPS_MAX
+            && (self.lifecycle.without_data.len() > most || self.lifecycle.is_over())
+            && let Some(hash) = self.lifecycle.without_data.pop_front()
+        {
+            let Some((resident, token)) = self.shards.find_by(hash, |it| it.has_no_data) else {
+                continue;
+            };
+            if !resident.is_idle() {
+                self.lifecycle.without_data.push_back(hash);
+                skips += 1;
+                continue;
+            }
+            resident.has_no_data = false;
+            let has_ended = self.lifecycle.end(resident, token, EndReason::Displaced);
+            self.lifecycle.leaving += usize::from(!has_ended);
+            self.after(hash);
+        }
+    }
+
     /// Evicts idle entities until the limits are met.
     #[cold]
     pub(super) fn evict(&mut self) {
@@ -113,6 +140,9 @@ where
             self.eviction.admit(hash, &self.shards, awake);
         }
         self.lifecycle.has_grown = false;
+        if E::FORWARDS {
+            self.evict_without_data();
+        }
         while self.lifecycle.is_over() {
             let Some(hash) = self.eviction.next(&mut self.shards) else {
                 if !mem::replace(&mut self.sweep.is_crowded, true) {

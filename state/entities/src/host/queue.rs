@@ -34,12 +34,21 @@ where
             // The message was sent before the gate closed.
             return self.discard(envelope, DeadLetterReason::Stopped);
         }
+        if E::FORWARDS
+            && let Some(protection) = self.protection
+        {
+            return self.admit(resident, envelope, protection);
+        }
         let extra = resident.extra();
         extra.queue.push_back(envelope);
         if extra.queue.len() >= capacity && !extra.is_full {
             extra.is_full = true;
             self.gates().close(hash);
         }
+        self.note_enqueued();
+    }
+
+    pub(super) fn note_enqueued(&mut self) {
         self.queued += 1;
         self.metrics().queued.set(self.queued as u64);
         if self.queued >= QUEUED_MAX && !self.is_closed {
@@ -50,6 +59,9 @@ where
 
     pub(super) fn dequeue(&mut self, resident: &mut Resident<E>) -> Option<EnvelopeOf<E>> {
         let extra = resident.extra.as_mut()?;
+        if E::FORWARDS && extra.queue.is_empty() {
+            return self.next_admitted(extra);
+        }
         let envelope = extra.queue.pop_front()?;
         if extra.is_full {
             if extra.queue.is_empty() {

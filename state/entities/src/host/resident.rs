@@ -9,11 +9,13 @@ use tokio::time::Instant;
 use treewarden_runtime::Timer;
 
 use super::handlers::Work;
+use super::lifecycle::EnvelopeOf;
 use crate::context::EntityTimer;
 use crate::entity::{EndReason, Entity};
 use crate::eviction::USES_MAX;
 use crate::failures::Failures;
 use crate::internal::Envelope;
+use crate::shedding::Backlog;
 
 pub(super) struct Resident<E: Entity> {
     pub(super) hash: u64,
@@ -26,6 +28,8 @@ pub(super) struct Resident<E: Entity> {
     pub(super) used_at: u16,
     /// The number of its uses since the eviction policy last inspected it.
     pub(super) uses: u8,
+    /// Whether it had no data after its last task, and is listed for early eviction.
+    pub(super) has_no_data: bool,
 }
 
 pub(super) enum Stage<E> {
@@ -43,6 +47,10 @@ pub(super) enum Stage<E> {
 /// The rarely needed data of an entity.
 pub(super) struct Extra<E: Entity> {
     pub(super) queue: VecDeque<Envelope<E::Key, E::Msg>>,
+    /// The waiting requests of a protected entity. It is never empty.
+    pub(super) backlog: Option<Box<Backlog<EnvelopeOf<E>>>>,
+    /// The ID of the request whose handler is suspended.
+    pub(super) running: Option<u64>,
     pub(super) stash: VecDeque<Envelope<E::Key, E::Msg>>,
     /// The host's timer is added after the handler has returned.
     pub(super) timers: Vec<(EntityTimer, Option<Timer>)>,
@@ -75,6 +83,7 @@ impl<E: Entity> Resident<E> {
             memory_bytes: 0,
             used_at: 0,
             uses: 0,
+            has_no_data: false,
         }
     }
 
@@ -95,7 +104,7 @@ impl<E: Entity> Resident<E> {
     #[inline]
     pub(super) fn is_at_rest(&self) -> bool {
         let is_needed = |extra: &Extra<E>| {
-            !extra.queue.is_empty() || !extra.stash.is_empty() || !extra.timers.is_empty()
+            extra.queued() > 0 || !extra.stash.is_empty() || !extra.timers.is_empty()
         };
         matches!(self.stage, Stage::Idle(_)) && !self.extra.as_deref().is_some_and(is_needed)
     }
@@ -112,7 +121,7 @@ impl<E: Entity> Resident<E> {
 
     pub(super) fn has_queue(&self) -> bool {
         let extra = self.extra.as_deref();
-        extra.is_some_and(|extra| !extra.queue.is_empty())
+        extra.is_some_and(|extra| extra.queued() > 0)
     }
 
     #[inline]
@@ -142,6 +151,22 @@ impl<E: Entity> Resident<E> {
 }
 
 impl<E: Entity> Extra<E> {
+    /// Returns the number of waiting messages.
+    #[inline]
+    pub(super) fn queued(&self) -> usize {
+        self.queue.len() + self.backlog.as_ref().map_or(0, |backlog| backlog.len())
+    }
+
+    /// Removes all waiting messages.
+    pub(super) fn take_queue(&mut self) -> VecDeque<EnvelopeOf<E>> {
+        if E::FORWARDS
+            && let Some(backlog) = self.backlog.take()
+        {
+            self.queue.extend(backlog.into_requests());
+        }
+        std::mem::take(&mut self.queue)
+    }
+
     /// Returns the reason if the entity must stop before its next message.
     #[inline]
     pub(super) fn take_end(&mut self) -> Option<EndReason> {
@@ -161,7 +186,8 @@ impl<E: Entity> Extra<E> {
     }
 
     fn is_empty(&self) -> bool {
-        self.queue.is_empty()
+        self.queued() == 0
+            && self.running.is_none()
             && self.stash.is_empty()
             && self.timers.is_empty()
             && self.failures.is_empty()
@@ -177,6 +203,8 @@ impl<E: Entity> Default for Extra<E> {
     fn default() -> Self {
         Self {
             queue: VecDeque::new(),
+            backlog: None,
+            running: None,
             stash: VecDeque::new(),
             timers: Vec::new(),
             failures: Failures::default(),

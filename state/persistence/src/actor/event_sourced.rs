@@ -70,6 +70,14 @@ pub trait EventSourced: Sized + Send + 'static {
         async { Ok(()) }
     }
 
+    /// Runs if the stored data can never be recovered by this program. If it returns `Ok`, the
+    /// actor starts with the default state, and must refuse everything but its deletion. Not part
+    /// of the public API.
+    #[doc(hidden)]
+    fn start_unreadable(&mut self, failure: Failure) -> Result<(), Failure> {
+        Err(failure)
+    }
+
     /// Returns the name of a message for reports. See
     /// [`Actor::label`](treewarden_runtime::Actor::label).
     fn label(msg: &Self::Msg) -> &'static str {

@@ -31,6 +31,8 @@ pub struct Persistent<A: EventSourced> {
     journal: Claim,
     /// The sequence of the last event in `state`.
     last: u64,
+    /// The size of the stored state, or of the snapshot and the events that have led to `state`.
+    applied_bytes: usize,
     /// An entity has this only while it has writes or effects in progress.
     pipeline: Option<Pipeline>,
     since_snapshot: Since,
@@ -60,6 +62,7 @@ impl<A: EventSourced> Persistent<A> {
             state: A::State::default(),
             journal: Claim::new(journal),
             last: 0,
+            applied_bytes: 0,
             pipeline: None,
             since_snapshot: Since::new(0),
             options,
@@ -132,6 +135,10 @@ impl<A: EventSourced> Persistent<A> {
             true => u64::from(count > 0),
             false => count as u64,
         };
+        self.applied_bytes = match self.options.is_whole && count > 0 {
+            true => bytes,
+            false => self.applied_bytes.saturating_add(bytes),
+        };
         if !is_writing && effects.is_empty() {
             return;
         }
@@ -143,7 +150,7 @@ impl<A: EventSourced> Persistent<A> {
         if deletes {
             // A snapshot of the deleted state must not be written to the next journal.
             Box::pin(self.since_snapshot.restart()).await;
-            (self.state, self.last) = (A::State::default(), 0);
+            (self.state, self.last, self.applied_bytes) = (A::State::default(), 0, 0);
         } else {
             let now = (&self.state, self.last, &*self.journal);
             let snapshots = &self.options.snapshots;
@@ -226,7 +233,15 @@ impl<A: EventSourced> Persistent<A> {
     /// Recovers the state, and runs [`EventSourced::recovered`].
     pub async fn start_in(&mut self, host: &mut dyn Host<A>) -> Result<(), Failure> {
         self.journal.reserve::<A>()?;
-        let recovered = recovery::recover::<A>(&self.journal, &self.options, host).await?;
+        let recovered = match recovery::recover::<A>(&self.journal, &self.options, host).await {
+            // The data of a revoked store can look damaged although it is not.
+            Err(failure) if failure.is_permanent() && self.store().revocation().is_none() => {
+                self.last = self.journal.last_sequence();
+                return self.actor.start_unreadable(failure);
+            }
+            recovered => recovered?,
+        };
+        self.applied_bytes = recovered.bytes;
         self.since_snapshot = Since::new(recovered.replayed);
         (self.state, self.last) = (recovered.state, recovered.last);
         let mut effects = Effects::new(host, self.journal.store());
@@ -270,6 +285,17 @@ impl<A: EventSourced> Persistent<A> {
     /// Returns the store of the actor's journal.
     pub fn store(&self) -> &Store {
         self.journal.store()
+    }
+
+    /// Returns whether the actor has no events and no stored state.
+    pub fn has_no_data(&self) -> bool {
+        self.last == 0
+    }
+
+    /// Returns the number of bytes that a recovery would read.
+    pub fn stored_bytes(&self) -> usize {
+        let since_snapshot = self.since_snapshot.stored_bytes();
+        since_snapshot.unwrap_or(self.applied_bytes)
     }
 
     /// Waits until all held effects have run or were refused.

@@ -84,12 +84,15 @@ pub enum RecoveryError {
 }
 
 /// What a journal leads to.
+#[derive(Default)]
 pub(super) struct Recovered<S> {
     pub(super) state: S,
     /// The sequence of its last event.
     pub(super) last: u64,
     /// How many events were read.
     pub(super) replayed: u64,
+    /// The size of the payloads that were read.
+    pub(super) bytes: usize,
 }
 
 /// Reads a journal, from the newest snapshot on.
@@ -149,10 +152,10 @@ async fn read_events<A: EventSourced>(
     options: &PersistentOptions<A>,
     cx: &mut dyn Host<A>,
 ) -> Result<Recovered<A::State>, Failure> {
-    let (state, last, missing) = options.snapshots.load(journal).await;
+    let (snapshot, missing) = options.snapshots.load(journal).await;
     if let Some(field) = missing {
         // Only the events can give the new field its value.
-        match Box::pin(replay(journal, A::State::default(), 0, cx)).await {
+        match Box::pin(replay(journal, Recovered::default(), cx)).await {
             Err(error) if error.is_permanent() => tracing::warn!(
                 journal = %Abbreviated(journal.name()),
                 field,
@@ -163,16 +166,16 @@ async fn read_events<A: EventSourced>(
             replayed => return replayed,
         }
     }
-    replay(journal, state, last, cx).await
+    replay(journal, snapshot, cx).await
 }
 
-/// Applies the events after `last` to `state`.
+/// Applies the events that follow a snapshot.
 async fn replay<A: EventSourced>(
     journal: &Journal,
-    mut state: A::State,
-    mut last: u64,
+    from: Recovered<A::State>,
     cx: &mut dyn Host<A>,
 ) -> Result<Recovered<A::State>, Failure> {
+    let (mut state, mut last, mut bytes) = (from.state, from.last, from.bytes);
     let snapshot = last;
     let mut replay = journal.replay(last + 1..);
     let mut progress = Progress::new(journal);
@@ -185,6 +188,7 @@ async fn replay<A: EventSourced>(
         for event in events.iter() {
             apply::<A>(&mut state, &event).map_err(|cause| unreadable(journal, &event, cause))?;
             last = event.sequence;
+            bytes = bytes.saturating_add(event.payload.len());
         }
         progress.report(last);
         // It may go on for long, and others have their turn.
@@ -194,6 +198,7 @@ async fn replay<A: EventSourced>(
         state,
         last,
         replayed: last - snapshot,
+        bytes,
     })
 }
 
@@ -201,11 +206,7 @@ async fn replay<A: EventSourced>(
 async fn read_state<A: EventSourced>(journal: &Journal) -> Result<Recovered<A::State>, Failure> {
     let found = journal.snapshot(u64::MAX).await;
     let found = found.map_err(|error| failed(journal, error.error))?;
-    let mut recovered = Recovered {
-        state: A::State::default(),
-        last: 0,
-        replayed: 0,
-    };
+    let mut recovered = Recovered::<A::State>::default();
     if let Some(found) = found {
         let written = Event {
             sequence: found.sequence,
@@ -215,7 +216,7 @@ async fn read_state<A: EventSourced>(journal: &Journal) -> Result<Recovered<A::S
         };
         apply::<A>(&mut recovered.state, &written)
             .map_err(|cause| unreadable(journal, &written, cause))?;
-        recovered.last = found.sequence;
+        (recovered.last, recovered.bytes) = (found.sequence, found.payload.len());
     }
     Ok(recovered)
 }

@@ -5,12 +5,13 @@
 
 use std::fmt;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
+use super::recovery::Recovered;
 use super::stored::{CodecError, Stored};
 use crate::abbreviated::Abbreviated;
 use crate::storage::closing;
@@ -133,7 +134,7 @@ impl<S: Stored + Clone + Send + 'static> Snapshots<S> {
 impl<S: Default> Snapshots<S> {
     /// Returns the state and the sequence number of the newest usable snapshot, or the initial
     /// state. The last part is a field of the state that the snapshot lacks.
-    pub(super) async fn load(&self, journal: &Journal) -> (S, u64, Option<String>) {
+    pub(super) async fn load(&self, journal: &Journal) -> (Recovered<S>, Option<String>) {
         let mut up_to = u64::MAX;
         while let Some(codec) = &self.codec {
             let error: CodecError = match journal.snapshot(up_to).await {
@@ -147,7 +148,13 @@ impl<S: Default> Snapshots<S> {
                         Ok(state) => {
                             let missing =
                                 (codec.missing_field)(&state, snapshot.version, &snapshot.payload);
-                            return (state, snapshot.sequence, missing);
+                            let recovered = Recovered {
+                                state,
+                                last: snapshot.sequence,
+                                replayed: 0,
+                                bytes: snapshot.payload.len(),
+                            };
+                            return (recovered, missing);
                         }
                         Err(error) => error,
                     }
@@ -162,7 +169,7 @@ impl<S: Default> Snapshots<S> {
                 "failed to read a snapshot; recovering from an older one or from the events"
             );
         }
-        (S::default(), 0, None)
+        (Recovered::default(), None)
     }
 }
 
@@ -179,6 +186,8 @@ pub(super) struct Since {
 struct Flag {
     is_set: AtomicBool,
     cleared: Notify,
+    /// The size of the last snapshot that was saved, or 0.
+    saved_bytes: AtomicUsize,
 }
 
 impl Since {
@@ -192,6 +201,12 @@ impl Since {
         }
     }
 
+    /// Returns the size of the last snapshot and the later events, if this actor has saved one.
+    pub(super) fn stored_bytes(&self) -> Option<usize> {
+        let saved = self.is_saving.as_ref()?.saved_bytes.load(Ordering::Relaxed);
+        (saved > 0).then(|| saved.saturating_add(self.bytes as usize))
+    }
+
     /// Waits until no snapshot is being saved, and then counts from zero.
     pub(super) async fn restart(&mut self) {
         while let Some(flag) = &self.is_saving
@@ -199,6 +214,7 @@ impl Since {
         {
             flag.cleared.notified().await;
         }
+        self.is_saving = None;
         (self.events, self.bytes, self.begun) = (0, 0, Instant::now());
     }
 
@@ -280,6 +296,8 @@ impl Saving {
         let encoded = crate::store::blocking(self.journal.store(), encode).await?;
         let snapshot = NewEvent::new(encoded.name, encoded.version, &encoded.payload);
         self.journal.save_snapshot(self.sequence, snapshot).await?;
+        let saved_bytes = &self.is_saving.0.saved_bytes;
+        saved_bytes.store(encoded.payload.len(), Ordering::Relaxed);
         if self.deletes_events {
             let older = self.journal.older_snapshot().unwrap_or_default();
             if older > 0 {

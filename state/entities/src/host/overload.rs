@@ -1,0 +1,180 @@
+//! Drives the [backlogs](crate::shedding) of a [protected](Protection) entity type.
+//!
+//! An entity with a backlog uses its ordinary queue only for the repetitions of its current
+//! request. A periodic check refuses requests while their entity is busy, and detects the overload
+//! of the whole host. It runs only while requests are waiting.
+
+use std::mem;
+use std::time::Duration;
+
+use tokio::time::Instant;
+use treewarden_runtime::{Context, DeadLetterReason, MessageContext, Timer};
+
+use super::Host;
+use super::handlers::{Done, Task};
+use super::lifecycle::{Deferred, EnvelopeOf, Lifecycle};
+use super::message::{Control, HostMessage};
+use super::resident::{Extra, Resident};
+use crate::context::EntityContext;
+use crate::entity::Entity;
+use crate::protection::Protection;
+use crate::shedding::{Backlog, Congestion, Terms};
+
+const CHECK_EVERY: Duration = Duration::from_millis(50);
+
+/// The state of the periodic check.
+#[derive(Default)]
+pub(super) struct Overload {
+    /// The hashes of the entities that may have a backlog. The timer is set while there are any.
+    waiting: Vec<u64>,
+    timer: Option<Timer>,
+    /// The state of the run queue.
+    congestion: Congestion,
+}
+
+impl Overload {
+    pub(super) fn stop(&mut self) {
+        if let Some(timer) = self.timer.take() {
+            timer.cancel();
+        }
+    }
+
+    fn take_waiting(&mut self) -> Vec<u64> {
+        self.waiting.sort_unstable();
+        self.waiting.dedup();
+        mem::take(&mut self.waiting)
+    }
+}
+
+impl<E, F, R> Lifecycle<E, F, R>
+where
+    E: Entity,
+    F: Future<Output = Done<E>>,
+    R: Fn(E, EntityContext<E>, Task<E::Msg>) -> F,
+{
+    /// Queues or refuses a request.
+    pub(super) fn admit(
+        &mut self,
+        resident: &mut Resident<E>,
+        mut envelope: EnvelopeOf<E>,
+        protection: Protection<E::Msg>,
+    ) {
+        self.note_enqueued();
+        let (hash, extra) = (resident.hash, resident.extra());
+        let id = (protection.id_of)(&envelope.message);
+        if id.is_some() && id == extra.running {
+            while extra
+                .queue
+                .front()
+                .is_some_and(|it| it.travelling.is_expired())
+                && let Some(expired) = extra.queue.pop_front()
+            {
+                self.note_dequeued(1);
+                self.discard(expired, DeadLetterReason::Expired);
+            }
+            if extra.queue.len() < self.config.queue {
+                (protection.join)(&mut envelope.message);
+                return extra.queue.push_back(envelope);
+            }
+        }
+        let (now, context) = (Instant::now().into_std(), envelope.travelling.get());
+        let criticality = context.map(MessageContext::criticality).unwrap_or_default();
+        let terms = Terms {
+            criticality: (!(protection.is_delivery)(&envelope.message)).then_some(criticality),
+            deadline: context
+                .and_then(MessageContext::deadline)
+                .map(Instant::into_std),
+            id,
+        };
+        let backlog = extra.backlog.get_or_insert_with(|| {
+            if self.overload.waiting.is_empty() {
+                self.deferred.push(Deferred::CheckBacklogs);
+            }
+            self.overload.waiting.push(hash);
+            Box::new(Backlog::new(now, self.config.queue))
+        });
+        let mut shed = Vec::new();
+        backlog.push(now, envelope, terms, &mut shed);
+        self.refuse(extra, shed);
+    }
+
+    /// Takes the next request from a backlog, and queues its repetitions.
+    pub(super) fn next_admitted(&mut self, extra: &mut Extra<E>) -> Option<EnvelopeOf<E>> {
+        let (join, mut shed) = (self.protection?.join, Vec::new());
+        let next = extra
+            .backlog
+            .as_mut()?
+            .pop(Instant::now().into_std(), &mut shed);
+        self.refuse(extra, shed);
+        let (envelope, joined) = next?;
+        for mut repeated in joined {
+            join(&mut repeated.message);
+            extra.queue.push_back(repeated);
+        }
+        self.note_dequeued(1);
+        Some(envelope)
+    }
+
+    /// Refuses requests that have left a backlog, and removes the backlog if it is empty.
+    fn refuse(&mut self, extra: &mut Extra<E>, shed: Vec<EnvelopeOf<E>>) {
+        extra.backlog.take_if(|backlog| backlog.is_empty());
+        for envelope in shed {
+            self.note_dequeued(1);
+            self.metrics().shed.add(1);
+            self.discard(envelope, DeadLetterReason::Shed);
+        }
+    }
+}
+
+impl<E, F, R> Host<E, F, R>
+where
+    E: Entity,
+    F: Future<Output = Done<E>> + Send + 'static,
+    R: Fn(E, EntityContext<E>, Task<E::Msg>) -> F + Send + 'static,
+{
+    pub(super) fn check_backlogs_later(&mut self, cx: &mut Context<Self>) {
+        let check = HostMessage::control(Control::CheckBacklogs);
+        self.lifecycle.overload.timer = Some(cx.send_after(CHECK_EVERY, check));
+    }
+
+    pub(super) fn check_backlogs(&mut self, cx: &mut Context<Self>) {
+        let now = Instant::now().into_std();
+        let is_overloaded = self.lifecycle.overload.congestion.is_overloaded();
+        // These cover the entities that wait for the host, and not for their own handlers.
+        let (mut longest, mut calls, mut refused) = (None, 0, 0);
+        for hash in self.lifecycle.overload.take_waiting() {
+            let Some((resident, _)) = self.shards.find_by(hash, Resident::has_queue) else {
+                continue;
+            };
+            let (extra, mut shed) = (resident.extra(), Vec::new());
+            let Some(backlog) = &mut extra.backlog else {
+                continue;
+            };
+            backlog.shed(now, is_overloaded && extra.is_scheduled, &mut shed);
+            if extra.is_scheduled {
+                longest = longest.max(backlog.note_runnable(now));
+                calls += backlog.calls();
+                refused += shed.len();
+            }
+            self.lifecycle.refuse(extra, shed);
+            if extra.backlog.is_some() {
+                self.lifecycle.overload.waiting.push(hash);
+            } else {
+                resident.tidy();
+                self.after(hash);
+            }
+        }
+        let overload = &mut self.lifecycle.overload;
+        match longest {
+            None => overload.congestion = Congestion::default(),
+            Some((waited, patience)) => {
+                overload.congestion.note_refused(now, refused);
+                overload.congestion.observe(now, waited, patience);
+                overload.congestion.measure(now, calls);
+            }
+        }
+        if !overload.waiting.is_empty() {
+            self.check_backlogs_later(cx);
+        }
+    }
+}

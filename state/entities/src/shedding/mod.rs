@@ -1,0 +1,292 @@
+//! Load shedding for the queue of one entity. Sans-I/O.
+//!
+//! This applies the rules of the [adaptive mailbox](treewarden_runtime::Shedding::adaptive) to calls:
+//! the more critical class goes first, a congested class serves its newest call first, and an
+//! overloaded one refuses the calls that have waited too long. Durable work adds three rules:
+//!
+//! - Deliveries keep their order, take turns with calls, and are not refused because of overload.
+//! - A request that has not started shortly before its deadline is refused, so that its sender
+//!   learns that it has had no effect.
+//! - A repeated request joins the waiting one, and is served directly after it.
+
+mod congestion;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::{Duration, Instant};
+
+use treewarden_runtime::Criticality;
+
+pub(crate) use self::congestion::Congestion;
+
+/// The *patience* of a request is a quarter of its timeout, up to this limit. It is the longest
+/// wait under overload, and the time that must remain when the request starts.
+const PATIENCE_MAX: Duration = Duration::from_secs(1);
+/// An entity that has started no command for this long accepts no calls beyond its capacity.
+const STALLED_AFTER: Duration = Duration::from_secs(5);
+/// The largest burst, unless the capacity is larger. It is half of what closes the host's gate.
+const BURST_MAX: usize = 32 << 10;
+/// The lanes before this one are those of the classes of calls, the least critical first.
+const DELIVERIES: usize = 3;
+
+/// What the queue knows about a request.
+#[derive(Clone, Copy, Debug)]
+pub struct Terms {
+    /// The class of a call, or `None` for a delivery.
+    pub criticality: Option<Criticality>,
+    /// The time at which its sender stops waiting.
+    pub deadline: Option<Instant>,
+    /// Equal for all attempts of one request.
+    pub id: Option<u64>,
+}
+
+struct Entry<T> {
+    request: T,
+    lane: usize,
+    id: Option<u64>,
+    /// Its position in the order of arrival.
+    number: u64,
+    since: Instant,
+    patience: Duration,
+    refuse_at: Option<Instant>,
+}
+
+/// The waiting requests of one entity. Each method appends those that it refuses to `shed`.
+pub struct Backlog<T> {
+    lanes: [VecDeque<Entry<T>>; DELIVERIES + 1],
+    congestion: [Congestion; DELIVERIES],
+    /// The later attempts of each request in the lanes that has an ID.
+    joined: BTreeMap<u64, Vec<Entry<T>>>,
+    len: usize,
+    capacity: usize,
+    arrivals: u64,
+    served_at: Instant,
+    was_delivery: bool,
+    /// No request has an earlier `refuse_at`.
+    next_refusal: Option<Instant>,
+    /// When the entity was first seen waiting for its turn in the host.
+    runnable_since: Option<Instant>,
+}
+
+impl<T> Backlog<T> {
+    /// Creates a queue that holds `capacity` calls while it is overloaded or has stalled.
+    pub fn new(now: Instant, capacity: usize) -> Self {
+        Self {
+            lanes: Default::default(),
+            congestion: Default::default(),
+            joined: BTreeMap::new(),
+            len: 0,
+            capacity,
+            arrivals: 0,
+            served_at: now,
+            was_delivery: false,
+            next_refusal: None,
+            runnable_since: None,
+        }
+    }
+
+    /// Returns whether no request is waiting.
+    pub fn is_empty(&self) -> bool {
+        self.len == 0
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.len
+    }
+
+    /// Returns the number of waiting calls, without their repetitions.
+    pub(crate) fn calls(&self) -> usize {
+        self.lanes[..DELIVERIES].iter().map(VecDeque::len).sum()
+    }
+
+    /// Queues or refuses a request.
+    pub fn push(&mut self, now: Instant, request: T, terms: Terms, shed: &mut Vec<T>) {
+        let lane = terms.criticality.map_or(DELIVERIES, |class| class as usize);
+        // The senders of deliveries limit their number.
+        if lane != DELIVERIES && !self.make_room(now, lane, shed) {
+            self.congestion[lane].note_refused(now, 1);
+            return shed.push(request);
+        }
+        let timeout = terms.deadline.map_or(Duration::MAX, |at| at - now);
+        let patience = PATIENCE_MAX.min(timeout / 4);
+        self.len += 1;
+        self.insert(
+            now,
+            Entry {
+                request,
+                lane,
+                id: terms.id,
+                number: 0,
+                since: now,
+                patience,
+                refuse_at: terms.deadline.map(|at| at - patience),
+            },
+        );
+    }
+
+    /// Returns whether a call of this lane is accepted, possibly in place of a less critical one.
+    fn make_room(&mut self, now: Instant, lane: usize, shed: &mut Vec<T>) -> bool {
+        if self.is_overloaded_from(lane + 1) {
+            return false;
+        }
+        let is_stalled = now - self.served_at >= STALLED_AFTER;
+        let limit = match is_stalled || self.is_overloaded_from(lane) {
+            true => self.capacity,
+            false => self.capacity.max(BURST_MAX),
+        };
+        if self.len - self.lanes[DELIVERIES].len() < limit {
+            return true;
+        }
+        let yielding = lane + usize::from(self.is_overloaded_from(lane));
+        let oldest = self.lanes[..yielding]
+            .iter_mut()
+            .find_map(VecDeque::pop_front);
+        oldest.map(|entry| self.refuse(now, entry, shed)).is_some()
+    }
+
+    /// Returns whether this lane of calls, or a more critical one, is overloaded.
+    fn is_overloaded_from(&self, lane: usize) -> bool {
+        (lane..DELIVERIES)
+            .any(|it| self.congestion[it].is_overloaded() && !self.lanes[it].is_empty())
+    }
+
+    fn insert(&mut self, now: Instant, mut entry: Entry<T>) {
+        if let Some(id) = entry.id {
+            if let Some(joined) = self.joined.get_mut(&id) {
+                return joined.push(entry);
+            }
+            self.joined.insert(id, Vec::new());
+        }
+        if entry.lane != DELIVERIES && self.lanes[entry.lane].is_empty() {
+            self.congestion[entry.lane] = Congestion::default();
+        }
+        self.arrivals += 1;
+        (entry.number, entry.since) = (self.arrivals, now);
+        self.next_refusal = self.next_refusal.into_iter().chain(entry.refuse_at).min();
+        self.lanes[entry.lane].push_back(entry);
+    }
+
+    /// Refuses a request that has left its lane. Its next attempt takes a place of its own.
+    fn refuse(&mut self, now: Instant, entry: Entry<T>, shed: &mut Vec<T>) {
+        if let Some(congestion) = self.congestion.get_mut(entry.lane) {
+            congestion.note_refused(now, 1);
+        }
+        self.len -= 1;
+        shed.push(entry.request);
+        for later in self.take_joined(entry.id) {
+            if later.is_late(now) {
+                self.len -= 1;
+                shed.push(later.request);
+            } else {
+                self.insert(now, later);
+            }
+        }
+    }
+
+    fn take_joined(&mut self, id: Option<u64>) -> Vec<Entry<T>> {
+        id.and_then(|id| self.joined.remove(&id))
+            .unwrap_or_default()
+    }
+
+    /// Refuses the requests that have waited too long. If the host is overloaded, all entities
+    /// shed calls, the less critical ones sooner.
+    pub(crate) fn shed(&mut self, now: Instant, is_host_overloaded: bool, shed: &mut Vec<T>) {
+        if self.next_refusal.is_some_and(|at| at <= now) {
+            let mut late = VecDeque::new();
+            for lane in &mut self.lanes {
+                let parts = std::mem::take(lane)
+                    .into_iter()
+                    .partition(|it| it.is_late(now));
+                *lane = parts.1;
+                late.extend(parts.0);
+            }
+            self.next_refusal = self
+                .lanes
+                .iter()
+                .flatten()
+                .filter_map(|it| it.refuse_at)
+                .min();
+            late.into_iter().for_each(|it| self.refuse(now, it, shed));
+        }
+        for (lane, quarters) in [3, 4, 8].into_iter().enumerate() {
+            let is_overloaded = self.is_overloaded_from(lane);
+            // The last call stays, so that a slow entity does not run out of work.
+            while let Some(oldest) = self.lanes[lane].front()
+                && (is_overloaded && self.len > 1 && now - oldest.since > oldest.patience
+                    || is_host_overloaded && now - oldest.since > oldest.patience * quarters / 4)
+                && let Some(oldest) = self.lanes[lane].pop_front()
+            {
+                self.refuse(now, oldest, shed);
+            }
+        }
+    }
+
+    /// Returns the next request, and the attempts that have joined it.
+    pub fn pop(&mut self, now: Instant, shed: &mut Vec<T>) -> Option<(T, Vec<T>)> {
+        self.shed(now, false, shed);
+        let call = self.lanes[..DELIVERIES]
+            .iter()
+            .rev()
+            .find_map(VecDeque::front);
+        let lane = match (call, self.lanes[DELIVERIES].front()) {
+            (Some(call), Some(delivery)) => {
+                let is_delayed = |it: &Entry<T>| now - it.since >= it.patience / 2;
+                let is_delivery = match is_delayed(call) || is_delayed(delivery) {
+                    true => !self.was_delivery,
+                    false => delivery.number < call.number,
+                };
+                if is_delivery { DELIVERIES } else { call.lane }
+            }
+            (call, delivery) => call.or(delivery)?.lane,
+        };
+        let waiting = &mut self.lanes[lane];
+        let (oldest, newest) = (waiting.front()?, waiting.back()?);
+        let takes_newest = self.congestion.get_mut(lane).is_some_and(|congestion| {
+            congestion.observe(now, now - oldest.since, oldest.patience);
+            congestion.prefers_newest(now, newest.since, self.served_at, waiting.len())
+        });
+        let entry = match takes_newest {
+            true => waiting.pop_back()?,
+            false => waiting.pop_front()?,
+        };
+        let joined = self.take_joined(entry.id);
+        self.len -= 1 + joined.len();
+        (self.served_at, self.runnable_since) = (now, None);
+        self.was_delivery = lane == DELIVERIES;
+        Some((
+            entry.request,
+            joined.into_iter().map(|it| it.request).collect(),
+        ))
+    }
+
+    /// Records that the entity waits for its turn in the host. If it has a call, returns the
+    /// duration of that wait and the call's patience.
+    pub(crate) fn note_runnable(&mut self, now: Instant) -> Option<(Duration, Duration)> {
+        let call = self.lanes[..DELIVERIES].iter().find_map(VecDeque::front)?;
+        Some((now - *self.runnable_since.get_or_insert(now), call.patience))
+    }
+
+    /// Returns all requests in the order of their arrival, followed by the repetitions.
+    pub(crate) fn into_requests(self) -> impl Iterator<Item = T> {
+        let Self {
+            mut lanes, joined, ..
+        } = self;
+        let in_order = std::iter::from_fn(move || {
+            let number = |lane: &VecDeque<Entry<T>>| lane.front().map_or(u64::MAX, |it| it.number);
+            lanes
+                .iter_mut()
+                .min_by_key(|lane| number(lane))?
+                .pop_front()
+        });
+        in_order
+            .chain(joined.into_values().flatten())
+            .map(|entry| entry.request)
+    }
+}
+
+impl<T> Entry<T> {
+    fn is_late(&self, now: Instant) -> bool {
+        self.refuse_at.is_some_and(|at| at <= now)
+    }
+}
