@@ -102,8 +102,19 @@ impl App {
                 "the app already has an entity type named {name:?}; clone its handle instead"
             )));
         }
+        let timeout = self.config.settings.handler_timeout.map(|time| time.0);
+        let timeout = options.handler_timeout.or(timeout);
+        if timeout.is_some_and(|timeout| timeout.is_zero()) {
+            return Err(AppError::Invalid(format!(
+                "the handler_timeout of {name} is 0; it must be positive"
+            )));
+        }
         let kind = blueprint.into_kind(self.deployment.store_of());
+        let kind = kind.protected(super::supervision::protection(self.system()));
         let requests = self.deployment.add(options.apply(kind))?;
+        self.registry
+            .supervision
+            .add(name, requests.clone(), timeout);
         self.registry.entity_types.insert(name, requests);
         Ok(())
     }
@@ -130,9 +141,11 @@ impl App {
         super::admin::install(&mut self);
         super::clocks::install(&mut self);
         super::disk::install(&mut self);
-        let kind = self.range_services.into_kind(self.deployment.store_of());
+        let services = std::mem::take(&mut self.range_services);
+        let kind = services.into_kind(self.deployment.store_of());
         let calls = self.deployment.add(kind);
         self.registry.range_calls = Some(calls.expect("no other entity type has a $ in its name"));
+        super::supervision::install(&mut self);
         self.read_models.release_others(&mut self.deployment);
         self.shared.publish(self.registry);
         let backups = self.deployment.backups(&self.shared.system, &self.config);

@@ -29,6 +29,8 @@ const NAME_BYTES_MAX: usize = 48;
 /// | `replicas` | 3, or 1 with a single voter | the number of replicas of each volume |
 /// | `session` | `"2.8s"` | how long a silent node keeps its ranges |
 /// | `call_timeout` | `"30s"` | how long a call waits unless it has its own timeout |
+/// | `handler_timeout` | | how long a handler may run before it is cancelled |
+/// | `entity_memory_mib` | a quarter of the memory limit | the memory for active entities |
 /// | `idempotency_retention` | `"24h"` | how long an idempotency key is kept |
 /// | `idempotency_keys_max` | 10,000,000 | the most idempotency keys in one process |
 /// | `backlog_max` | 1,000,000 | the most undelivered messages in one process |
@@ -64,6 +66,8 @@ pub(super) struct Settings {
     pub(super) session: Option<Time>,
     #[serde(with = "config::time")]
     pub(super) call_timeout: Duration,
+    pub(super) handler_timeout: Option<Time>,
+    pub(super) entity_memory_mib: Option<u64>,
     #[serde(with = "config::time")]
     pub(super) idempotency_retention: Duration,
     pub(super) idempotency_keys_max: usize,
@@ -94,6 +98,8 @@ impl Default for Settings {
             replicas: None,
             session: None,
             call_timeout: Duration::from_secs(30),
+            handler_timeout: None,
+            entity_memory_mib: None,
             idempotency_retention: Duration::from_secs(24 * 3600),
             idempotency_keys_max: 10_000_000,
             backlog_max: 1_000_000,
@@ -223,6 +229,22 @@ impl AppConfig {
     /// Sets how long a call waits unless it has [its own timeout](super::Call::timeout).
     pub fn call_timeout(mut self, timeout: Duration) -> Self {
         self.settings.call_timeout = timeout;
+        self
+    }
+
+    /// Cancels a handler that is still waiting after this time, unless its entity type has [its own
+    /// timeout](super::EntityOptions::handler_timeout). By default, such handlers are only reported.
+    pub fn handler_timeout(mut self, timeout: Duration) -> Self {
+        self.settings.handler_timeout = Some(Time(timeout));
+        self
+    }
+
+    /// Limits the estimated memory of all active entities. Above it, idle ones are passivated.
+    ///
+    /// The default is a quarter of the container's limit or of the machine's memory on Linux, and
+    /// 1 GiB elsewhere.
+    pub fn entity_memory_mib(mut self, mebibytes: u64) -> Self {
+        self.settings.entity_memory_mib = Some(mebibytes);
         self
     }
 
@@ -372,6 +394,9 @@ impl AppConfig {
                 "database_schema is set, but database_url is not; set both, or neither"
             }
             _ if settings.call_timeout.is_zero() => "call_timeout is 0; it must be positive",
+            _ if settings.entity_memory_mib == Some(0) => {
+                "entity_memory_mib is 0; it must be positive"
+            }
             _ if settings.idempotency_retention.is_zero() => {
                 "idempotency_retention is 0; it must be positive"
             }

@@ -31,6 +31,7 @@ mod ranges;
 mod read_models;
 mod run;
 mod shared;
+mod supervision;
 #[cfg(feature = "testkit")]
 pub mod testkit;
 mod typed_paths;

@@ -13,6 +13,7 @@ use super::entity::Requests;
 use super::messaging::{Messaging, Outboxes};
 use super::ranges::{Range, RangeCalls};
 use super::read_models::Layout;
+use super::supervision::Supervision;
 
 /// It holds no node, store or child, so their closures can hold it without forming a cycle.
 pub(super) struct Shared {
@@ -28,6 +29,7 @@ pub(super) struct Shared {
 #[derive(Default)]
 pub(super) struct Registry {
     pub(super) entity_types: BTreeMap<&'static str, Requests>,
+    pub(super) supervision: Supervision,
     /// The entity types that were removed on purpose.
     pub(super) retired_types: Vec<&'static str>,
     /// They move into `messaging` when the app becomes a child.
@@ -63,6 +65,16 @@ impl Shared {
     pub(super) fn messaging(&self) -> &Messaging {
         let messaging = self.registry.get().and_then(|it| it.messaging.as_ref());
         messaging.expect("the app has become a child")
+    }
+
+    /// Returns the state of supervision, once the app has become a child.
+    pub(super) fn try_supervision(&self) -> Option<&Supervision> {
+        Some(&self.registry.get()?.supervision)
+    }
+
+    /// Returns the state of supervision. Only handlers and background work may call this.
+    pub(super) fn supervision(&self) -> &Supervision {
+        self.try_supervision().expect("the app has become a child")
     }
 
     pub(super) fn resource<T: 'static>(&self) -> Option<&T> {

@@ -2,6 +2,7 @@
 //!
 //! Each request goes to the owners of the ranges, which read their stores. No entity is activated.
 
+mod cancel;
 mod inspect;
 mod purge;
 mod unclaimed;
@@ -51,9 +52,11 @@ pub(super) fn install(app: &mut App) {
         let mut actions = vec![purge_action(&weak, &path)];
         for name in &entity_types {
             actions.extend(entity_actions(&weak, name));
+            actions.push(cancel::action(&weak, name));
         }
         Some(actions)
     });
+    cancel::serve(&mut app.range_services, app.shared.clone());
     inspect::serve(&mut app.range_services);
     purge::serve(&mut app.range_services, admin);
     unclaimed::install(app);

@@ -43,7 +43,7 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(30);
 pub(crate) struct Single {
     store: Arc<SingleStore>,
     database_monitor: Option<Arc<DatabaseMonitor>>,
-    pub(super) entity_types: Vec<Child>,
+    pub(crate) entity_types: Vec<Child>,
     pub(super) works: Vec<(String, Work)>,
 }
 

@@ -1,25 +1,19 @@
-//! Sends requests to entities, and repeats those that have an idempotency key.
+//! Sends requests to entities.
 
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
-use tokio::time::{Instant, sleep, timeout};
-use treewarden_base::backoff::grown;
-use treewarden_runtime::{AskError, MessageContext};
+use tokio::time::Instant;
+use treewarden_runtime::{AskError, Criticality, MessageContext};
 
-use super::Requests;
 use super::error::CallError;
 use super::request::{DELETE, Request, Response, encode_headers};
+use super::retrying::with_retries;
 use crate::messaging::Origin;
 use crate::shared::Shared;
+use crate::supervision::{EntityType, is_in_handler};
 
-/// The first and the longest pause between the attempts of a call.
-const BACKOFF: (Duration, Duration) = (Duration::from_millis(20), Duration::from_secs(1));
-/// A call is repeated if it has no response after this share of its timeout.
-const ATTEMPTS: u32 = 4;
-/// A command that crashes its entity is not repeated until the entity is taken down.
-const CRASHES_MAX: u32 = 2;
 /// This stands in for a timeout that the clock cannot represent.
 const TIMEOUT_MAX: Duration = Duration::from_secs(30 * 365 * 24 * 3600);
 
@@ -27,8 +21,19 @@ pub(crate) fn deadline(timeout: Duration) -> Instant {
     Instant::now() + timeout.min(TIMEOUT_MAX)
 }
 
-fn requests<'a>(shared: &'a Shared, entity_type: &str) -> Result<&'a Requests, CallError> {
-    shared.entity_type(entity_type).ok_or_else(|| {
+/// What a caller can set.
+#[derive(Default)]
+pub(super) struct CallOptions {
+    pub(super) timeout: Option<Duration>,
+    pub(super) criticality: Option<Criticality>,
+    pub(super) idempotency_key: Option<String>,
+}
+
+fn find<'a>(shared: &'a Shared, entity_type: &str) -> Result<&'a EntityType, CallError> {
+    let found = shared
+        .try_supervision()
+        .and_then(|it| it.types.get(entity_type));
+    found.ok_or_else(|| {
         CallError::Rejected(format!(
             "the entity type {entity_type} is not running; add it with App::entities, and start \
              the app"
@@ -42,46 +47,66 @@ pub(super) fn call<'a>(
     entity_type: &'a str,
     key: &'a String,
     command: Bytes,
-    idempotency_key: Option<String>,
-    limit: Option<Duration>,
+    options: CallOptions,
 ) -> BoxFuture<'a, Result<Bytes, CallError>> {
-    let Some(once) = idempotency_key else {
-        return Box::pin(ask(shared, entity_type, key, command, limit));
-    };
-    let (origin, limit) = (
-        Origin::Call { key: once },
-        limit.unwrap_or(shared.call_timeout),
-    );
-    Box::pin(ask_with_retries(
-        shared,
-        entity_type,
-        key,
-        command,
-        origin,
-        limit,
-    ))
+    Box::pin(async move {
+        let to = find(shared, entity_type)?;
+        let inherited = MessageContext::inherited().unwrap_or_default();
+        let own = deadline(options.timeout.unwrap_or(shared.call_timeout));
+        let deadline = inherited.deadline().map_or(own, |it| it.min(own));
+        let criticality = options.criticality.unwrap_or(inherited.criticality());
+        let context = inherited
+            .with_deadline(deadline)
+            .with_criticality(criticality);
+        // A handler's call finishes work that was already admitted.
+        let admitted = match is_in_handler() {
+            true => Ok(None),
+            false => {
+                shared
+                    .supervision()
+                    .admission
+                    .enter(Some(criticality), deadline)
+                    .await
+            }
+        };
+        let result = match (&admitted, options.idempotency_key) {
+            (Err(error), _) => Err((*error).into()),
+            (Ok(_), None) => match ask(shared, to, key, (command, Bytes::new()), context).await {
+                Ok(response) => response.map_err(CallError::from),
+                Err(error) => Err(error.into()),
+            },
+            (Ok(_), Some(once)) => {
+                let request = (command, encode_headers(&Origin::Call { key: once }));
+                let attempt = || ask(shared, to, key, request.clone(), context.clone());
+                with_retries(&to.calls, deadline, attempt).await
+            }
+        };
+        to.calls.note(key, result.as_ref().err());
+        shared.supervision().note_activity();
+        result
+    })
 }
 
-/// Makes a call without an idempotency key.
+/// Makes one attempt.
 async fn ask(
     shared: &Shared,
-    entity_type: &str,
+    to: &EntityType,
     key: &String,
-    command: Bytes,
-    limit: Option<Duration>,
-) -> Result<Bytes, CallError> {
-    let ask = requests(shared, entity_type)?.ask(key, |reply| Request {
+    (command, headers): (Bytes, Bytes),
+    context: MessageContext,
+) -> Result<Response, AskError> {
+    let stopping = &shared.supervision().stopping;
+    if !stopping.admits_request() {
+        return Err(AskError::Dead);
+    }
+    let ask = to.requests.ask(key, |reply| Request {
         command,
-        headers: Bytes::new(),
+        headers,
         reply,
+        has_joined: false,
     });
-    let response = match limit {
-        Some(limit) => ask.timeout(limit).await?,
-        None => timeout(shared.call_timeout, ask)
-            .await
-            .map_err(|_| AskError::Timeout)??,
-    };
-    Ok(response?)
+    let asked = ask.context(context).await;
+    asked.inspect_err(|error| stopping.note_error(*error))
 }
 
 /// Deletes an entity of any type.
@@ -90,7 +115,14 @@ pub(crate) async fn delete(
     entity_type: &str,
     key: &String,
 ) -> Result<(), CallError> {
-    ask(shared, entity_type, key, DELETE, None).await.map(drop)
+    // An operator must get through to an overloaded entity.
+    let options = CallOptions {
+        criticality: Some(Criticality::Critical),
+        ..CallOptions::default()
+    };
+    call(shared, entity_type, key, DELETE, options)
+        .await
+        .map(drop)
 }
 
 /// Makes one attempt of a request that takes effect only once.
@@ -102,61 +134,11 @@ pub(crate) async fn ask_once(
     origin: &Origin,
     deadline: Instant,
 ) -> Result<Response, CallError> {
-    let headers = encode_headers(origin);
-    let ask = requests(shared, entity_type)?.ask(key, |reply| Request {
-        command,
-        headers,
-        reply,
-    });
-    Ok(ask.deadline(deadline).await?)
-}
-
-/// Makes a call with an idempotency key, and repeats it until it has a response or `limit` is over.
-async fn ask_with_retries(
-    shared: &Shared,
-    entity_type: &str,
-    key: &String,
-    command: Bytes,
-    origin: Origin,
-    limit: Duration,
-) -> Result<Bytes, CallError> {
-    let own = deadline(limit);
-    let inherited = MessageContext::inherited().and_then(|context| context.deadline());
-    let deadline = inherited.map_or(own, |inherited| inherited.min(own));
-    let (mut failures, mut crashes, mut is_in_doubt) = (0, 0, false);
-    loop {
-        // The request keeps the whole deadline, so a slow handler finishes and the next attempt
-        // gets its reply.
-        let asking = ask_once(shared, entity_type, key, command.clone(), &origin, deadline);
-        let error = match timeout(limit / ATTEMPTS, asking).await {
-            Ok(Ok(Ok(reply))) => return Ok(reply),
-            Ok(Ok(Err(refusal))) => return Err(last_error(refusal.into(), is_in_doubt)),
-            Ok(Err(CallError::Ask(error))) => error,
-            Ok(Err(error)) => return Err(error),
-            Err(_) => AskError::Timeout,
-        };
-        failures += 1;
-        crashes += u32::from(error == AskError::CrashedWhileHandling);
-        let may_pass = match error {
-            AskError::CrashedWhileHandling => crashes <= CRASHES_MAX,
-            AskError::Timeout | AskError::Disconnected | AskError::NoReply => true,
-            AskError::Shed | AskError::SelfAsk | AskError::Incompatible => false,
-            _ => error.is_safe_to_retry(),
-        };
-        let pause = grown(BACKOFF.0, BACKOFF.1, 2.0, failures);
-        if !may_pass || Instant::now() + pause >= deadline {
-            return Err(last_error(error.into(), is_in_doubt));
-        }
-        is_in_doubt |= !error.is_safe_to_retry();
-        sleep(pause).await;
-    }
-}
-
-/// Returns the error of a repeated call. It must not claim that the command has had no effect if an
-/// earlier attempt may have had one.
-fn last_error(error: CallError, is_in_doubt: bool) -> CallError {
-    match is_in_doubt && error.is_safe_to_retry() {
-        true => AskError::Timeout.into(),
-        false => error,
-    }
+    let (to, request) = (
+        find(shared, entity_type)?,
+        (command, encode_headers(origin)),
+    );
+    let _permit = shared.supervision().admission.enter(None, deadline).await?;
+    let context = MessageContext::new().with_deadline(deadline);
+    Ok(ask(shared, to, key, request, context).await?)
 }

@@ -9,9 +9,10 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use serde::de::DeserializeOwned;
 use treewarden_persistence::actor::{CodecError, cbor};
+use treewarden_runtime::Criticality;
 
 use super::DurableEntity;
-use super::asking::call;
+use super::asking::{CallOptions, call};
 use super::error::CallError;
 use super::request::DELETE;
 use crate::messaging::IdempotencyKey;
@@ -39,15 +40,14 @@ impl<E: DurableEntity> Entities<E> {
 
     /// Prepares a call that [deletes](super::Context::delete) an entity without running a handler.
     ///
-    /// It succeeds if the entity does not exist. Like any other call, it can have an idempotency
-    /// key, or be sent as a durable message.
+    /// It succeeds if the entity does not exist, or cannot be recovered. Like any other call, it
+    /// can have an idempotency key, or be sent as a durable message.
     pub fn delete(&self, key: impl IntoKey<E::Key>) -> Call<E, ()> {
         Call {
             to: EntityRef::new(self.shared.clone(), key.into_text()),
             command: Ok(DELETE),
             is_known: true,
-            timeout: None,
-            idempotency_key: None,
+            options: CallOptions::default(),
             reply: PhantomData,
         }
     }
@@ -117,8 +117,7 @@ impl<E: DurableEntity> EntityRef<E> {
             to: self.clone(),
             is_known: matches!(encoded, Ok(true)),
             command: encoded.map(|_| bytes.into()),
-            timeout: None,
-            idempotency_key: None,
+            options: CallOptions::default(),
             reply: PhantomData,
         }
     }
@@ -151,8 +150,7 @@ pub struct Call<E, R> {
     command: Result<Bytes, CallError>,
     /// Whether this release can handle the command.
     is_known: bool,
-    timeout: Option<Duration>,
-    idempotency_key: Option<String>,
+    options: CallOptions,
     reply: PhantomData<fn() -> R>,
 }
 
@@ -160,7 +158,17 @@ impl<E: DurableEntity, R> Call<E, R> {
     /// Sets a deadline for this call, instead of the app's `call_timeout`. The entity does not
     /// handle a command whose deadline has passed.
     pub fn timeout(mut self, timeout: Duration) -> Self {
-        self.timeout = Some(timeout);
+        self.options.timeout = Some(timeout);
+        self
+    }
+
+    /// Sets how important this call is if its entity is busy. More critical calls are served first,
+    /// and less critical ones are refused first.
+    ///
+    /// By default, a call inherits the criticality of the current HTTP request or command. Messages
+    /// and timers have none, because they are never dropped.
+    pub fn criticality(mut self, criticality: Criticality) -> Self {
+        self.options.criticality = Some(criticality);
         self
     }
 
@@ -176,7 +184,7 @@ impl<E: DurableEntity, R> Call<E, R> {
     /// [`IdempotencyKey`] of a request without the header, or `None`, leaves the call without a key.
     pub fn idempotency_key(mut self, key: impl Into<IdempotencyKey>) -> Self {
         match key.into().checked() {
-            Ok(key) => self.idempotency_key = key,
+            Ok(key) => self.options.idempotency_key = key,
             Err(error) => self.command = Err(error),
         }
         self
@@ -184,7 +192,7 @@ impl<E: DurableEntity, R> Call<E, R> {
 
     /// Returns the receiver's key and the command, for a message or a timer.
     pub(super) fn into_stored(self) -> Result<(String, Bytes), String> {
-        if self.idempotency_key.is_some() {
+        if self.options.idempotency_key.is_some() {
             return Err(
                 "a message or a timer takes effect once, and has no idempotency key".into(),
             );
@@ -210,14 +218,7 @@ impl<E: DurableEntity, R: DeserializeOwned + 'static> IntoFuture for Call<E, R> 
         Box::pin(async move {
             let EntityRef { shared, key, .. } = self.to;
             let command = self.command?;
-            let calling = call(
-                &shared,
-                E::NAME,
-                &key,
-                command,
-                self.idempotency_key,
-                self.timeout,
-            );
+            let calling = call(&shared, E::NAME, &key, command, self.options);
             let stopped = || Err(treewarden_runtime::AskError::Disconnected.into());
             let reply = shared.home.run(calling, stopped).await?;
             cbor::decode(&reply).map_err(|error| CallError::BadReply(error.to_string()))

@@ -246,7 +246,7 @@ impl<E: DurableEntity> Context<E> {
     ///
     /// # Panics
     ///
-    /// Panics if there is none. The command then fails, and the entity recovers its stored state.
+    /// Panics if there is none. The command then fails, and changes nothing.
     #[must_use]
     #[track_caller]
     pub fn resource<T: 'static>(&self) -> &T {

@@ -9,7 +9,8 @@ use treewarden_runtime::http::Refusal;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CallError {
-    /// The entity was not reached, did not reply in time, or has failed.
+    /// The entity was not reached, did not reply in time, or has failed. An overloaded entity
+    /// refuses a call with [`AskError::Shed`], which has HTTP status 503 and `Retry-After`.
     #[error(transparent)]
     Ask(#[from] AskError),
     /// The call is invalid, and nothing was changed. For example, an argument or the reply would
@@ -35,6 +36,14 @@ pub enum CallError {
     /// The idempotency key was already used with another command. HTTP status 422.
     #[error("the idempotency key was already used for a different request; nothing was changed")]
     KeyReused,
+    /// An [operator](crate::Admin::cancel) or the [handler
+    /// timeout](super::EntityOptions::handler_timeout) has cancelled the handler. HTTP status 504.
+    #[error("{0}; nothing was changed")]
+    Cancelled(String),
+    /// The entity's node cannot recover its stored data. Deploy a version that can read the data,
+    /// or [delete](super::Entities::delete) the entity. HTTP status 502.
+    #[error("failed to recover the entity: {0}; nothing was changed")]
+    Unreadable(String),
 }
 
 impl CallError {
@@ -43,7 +52,9 @@ impl CallError {
     pub fn is_safe_to_retry(&self) -> bool {
         match self {
             Self::Ask(error) => error.is_safe_to_retry(),
-            Self::UnknownCommand(_) | Self::Busy(_) => true,
+            Self::UnknownCommand(_) | Self::Busy(_) | Self::Cancelled(_) | Self::Unreadable(_) => {
+                true
+            }
             Self::Rejected(_) | Self::BadReply(_) | Self::InvalidKey(_) | Self::KeyReused => false,
         }
     }
@@ -55,6 +66,8 @@ impl IntoResponse for CallError {
         match self {
             Self::Ask(error) => error.into_response(),
             Self::UnknownCommand(_) | Self::Busy(_) => Refusal::Busy.into_response(),
+            Self::Cancelled(_) => Refusal::TooLate.into_response(),
+            Self::Unreadable(_) => Refusal::Gone.into_response(),
             Self::InvalidKey(_) => (StatusCode::BAD_REQUEST, format!("{self}\n")).into_response(),
             Self::KeyReused => {
                 (StatusCode::UNPROCESSABLE_ENTITY, format!("{self}\n")).into_response()

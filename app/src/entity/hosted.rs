@@ -1,29 +1,37 @@
 //! [`Hosted`]: runs a [`DurableEntity`] as a persistent entity.
 
-use std::panic::{AssertUnwindSafe, resume_unwind};
+use std::pin::pin;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use futures_util::FutureExt;
 use treewarden_entities::internal::AnyPersistent;
 use treewarden_persistence::actor::{
     CodecError, Effects, EventSourced, Model, Persistent, PersistentOptions, Stored, cbor,
 };
 use treewarden_persistence::outbox::plumbing::store_of;
 use treewarden_persistence::{Expected, NewEvent};
-use treewarden_runtime::{Failure, Panic};
+use treewarden_runtime::Failure;
 
 use super::DurableEntity;
 use super::blueprint::Blueprint;
 use super::context::{Context, Identity};
 use super::request::{DELETE, NO_REPLY, Refusal, Request, Response, decode_origin};
+use super::setback::Setback;
 use crate::messaging::{Admission, Effect, Handled, Names, Origin, Session};
 use crate::shared::Shared;
+use crate::supervision::{Command, Running, Source};
 
 struct Hosted<E: DurableEntity> {
     identity: Arc<Identity<E>>,
     /// It starts with the first message, timer, delivery or idempotency key.
     session: Option<Session>,
+    setback: Option<Box<Setback>>,
+}
+
+impl<E: DurableEntity> AsRef<str> for Identity<E> {
+    fn as_ref(&self) -> &str {
+        &self.key_text
+    }
 }
 
 /// Returns the entity type that hosts `E`.
@@ -73,6 +81,7 @@ impl<E: DurableEntity> Hosted<E> {
         Ok(Self {
             identity,
             session: None,
+            setback: None,
         })
     }
 
@@ -80,6 +89,7 @@ impl<E: DurableEntity> Hosted<E> {
     async fn respond(
         &mut self,
         (command, headers): (Bytes, Bytes),
+        has_joined: bool,
         state: &E,
         effects: &mut Effects<'_, Self>,
     ) -> Result<Response, Failure> {
@@ -98,6 +108,15 @@ impl<E: DurableEntity> Hosted<E> {
                 Err(refusal) => return refuse(refusal, effects),
             }
         }
+        let joined = has_joined.then_some(&*headers);
+        if let Some(refusal) = self
+            .setback
+            .as_ref()
+            .and_then(|it| it.refusal(&command, joined))
+        {
+            return Ok(Err(refusal));
+        }
+        self.setback.take_if(|it| !it.is_unreadable());
         let decoded = match (command != DELETE)
             .then(|| cbor::decode_checked::<E::Command>(&command, E::NAME, &[]))
             .transpose()
@@ -110,26 +129,34 @@ impl<E: DurableEntity> Hosted<E> {
             _ => Names::new(),
         };
         let mut cx = Context::new(self.identity.clone());
-        let handling = AssertUnwindSafe(async {
-            match decoded {
-                Some(decoded) => state.handle(decoded, &mut cx).await,
-                None => {
-                    cx.delete();
-                    Ok(())
+        let described = Command {
+            key: self.identity.clone(),
+            encoded: command.clone(),
+            source: Source::of(origin.as_ref()),
+        };
+        let handled = {
+            let handler = pin!(async {
+                match decoded {
+                    Some(decoded) => state.handle(decoded, &mut cx).await,
+                    None => {
+                        cx.delete();
+                        Ok(())
+                    }
                 }
+            });
+            let supervision = self.identity.shared.supervision();
+            match Running::start(supervision, E::NAME, described, handler) {
+                Ok(running) => running.await,
+                Err(refusal) => Err(refusal),
             }
-        });
-        // A request that is retried must not use up the entity's failures and take it down. A
-        // handler cannot change the state, so the entity can continue without a recovery.
-        match handling.catch_unwind().await {
-            Ok(Ok(())) => {}
-            Ok(Err(error)) if origin.is_none() => return Err(error),
-            Err(panic) if origin.is_none() => resume_unwind(panic),
-            Ok(Err(error)) => return Ok(Err(self.failed(origin, format!("{error:#}")))),
-            Err(panic) => {
-                let error = format!("panic: {}", Panic::from_payload(panic));
-                return Ok(Err(self.failed(origin, error)));
+        };
+        // A handler cannot change the state, so the entity continues without a recovery.
+        if let Err(refusal) = handled {
+            if origin.is_some() && self.setback.is_none() {
+                let refusal = refusal.clone();
+                self.setback = Some(Box::new(Setback::Failed { headers, refusal }));
             }
+            return Ok(Err(refusal));
         }
         let reply = match cx.finish() {
             Ok(reply) => reply.map_or(NO_REPLY, Bytes::from),
@@ -164,20 +191,14 @@ impl<E: DurableEntity> Hosted<E> {
         }
         if cx.deletes {
             effects.delete();
+            if self.setback.take().is_some() {
+                let Identity {
+                    shared, key_text, ..
+                } = &*self.identity;
+                shared.supervision().types[E::NAME].note_deleted(key_text);
+            }
         }
         Ok(Ok(reply))
-    }
-
-    fn failed(&self, origin: Option<Origin>, error: String) -> Refusal {
-        // The sender of a message or a timer logs its failure, once.
-        if let Some(Origin::Call { .. }) = origin {
-            let entity = self.identity.address();
-            tracing::warn!(
-                target: "treewarden::app",
-                entity, error, "a handler has failed; nothing was changed"
-            );
-        }
-        Refusal::failed(format!("the handler has failed: {error}"))
     }
 
     async fn admit(
@@ -244,6 +265,19 @@ impl<E: DurableEntity> EventSourced for Hosted<E> {
         state.apply_owned(event);
     }
 
+    fn start_unreadable(&mut self, failure: Failure) -> Result<(), Failure> {
+        let Identity {
+            shared, key_text, ..
+        } = &*self.identity;
+        self.setback = Some(Box::new(Setback::unreadable(
+            shared,
+            E::NAME,
+            key_text,
+            &failure,
+        )));
+        Ok(())
+    }
+
     async fn handle(
         &mut self,
         request: Request,
@@ -254,8 +288,17 @@ impl<E: DurableEntity> EventSourced for Hosted<E> {
             command,
             headers,
             reply,
+            has_joined,
         } = request;
-        let response = self.respond((command, headers), state, effects).await?;
+        let response = self
+            .respond((command, headers), has_joined, state, effects)
+            .await?;
+        if self.setback.as_deref().is_some_and(Setback::is_outdated) {
+            reply.send(response);
+            return Err(Failure::msg(
+                "the entity is unreadable; its recovery is repeated",
+            ));
+        }
         // Even a repeated reply waits until the entity's earlier writes are durable.
         effects.reply(reply, response);
         Ok(())

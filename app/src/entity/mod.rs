@@ -12,7 +12,9 @@ mod error;
 mod hosted;
 mod options;
 mod request;
+mod retrying;
 mod returned;
+mod setback;
 
 use std::fmt::Display;
 use std::str::FromStr;
@@ -29,8 +31,7 @@ pub use self::context::Context;
 pub use self::error::CallError;
 pub(super) use self::hosted::blueprint;
 pub use self::options::EntityOptions;
-use self::request::Request;
-pub(super) use self::request::{NO_REPLY, Refusal};
+pub(super) use self::request::{NO_REPLY, Refusal, Request, command_name};
 pub use self::returned::Returned;
 
 /// The untyped handle of an entity type.
@@ -76,8 +77,8 @@ pub trait DurableEntity: Default + Send + Sync + 'static {
     /// Handles a command. Its events, its reply and its other effects are requested through `cx`,
     /// and take place together once the events are durable.
     ///
-    /// After an error or a panic, none of them takes place, and the entity recovers its stored
-    /// state. To decline a command, reply with a `Result` instead.
+    /// After an error or a panic, none of them takes place, and the entity continues with its next
+    /// command. To decline a command, reply with a `Result` instead.
     fn handle(
         &self,
         command: Self::Command,

@@ -12,6 +12,7 @@ pub struct EntityOptions {
     idle_after: Option<Option<Duration>>,
     active_max: Option<usize>,
     queue: Option<usize>,
+    pub(crate) handler_timeout: Option<Duration>,
 }
 
 impl EntityOptions {
@@ -32,7 +33,17 @@ impl EntityOptions {
         self
     }
 
-    /// Limits the commands that wait for one entity. See [`Kind::queue`].
+    /// Cancels a handler that is still waiting after this time. The default is the app's
+    /// [`handler_timeout`](crate::AppConfig::handler_timeout).
+    ///
+    /// See [`Admin::cancel`](crate::Admin::cancel) for the outcome of a cancelled command.
+    pub fn handler_timeout(mut self, timeout: Duration) -> Self {
+        self.handler_timeout = Some(timeout);
+        self
+    }
+
+    /// Limits the calls that wait for an entity that is overloaded or has stalled. The default is
+    /// 256. An entity that makes progress also accepts a burst of up to 32,768 calls.
     pub fn queue(mut self, commands: usize) -> Self {
         self.queue = Some(commands);
         self

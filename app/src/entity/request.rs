@@ -3,6 +3,8 @@
 //! It can be extended without a new version: with fields in its CBOR part, and with new codes for
 //! refusals.
 
+use std::hash::{DefaultHasher, Hasher};
+
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::remote::RemoteMessage;
@@ -25,6 +27,54 @@ pub(crate) struct Request {
     /// The [`Headers`] as CBOR, or nothing for a plain call.
     pub(super) headers: Bytes,
     pub(super) reply: Reply<Response>,
+    /// Whether it has waited for an earlier attempt, whose outcome it shares.
+    #[serde(skip)]
+    pub(super) has_joined: bool,
+}
+
+/// The host calls these for each request, so they read the headers without decoding them.
+impl Request {
+    /// Returns whether this is a message or a timer.
+    pub(crate) fn is_delivery(&self) -> bool {
+        let fields = self.headers.get(1..);
+        fields.is_some_and(|fields| !fields.starts_with(b"\x66origin\xa1\x64Call"))
+    }
+
+    /// Returns a number that all attempts of this request share. It only affects their order.
+    pub(crate) fn id(&self) -> Option<u64> {
+        (!self.headers.is_empty() && !self.has_joined).then(|| {
+            let mut hasher = DefaultHasher::new();
+            hasher.write(identity(&self.headers));
+            hasher.finish()
+        })
+    }
+
+    pub(crate) fn join(&mut self) {
+        self.has_joined = true;
+    }
+}
+
+/// Returns the part of the headers that is equal in all attempts of a request.
+pub(super) fn identity(headers: &[u8]) -> &[u8] {
+    const PROGRESS: &[u8] = b"\x68progress";
+    let fields = headers.get(1..).unwrap_or_default();
+    if !fields.starts_with(b"\x66origin\xa1\x67Message") {
+        return fields;
+    }
+    let end = fields.windows(PROGRESS.len()).position(|it| it == PROGRESS);
+    &fields[..end.unwrap_or(fields.len())]
+}
+
+/// Returns the name of an encoded command: that of its method, or of its variant.
+pub(crate) fn command_name(command: &[u8]) -> &str {
+    let name = match command.strip_prefix(&[0xa1]).unwrap_or(command) {
+        [] => return "delete",
+        [head @ 0x60..=0x77, rest @ ..] => rest.get(..usize::from(head - 0x60)),
+        [0x78, len, rest @ ..] => rest.get(..usize::from(*len)),
+        _ => None,
+    };
+    name.and_then(|name| str::from_utf8(name).ok())
+        .unwrap_or("command")
 }
 
 impl RemoteMessage for Request {
@@ -55,7 +105,7 @@ pub(super) fn decode_origin(headers: &[u8]) -> Result<Option<Origin>, CodecError
 pub(crate) type Response = Result<Bytes, Refusal>;
 
 /// The reason why a command has had no effect.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Refusal {
     /// An unknown code counts as [`REJECTED`].
     code: u16,
@@ -67,6 +117,8 @@ const UNKNOWN_COMMAND: u16 = 1;
 const KEY_REUSED: u16 = 2;
 const OVERLOAD: u16 = 3;
 const FAILED: u16 = 4;
+const CANCELLED: u16 = 5;
+const UNREADABLE: u16 = 6;
 
 impl Refusal {
     fn new(code: u16, cause: String) -> Self {
@@ -93,8 +145,17 @@ impl Refusal {
     }
 
     /// The handler has returned an error or panicked.
-    pub(super) fn failed(cause: String) -> Self {
+    pub(crate) fn failed(cause: String) -> Self {
         Self::new(FAILED, cause)
+    }
+
+    pub(crate) fn cancelled(cause: String) -> Self {
+        Self::new(CANCELLED, cause)
+    }
+
+    /// The entity's stored data cannot be recovered.
+    pub(super) fn unreadable(cause: String) -> Self {
+        Self::new(UNREADABLE, cause)
     }
 
     pub(crate) fn is_overload(&self) -> bool {
@@ -108,9 +169,42 @@ impl From<Refusal> for CallError {
             UNKNOWN_COMMAND => Self::UnknownCommand(cause),
             KEY_REUSED => Self::KeyReused,
             OVERLOAD => Self::Busy(cause),
-            // A call without an idempotency key gets the same error.
+            CANCELLED => Self::Cancelled(cause),
+            UNREADABLE => Self::Unreadable(cause),
             FAILED => Self::Ask(AskError::CrashedWhileHandling),
             _ => Self::Rejected(cause),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn terms(origin: Option<Origin>) -> (bool, Option<u64>) {
+        let request = Request {
+            command: DELETE,
+            headers: origin.as_ref().map(encode_headers).unwrap_or_default(),
+            reply: Reply::from_fn(drop),
+            has_joined: false,
+        };
+        (request.is_delivery(), request.id())
+    }
+
+    #[test]
+    fn host_recognizes_deliveries_and_the_attempts_of_one_request() {
+        let call = |key: &str| terms(Some(Origin::Call { key: key.into() }));
+        let message = |id, timeline| {
+            terms(Some(Origin::Message {
+                from: 1,
+                id,
+                progress: Default::default(),
+                timeline: Some(timeline),
+            }))
+        };
+        assert_eq!(terms(None), (false, None));
+        assert!(!call("a").0 && call("a") == call("a") && call("a") != call("b"));
+        assert!(message(1, 1).0 && message(1, 1) == message(1, 2));
+        assert_ne!(message(1, 1), message(2, 1));
     }
 }

@@ -204,6 +204,20 @@ groups:
         annotations:
           summary: 'A read model is more than five minutes behind, so its queries return stale data.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#readmodelbehind
+      - alert: HandlerHung
+        expr: 'treewarden_app_handlers_hung > 0'
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'The handler of a durable entity has not returned, and blocks its key.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#handlerhung
+      - alert: EntitiesUnreadable
+        expr: 'treewarden_app_entities_unreadable > 0'
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'Durable entities refuse their commands because their stored data cannot be read.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#entitiesunreadable
       - alert: DeliveriesLate
         expr: 'treewarden_app_queue_oldest_seconds > 300'
         for: 5m

@@ -278,6 +278,8 @@ fn random_history(seed: u64) -> History {
         ("volumes_blocks_damaged_total{volumes=\"shop\"}", 0.0, 2.0),
         ("volumes_logs_damaged_total{volumes=\"shop\"}", 0.0, 1.0),
         ("sharding_ranges_stuck{sharding=\"shop\"}", 0.0, 32.0),
+        ("app_handlers_hung{kind=\"carts\"}", 0.0, 1.0),
+        ("app_entities_unreadable{kind=\"carts\"}", 0.0, 1.0),
         ("projection_failing{name=\"totals\"}", 0.0, 1.0),
         ("projection_age_s{name=\"totals\"}", 1.0, 900.0),
         ("app_queue_oldest_seconds{queue=\"messages\"}", 0.1, 900.0),

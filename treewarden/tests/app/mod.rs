@@ -2,6 +2,7 @@
 
 mod backups;
 mod by_hand;
+mod commands;
 mod configuration;
 mod deletion;
 mod deployments;

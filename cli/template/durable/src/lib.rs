@@ -4,7 +4,9 @@ pub mod http;
 pub mod order;
 pub mod stock;
 
-use treewarden::app::{App, Entities, View};
+use std::time::Duration;
+
+use treewarden::app::{App, Entities, EntityOptions, View};
 use treewarden::prelude::Failure;
 
 use self::order::Order;
@@ -21,12 +23,14 @@ pub struct Shop {
 impl Shop {
     /// Adds the service to an app.
     pub fn new(app: &mut App) -> Result<Self, Failure> {
-        let orders = app.entities()?;
+        // A handler that never returns would block its entity. A cancelled command stores nothing.
+        let options = EntityOptions::new().handler_timeout(Duration::from_secs(10));
+        let orders = app.entities_with(options.clone())?;
         let all_orders = app.view(&orders, "all-orders", |row, _, order: &Order| {
             *row = Some(order.clone());
         })?;
         Ok(Self {
-            stock: app.entities()?,
+            stock: app.entities_with(options)?,
             orders,
             all_orders,
         })

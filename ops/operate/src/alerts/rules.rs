@@ -364,6 +364,20 @@ pub fn rules() -> Vec<Rule> {
             "A read model is more than five minutes behind, so its queries return stale data.",
         ),
         rule(
+            "HandlerHung",
+            Ticket,
+            MINUTE,
+            series("app_handlers_hung").last().above(0.0),
+            "The handler of a durable entity has not returned, and blocks its key.",
+        ),
+        rule(
+            "EntitiesUnreadable",
+            Ticket,
+            MINUTE,
+            series("app_entities_unreadable").last().above(0.0),
+            "Durable entities refuse their commands because their stored data cannot be read.",
+        ),
+        rule(
             "DeliveriesLate",
             Page,
             5 * MINUTE,

@@ -1,6 +1,7 @@
 //! Drills: the situation of each section of `docs/RUNBOOK.md` is made in a small real service, its steps are followed, and it is well again.
 
 mod alerts;
+mod commands;
 #[cfg(unix)]
 mod database;
 mod deliveries;
@@ -14,7 +15,8 @@ mod watch;
 use crate::common::read;
 
 /// Where drills are. Those that need certificates, stores or faults are beside what makes them.
-const FILES: [&str; 9] = [
+const FILES: [&str; 10] = [
+    "ops/operate/tests/drills/commands.rs",
     "ops/operate/tests/drills/database.rs",
     "ops/operate/tests/drills/deliveries.rs",
     "ops/operate/tests/drills/health.rs",

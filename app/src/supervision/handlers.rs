@@ -1,0 +1,348 @@
+//! The handlers that are running, and their cancellation.
+//!
+//! A handler is listed before its first poll, so one that blocks its thread is reported too. Its
+//! effects commit only if it leaves the list without having been cancelled.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::Pin;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+use std::task::{Context, Poll, Waker, ready};
+use std::time::Duration;
+
+use bytes::Bytes;
+use tokio::time::{Instant, Sleep, sleep_until};
+use tracing::Span;
+use treewarden_base::random::mix;
+use treewarden_base::sync::MutexExt;
+use treewarden_runtime::plumbing::spans;
+use treewarden_runtime::{Failure, MessageContext, Panic};
+
+use super::{EntityType, Supervision, stopping};
+use crate::entity::{Refusal, command_name};
+use crate::messaging::Origin;
+
+/// The list has this many parts, so that hosts rarely wait for each other.
+const PARTS: usize = 32;
+
+/// What has sent a command.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Source {
+    Call,
+    Message,
+    Timer,
+}
+
+impl Source {
+    pub(crate) fn of(origin: Option<&Origin>) -> Self {
+        match origin {
+            None | Some(Origin::Call { .. }) => Self::Call,
+            Some(Origin::Message { .. }) => Self::Message,
+            Some(Origin::Timer { .. }) => Self::Timer,
+        }
+    }
+}
+
+/// A command, and the key of its entity.
+#[derive(Clone)]
+pub(crate) struct Command {
+    pub(crate) key: Arc<dyn AsRef<str> + Send + Sync>,
+    pub(crate) encoded: Bytes,
+    pub(crate) source: Source,
+}
+
+impl Command {
+    pub(super) fn key(&self) -> &str {
+        (*self.key).as_ref()
+    }
+}
+
+/// Leaves out the arguments, which may be personal data.
+impl fmt::Display for Command {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let source = match self.source {
+            Source::Call => "call",
+            Source::Message => "message",
+            Source::Timer => "timer",
+        };
+        write!(f, "{source} {}", command_name(&self.encoded))
+    }
+}
+
+#[derive(Clone, Copy)]
+enum Cancellation {
+    Operator,
+    Timeout,
+    Stop,
+}
+
+pub(super) const CANCELLATIONS: [&str; 3] = ["operator", "timeout", "stop"];
+
+struct Entry {
+    command: Command,
+    since: Instant,
+    is_reported: bool,
+    cancellation: Option<Cancellation>,
+    waker: Option<Waker>,
+}
+
+/// The running handlers of one entity type.
+pub(crate) struct Handlers {
+    /// The entries by the address of their key, which is unique to an incarnation.
+    parts: [Mutex<BTreeMap<usize, Entry>>; PARTS],
+    timeout: Option<Duration>,
+    pub(super) failed: AtomicU64,
+    pub(super) cancelled: [AtomicU64; CANCELLATIONS.len()],
+}
+
+impl Handlers {
+    pub(super) fn new(timeout: Option<Duration>) -> Self {
+        Self {
+            parts: Default::default(),
+            timeout,
+            failed: AtomicU64::new(0),
+            cancelled: Default::default(),
+        }
+    }
+
+    fn part(&self, id: usize) -> &Mutex<BTreeMap<usize, Entry>> {
+        &self.parts[mix(id as u64) as usize % PARTS]
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.parts.iter().all(|part| part.locked().is_empty())
+    }
+
+    /// Returns the commands for which `select` returns a value, the oldest first.
+    fn select<T>(&self, mut select: impl FnMut(&mut Entry) -> Option<T>) -> Vec<(Command, T)> {
+        let mut found = Vec::new();
+        for part in &self.parts {
+            for entry in part.locked().values_mut() {
+                found
+                    .extend(select(entry).map(|value| (entry.since, entry.command.clone(), value)));
+            }
+        }
+        found.sort_by(|a, b| (a.0, a.1.key()).cmp(&(b.0, b.1.key())));
+        found.into_iter().map(|it| (it.1, it.2)).collect()
+    }
+
+    /// Returns the commands that have run for at least `limit`, with their durations.
+    pub(super) fn running_for(&self, limit: Duration) -> Vec<(Command, Duration)> {
+        let now = Instant::now();
+        self.select(|entry| Some(now - entry.since).filter(|elapsed| *elapsed >= limit))
+    }
+
+    /// Like [`running_for`](Self::running_for), but returns each command only once.
+    pub(super) fn newly_running_for(&self, limit: Duration) -> Vec<(Command, Duration)> {
+        let now = Instant::now();
+        self.select(|entry| {
+            let elapsed = now - entry.since;
+            (elapsed >= limit && !std::mem::replace(&mut entry.is_reported, true))
+                .then_some(elapsed)
+        })
+    }
+
+    /// Cancels the command that an entity is handling, and returns it.
+    pub(crate) fn cancel(&self, key: &str) -> Option<Command> {
+        self.cancel_for(Cancellation::Operator, Some(key))
+    }
+
+    pub(super) fn cancel_all(&self) {
+        self.cancel_for(Cancellation::Stop, None);
+    }
+
+    fn cancel_for(&self, reason: Cancellation, key: Option<&str>) -> Option<Command> {
+        let mut cancelled = self.select(|entry| {
+            key.is_none_or(|key| key == entry.command.key()).then(|| {
+                entry.cancellation.get_or_insert(reason);
+                entry.waker.take()
+            })
+        });
+        cancelled
+            .iter()
+            .flat_map(|it| &it.1)
+            .for_each(Waker::wake_by_ref);
+        cancelled.pop().map(|it| it.0)
+    }
+}
+
+type Handler<'a> = Pin<&'a mut (dyn Future<Output = Result<(), Failure>> + Send + 'a)>;
+
+/// Runs a handler in its span, until it returns, panics or is cancelled.
+pub(crate) struct Running<'a> {
+    handler: Handler<'a>,
+    entity_type: &'a EntityType,
+    /// Its place in the list, until it has ended.
+    id: Option<usize>,
+    deadline: Option<Instant>,
+    timer: Option<Pin<Box<Sleep>>>,
+    span: Span,
+    /// The context of the handler's calls, if its span is part of a trace.
+    traced: Option<MessageContext>,
+}
+
+impl<'a> Running<'a> {
+    /// Lists a handler, unless the app no longer starts any.
+    pub(crate) fn start(
+        supervision: &'a Supervision,
+        name: &str,
+        command: Command,
+        handler: Handler<'a>,
+    ) -> Result<Self, Refusal> {
+        if supervision.stopping.is_closed() {
+            return Err(stopping::refusal());
+        }
+        let (entity_type, since) = (&supervision.types[name], Instant::now());
+        let (span, traced) = span(name, &command);
+        let (handlers, id) = (&entity_type.handlers, Arc::as_ptr(&command.key).addr());
+        let entry = Entry {
+            command,
+            since,
+            is_reported: false,
+            cancellation: None,
+            waker: None,
+        };
+        handlers.part(id).locked().insert(id, entry);
+        supervision.note_activity();
+        let deadline = handlers
+            .timeout
+            .and_then(|timeout| since.checked_add(timeout));
+        Ok(Self {
+            handler,
+            entity_type,
+            id: Some(id),
+            deadline,
+            timer: None,
+            span,
+            traced,
+        })
+    }
+
+    /// Returns the handler's error, if it has ended with one, or the reason to cancel it.
+    fn poll_handler(&mut self, cx: &mut Context<'_>) -> Poll<Result<Option<String>, Cancellation>> {
+        let entered = self.span.enter();
+        let handler = self.handler.as_mut();
+        let poll = || match &self.traced {
+            Some(context) => std::pin::pin!(context.clone().scope(handler)).poll(cx),
+            None => handler.poll(cx),
+        };
+        let (polled, is_interrupted) =
+            stopping::in_handler(|| catch_unwind(AssertUnwindSafe(poll)));
+        drop(entered);
+        match polled {
+            _ if is_interrupted => Poll::Ready(Err(Cancellation::Stop)),
+            Ok(Poll::Ready(result)) => {
+                Poll::Ready(Ok(result.err().map(|error| format!("{error:#}"))))
+            }
+            Err(panic) => Poll::Ready(Ok(Some(format!("panic: {}", Panic::from_payload(panic))))),
+            Ok(Poll::Pending) => self.poll_cancellation(cx).map(Err),
+        }
+    }
+
+    fn poll_cancellation(&mut self, cx: &mut Context<'_>) -> Poll<Cancellation> {
+        if let Some(id) = self.id
+            && let Some(entry) = self.entity_type.handlers.part(id).locked().get_mut(&id)
+        {
+            match entry.cancellation {
+                Some(reason) => return Poll::Ready(reason),
+                None => entry.waker = Some(cx.waker().clone()),
+            }
+        }
+        let Some(deadline) = self.deadline else {
+            return Poll::Pending;
+        };
+        let timer = self
+            .timer
+            .get_or_insert_with(|| Box::pin(sleep_until(deadline)));
+        timer.as_mut().poll(cx).map(|()| Cancellation::Timeout)
+    }
+
+    fn leave(&mut self) -> Option<Entry> {
+        let id = self.id.take()?;
+        self.entity_type.handlers.part(id).locked().remove(&id)
+    }
+
+    /// Counts and logs a command that has failed or was cancelled.
+    #[cold]
+    fn refuse(&self, entry: &Entry, ended: Result<String, Cancellation>) -> Refusal {
+        let EntityType { name, handlers, .. } = self.entity_type;
+        let (command, elapsed) = (&entry.command, entry.since.elapsed());
+        let entity = format!("{name}/{}", command.key());
+        self.span.record("otel.status_code", "ERROR");
+        let reason = match ended {
+            Err(reason) => reason,
+            Ok(error) => {
+                handlers.failed.fetch_add(1, Ordering::Relaxed);
+                // The sender of a message or a timer logs its failure, once.
+                if command.source == Source::Call {
+                    tracing::warn!(
+                        target: "treewarden::app",
+                        entity, %command, error, "a handler has failed; nothing was changed"
+                    );
+                }
+                return Refusal::failed(format!("the handler has failed: {error}"));
+            }
+        };
+        handlers.cancelled[reason as usize].fetch_add(1, Ordering::Relaxed);
+        tracing::warn!(
+            target: "treewarden::app",
+            entity, %command, ?elapsed, reason = CANCELLATIONS[reason as usize],
+            "a handler was cancelled; nothing was changed"
+        );
+        let by = match reason {
+            Cancellation::Operator => "an operator",
+            Cancellation::Timeout => "handler_timeout",
+            Cancellation::Stop => return stopping::refusal(),
+        };
+        Refusal::cancelled(format!(
+            "{by} has cancelled the {command} of {name} after {elapsed:.1?}"
+        ))
+    }
+}
+
+impl Future for Running<'_> {
+    type Output = Result<(), Refusal>;
+
+    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
+        let ended = ready!(self.poll_handler(cx));
+        let entry = self.leave().expect("it is not polled after it has ended");
+        Poll::Ready(match entry.cancellation.map_or(ended, Err).transpose() {
+            None => Ok(()),
+            Some(ended) => Err(self.refuse(&entry, ended)),
+        })
+    }
+}
+
+impl Drop for Running<'_> {
+    fn drop(&mut self) {
+        self.leave();
+    }
+}
+
+/// Returns the span of a command, with the fields of an observed actor's span.
+fn span(entity_type: &str, command: &Command) -> (Span, Option<MessageContext>) {
+    if !tracing::span_enabled!(target: "treewarden::handle", tracing::Level::INFO) {
+        return (Span::none(), None);
+    }
+    let context = MessageContext::inherited().unwrap_or_default();
+    let make = || {
+        tracing::info_span!(
+            target: "treewarden::handle",
+            parent: None,
+            "handle",
+            actor = entity_type,
+            key = command.key(),
+            label = command_name(&command.encoded),
+            request_id = context.request_id(),
+            trace_parent = context.trace_parent(),
+            otel.status_code = tracing::field::Empty,
+        )
+    };
+    let (span, own) = match context.trace_parent() {
+        Some(_) => spans::announced(make),
+        None => (make(), None),
+    };
+    (span, own.map(|own| context.with_trace_parent(own)))
+}

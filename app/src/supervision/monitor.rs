@@ -1,0 +1,203 @@
+//! The periodic check, the metrics and the health problems.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use tokio::time::sleep;
+use treewarden_base::sync::MutexExt;
+use treewarden_runtime::{HealthProblem, MetricFamily};
+use treewarden_supervisor::Child;
+
+use super::calls::{OUTCOMES, Outcome};
+use super::handlers::CANCELLATIONS;
+use super::{UNREADABLE_FOR, memory, uses_real_time};
+use crate::App;
+use crate::shared::Shared;
+
+const CHECK_EVERY: Duration = Duration::from_secs(1);
+/// A handler counts as hung after the app's `call_timeout`, within these bounds.
+const HUNG_AFTER: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(30));
+/// The most hung handlers of one type that are named in its health, or logged by one check.
+const NAMED_MAX: usize = 10;
+
+pub(super) fn install(app: &mut App) {
+    let system = &app.shared.system;
+    let budget = match app.config.settings.entity_memory_mib {
+        Some(mebibytes) => mebibytes.saturating_mul(1 << 20),
+        None if uses_real_time(system) => memory::default_budget(),
+        None => memory::FALLBACK,
+    };
+    app.registry.supervision.memory_budget = budget;
+    let weak = Arc::downgrade(&app.shared);
+    system
+        .metrics()
+        .add(move || Some(metrics(&*weak.upgrade()?)));
+    let weak = Arc::downgrade(&app.shared);
+    system
+        .health()
+        .add(move || Some(problems(&*weak.upgrade()?)));
+    let shared = app.shared.clone();
+    app.children
+        .push(Child::future("$commands", move || run(shared.clone())));
+}
+
+fn hung_after(shared: &Shared) -> Duration {
+    shared.call_timeout.clamp(HUNG_AFTER.0, HUNG_AFTER.1)
+}
+
+async fn run(shared: Arc<Shared>) {
+    let supervision = shared.supervision();
+    loop {
+        let mut is_active = supervision.is_active.swap(false, Ordering::Relaxed);
+        for (name, entity_type) in &supervision.types {
+            let hung = entity_type.handlers.newly_running_for(hung_after(&shared));
+            for (command, elapsed) in hung.iter().take(NAMED_MAX) {
+                tracing::warn!(
+                    target: "treewarden::app",
+                    entity = format_args!("{name}/{}", command.key()), %command, ?elapsed,
+                    "a handler has not returned and blocks its entity; use the action cancel, or \
+                     set handler_timeout"
+                );
+            }
+            let mut unreadable = entity_type.unreadable.locked();
+            unreadable.retain(|_, (at, _)| at.elapsed() < 2 * UNREADABLE_FOR);
+            is_active |= entity_type.calls.check();
+            is_active |= !entity_type.handlers.is_empty() || !unreadable.is_empty();
+        }
+        divide_memory(&shared);
+        if !is_active {
+            supervision.activated.notified().await;
+        }
+        sleep(CHECK_EVERY).await;
+    }
+}
+
+fn divide_memory(shared: &Shared) {
+    let supervision = shared.supervision();
+    let types = supervision.types.values().map(|it| &it.requests);
+    let used: Vec<u64> = types.clone().map(|it| it.memory_bytes()).collect();
+    let (mut budget, total) = (supervision.memory_budget, used.iter().sum::<u64>());
+    // The estimate is too high for small states with long histories. The entities cannot use more
+    // than their whole process does.
+    if total > budget / 2
+        && uses_real_time(&shared.system)
+        && let Some(resident) = memory::resident()
+    {
+        budget = budget.saturating_add(total.saturating_sub(resident));
+    }
+    for (requests, bytes) in types.zip(memory::divide(budget, &used)) {
+        requests.set_memory_budget(bytes);
+    }
+}
+
+fn metrics(shared: &Shared) -> Vec<MetricFamily> {
+    let Some(supervision) = shared.try_supervision() else {
+        return Vec::new();
+    };
+    let mut calls =
+        MetricFamily::counter("app_calls_total", "Calls from this process, by outcome.");
+    let mut cancelled = MetricFamily::counter(
+        "app_handlers_cancelled_total",
+        "Handlers that were cancelled, by reason.",
+    );
+    let mut families = vec![
+        MetricFamily::counter("app_call_retries_total", "Further attempts of calls."),
+        MetricFamily::counter(
+            "app_call_retries_delayed_total",
+            "Attempts that were postponed because the retry budget was spent.",
+        ),
+        MetricFamily::counter(
+            "app_handlers_failed_total",
+            "Handlers that have failed or panicked.",
+        ),
+        MetricFamily::gauge(
+            "app_handlers_hung",
+            "Handlers that are running for too long.",
+        ),
+        MetricFamily::gauge(
+            "app_entities_unreadable",
+            "Entities whose stored data has recently failed to recover.",
+        ),
+    ];
+    let app = || ("app", shared.name.clone().into());
+    let read = |count: &AtomicU64| count.load(Ordering::Relaxed) as f64;
+    for (&name, it) in &supervision.types {
+        let kind = || ("kind", name.into());
+        for (outcome, count) in OUTCOMES.into_iter().zip(it.calls.counts()) {
+            calls.push([app(), kind(), ("outcome", outcome.into())], count as f64);
+        }
+        for (reason, count) in CANCELLATIONS.into_iter().zip(&it.handlers.cancelled) {
+            cancelled.push([app(), kind(), ("reason", reason.into())], read(count));
+        }
+        let values = [
+            read(&it.calls.retries),
+            read(&it.calls.delayed_retries),
+            read(&it.handlers.failed),
+            it.handlers.running_for(hung_after(shared)).len() as f64,
+            it.unreadable.locked().len() as f64,
+        ];
+        for (family, value) in families.iter_mut().zip(values) {
+            family.push([app(), kind()], value);
+        }
+    }
+    let budget = MetricFamily::gauge(
+        "app_entity_memory_budget_bytes",
+        "The memory that active entities may use.",
+    );
+    let saturated = MetricFamily::gauge(
+        "app_node_saturated",
+        "1 while this node limits new requests because its runtime is saturated.",
+    );
+    families.extend([
+        saturated.sample([app()], f64::from(supervision.admission.is_limited())),
+        calls,
+        cancelled,
+        budget.sample([app()], supervision.memory_budget as f64),
+    ]);
+    families
+}
+
+/// None of the problems makes the node unready, because other nodes would have them too.
+fn problems(shared: &Shared) -> Vec<HealthProblem> {
+    let mut problems = Vec::new();
+    for (name, it) in shared.try_supervision().iter().flat_map(|it| &it.types) {
+        let mut add = |reason: String, detail: String| {
+            problems.push(
+                HealthProblem::degraded(format!("entities/{name}"), reason).with_detail(detail),
+            );
+        };
+        let hung = it.handlers.running_for(hung_after(shared));
+        if !hung.is_empty() {
+            let named = hung.iter().take(NAMED_MAX).map(|(command, elapsed)| {
+                format!(
+                    "{:?} is in the {command} for {elapsed:.0?}; ",
+                    command.key()
+                )
+            });
+            add(
+                format!("hung handlers: {}", hung.len()),
+                named.collect::<String>() + "use the action cancel",
+            );
+        }
+        let unreadable = it.unreadable.locked();
+        if let Some((_, (_, error))) = unreadable.first_key_value() {
+            add(
+                format!("unreadable entities: {}", unreadable.len()),
+                format!("{error}; deploy a version that can read the entity, or delete it"),
+            );
+        }
+        for (outcome, reason) in [
+            (Outcome::Failed, "many calls fail"),
+            (Outcome::Shed, "many calls are refused because of overload"),
+        ] {
+            if let Some((percent, key, error)) = it.calls.frequent(outcome) {
+                add(
+                    reason.into(),
+                    format!("{percent}% of the recent calls, such as one to {key:?}: {error}"),
+                );
+            }
+        }
+    }
+    problems
+}
