@@ -86,7 +86,8 @@ impl App {
         &mut self,
         options: EntityOptions,
     ) -> Result<Entities<E>, AppError> {
-        self.add_entities(entity::blueprint::<E>(self.shared.clone()), options)?;
+        let blueprint = entity::blueprint::<E>(self.shared.clone());
+        self.add_entities(blueprint.guarded(self.shared.clone()), options)?;
         Ok(Entities::new(self.shared.clone()))
     }
 

@@ -34,6 +34,8 @@ const NAME_BYTES_MAX: usize = 48;
 /// | `idempotency_retention` | `"24h"` | how long an idempotency key is kept |
 /// | `idempotency_keys_max` | 10,000,000 | the most idempotency keys in one process |
 /// | `backlog_max` | 1,000,000 | the most undelivered messages in one process |
+/// | `drain_timeout` | `"10s"` | how long a stopping process waits for its outbox calls |
+/// | `suspects_wait` | `false` | whether all interrupted deliveries wait for a missing node |
 /// | `disk_reserve_mib` | 256 | the most space that is held back for a full disk |
 /// | `backup_dir` | | the directory or `s3://` URL for backups, which all nodes share |
 /// | `backup_every` | | the time between scheduled backups |
@@ -72,6 +74,9 @@ pub(super) struct Settings {
     pub(super) idempotency_retention: Duration,
     pub(super) idempotency_keys_max: usize,
     pub(super) backlog_max: usize,
+    #[serde(with = "config::time")]
+    pub(super) drain_timeout: Duration,
+    pub(super) suspects_wait: bool,
     pub(super) disk_reserve_mib: u64,
     pub(super) backup_dir: Option<PathBuf>,
     pub(super) backup_every: Option<Time>,
@@ -103,6 +108,8 @@ impl Default for Settings {
             idempotency_retention: Duration::from_secs(24 * 3600),
             idempotency_keys_max: 10_000_000,
             backlog_max: 1_000_000,
+            drain_timeout: Duration::from_secs(10),
+            suspects_wait: false,
             disk_reserve_mib: 256,
             backup_dir: None,
             backup_every: None,
@@ -267,6 +274,24 @@ impl AppConfig {
     /// would add to a full backlog fails with [`Busy`](super::CallError::Busy).
     pub fn backlog_max(mut self, messages: usize) -> Self {
         self.settings.backlog_max = messages;
+        self
+    }
+
+    /// Sets how long a stopping process waits for the [outbox](super::App::outbox) calls that are
+    /// running. It serves its keys in the meantime. The remaining calls are cancelled, and repeated
+    /// later. The default is 10 seconds.
+    pub fn drain_timeout(mut self, timeout: Duration) -> Self {
+        self.settings.drain_timeout = timeout;
+        self
+    }
+
+    /// Makes all deliveries that were interrupted on a lost node wait until the cluster can lose
+    /// another one. By default, only those wait that have a [recorded crash](super::Suspect).
+    ///
+    /// This protects the majority from a handler that gets its process killed, for example by
+    /// exhausting its memory. The price is that those deliveries do not fail over.
+    pub fn suspects_wait(mut self, waits: bool) -> Self {
+        self.settings.suspects_wait = waits;
         self
     }
 

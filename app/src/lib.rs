@@ -42,7 +42,7 @@ pub use treewarden_macros::Stored;
 pub use treewarden_persistence::actor::{Model, Snapshots, Stored};
 pub use treewarden_persistence::outbox::{Delivery, NotDelivered, SenderOptions};
 
-pub use self::admin::{Admin, AdminError, EventPage, KeyPage, StoredEvent};
+pub use self::admin::{Admin, AdminError, Deliveries, EventPage, KeyPage, StoredEvent, Suspect};
 pub use self::builder::App;
 pub use self::config::AppConfig;
 #[doc(hidden)]

@@ -97,6 +97,7 @@ impl Process {
             if let Some(logs) = &self.logs {
                 logs.register(&system);
             }
+            App::record_aborts()?;
             let app = App::open(&system, config).await.map_err(start_failure)?;
             self.node = app.node().cloned();
             Ok(app)

@@ -3,8 +3,10 @@
 //! Each request goes to the owners of the ranges, which read their stores. No entity is activated.
 
 mod cancel;
+mod deliveries;
 mod inspect;
 mod purge;
+mod quarantine;
 mod unclaimed;
 
 use std::fmt;
@@ -15,6 +17,8 @@ use treewarden_sharding::internal::{Operations, entity_actions, purge_action};
 pub use treewarden_sharding::{AdminError, EventPage, KeyPage, StoredEvent};
 use treewarden_volumes::Volumes;
 
+pub use self::deliveries::Deliveries;
+pub use self::quarantine::Suspect;
 use super::App;
 use super::entity::delete;
 use super::shared::Shared;
@@ -50,6 +54,8 @@ pub(super) fn install(app: &mut App) {
     admin.shared.system.actions().add(move || {
         let path = format!("app/{}", weak.upgrade()?.shared.name);
         let mut actions = vec![purge_action(&weak, &path)];
+        actions.extend(deliveries::actions(&weak.upgrade()?));
+        actions.extend(quarantine::actions(&weak.upgrade()?));
         for name in &entity_types {
             actions.extend(entity_actions(&weak, name));
             actions.push(cancel::action(&weak, name));
@@ -60,6 +66,8 @@ pub(super) fn install(app: &mut App) {
     inspect::serve(&mut app.range_services);
     purge::serve(&mut app.range_services, admin);
     unclaimed::install(app);
+    deliveries::serve(app);
+    quarantine::serve(app);
 }
 
 impl Admin {

@@ -14,6 +14,7 @@ use treewarden_entities::{Entities, Entity, Kind, ShardId};
 use treewarden_persistence::Store;
 use treewarden_persistence::backup::service::Backups;
 use treewarden_runtime::{Failure, System};
+use treewarden_sharding::Leaving;
 use treewarden_supervisor::Supervisor;
 
 pub(super) use self::cluster::Cluster;
@@ -96,6 +97,27 @@ impl Deployment {
                 work(Ranges::One(super::ranges::Range(range)), store)
             }),
         }
+    }
+
+    /// Like [`for_each_store`](Self::for_each_store). In a cluster, the work gets a signal when its
+    /// range moves, and the move waits until it has returned.
+    pub(super) fn for_each_store_gracefully<F>(
+        &mut self,
+        what: &str,
+        work: impl Fn(Ranges, Store, Option<Leaving>) -> F + Send + Sync + 'static,
+    ) where
+        F: Future<Output = Result<(), Failure>> + Send + 'static,
+    {
+        let Self::Cluster(Cluster { stores, .. }) = self else {
+            return self.for_each_store(what, move |ranges, store| work(ranges, store, None));
+        };
+        stores.for_each_range_gracefully(what, move |range, store, leaving| {
+            work(
+                Ranges::One(super::ranges::Range(range)),
+                store,
+                Some(leaving),
+            )
+        });
     }
 
     pub(super) fn backups(&self, system: &System, config: &AppConfig) -> Backups {

@@ -9,6 +9,7 @@ mod blueprint;
 mod client;
 mod context;
 mod error;
+mod guard;
 mod hosted;
 mod options;
 mod request;

@@ -108,7 +108,7 @@ pub(crate) type Response = Result<Bytes, Refusal>;
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Refusal {
     /// An unknown code counts as [`REJECTED`].
-    code: u16,
+    pub(crate) code: u16,
     pub(crate) cause: String,
 }
 
@@ -121,7 +121,7 @@ const CANCELLED: u16 = 5;
 const UNREADABLE: u16 = 6;
 
 impl Refusal {
-    fn new(code: u16, cause: String) -> Self {
+    pub(crate) fn new(code: u16, cause: String) -> Self {
         Self { code, cause }
     }
 
@@ -199,6 +199,7 @@ mod tests {
                 from: 1,
                 id,
                 progress: Default::default(),
+                lineage: Default::default(),
                 timeline: Some(timeline),
             }))
         };

@@ -1,31 +1,28 @@
 //! The driver of a [`Ledger`]: makes its attempts, records their outcomes, and compacts its journal.
 
-use std::convert::Infallible;
-use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::FutureExt;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
-use treewarden_persistence::actor::CodecError;
+use treewarden_persistence::outbox::Outbox;
 use treewarden_persistence::outbox::plumbing::{
-    self, AfterFailure, Begin, DONE, Letter, Outcome, QUEUED, TRIED, Unwritten, VERSION, numbers,
+    self, AfterFailure, DONE, Letter, QUEUED, TRIED, Unwritten, VERSION, numbers,
 };
-use treewarden_persistence::outbox::{NotDelivered, Outbox};
 use treewarden_persistence::{AppendError, Expected, Journal, NewEvent};
 use treewarden_resilience::Dice;
-use treewarden_runtime::{AskError, Failure, Panic};
+use treewarden_runtime::Failure;
 
+use super::attempt::{Attempt, Attempted, Cause};
+use super::backlog::sender_id;
+use super::drain::{Busy, Phase};
+use super::handover;
+use super::holds::Holds;
 use super::ledger::{Kind, Ledger};
-use super::range::RangeState;
-use super::receipts::Progress;
-use super::records::{self, Message, Record, TimerSet};
-use super::session::Origin;
+use super::range::{Departure, RangeState};
+use super::records::{self, Message, Record};
 use super::table::Followed;
 use super::upkeep::delete_to;
-use crate::CallError;
-use crate::entity::{ask_once, deadline};
 use crate::ranges::Range;
 use crate::shared::Shared;
 
@@ -40,13 +37,14 @@ const COPIED_BYTES: usize = 1 << 20;
 /// The number of stuck letters that are logged for each queue of a range.
 const LOGGED_MAX: usize = 3;
 
-/// The outcome of an attempt, and whether a failure will not pass without a change.
-type Attempted = (Outcome, bool);
-
 struct Courier<'a> {
     shared: &'a Arc<Shared>,
     range: Range,
     ledger: &'a Followed<Ledger>,
+    holds: &'a Arc<Holds>,
+    departure: &'a Departure,
+    /// It is set while an outbox has calls whose outcomes are not durable.
+    busy: Option<Busy>,
     kind: Kind,
     journals: Outbox<()>,
     dice: Dice,
@@ -55,12 +53,13 @@ struct Courier<'a> {
     delete_at: Option<Instant>,
 }
 
-/// Delivers the letters of a ledger. It returns only after an error of the store.
+/// Delivers the letters of a ledger until the store fails, or an outbox has been handed over.
 pub(super) async fn run(
     shared: &Arc<Shared>,
     state: &RangeState,
     ledger: &Followed<Ledger>,
-) -> Failure {
+    departure: &Departure,
+) -> Result<(), Failure> {
     let kind = ledger.with(|ledger, _| {
         ledger.restart(Instant::now().into_std());
         ledger.kind.clone()
@@ -69,6 +68,9 @@ pub(super) async fn run(
         shared,
         range: state.range,
         ledger,
+        holds: &state.holds,
+        departure,
+        busy: None,
         journals: state.journals_of(&kind),
         kind,
         dice: Dice::unseeded(),
@@ -76,23 +78,38 @@ pub(super) async fn run(
         unwritten: Unwritten::default(),
         delete_at: None,
     };
-    let Err(error) = courier.serve().await;
-    error
+    courier.serve().await
 }
 
 impl Courier<'_> {
-    async fn serve(&mut self) -> Result<Infallible, Failure> {
+    async fn serve(&mut self) -> Result<(), Failure> {
+        self.holds.load().await?;
         self.ledger.settle().await?;
-        if let Kind::Outbox(_) = self.kind {
+        let (drain, is_outbox) = (&self.shared.messaging().drain, self.kind.is_outbox());
+        if is_outbox {
             let dead = plumbing::count_dead(&self.journals).await?;
             self.ledger.with(|ledger, _| ledger.dead_letters = dead);
         }
         loop {
-            self.begin().await?;
+            if is_outbox && self.departure.has_started() {
+                return Box::pin(self.hand_over()).await;
+            }
+            let is_draining = is_outbox && drain.has_started();
+            let is_paused = is_outbox
+                && self
+                    .holds
+                    .read(|it| it.stored.paused.contains(self.kind.name()));
+            let may_begin = !is_draining && !is_paused;
+            if may_begin {
+                self.begin().await?;
+            }
             plumbing::write(&mut self.unwritten, &self.journals, Instant::now());
             self.compact().await?;
+            if self.attempts.is_empty() && !self.unwritten.is_writing() {
+                self.busy = None;
+            }
             let next_at = self.ledger.with(|ledger, _| ledger.queue.next_at());
-            let next_at = next_at.map(Instant::from_std);
+            let next_at = next_at.filter(|_| may_begin).map(Instant::from_std);
             let times = [next_at, self.unwritten.next_at(), self.delete_at];
             let wake_at = times.into_iter().flatten().min();
             let nap = async { sleep_until(wake_at.unwrap_or_else(Instant::now)).await };
@@ -106,35 +123,102 @@ impl Courier<'_> {
                     written => {
                         written?;
                         self.ledger.catch_up().await?;
+                        if is_outbox {
+                            self.forget_handovers().await;
+                        }
                     }
                 },
                 () = self.ledger.woken() => self.ledger.settle().await?,
                 () = nap, if wake_at.is_some() => {}
+                () = self.departure.started(), if is_outbox => {}
+                () = drain.until(|phase| phase == Phase::Running), if is_draining => {}
             }
         }
+    }
+
+    /// Writes what the next owner needs in order not to repeat a call. The calls continue.
+    async fn hand_over(&mut self) -> Result<(), Failure> {
+        let (messaging, name) = (self.shared.messaging(), self.kind.name());
+        let outbox = messaging.outboxes.named(name);
+        let limit = outbox.map_or(Duration::ZERO, |it| plumbing::timeout_of(&it.options));
+        let mut own = self.ledger.with(|ledger, _| ledger.in_flight());
+        self.holds
+            .change(|holds| own.retain(|&id| holds.hand_over(name, id, limit)));
+        let outcomes = async {
+            while self.unwritten.is_writing() {
+                plumbing::write(&mut self.unwritten, &self.journals, Instant::now());
+                self.unwritten.written().await?;
+            }
+            Ok(())
+        };
+        // After an error the calls are cancelled, because the next owner does not wait for them.
+        tokio::try_join!(self.holds.save(), outcomes)?;
+        tokio::spawn(handover::finish(
+            self.shared.clone(),
+            (self.range, name.into()),
+            own,
+            std::mem::take(&mut self.attempts),
+            messaging.drain.calling(),
+        ));
+        Ok(())
+    }
+
+    /// Removes the handovers of letters that have ended.
+    async fn forget_handovers(&mut self) {
+        let name = self.kind.name();
+        self.ledger.with(|ledger, _| {
+            let is_needed =
+                |it: &handover::Handover| it.outbox != name || ledger.queue.contains(it.id);
+            if !self
+                .holds
+                .read(|it| it.stored.handovers.iter().all(is_needed))
+            {
+                self.holds
+                    .change(|it| it.stored.handovers.retain(is_needed));
+            }
+        });
+        // The next write includes this change.
+        drop(Box::pin(self.holds.save()).await);
     }
 
     /// Starts all attempts that may start now.
     async fn begin(&mut self) -> Result<(), Failure> {
         loop {
             let (now, random) = (Instant::now().into_std(), self.dice.roll());
-            let next = self.ledger.with(|ledger, _| ledger.begin(now, random));
-            let Some((begin, progress)) = next else {
+            let next = self.ledger.with(|ledger, _| {
+                let (begin, progress) = ledger.begin(now, random)?;
+                // A resume takes the ledger's lock too, so it cannot miss this letter.
+                let entity = ledger.entity(begin.id);
+                if entity.is_some_and(|entity| self.holds.read(|it| it.is_paused(entity))) {
+                    ledger.park(begin.id, now);
+                    return Some(None);
+                }
+                Some(Some((begin, progress, ledger.suspicion(begin.id))))
+            });
+            let Some(next) = next else {
                 return Ok(());
+            };
+            let Some((begin, progress, suspicion)) = next else {
+                tokio::task::coop::consume_budget().await;
+                continue;
             };
             let Some(queued) = self.payload(begin.id).await? else {
                 continue;
             };
-            let (shared, kind, range) = (self.shared.clone(), self.kind.clone(), self.range);
-            let from = (range, self.ledger.journal.store().timeline());
-            self.attempts.spawn(async move {
-                let attempt = attempt(&shared, &kind, from, begin, progress, queued);
-                let attempted = AssertUnwindSafe(attempt).catch_unwind().await;
-                let attempted = attempted.unwrap_or_else(|panic| {
-                    failure(format!("panic: {}", Panic::from_payload(panic)), false)
-                });
-                (begin.id, attempted)
-            });
+            if self.kind.is_outbox() && self.busy.is_none() {
+                self.busy = Some(self.shared.messaging().drain.calling());
+            }
+            let attempt = Attempt {
+                shared: self.shared.clone(),
+                holds: self.holds.clone(),
+                kind: self.kind.clone(),
+                timeline: self.ledger.journal.store().timeline(),
+                departure: self.departure.clone(),
+                begin,
+                suspicion,
+                queued,
+            };
+            self.attempts.spawn(attempt.run(progress));
         }
     }
 
@@ -158,7 +242,14 @@ impl Courier<'_> {
         Ok(Some(first.payload.into()))
     }
 
-    async fn ended(&mut self, id: u64, (outcome, is_certain): Attempted) -> Result<(), Failure> {
+    async fn ended(&mut self, id: u64, attempted: Attempted) -> Result<(), Failure> {
+        let mut sender = 0;
+        if let Attempted::Failed(Cause::Blocked(_), ..) = attempted
+            && let Some(queued) = self.payload(id).await?
+        {
+            let message = records::letter(&queued).and_then(|it| Message::of_letter(&it));
+            sender = sender_id(&message.map_err(Failure::boxed)?.from);
+        }
         let (now, random) = (Instant::now().into_std(), self.dice.roll());
         let (kind, unwritten) = (&self.kind, &mut self.unwritten);
         let given_up = self.ledger.with(|ledger, _| {
@@ -166,8 +257,8 @@ impl Courier<'_> {
             if !ledger.queue.contains(id) {
                 return None;
             }
-            match outcome {
-                Outcome::Delivered => {
+            match attempted {
+                Attempted::Delivered => {
                     match kind {
                         // An outside receiver may see duplicates, but none out of order. So the
                         // next letter waits until the `done` event has been read back.
@@ -179,19 +270,22 @@ impl Courier<'_> {
                         unwritten.push(DONE, numbers(&[id]));
                     }
                 }
-                Outcome::HeldBack(wait) => {
+                Attempted::NotStarted | Attempted::Cancelled => ledger.put_back(id, now),
+Attempted::Paused => ledger.paused(id, now, random),
+Attempted::BreakerOpen(wait) => {
                     ledger.put_back(id, now);
                     ledger.queue.pause(now + wait.unwrap_or(PAUSE));
                 }
-                Outcome::ProbeFailed(error) => {
+                Attempted::Failed(cause @ Cause::Probe, _, wait) => {
                     ledger.put_back(id, now);
-                    let (failed, _) = plumbing::parts_of(error);
-                    ledger.queue.put_off(id, failed, now, random);
+                    ledger.queue.put_off(id, cause.failed(wait), now, random);
                 }
-                Outcome::Failed(error) => {
-                    let (failed, error) = plumbing::parts_of(error);
-                    let (after, has_become_stuck) =
-                        ledger.failed(id, (failed, &error), is_certain, now, random);
+                Attempted::Failed(cause, error, wait) => {
+                    let before = ledger.queue.attempts(id);
+                    let (after, has_become_stuck) = ledger.failed(id, (cause, &error, wait), now, random);
+                    if let Cause::Blocked(distance) = cause {
+                        ledger.blocked(id, sender, distance, now);
+                    }
                     if has_become_stuck && ledger.stuck_count() <= LOGGED_MAX {
                         tracing::warn!(
                             target: "treewarden::app",
@@ -201,7 +295,7 @@ impl Courier<'_> {
                     }
                     match after {
                         AfterFailure::GiveUp { attempts } => return Some((attempts, error)),
-                        AfterFailure::Retry { attempts } if matches!(kind, Kind::Outbox(_)) => {
+                        AfterFailure::Retry { attempts } if kind.is_outbox() && attempts > before => {
                             unwritten.push(TRIED, numbers(&[id, attempts.into()]));
                         }
                         AfterFailure::Retry { .. } => {}
@@ -318,64 +412,4 @@ pub(super) async fn append(
     let events = payloads.iter();
     let events: Vec<_> = events.map(|it| NewEvent::new(name, VERSION, it)).collect();
     journal.append(Expected::Any, &events).await.map(drop)
-}
-
-fn failure(error: impl std::fmt::Display, is_certain: bool) -> Attempted {
-    (Outcome::Failed(NotDelivered::transient(error)), is_certain)
-}
-
-async fn attempt(
-    shared: &Shared,
-    kind: &Kind,
-    (range, timeline): (Range, Option<u64>),
-    begin: Begin,
-    progress: Progress,
-    queued: Arc<[u8]>,
-) -> Attempted {
-    if let Kind::Outbox(name) = kind {
-        return match shared.messaging().outboxes.named(name) {
-            Some(outbox) => ((outbox.attempt)(queued, begin.attempt).await, false),
-            None => failure(
-                "this program has no such outbox; add it with App::outbox",
-                true,
-            ),
-        };
-    }
-    let request = || -> Result<_, CodecError> {
-        let (letter, id) = (records::letter(&queued)?, begin.id);
-        if *kind == Kind::Messages {
-            let (from, command) = (range.0, Message::of_letter(&letter)?.command);
-            let origin = Origin::Message {
-                from,
-                id,
-                progress,
-                timeline,
-            };
-            return Ok((letter.order.to_owned(), command, origin));
-        }
-        let timer = TimerSet::of_letter(&letter)?;
-        let origin = Origin::Timer {
-            name: timer.name,
-            id,
-            due_ms: letter.queued_ms,
-            period_ms: timer.period_ms,
-            timeline,
-        };
-        Ok((timer.entity, timer.command, origin))
-    };
-    let (entity, command, origin) = match request() {
-        Ok(request) => request,
-        Err(error) => return failure(error, true),
-    };
-    let (entity_type, key) = entity.split_once('/').unwrap_or_default();
-    let deadline = deadline(shared.call_timeout);
-    let response = ask_once(shared, entity_type, &key.into(), command, &origin, deadline).await;
-    match response {
-        Ok(Ok(_)) => (Outcome::Delivered, false),
-        Ok(Err(refusal)) => failure(&refusal.cause, !refusal.is_overload()),
-        Err(error @ (CallError::Rejected(_) | CallError::Ask(AskError::Incompatible))) => {
-            failure(error, true)
-        }
-        Err(error) => failure(error, false),
-    }
 }

@@ -18,9 +18,11 @@ use treewarden_persistence::actor::CodecError;
 use treewarden_persistence::outbox::plumbing::{
     AfterFailure, Begin, DONE, QUEUED, Queue, Rules, TRIED, VERSION, take_number,
 };
-use treewarden_resilience::retry::Failed;
 
+use super::attempt::Cause;
 use super::backlog::Backlog;
+use super::lineage::Tag;
+use super::quarantine::Suspicion;
 use super::receipts::Progress;
 use super::records::{self, Record, TimerEnded, TimerSet};
 use super::table::{Now, Table};
@@ -37,6 +39,9 @@ const STEADY_RETRY: (u32, std::ops::Range<u64>) = (5, 1500..3000);
 /// entry for each further receiver until the backlog has cleared.
 const EXCEPTIONS_MAX: usize = 128;
 const ERROR_BYTES_MAX: usize = 512;
+/// Inherited letters are suspect until this many have ended. A fatal letter behind those is at the
+/// head of the queue after the next crash.
+const SUSPECTS_MAX: usize = 64;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
@@ -47,6 +52,10 @@ pub(super) enum Kind {
 }
 
 impl Kind {
+    pub(super) fn is_outbox(&self) -> bool {
+        matches!(self, Self::Outbox(_))
+    }
+
     /// Returns the name of the journal within its range, which is also the label for operators.
     pub(super) fn name(&self) -> &str {
         match self {
@@ -79,6 +88,10 @@ pub(super) struct Ledger {
     pub(super) dead_letters: usize,
     /// The events up to this one are to be deleted without delay.
     pub(super) purge_to: u64,
+    /// The last ID and the latest due time that an earlier owner can have started.
+    pub(super) inherited: (u64, u64),
+    /// The number of letters that have ended after an attempt.
+    finished: usize,
 }
 
 struct Tried {
@@ -86,6 +99,13 @@ struct Tried {
     is_in_flight: bool,
     /// The last error, if the letter is stuck.
     stuck: Option<Box<str>>,
+    /// Whether its last run may have ended with its process.
+    is_suspect: bool,
+    is_parked: bool,
+    /// Whether it only waits for other deliveries or for the cluster.
+    is_waiting: bool,
+    /// The flow and the sender under which it counts as blocked.
+    blocked: Option<(u32, u32)>,
 }
 
 impl Ledger {
@@ -107,6 +127,8 @@ impl Ledger {
             stale_copies: Vec::new(),
             dead_letters: 0,
             purge_to: 0,
+            inherited: (0, 0),
+            finished: 0,
         }
     }
 
@@ -150,7 +172,7 @@ impl Ledger {
         if self.kind != Kind::Timers {
             self.queue.queued(sequence, bytes);
             if let Some(account) = self.account(id) {
-                self.backlog.add(account);
+                self.backlog.add(account, self.tag(id));
             }
             return Ok(());
         }
@@ -181,6 +203,22 @@ impl Ledger {
         }
     }
 
+    pub(super) fn tag(&self, id: u64) -> Tag {
+        match self.kind {
+            Kind::Messages => Tag::of(self.queue.tag(id)),
+            Kind::Timers | Kind::Outbox(_) => Tag::default(),
+        }
+    }
+
+    /// Returns the entity that receives a message or a timer.
+    pub(super) fn entity(&self, id: u64) -> Option<&Arc<str>> {
+        match self.kind {
+            Kind::Messages => self.queue.order(id),
+            Kind::Timers => self.timer_names.get(&id).map(|name| &name.0),
+            Kind::Outbox(_) => None,
+        }
+    }
+
     /// Removes a letter, if it is still there.
     pub(super) fn end(&mut self, id: u64, now: Instant) {
         if !self.queue.contains(id) {
@@ -190,10 +228,14 @@ impl Ledger {
             ended.insert(id);
         }
         if let Some(account) = self.account(id) {
-            self.backlog.remove(account);
+            self.backlog.remove(account, self.tag(id));
         }
         if let Some(tried) = self.tried.remove(&id) {
             self.stuck -= usize::from(tried.stuck.is_some());
+            self.finished += 1;
+            if let Some(blocked) = tried.blocked {
+                self.backlog.unblock(blocked);
+            }
             if let Some(range) = self.receiving_range(id) {
                 self.tried_by_range.remove(&(range, id));
             }
@@ -240,12 +282,20 @@ impl Ledger {
                     continue;
                 }
             }
+            let is_suspect = id <= self.inherited.0
+                && self.finished < SUSPECTS_MAX
+                && (self.kind != Kind::Timers
+                    || self.queue.queued_ms(id) <= Some(self.inherited.1));
             let tried = self.tried.entry(id).or_insert(Tried {
                 since: now,
                 is_in_flight: true,
                 stuck: None,
+                is_suspect,
+                is_parked: false,
+                is_waiting: false,
+                blocked: None,
             });
-            tried.is_in_flight = true;
+            (tried.is_in_flight, tried.is_parked) = (true, false);
             let Some(range) = self.receiving_range(id) else {
                 return Some((begin, Progress::default()));
             };
@@ -254,10 +304,17 @@ impl Ledger {
         }
     }
 
+    pub(super) fn suspicion(&self, id: u64) -> Suspicion {
+        match self.tried.get(&id).is_some_and(|tried| tried.is_suspect) {
+            true => Suspicion::Interrupted,
+            false => Suspicion::None,
+        }
+    }
+
     /// Returns what is true once the message `id` has been handled.
     ///
-    /// The queue starts the oldest message that is ready. So each older message has been tried, or
-    /// waits behind one that has.
+    /// Each unfinished message has been tried, is ready for its first attempt, or waits behind an
+    /// older one. Only a retry can start before an older message that is ready.
     fn progress(&self, range: Range, id: u64) -> Progress {
         let receiver = |id| self.queue.order(id).map(|order| order.to_string());
         let older = self.tried_by_range.range((range, 0)..(range, id));
@@ -265,7 +322,8 @@ impl Ledger {
         let named = older.by_ref().take(EXCEPTIONS_MAX);
         let named = named.filter_map(|id| Some((receiver(id)?, id)));
         let mut except: BTreeMap<_, _> = named.collect();
-        let Some(below) = older.next() else {
+        let untried = self.queue.first_ready().filter(|first| *first < id);
+        let Some(below) = older.next().into_iter().chain(untried).min() else {
             let below = id + 1;
             return Progress { below, except };
         };
@@ -273,48 +331,127 @@ impl Ledger {
         Progress { below, except }
     }
 
-    /// Lets the other timers of an entity fire.
+    /// Lets the next timer of an entity fire.
     fn release_entity(&mut self, id: u64, now: Instant) {
-        if let Some((entity, _)) = self.timer_names.get(&id)
-            && self.firing.get(entity).is_some_and(|entry| entry.0 == id)
-            && let Some((_, due)) = self.firing.remove(entity)
-        {
-            due.into_iter().for_each(|id| self.queue.schedule(id, now));
+        self.fire_earliest(id, false, now);
+    }
+
+    /// Passes the slot of the timer `id` to the entity's timer that was due first.
+    fn fire_earliest(&mut self, id: u64, is_candidate: bool, now: Instant) {
+        let Some((entity, _)) = self.timer_names.get(&id) else {
+            return;
+        };
+        let Some((firing, due)) = self.firing.get_mut(entity).filter(|entry| entry.0 == id) else {
+            return;
+        };
+        due.retain(|other| *other != id && self.queue.contains(*other));
+        due.extend(is_candidate.then_some(id));
+        match due.iter().min_by_key(|&&id| (self.queue.queued_ms(id), id)) {
+            Some(&next) => {
+                *firing = next;
+                self.queue.schedule(next, now);
+            }
+            None => drop(self.firing.remove(entity)),
         }
     }
 
-    /// Records a failed attempt of a letter that has not ended. `is_certain` means that the failure
-    /// will not pass without a change. Also returns whether the letter has just become stuck.
+    /// Records a failed attempt of a letter that has not ended. Also returns whether the letter has
+    /// just become stuck.
     pub(super) fn failed(
         &mut self,
         id: u64,
-        (failed, error): (Failed, &str),
-        is_certain: bool,
+        (cause, error, retry_after): (Cause, &str, Option<Duration>),
         now: Instant,
         random: u64,
     ) -> (AfterFailure, bool) {
-        let after = self.queue.failed(id, failed, now, random);
-        let (first, interval) = STEADY_RETRY;
-        if matches!(after, AfterFailure::Retry { attempts } if attempts > first)
-            && !is_certain
-            && !matches!(self.kind, Kind::Outbox(_))
-        {
-            let pause = interval.start + random % (interval.end - interval.start);
-            self.queue.schedule(id, now + Duration::from_millis(pause));
-        }
+        // A letter that was held has not run, and must not use up its attempts.
+        let is_held = matches!(cause, Cause::Waiting | Cause::Quarantined);
+        let is_certain = matches!(cause, Cause::Certain | Cause::Quarantined);
+        let attempts = self.queue.attempts(id);
+        let after = match is_held {
+            true => AfterFailure::Retry { attempts },
+            false => self
+                .queue
+                .failed(id, cause.failed(retry_after), now, random),
+        };
         let mut has_become_stuck = false;
         if let AfterFailure::Retry { .. } = after
             && let Some(tried) = self.tried.get_mut(&id)
         {
             tried.is_in_flight = false;
+            tried.is_waiting = matches!(cause, Cause::Waiting | Cause::Blocked(_));
+            tried.is_suspect = match cause {
+                Cause::Transient => tried.is_suspect && !self.kind.is_outbox(),
+                _ => is_held || cause == Cause::Interrupted,
+            };
             if is_certain || tried.stuck.is_some() || now >= tried.since + STUCK_AFTER {
                 let error = &error[..error.floor_char_boundary(ERROR_BYTES_MAX)];
                 has_become_stuck = tried.stuck.replace(error.into()).is_none();
                 self.stuck += usize::from(has_become_stuck);
             }
+            if is_held || (attempts >= STEADY_RETRY.0 && !is_certain && !self.kind.is_outbox()) {
+                self.retry_steadily(id, now, random);
+            }
         }
         self.release_entity(id, now);
         (after, has_become_stuck)
+    }
+
+    fn retry_steadily(&mut self, id: u64, now: Instant, random: u64) {
+        let (_, interval) = STEADY_RETRY;
+        let pause = interval.start + random % (interval.end - interval.start);
+        self.queue.retry_at(id, now + Duration::from_millis(pause));
+    }
+
+    /// Counts a message as blocked by backpressure, until it ends.
+    pub(super) fn blocked(&mut self, id: u64, sender: u32, distance: u8, now: Instant) {
+        let account = (self.tag(id).flow, sender);
+        if let (Some(tried), Some(receiver)) = (self.tried.get_mut(&id), self.queue.order(id)) {
+            self.backlog.block(receiver, account, distance, now);
+            if let Some(before) = tried.blocked.replace(account) {
+                self.backlog.unblock(before);
+            }
+        }
+    }
+
+    /// Sets a letter aside until [`resume`](Self::resume). A timer keeps the slot of its entity.
+    pub(super) fn park(&mut self, id: u64, now: Instant) {
+        if let Some(tried) = self.tried.get_mut(&id) {
+            (tried.is_in_flight, tried.is_parked) = (false, true);
+        }
+        self.queue.schedule(id, now + DELAY_MAX);
+    }
+
+    /// Notes that the receiver is paused. Its range does not announce the end of that.
+    pub(super) fn paused(&mut self, id: u64, now: Instant, random: u64) {
+        self.park(id, now);
+        self.retry_steadily(id, now, random);
+    }
+
+    /// Makes the parked letters ready. Those that are still paused are parked again.
+    pub(super) fn resume(&mut self, now: Instant) {
+        let parked = self.tried.iter_mut().filter(|(_, tried)| tried.is_parked);
+        let unpark = |(&id, tried): (&u64, &mut Tried)| {
+            (tried.is_parked, tried.since) = (false, now);
+            id
+        };
+        for id in parked.map(unpark).collect::<Vec<_>>() {
+            match self.kind {
+                Kind::Timers => self.fire_earliest(id, true, now),
+                _ => self.queue.schedule(id, now),
+            }
+        }
+    }
+
+    /// Returns the letters whose attempts are running, or whose outcomes are being written.
+    pub(super) fn in_flight(&self) -> Vec<u64> {
+        let in_flight = self.tried.iter().filter(|(_, tried)| tried.is_in_flight);
+        in_flight.map(|(&id, _)| id).collect()
+    }
+
+    /// Returns whether a stuck letter only waits for other deliveries or for the cluster.
+    pub(super) fn is_waiting(&self, id: u64) -> bool {
+        self.tried.get(&id).is_some_and(|tried| tried.is_waiting)
     }
 
     /// Makes a letter ready again, after an attempt that does not count.
@@ -328,15 +465,17 @@ impl Ledger {
 
     /// Makes the letters ready again whose attempts were dropped with their worker.
     pub(super) fn restart(&mut self, now: Instant) {
-        let in_flight = self.tried.iter().filter(|(_, tried)| tried.is_in_flight);
-        for id in in_flight.map(|(&id, _)| id).collect::<Vec<_>>() {
+        for id in self.in_flight() {
             self.put_back(id, now);
         }
     }
 
     /// Ends the backoff of all letters that have failed, and returns their number.
     pub(super) fn retry_now(&mut self, now: Instant) -> usize {
-        let waiting = self.tried.iter().filter(|(_, tried)| !tried.is_in_flight);
+        let waiting = self
+            .tried
+            .iter()
+            .filter(|(_, it)| !it.is_in_flight && !it.is_parked);
         let waiting: Vec<u64> = waiting.map(|(&id, _)| id).collect();
         waiting.iter().for_each(|&id| self.queue.schedule(id, now));
         waiting.len()
@@ -373,8 +512,13 @@ impl Ledger {
 
 impl Drop for Ledger {
     fn drop(&mut self) {
-        for account in self.queue.ids().filter_map(|id| self.account(id)) {
-            self.backlog.remove(account);
+        for id in self.queue.ids() {
+            if let Some(account) = self.account(id) {
+                self.backlog.remove(account, self.tag(id));
+            }
+        }
+        for blocked in self.tried.values().filter_map(|tried| tried.blocked) {
+            self.backlog.unblock(blocked);
         }
     }
 }

@@ -10,18 +10,27 @@
 //! | `messages`, `timers`, `outbox/NAME` | [`ledger`], built on the outbox's queue | [`courier`] |
 //! | `received` | [`receipts`] | [`upkeep`] |
 //! | `idempotency`, `key-ages` | [`keys`], [`key_ages`] | [`upkeep`] |
+//! | `holds` | [`holds`]: pauses, [`quarantine`] and [`handover`] | |
 //!
 //! The worker of an unused range is a task that waits for a notification.
 
+mod actions;
+mod attempt;
 mod backlog;
 mod courier;
+mod drain;
+mod handover;
+mod holds;
 mod key;
 mod key_ages;
 mod keys;
 mod ledger;
+mod lineage;
 mod monitor;
 mod outbox;
+pub(super) mod owner;
 mod purge;
+pub(super) mod quarantine;
 mod range;
 mod receipts;
 mod records;
@@ -36,19 +45,27 @@ use std::sync::atomic::AtomicUsize;
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
+use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::Store;
 use treewarden_persistence::outbox::plumbing::is_same_opening;
 
 use self::backlog::Backlog;
+use self::drain::Drain;
+pub(super) use self::holds::ENTITIES;
 pub use self::key::IdempotencyKey;
 pub use self::outbox::OutboxHandler;
 pub(super) use self::outbox::Outboxes;
-use self::range::RangeState;
+use self::quarantine::Quarantine;
+use self::range::Departure;
+pub(super) use self::range::RangeState;
+pub(super) use self::records::OUTBOX;
 pub(super) use self::retries::Names;
 pub(super) use self::session::{Admission, Effect, Handled, Origin, Session, Timer};
 use super::builder::App;
+use super::config::Settings;
 use super::ranges::Range;
+use super::shared::Shared;
 
 /// The size limit of a stored command or reply.
 pub(super) const PAYLOAD_BYTES_MAX: usize = 1 << 20;
@@ -57,6 +74,10 @@ pub(super) const PAYLOAD_BYTES_MAX: usize = 1 << 20;
 pub(super) struct Messaging {
     pub(super) outboxes: Outboxes,
     backlog: Arc<Backlog>,
+    drain: Arc<Drain>,
+    quarantine: Arc<Quarantine>,
+    started: Instant,
+    is_cluster: bool,
     /// The number of idempotency keys in memory.
     keys: Arc<AtomicUsize>,
     keys_max: usize,
@@ -68,26 +89,57 @@ pub(super) struct Messaging {
 /// Adds the workers, metrics, health check and actions to an app that is about to start.
 pub(super) fn install(app: &mut App) {
     let settings = &app.config.settings;
-    let messaging = Arc::new(Messaging {
-        outboxes: std::mem::take(&mut app.registry.outboxes),
-        backlog: Arc::new(Backlog::new(settings.backlog_max)),
-        keys: Arc::default(),
-        keys_max: settings.idempotency_keys_max,
-        retention: settings.idempotency_retention,
-        ranges: Range::all().map(|_| Mutex::default()).collect(),
-    });
-    monitor::register(&app.shared.system, &app.shared.name, &messaging);
+    let (outboxes, shared) = (
+        std::mem::take(&mut app.registry.outboxes),
+        app.shared.clone(),
+    );
+    let messaging = Messaging::new(
+        settings,
+        outboxes,
+        Arc::downgrade(&shared),
+        app.node().is_some(),
+    );
+    let drain = messaging
+        .drain
+        .clone()
+        .child(settings.drain_timeout.min(ledger::DELAY_MAX));
+    monitor::register(&shared.system, &shared.name, &messaging);
+    actions::install(app, &messaging);
+    attempt::serve(app);
+    handover::serve(app);
+    messaging.quarantine.install(app);
+    app.supervise(drain);
     app.registry.messaging = Some(messaging);
-    let shared = app.shared.clone();
     app.deployment
-        .for_each_store("messaging", move |ranges, store| {
-            range::serve(shared.clone(), ranges, store)
+        .for_each_store_gracefully("messaging", move |ranges, store, leaving| {
+            range::serve(shared.clone(), ranges, store, Departure(leaving))
         });
 }
 
 impl Messaging {
+    fn new(
+        settings: &Settings,
+        outboxes: Outboxes,
+        shared: Weak<Shared>,
+        is_cluster: bool,
+    ) -> Arc<Self> {
+        let drain = Arc::<Drain>::default();
+        Arc::new(Self {
+            outboxes,
+            backlog: Arc::new(Backlog::new(settings.backlog_max)),
+            quarantine: Quarantine::new(shared, drain.clone(), settings.suspects_wait),
+            drain,
+            started: Instant::now(),
+            is_cluster,
+            keys: Arc::default(),
+            keys_max: settings.idempotency_keys_max,
+            retention: settings.idempotency_retention,
+            ranges: Range::all().map(|_| Mutex::default()).collect(),
+        })
+    }
+
     /// Returns the state that the entities and the worker of a range share.
-    fn range(&self, range: Range, store: &Store) -> Arc<RangeState> {
+    pub(super) fn range(&self, range: Range, store: &Store) -> Arc<RangeState> {
         let mut states = self.ranges[usize::from(range.0)].locked();
         states.retain(|state| state.strong_count() > 0);
         let mut live = states.iter().filter_map(Weak::upgrade);

@@ -1,25 +1,15 @@
-//! The metrics, the health check and the operator's actions. They cover the ranges of this node.
+//! The metrics and the health check. They cover the ranges of this node.
 
-use std::collections::BTreeMap;
-use std::fmt::Write;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
-use treewarden_persistence::outbox::plumbing::{DONE, count_dead, now_ms, numbers};
-use treewarden_persistence::outbox::{DeadLetter, Outbox};
-use treewarden_runtime::{Action, Failure, HealthProblem, MetricFamily, System};
+use treewarden_persistence::outbox::plumbing::now_ms;
+use treewarden_runtime::{HealthProblem, MetricFamily, System};
 
 use super::Messaging;
-use super::courier::append;
-use super::ledger::{Kind, Ledger};
-use super::range::RangeState;
-use super::table::Followed;
-
-/// The number of entries in a list, and of dead letters that are read at a time.
-const PAGE: usize = 100;
-/// The input that selects everything.
-const ALL: &str = "all";
 
 /// The sums of one queue over all ranges.
 #[derive(Default)]
@@ -42,9 +32,37 @@ pub(super) fn register(system: &System, app: &str, messaging: &Arc<Messaging>) {
     let read = monitor();
     let problems = move || read().map(|(messaging, app)| problems(&messaging, &app));
     system.health().add(problems);
-    let read = monitor();
-    let actions = move || read().map(|(messaging, app)| actions(&messaging, &app));
-    system.actions().add(actions);
+}
+
+/// Returns the names of the queues, including outboxes that this release does not have.
+pub(super) fn queues(messaging: &Messaging) -> impl Iterator<Item = String> {
+    totals(messaging).into_keys()
+}
+
+/// Describes the holds of all ranges.
+#[derive(Default)]
+struct Held {
+    paused: BTreeSet<String>,
+    quarantined: Vec<String>,
+    waiting: Vec<String>,
+}
+
+fn held(messaging: &Messaging) -> Held {
+    let mut held = Held::default();
+    for state in messaging.served() {
+        state.holds.read(|holds| {
+            held.paused.extend(holds.stored.paused.iter().cloned());
+            let quarantined = holds.suspects().filter(|it| it.is_quarantined());
+            held.quarantined
+                .extend(quarantined.map(|it| it.subject.to_string()));
+            held.waiting.extend(
+                holds
+                    .waiting()
+                    .map(|(subject, why)| format!("{subject}: {why}")),
+            );
+        });
+    }
+    held
 }
 
 fn totals(messaging: &Messaging) -> BTreeMap<String, Totals> {
@@ -95,6 +113,43 @@ fn metrics(messaging: &Messaging, app: &str) -> Vec<MetricFamily> {
             family.push([Clone::clone(&app), ("queue", queue.clone().into())], value);
         }
     }
+    let (held, backlog) = (held(messaging), &messaging.backlog);
+    let gauges = [
+        (
+            MetricFamily::gauge(
+                "app_deliveries_paused",
+                "Entities, entity types and outboxes that are paused.",
+            ),
+            held.paused.len(),
+        ),
+        (
+            MetricFamily::gauge(
+                "app_quarantined",
+                "Work that kept killing its process, and no longer runs.",
+            ),
+            held.quarantined.len(),
+        ),
+        (
+            MetricFamily::gauge(
+                "app_suspects_waiting",
+                "Work that may have killed a process, and waits for its turn.",
+            ),
+            held.waiting.len(),
+        ),
+        (
+            MetricFamily::gauge(
+                "app_runaway_loops",
+                "Large loops of messages that multiply.",
+            ),
+            backlog.runaways().len(),
+        ),
+    ];
+    families.extend(gauges.map(|(family, count)| family.sample([app.clone()], count as f64)));
+    let refused = MetricFamily::counter(
+        "app_backlog_refusals_total",
+        "Commands that were refused because they send to a full backlog.",
+    );
+    families.push(refused.sample([app.clone()], backlog.refusals() as f64));
     let keys = MetricFamily::gauge("app_idempotency_keys", "Idempotency keys that are kept.");
     families.push(keys.sample([app], messaging.keys.load(Ordering::Relaxed) as f64));
     families
@@ -121,6 +176,49 @@ fn problems(messaging: &Messaging, app: &str) -> Vec<HealthProblem> {
             add(&queue, format!("dead letters: {dead}"), detail);
         }
     }
+    let Held {
+        paused,
+        quarantined,
+        waiting,
+    } = held(messaging);
+    if let Some(first) = paused.first() {
+        let detail = format!("{first:?}; use the actions list and resume");
+        add(
+            "deliveries",
+            format!("paused by an operator: {}", paused.len()),
+            &detail,
+        );
+    }
+    if let Some(first) = quarantined.first() {
+        let detail = format!("{first}; deploy a fix, and use the actions list and release");
+        add(
+            "quarantine",
+            format!("work that keeps killing its process: {}", quarantined.len()),
+            &detail,
+        );
+    }
+    if let Some(first) = waiting.first() {
+        add(
+            "quarantine",
+            format!("suspects of a crash that wait: {}", waiting.len()),
+            first,
+        );
+    }
+    for (id, count, entity) in messaging.backlog.runaways() {
+        let detail = format!(
+            "{count} are pending, for example at {entity:?}; to end the loop, discard loop:{id:08x}"
+        );
+        add("messages", "messages keep multiplying".into(), &detail);
+    }
+    if let Some(receiver) = messaging.backlog.last_refused(Instant::now().into_std()) {
+        let detail =
+            format!("for example to {receiver:?}; repair the slow receiver, or raise backlog_max");
+        add(
+            "backlog",
+            "commands that send to a full backlog are refused".into(),
+            &detail,
+        );
+    }
     let mut states = messaging.served();
     let failed = states.find_map(|state| state.problems.locked().values().next().cloned());
     if let Some(error) = failed {
@@ -135,172 +233,4 @@ fn problems(messaging: &Messaging, app: &str) -> Vec<HealthProblem> {
         );
     }
     problems
-}
-
-fn actions(messaging: &Arc<Messaging>, app: &str) -> Vec<Action> {
-    let mut actions = Vec::new();
-    for (name, totals) in totals(messaging) {
-        if totals.stuck + totals.dead == 0 {
-            continue;
-        }
-        let path: Arc<str> = format!("app/{app}/{name}").into();
-        let queue = Queue {
-            messaging: messaging.clone(),
-            name,
-        };
-        let (listed, retried) = (queue.clone(), queue.clone());
-        let lists = "Lists the deliveries on this node that keep failing, and the dead letters.";
-        let retries = "Retries the failed deliveries and the dead letters on this node now.";
-        let discards = "Permanently deletes a listed delivery on this node. The ones behind it \
-                        continue. An attempt that is in flight may still take effect.";
-        let discard =
-            move |order: treewarden_runtime::ActionOrder| queue.clone().discard(order.value);
-        actions.extend([
-            Action::new(path.clone(), "list", lists, move |_| listed.clone().list()),
-            Action::new(path.clone(), "retry", retries, move |_| {
-                retried.clone().retry()
-            }),
-            Action::new(path, "discard", discards, discard)
-                .input("an ID from the list, or all", ""),
-        ]);
-    }
-    actions
-}
-
-/// One queue in all ranges of this node.
-#[derive(Clone)]
-struct Queue {
-    messaging: Arc<Messaging>,
-    name: String,
-}
-
-/// A queue in one range.
-struct Part {
-    state: Arc<RangeState>,
-    ledger: Arc<Followed<Ledger>>,
-    /// The journals of an outbox.
-    outbox: Option<Outbox<()>>,
-}
-
-impl Part {
-    async fn dead_letters(&self, at_most: usize) -> Result<Vec<DeadLetter>, Failure> {
-        match &self.outbox {
-            Some(outbox) => Ok(outbox.dead_letters(at_most).await?),
-            None => Ok(Vec::new()),
-        }
-    }
-
-    /// Resends or deletes the dead letters that `wanted` selects, and returns their number.
-    async fn take_dead(&self, resend: bool, wanted: &str) -> Result<usize, Failure> {
-        let Some(outbox) = &self.outbox else {
-            return Ok(0);
-        };
-        let mut taken = 0;
-        // The count bounds the loop, because a resent letter can die again at once.
-        let count = count_dead(outbox).await?;
-        while taken < count {
-            let mut letters = self.dead_letters(PAGE.min(count - taken)).await?;
-            letters.retain(|letter| wanted == ALL || letter.key.to_string() == wanted);
-            if letters.is_empty() {
-                break;
-            }
-            let now = match resend {
-                true => outbox.send_again(&letters).await?,
-                false => outbox.discard(&letters).await?,
-            };
-            self.ledger
-                .with(|ledger, _| ledger.dead_letters = ledger.dead_letters.saturating_sub(now));
-            self.ledger.wake();
-            taken += now;
-        }
-        Ok(taken)
-    }
-}
-
-impl Queue {
-    fn parts(&self) -> Vec<Part> {
-        let mut parts = Vec::new();
-        for state in self.messaging.served() {
-            for ledger in state.ledgers() {
-                let kind = ledger.with(|ledger, _| ledger.kind.clone());
-                if kind.name() == self.name {
-                    parts.push(Part {
-                        outbox: matches!(kind, Kind::Outbox(_)).then(|| state.journals_of(&kind)),
-                        state: state.clone(),
-                        ledger,
-                    });
-                }
-            }
-        }
-        parts
-    }
-
-    async fn list(self) -> Result<String, Failure> {
-        let (mut lines, mut total) = (Vec::new(), 0);
-        for part in self.parts() {
-            part.ledger.with(|ledger, _| {
-                total += ledger.stuck_count() + ledger.dead_letters;
-                for (id, error) in ledger.stuck().take(PAGE - lines.len()) {
-                    let (target, attempts) = (ledger.target(id), ledger.queue.attempts(id));
-                    let range = part.state.range;
-                    lines.push(format!(
-                        "{range}:{id} {target}, attempts: {attempts}: {error:?}"
-                    ));
-                }
-            });
-            for dead in part.dead_letters(PAGE - lines.len()).await? {
-                let (key, attempts, error) = (dead.key, dead.attempts, dead.reason);
-                lines.push(format!(
-                    "{key} dead letter, attempts: {attempts}: {error:?}"
-                ));
-            }
-        }
-        let mut text = format!("listed: {} of {}", lines.len(), total.max(lines.len()));
-        for line in lines {
-            write!(text, "\n{line}")?;
-        }
-        Ok(text)
-    }
-
-    async fn retry(self) -> Result<String, Failure> {
-        let mut count = 0;
-        for part in self.parts() {
-            let now = tokio::time::Instant::now().into_std();
-            count += part.ledger.with(|ledger, _| ledger.retry_now(now));
-            part.ledger.wake();
-            count += part.take_dead(true, ALL).await?;
-        }
-        Ok(format!("retried: {count}"))
-    }
-
-    async fn discard(self, wanted: String) -> Result<String, Failure> {
-        let (wanted, mut count) = (wanted.trim(), 0);
-        for part in self.parts() {
-            let range = part.state.range;
-            let done: Vec<Vec<u8>> = part.ledger.with(|ledger, _| {
-                let stuck = ledger.stuck().map(|(id, _)| id);
-                let stuck = stuck.filter(|id| wanted == ALL || format!("{range}:{id}") == wanted);
-                stuck.map(|id| numbers(&[id])).collect()
-            });
-            for done in done.chunks(4096) {
-                append(&part.ledger.journal, DONE, done).await?;
-                part.ledger.wake();
-            }
-            count += done.len() + part.take_dead(false, wanted).await?;
-        }
-        if count == 0 && wanted != ALL {
-            return Err(Failure::msg(format!(
-                "failed to discard {wanted:?}: this node's list has no such ID; enter an ID from \
-                 the action list, or {ALL}"
-            )));
-        }
-        tracing::warn!(
-            target: "treewarden::app",
-            queue = self.name,
-            wanted,
-            count,
-            "an operator has discarded deliveries"
-        );
-        Ok(format!("discarded: {count}"))
-    }
 }

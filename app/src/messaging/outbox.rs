@@ -7,7 +7,7 @@ use std::sync::Arc;
 use futures_util::future::BoxFuture;
 use tokio::sync::Semaphore;
 use treewarden_persistence::actor::Stored;
-use treewarden_persistence::outbox::plumbing::{Outcome, Rules, attempt, rules_of};
+use treewarden_persistence::outbox::plumbing::{Outcome, Rules, attempt, retries_max, rules_of};
 use treewarden_persistence::outbox::{Delivery, NotDelivered, SenderOptions};
 
 use super::records;
@@ -50,6 +50,30 @@ type Attempt = Box<dyn Fn(Arc<[u8]>, u32) -> BoxFuture<'static, Outcome> + Send 
 pub(super) struct Registered {
     pub(super) options: SenderOptions,
     pub(super) attempt: Attempt,
+    slots: Semaphore,
+    /// Retries cannot take all slots from first attempts.
+    retry_slots: Semaphore,
+}
+
+impl Registered {
+    fn new(options: SenderOptions, attempt: Attempt) -> Self {
+        let concurrency = rules_of(&options).concurrency.min(Semaphore::MAX_PERMITS);
+        Self {
+            options,
+            attempt,
+            slots: Semaphore::new(concurrency),
+            retry_slots: Semaphore::new(retries_max(concurrency)),
+        }
+    }
+
+    /// Waits for one of the node's slots, for the attempt with this number.
+    pub(super) async fn slot(&self, attempt: u32) -> impl Send {
+        let retry = match attempt {
+            1 => None,
+            _ => Some(self.retry_slots.acquire().await),
+        };
+        (retry, self.slots.acquire().await)
+    }
 }
 
 /// The outboxes by their names, which have the form `outbox/NAME`.
@@ -64,7 +88,7 @@ impl Outboxes {
         self.by_name.get(name)
     }
 
-    pub(super) fn names(&self) -> impl Iterator<Item = &Arc<str>> {
+    pub(crate) fn names(&self) -> impl Iterator<Item = &Arc<str>> {
         self.by_name.keys()
     }
 
@@ -130,13 +154,11 @@ impl App {
                 type_name::<T>()
             )));
         }
-        let concurrency = rules_of(&options).concurrency.min(Semaphore::MAX_PERMITS);
-        let shared = Arc::new((Semaphore::new(concurrency), options.clone(), handler));
+        let shared = Arc::new((options.clone(), handler));
         let attempt: Attempt = Box::new(move |queued, number| {
             let shared = shared.clone();
             Box::pin(async move {
-                let (slots, options, handler) = &*shared;
-                let _slot = slots.acquire().await;
+                let (options, handler) = &*shared;
                 if let Err(error) = check::<T>(&queued) {
                     return Outcome::Failed(error);
                 }
@@ -144,7 +166,7 @@ impl App {
             })
         });
         outboxes.names.insert(TypeId::of::<T>(), full_name.clone());
-        let registered = Registered { options, attempt };
+        let registered = Registered::new(options, attempt);
         outboxes.by_name.insert(full_name, registered);
         Ok(())
     }

@@ -5,17 +5,20 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use futures_util::future::{BoxFuture, try_join_all};
+use futures_util::FutureExt;
+use futures_util::future::{BoxFuture, try_join_all, try_join4};
 use tokio::task::JoinSet;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 use treewarden_base::backoff::grown;
 use treewarden_base::sync::MutexExt;
-use treewarden_persistence::Store;
-use treewarden_persistence::outbox::plumbing::{Rules, outbox_in};
+use treewarden_persistence::outbox::plumbing::{Rules, now_ms, outbox_in};
 use treewarden_persistence::outbox::{Outbox, SenderOptions};
+use treewarden_persistence::{Journal, Store};
 use treewarden_resilience::backoff::{BackoffConfig, Jitter};
 use treewarden_runtime::Failure;
+use treewarden_sharding::Leaving;
 
+use super::holds::Holds;
 use super::keys::Keys;
 use super::ledger::{Kind, Ledger};
 use super::outbox::rules_for_a_range;
@@ -32,8 +35,32 @@ const RESTART: (Duration, Duration) = (Duration::from_millis(100), Duration::fro
 /// How long restarted work must run until its problem counts as solved.
 const RECOVERED_AFTER: Duration = Duration::from_secs(10);
 
-pub(super) struct RangeState {
-    pub(super) range: Range,
+/// The signal that a range is moving to another node. In a single process it never comes.
+#[derive(Clone)]
+pub(super) struct Departure(pub(super) Option<Leaving>);
+
+impl Departure {
+    pub(super) fn has_started(&self) -> bool {
+        self.0.as_ref().is_some_and(Leaving::has_started)
+    }
+
+    pub(super) async fn started(&self) {
+        match &self.0 {
+            Some(leaving) => leaving.started().await,
+            None => std::future::pending().await,
+        }
+    }
+}
+
+/// Creates the table of a queue. It inherits the letters that the journal has now.
+fn follow(journal: Journal, mut ledger: Ledger) -> Arc<Followed<Ledger>> {
+    ledger.inherited = (journal.last_sequence(), now_ms());
+    Followed::new(journal, ledger)
+}
+
+pub(crate) struct RangeState {
+    pub(crate) range: Range,
+    pub(crate) holds: Arc<Holds>,
     pub(super) store: Store,
     pub(super) messages: Arc<Followed<Ledger>>,
     pub(super) timers: Arc<Followed<Ledger>>,
@@ -62,10 +89,11 @@ impl RangeState {
         let journal = |name: &str| store.journal(range.journal(name));
         let ledger = |kind: Kind| {
             let (journal, backlog) = (journal(kind.name()), messaging.backlog.clone());
-            Followed::new(journal, Ledger::new(kind, entity_rules(), backlog))
+            follow(journal, Ledger::new(kind, entity_rules(), backlog))
         };
         Self {
             range,
+            holds: Holds::new(range, store, messaging.quarantine.clone()),
             store: store.clone(),
             messages: ledger(Kind::Messages),
             timers: ledger(Kind::Timers),
@@ -85,7 +113,7 @@ impl RangeState {
             let registered = messaging.outboxes.named(name);
             let rules = registered.map_or_else(entity_rules, |it| rules_for_a_range(&it.options));
             let ledger = Ledger::new(Kind::Outbox(name.clone()), rules, messaging.backlog.clone());
-            Followed::new(self.store.journal(self.range.journal(name)), ledger)
+            follow(self.store.journal(self.range.journal(name)), ledger)
         });
         outbox.clone()
     }
@@ -105,6 +133,19 @@ impl RangeState {
         outbox_in(journal(name), journal(&dead))
     }
 
+    /// Restarts the deliveries that are no longer paused.
+    pub(crate) fn resume(&self) {
+        for ledger in self.ledgers() {
+            let is_used = ledger.with(|ledger, _| {
+                ledger.resume(tokio::time::Instant::now().into_std());
+                !ledger.queue.is_empty()
+            });
+            if is_used {
+                ledger.wake();
+            }
+        }
+    }
+
     pub(super) fn is_served(&self) -> bool {
         self.workers.load(Ordering::Relaxed) > 0
     }
@@ -114,15 +155,20 @@ impl RangeState {
     async fn keep<'a, T: Table>(
         &self,
         followed: &Followed<T>,
-        work: impl Fn() -> BoxFuture<'a, Failure>,
+        departure: &Departure,
+        work: impl Fn() -> BoxFuture<'a, Result<(), Failure>>,
     ) -> Result<(), Failure> {
         let journal = followed.journal.name();
         let mut failures = 0;
         loop {
-            followed.until_used().await;
+            tokio::select! {
+                biased;
+                () = departure.started() => return Ok(()),
+                () = followed.until_used() => {}
+            }
             let mut working = work();
-            let error = match Box::pin(timeout(RECOVERED_AFTER, &mut working)).await {
-                Ok(error) => error,
+            let ended = match Box::pin(timeout(RECOVERED_AFTER, &mut working)).await {
+                Ok(ended) => ended,
                 Err(_) => {
                     failures = 0;
                     self.problems.locked().remove(journal);
@@ -130,7 +176,10 @@ impl RangeState {
                 }
             };
             drop(working);
-            if self.store.has_failed() {
+            let Err(error) = ended else {
+                return Ok(());
+            };
+            if self.store.has_failed() || departure.has_started() {
                 return Err(error);
             }
             let error = format!("{error:#}");
@@ -145,7 +194,8 @@ impl RangeState {
                 );
             }
             failures += 1;
-            Box::pin(sleep(grown(RESTART.0, RESTART.1, 2.0, failures))).await;
+            let pause = grown(RESTART.0, RESTART.1, 2.0, failures);
+            let _ = Box::pin(timeout(pause, departure.started())).await;
             followed.wake();
         }
     }
@@ -161,22 +211,38 @@ impl Worker {
         Self(state)
     }
 
-    async fn run(self, shared: Arc<Shared>) -> Result<(), Failure> {
-        let (state, shared) = (&*self.0, &shared);
-        let (ledgers, retention) = (state.ledgers(), shared.messaging().retention);
-        let couriers = ledgers.iter().map(|ledger| {
-            state.keep(ledger, move || {
-                Box::pin(courier::run(shared, state, ledger))
+    /// Returns when the range is leaving, and its outboxes have been handed over.
+    async fn run(self, shared: Arc<Shared>, departure: Departure) -> Result<(), Failure> {
+        let (state, shared, departure) = (&*self.0, &shared, &departure);
+        // This stores what an aborting node has reported. A courier retries and reports an error.
+        match state.holds.load().await {
+            Ok(()) => drop(Box::pin(state.holds.save()).await),
+            Err(_) => state.messages.wake(),
+        }
+        let outboxes: Vec<_> = state.outboxes.locked().values().cloned().collect();
+        let courier = |ledger| {
+            state.keep(ledger, departure, move || {
+                courier::run(shared, state, ledger, departure).boxed()
             })
-        });
-        let expire = || -> BoxFuture<'_, _> { Box::pin(upkeep::expire(state, retention)) };
-        let compact = || -> BoxFuture<'_, _> { Box::pin(upkeep::compact(&state.receipts)) };
-        tokio::try_join!(
-            try_join_all(couriers),
-            state.keep(&state.keys, expire),
-            state.keep(&state.receipts, compact),
-        )?;
-        Ok(())
+        };
+        let retention = shared.messaging().retention;
+        let expire = || upkeep::expire(state, retention).map(Err).boxed();
+        let compact = || upkeep::compact(&state.receipts).map(Err).boxed();
+        let outboxes: Vec<_> = outboxes.iter().map(|it| courier(&**it)).collect();
+        let others = async {
+            let others = try_join4(
+                courier(&*state.messages),
+                courier(&*state.timers),
+                state.keep(&state.keys, departure, expire),
+                state.keep(&state.receipts, departure, compact),
+            );
+            tokio::select! {
+                biased;
+                () = departure.started() => Ok(()),
+                ended = others => ended.map(drop),
+            }
+        };
+        tokio::try_join!(try_join_all(outboxes), others).map(drop)
     }
 }
 
@@ -186,11 +252,12 @@ impl Drop for Worker {
     }
 }
 
-/// Serves the ranges of one store, until the store fails.
+/// Serves the ranges of one store, until the store fails or its range leaves.
 pub(super) async fn serve(
     shared: Arc<Shared>,
     ranges: Ranges,
     store: Store,
+    departure: Departure,
 ) -> Result<(), Failure> {
     let messaging = shared.messaging();
     let mut outboxes: Vec<Arc<str>> = messaging.outboxes.names().cloned().collect();
@@ -212,7 +279,7 @@ pub(super) async fn serve(
                 outbox.wake();
             }
         }
-        Worker::new(state).run(shared.clone())
+        Worker::new(state).run(shared.clone(), departure.clone())
     };
     if let Ranges::One(range) = ranges {
         return worker(range).await;
@@ -226,7 +293,6 @@ mod tests {
     use treewarden_persistence::outbox::plumbing::QUEUED;
     use treewarden_persistence::storage::SimulatedDisk;
 
-    use super::super::backlog::Backlog;
     use super::super::records::{Record, TimerEnded, TimerSet};
     use super::*;
 
@@ -234,14 +300,12 @@ mod tests {
     async fn purge_does_not_copy_a_timer_that_was_just_cancelled() {
         let storage = SimulatedDisk::seeded(1).storage();
         let store = Store::open(storage).await.unwrap();
-        let messaging = Messaging {
-            outboxes: Default::default(),
-            backlog: Arc::new(Backlog::new(1)),
-            keys: Arc::default(),
-            keys_max: 1,
-            retention: Duration::ZERO,
-            ranges: vec![Mutex::default()],
-        };
+        let messaging = Messaging::new(
+            &Default::default(),
+            Default::default(),
+            Default::default(),
+            false,
+        );
         // The worker does not run, like one that is busy.
         let worker = Worker::new(messaging.range(Range(0), &store));
         let (timers, journal) = (&worker.0.timers, &worker.0.timers.journal);

@@ -17,7 +17,7 @@ pub(super) const TIMERS: &str = "timers";
 pub(super) const RECEIPTS: &str = "received";
 pub(super) const KEYS: &str = "idempotency";
 /// The prefixes of the two journals of an outbox.
-pub(super) const OUTBOX: &str = "outbox/";
+pub(crate) const OUTBOX: &str = "outbox/";
 pub(super) const DEAD_LETTERS: &str = "dead-letters/";
 
 /// A record with a name. All of them have version 1.
@@ -47,10 +47,15 @@ pub(super) trait Record: Serialize + DeserializeOwned {
 
     /// Returns the payload of the `queued` event that carries this record.
     fn queued(&self, order: &str, queued_ms: u64) -> Vec<u8> {
+        self.queued_with(0, order, queued_ms)
+    }
+
+    /// Like [`queued`](Self::queued), with the key of the letter.
+    fn queued_with(&self, key: u128, order: &str, queued_ms: u64) -> Vec<u8> {
         let payload = self.encode();
         let letter = Letter {
             id: 0,
-            key: 0,
+            key,
             queued_ms,
             attempts: 0,
             order,

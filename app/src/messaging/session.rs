@@ -13,8 +13,10 @@ use treewarden_persistence::outbox::plumbing::{QUEUED, now_ms};
 use treewarden_persistence::{Journal, ReadError, Store};
 use treewarden_runtime::Failure;
 
+use super::backlog::Sending;
 use super::keys::fingerprint;
 use super::ledger::DELAY_MAX;
+use super::lineage::{Lineage, flow};
 use super::range::RangeState;
 use super::receipts::Progress;
 use super::records::{Message, Received, Record, Replied, TimerEnded, TimerSet};
@@ -40,6 +42,8 @@ pub(crate) enum Origin {
         /// The timeline of the store that it was read from.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         timeline: Option<u64>,
+        #[serde(default, skip_serializing_if = "Lineage::is_empty")]
+        lineage: Lineage,
     },
     Timer {
         name: String,
@@ -276,8 +280,7 @@ impl Session {
         let (state, writer, now_ms) = (self.state.clone(), self.writer, now_ms());
         let mut writes = Writes::default();
         let (mut timers, mut cancels_all) = (BTreeMap::new(), false);
-        // A refused message would stay in the backlog, which could then never drain.
-        let is_message = matches!(origin, Some(Origin::Message { .. }));
+        let lineage = admit_effects(messaging, entity, origin.as_ref(), command, &effects)?;
         match origin {
             None => {}
             Some(Origin::Call { .. }) if reply.len() > PAYLOAD_BYTES_MAX => {
@@ -324,22 +327,14 @@ impl Session {
                 timers.insert(name, next);
             }
         }
-        let admit = |receiver: &str| match is_message || messaging.backlog.admits(receiver) {
-            true => Ok(()),
-            false => Err(Refusal::overload(format!(
-                "too many messages wait for {receiver:?}; see the setting backlog_max"
-            ))),
-        };
         for effect in effects {
             match effect {
                 Effect::Send { receiver, command } => {
-                    admit(&receiver)?;
-                    let from = entity.into();
-                    let queued = Message { from, command }.queued(&receiver, now_ms);
+                    let (from, key) = (entity.into(), lineage.key(flow(&receiver, &command)));
+                    let queued = Message { from, command }.queued_with(key, &receiver, now_ms);
                     writes.add((&state.messages, writer), None, QUEUED, queued);
                 }
                 Effect::Deliver(outbox, queued) => {
-                    admit(&outbox)?;
                     let outbox = state.outbox(messaging, &outbox);
                     writes.add((&outbox, writer), None, QUEUED, queued);
                 }
@@ -406,6 +401,59 @@ impl Session {
         }
         Ok(())
     }
+}
+
+/// Checks that the backlog has capacity for what a command sends, and returns the lineage of its
+/// messages.
+fn admit_effects(
+    messaging: &Messaging,
+    entity: &str,
+    origin: Option<&Origin>,
+    command: &[u8],
+    effects: &[Effect],
+) -> Result<Lineage, Refusal> {
+    let (mut lineage, relays) = match origin {
+        _ if effects.is_empty() => return Ok(Lineage::default()),
+        Some(Origin::Message { lineage, .. }) => (*lineage, Some(flow(entity, command))),
+        _ => (Lineage::default(), None),
+    };
+    let (backlog, now) = (&messaging.backlog, tokio::time::Instant::now().into_std());
+    let mut messages = effects
+        .iter()
+        .filter(|it| matches!(it, Effect::Send { .. }));
+    if messages.nth(1).is_some()
+        && let Some(id) = relays.and_then(|flow| lineage.fork(flow))
+        && !backlog.admits_fork(id, entity, now)
+    {
+        return Err(Refusal::rejected(format!(
+            "the message keeps multiplying, and its loop has filled its share of backlog_max; to \
+             end it, discard loop:{id:08x}"
+        )));
+    }
+    for effect in effects {
+        let (receiver, flow) = match effect {
+            Effect::Send { receiver, command } => (&**receiver, flow(receiver, command)),
+            Effect::Deliver(outbox, _) => (&**outbox, 0),
+            Effect::Timer(..) | Effect::CancelTimers => continue,
+        };
+        let sending = Sending {
+            sender: entity,
+            receiver,
+            flow,
+            relays,
+        };
+        backlog.admit(sending, now).map_err(|distance| {
+            let cause = format!(
+                "too many messages wait for {receiver:?}, or for the steps after it; see the \
+                 setting backlog_max"
+            );
+            match relays {
+                Some(_) => Refusal::blocked(distance, cause),
+                None => Refusal::overload(cause),
+            }
+        })?;
+    }
+    Ok(lineage)
 }
 
 /// Returns `None` if the record has just expired.

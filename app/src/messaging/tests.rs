@@ -7,12 +7,13 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use treewarden_persistence::outbox::plumbing::{DONE, Letter, QUEUED, numbers};
-use treewarden_resilience::retry::Class;
 use treewarden_test_support::seeds::{Random, for_seeds};
 
-use super::backlog::Backlog;
+use super::attempt::Cause;
+use super::backlog::{Backlog, Sending};
 use super::keys::{Keys, fingerprint};
 use super::ledger::{Kind, Ledger};
+use super::lineage::{Lineage, Tag};
 use super::range::entity_rules;
 use super::receipts::Progress;
 use super::records::{self, Message, Received, Record, Replied, TimerEnded, TimerSet};
@@ -149,7 +150,7 @@ impl Link {
         let ledger = &mut self.sender.ledger;
         match succeeds {
             true => ledger.end(id, now),
-            false => drop(ledger.failed(id, (Class::MaybeHandled.into(), ""), true, now, 0)),
+            false => drop(ledger.failed(id, (Cause::Certain, "", None), now, 0)),
         }
     }
 
@@ -167,7 +168,7 @@ impl Link {
         self.drain(|_| true);
         (0..self.requests.len()).for_each(|request| self.arrive(request));
         assert_eq!(self.handled, self.sent);
-        assert!(self.sender.backlog.admits(""), "the backlog is empty");
+        assert!(admits(&self.sender.backlog, "", 0), "the backlog is empty");
     }
 }
 
@@ -343,12 +344,71 @@ fn stuck_receivers_leave_capacity_for_others() {
     let backlog = Backlog::new(1000);
     let stuck: Vec<Arc<str>> = (0..9).map(|n| n.to_string().into()).collect();
     for receiver in stuck.iter().cycle().take(5000) {
-        if backlog.admits(receiver) {
-            backlog.add(receiver);
+        if admits(&backlog, receiver, 0) {
+            backlog.add(receiver, Tag::default());
         }
     }
-    assert!(!stuck.iter().any(|receiver| backlog.admits(receiver)));
-    assert!(backlog.admits("other"));
+    assert!(!stuck.iter().any(|receiver| admits(&backlog, receiver, 0)));
+    assert!(admits(&backlog, "other", 0));
+}
+
+fn admits(backlog: &Backlog, receiver: &str, flow: u32) -> bool {
+    let sending = Sending {
+        receiver,
+        flow,
+        ..Sending::default()
+    };
+    backlog.admit(sending, Instant::now()).is_ok()
+}
+
+#[test]
+fn saga_with_many_senders_and_stuck_receivers_leaves_capacity() {
+    let (backlog, now) = (Backlog::new(1000), Instant::now());
+    for saga in 0..5000 {
+        let [relay, stuck] = ["relay", "stuck"].map(|it| Arc::from(format!("{it}/{saga}")));
+        let second = Sending {
+            sender: &relay,
+            receiver: &stuck,
+            flow: 2,
+            relays: Some(1),
+        };
+        match backlog.admit(second, now) {
+            _ if !admits(&backlog, &relay, 1) => {}
+            Ok(()) => backlog.add(&stuck, Tag::of(2)),
+            Err(distance) => {
+                backlog.add(&relay, Tag::of(1));
+                backlog.block(&relay, (1, saga), distance, now);
+            }
+        }
+    }
+    assert_eq!(
+        [1, 2, 3].map(|flow| admits(&backlog, "new", flow)),
+        [false, false, true]
+    );
+}
+
+#[test]
+fn only_a_flow_that_forks_among_its_descendants_is_a_loop() {
+    let mut lineage = Lineage::default();
+    assert_eq!(
+        [7, 8, 9, 7].map(|flow| lineage.fork(flow)),
+        [None, None, None, Some(7)]
+    );
+    assert_eq!(lineage.key(5), 0x0000_0007_0008_0009_0000_0007_0000_0005);
+    assert_eq!(Lineage::of_key(lineage.key(5)), lineage);
+}
+
+#[test]
+fn retries_that_are_always_due_leave_slots_for_first_attempts() {
+    let (mut link, receivers) = (Link::new(), neighbors(65));
+    receivers[1..].iter().for_each(|it| link.send(it));
+    link.drain(|_| false);
+    link.sender.now.instant += Duration::from_secs(60);
+    link.begin();
+    link.send(&receivers[0]);
+    link.begin();
+    assert_eq!(link.requests.last().unwrap().1, receivers[0]);
+    link.finish();
 }
 
 #[test]

@@ -4,6 +4,7 @@
 //! user's database. Everything else is common to both.
 
 mod error;
+mod guard;
 mod handle;
 mod options;
 mod parts;
@@ -19,6 +20,7 @@ use treewarden_persistence::follow::{Follow, ProjectionOptions};
 use treewarden_runtime::Failure;
 
 pub use self::error::ReadModelError;
+use self::guard::{Guard, Guarded};
 pub use self::handle::ReadModel;
 pub use self::options::ReadModelOptions;
 pub(super) use self::parts::Layout;
@@ -81,7 +83,8 @@ impl App {
         let parts = Arc::new(Parts::new(self.layout()));
         let read_model = ReadModel::new(self.shared.clone(), name.clone(), parts.layout);
         read_model.serve(&mut self.range_services, &parts);
-        let (system, running) = (self.shared.system.clone(), parts.clone());
+        let (app, running) = (self.shared.clone(), parts.clone());
+        let handler_timeout = options.handler_timeout;
         let what = format!("read model {name}");
         self.deployment.for_each_store(what, move |ranges, store| {
             let path = match ranges {
@@ -90,13 +93,14 @@ impl App {
             };
             let target = Arc::new(target(ranges, store.clone()));
             let shared = target.clone();
+            let guard = Guard::new(&app, &name, (ranges, &store), handler_timeout);
             let (run, handle) = projection.clone().run(
-                &system,
+                &app.system,
                 name.clone(),
                 path.into(),
                 &store,
                 follow.clone(),
-                move || shared.clone().projection(),
+                move || Guarded(shared.clone().projection(), guard.clone()),
             );
             let listed = running.insert(ranges, target, handle);
             let run = Box::pin(run);

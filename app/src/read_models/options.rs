@@ -11,6 +11,7 @@ pub struct ReadModelOptions {
     pub(super) interval: Duration,
     pub(super) keep: u64,
     pub(super) stall_timeout: Duration,
+    pub(super) handler_timeout: Option<Duration>,
     pub(super) without_deleted: bool,
 }
 
@@ -24,6 +25,7 @@ impl ReadModelOptions {
             interval: Duration::from_millis(500),
             keep: 1 << 30,
             stall_timeout: Duration::from_secs(30),
+            handler_timeout: None,
             without_deleted: false,
         }
     }
@@ -55,6 +57,14 @@ impl ReadModelOptions {
     /// not cancelled. The default is 30 seconds.
     pub fn stall_timeout(mut self, timeout: Duration) -> Self {
         self.stall_timeout = timeout;
+        self
+    }
+
+    /// Sets the time after which a batch is cancelled. It then has no effect, and is retried like
+    /// one that has failed. By default, a batch that hangs is only
+    /// [reported](Self::stall_timeout). Code that blocks its thread cannot be cancelled.
+    pub fn handler_timeout(mut self, timeout: Duration) -> Self {
+        self.handler_timeout = Some(timeout);
         self
     }
 

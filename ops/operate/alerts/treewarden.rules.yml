@@ -232,6 +232,13 @@ groups:
         annotations:
           summary: 'Durable messages, timers or outbox messages keep failing.'
           runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#deliveriesfailing
+      - alert: WorkQuarantined
+        expr: 'treewarden_app_quarantined > 0'
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: 'Work that kept killing its process is quarantined, and waits for an operator.'
+          runbook_url: https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md#workquarantined
       - alert: OutboxDeadLetters
         expr: 'treewarden_app_queue_dead_letters > 0'
         for: 1m

@@ -3,6 +3,8 @@
 //! Hosts, mailboxes and sharding are generic over their actor. With this type they are compiled
 //! once for a message type, and each actor type adds only its handlers and its recovery.
 
+pub(crate) mod intercept;
+
 use std::fmt;
 use std::sync::Arc;
 
@@ -61,6 +63,7 @@ impl<M: Send + 'static> AnyPersistent<M> {
 /// The methods of [`Persistent`].
 trait Erased<M>: Send {
     fn start<'a>(&'a mut self, host: &'a mut dyn AnyHost) -> Work<'a>;
+    fn start_unreadable(&mut self, failure: Failure) -> Result<(), Failure>;
     fn handle<'a>(&'a mut self, msg: M, host: &'a mut dyn AnyHost) -> Work<'a>;
     fn settled(&mut self) -> BoxFuture<'_, ()>;
     fn check(&mut self) -> Result<(), Failure>;
@@ -74,6 +77,10 @@ trait Erased<M>: Send {
 impl<A: EventSourced> Erased<A::Msg> for Persistent<A> {
     fn start<'a>(&'a mut self, host: &'a mut dyn AnyHost) -> Work<'a> {
         Box::pin(async move { self.start_in(&mut WithoutContext(host)).await })
+    }
+
+    fn start_unreadable(&mut self, failure: Failure) -> Result<(), Failure> {
+        Self::start_unreadable(self, failure)
     }
 
     fn handle<'a>(&'a mut self, msg: A::Msg, host: &'a mut dyn AnyHost) -> Work<'a> {

@@ -21,7 +21,10 @@ use crate::ticket::Ticket;
 
 pub use crate::cycle::{LongWait, WaitScope};
 #[cfg(feature = "persistence")]
-pub use crate::erased::AnyPersistent;
+pub use crate::erased::{
+    AnyPersistent,
+    intercept::{Intercepted, Interceptor},
+};
 pub use crate::host::{Control, HostMessage};
 #[cfg(feature = "persistence")]
 pub use crate::key_type::{KeyCheck, KeyEvidence};

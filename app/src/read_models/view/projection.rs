@@ -3,7 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use treewarden_persistence::follow::{Change, Cursor, FollowError, Followed, Projection};
+use futures_util::TryStreamExt;
+use treewarden_persistence::follow::{
+    BatchTooLarge, Change, Cursor, FollowError, Followed, Projection,
+};
 use treewarden_runtime::Failure;
 
 use super::row::{RowData, RowId};
@@ -11,6 +14,11 @@ use super::table::Table;
 use crate::read_models::parts::Target;
 use crate::read_models::{key_text, parse_key};
 use crate::{DurableEntity, Model, Stored};
+
+/// The size of the rows that one batch may write, unless it has only one.
+const BATCH_BYTES: usize = 4 << 20;
+/// About how many bytes a row needs in a transaction besides its key and its value.
+const ROW_OVERHEAD: usize = 128;
 
 pub(super) type Update<E, Row> = dyn Fn(&mut Option<Row>, &<E as DurableEntity>::Key, &<E as DurableEntity>::Event)
     + Send
@@ -68,16 +76,28 @@ impl<E: DurableEntity, Row: Stored + 'static> Projection for ViewProjection<E, R
         events: Vec<Followed<Self::Event>>,
         cursor: &Cursor,
     ) -> Result<(), Failure> {
-        let mut by_entity = BTreeMap::<_, Vec<_>>::new();
-        for Followed { journal, event, .. } in events {
-            by_entity.entry(journal).or_default().push(event);
+        // The entities in the order of their first events, each with the index of that event.
+        let (mut places, mut entities) = (BTreeMap::new(), Vec::new());
+        for (index, Followed { journal, event, .. }) in events.into_iter().enumerate() {
+            let place = *places.entry(journal.clone()).or_insert(entities.len());
+            if place == entities.len() {
+                entities.push((index, journal, Vec::new()));
+            }
+            entities[place].2.push(event);
         }
-        let id_of = |journal: &Arc<str>| RowId::of(key_text::<E>(journal));
-        let ids: Vec<_> = by_entity.keys().map(id_of).collect();
-        let rows = self.0.table.current(ids.clone()).await?;
-        let (mut changes, mut deleted) = (Vec::new(), Vec::new());
-        for ((id, before), (journal, events)) in ids.into_iter().zip(rows).zip(by_entity) {
+        let ids: Vec<_> = entities
+            .iter()
+            .map(|it| RowId::of(key_text::<E>(&it.1)))
+            .collect();
+        let mut rows = self.0.table.current(ids.clone());
+        let (mut changes, mut deleted, mut bytes) = (Vec::new(), Vec::new(), 0);
+        for (id, (first, journal, events)) in ids.into_iter().zip(entities) {
+            let before = rows.try_next().await?.expect("each ID has a result");
             let after = (self.0).apply(key_text::<E>(&journal), before.as_ref(), &events)?;
+            bytes += ROW_OVERHEAD + id.slot.len() + after.as_ref().map_or(0, RowData::size);
+            if bytes > BATCH_BYTES && first > 0 {
+                return Err(BatchTooLarge(first).into());
+            }
             if after.is_none() && events.iter().any(|it| matches!(it, Change::Deleted)) {
                 deleted.push(id);
             } else if after != before {

@@ -12,6 +12,7 @@ use std::ops::Bound;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use futures_util::stream::BoxStream;
 use futures_util::{Stream, StreamExt, TryStreamExt, stream};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -152,8 +153,11 @@ impl Table {
     }
 
     /// Returns rows for the projection.
-    pub(super) async fn current(&self, ids: Vec<RowId>) -> Result<Vec<Option<RowData>>, Failure> {
-        self.read_rows(self.generation(), ids).try_collect().await
+    pub(super) fn current(
+        &self,
+        ids: Vec<RowId>,
+    ) -> BoxStream<'_, Result<Option<RowData>, Failure>> {
+        self.read_rows(self.generation(), ids).boxed()
     }
 
     /// Writes changed rows, and deletes the journals of the rows whose entities were deleted.

@@ -35,7 +35,7 @@ use crate::table::Range;
 /// The internal API for `App`, which can change in any version.
 pub mod internal {
     pub use super::actions::{Operations, entity_actions, purge_action};
-    pub use super::pages::{check_limit, stored_events, stored_keys};
+    pub use super::pages::{check_limit, payload_json, stored_events, stored_keys};
     pub use super::paging::Merge;
     pub use super::{CONCURRENT_PURGES, READER_TIMEOUT, STEP_TIMEOUT};
 }

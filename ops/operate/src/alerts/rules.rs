@@ -392,6 +392,13 @@ pub fn rules() -> Vec<Rule> {
             "Durable messages, timers or outbox messages keep failing.",
         ),
         rule(
+            "WorkQuarantined",
+            Page,
+            MINUTE,
+            series("app_quarantined").last().above(0.0),
+            "Work that kept killing its process is quarantined, and waits for an operator.",
+        ),
+        rule(
             "OutboxDeadLetters",
             Ticket,
             MINUTE,

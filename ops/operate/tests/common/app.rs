@@ -51,6 +51,8 @@ pub(crate) enum MailServer {
     Up,
     Down,
     Rejecting,
+    /// The next call hangs, and the server is then `Down`.
+    Hanging,
 }
 
 pub(crate) fn build(
@@ -64,6 +66,10 @@ pub(crate) fn build(
     app.outbox("mail", async move |_: Delivery<Mail>| {
         let state = *server.lock().unwrap();
         match state {
+            MailServer::Hanging => {
+                *server.lock().unwrap() = MailServer::Down;
+                std::future::pending().await
+            }
             MailServer::Up => Ok(()),
             MailServer::Down => Err(NotDelivered::transient("the mail server is down")),
             MailServer::Rejecting => Err(NotDelivered::permanent("the address is unknown")),

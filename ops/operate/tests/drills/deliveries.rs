@@ -7,6 +7,7 @@ use std::{
 
 use tokio::sync::Semaphore;
 use treewarden::app::{App, AppConfig};
+use treewarden::testkit::TestCluster;
 use treewarden_operate::Operate;
 use treewarden_persistence::{
     Expected, NewEvent, Store,
@@ -15,7 +16,7 @@ use treewarden_persistence::{
 };
 use treewarden_runtime::{ActionOrder, Failure};
 use treewarden_supervisor::{Child, Supervisor};
-use treewarden_test_support::temp_dir;
+use treewarden_test_support::{temp_dir, until};
 
 use super::watch::{Watch, figures_when, system};
 use crate::common::{
@@ -84,6 +85,40 @@ async fn undelivered_mail_is_reported_until_the_operator_retries_it() {
     watch.pass(1, &text);
     assert_eq!(firing(&watch), [false; 4]);
     tree.shutdown().await;
+}
+
+#[tokio::test]
+async fn mail_whose_process_keeps_dying_is_reported_until_it_is_released() {
+    let server = Arc::new(Mutex::new(MailServer::Hanging));
+    let shared = server.clone();
+    let app = TestCluster::start(1, move |app| Ok((build(app, shared.clone())?, app.admin())));
+    let mut app = app.await.unwrap();
+    app.node(0).0.of("alice").add().await.unwrap();
+    for _ in 0..4 {
+        until("the call", || {
+            matches!(*server.lock().unwrap(), MailServer::Down)
+        })
+        .await;
+        app.kill(0);
+        *server.lock().unwrap() = MailServer::Hanging;
+        app.restart(0).await.unwrap();
+    }
+    let (series, mut watch) = ("treewarden_app_quarantined{app=\"test\"}", Watch::new());
+    watch.pass(
+        2,
+        &figures_when(app.system(0), series, |it| it == 1.0).await,
+    );
+    assert!(watch.fires("WorkQuarantined"));
+
+    let admin = &app.node(0).1;
+    for suspect in admin.suspects().await.unwrap() {
+        admin.release(&suspect.id).await.unwrap();
+    }
+    watch.pass(
+        1,
+        &figures_when(app.system(0), series, |it| it == 0.0).await,
+    );
+    assert!(!watch.fires("WorkQuarantined"));
 }
 
 /// A read model that waits for its database.

@@ -230,6 +230,13 @@ impl<A: EventSourced> Persistent<A> {
 /// The interface for a [`Host`]. Not part of the public API.
 #[doc(hidden)]
 impl<A: EventSourced> Persistent<A> {
+    /// Starts the actor as if its recovery had failed permanently, without reading its data.
+    pub fn start_unreadable(&mut self, failure: Failure) -> Result<(), Failure> {
+        self.journal.reserve::<A>()?;
+        self.last = self.journal.last_sequence();
+        self.actor.start_unreadable(failure)
+    }
+
     /// Recovers the state, and runs [`EventSourced::recovered`].
     pub async fn start_in(&mut self, host: &mut dyn Host<A>) -> Result<(), Failure> {
         self.journal.reserve::<A>()?;

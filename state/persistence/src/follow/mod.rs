@@ -64,6 +64,9 @@ pub use self::error::FollowError;
 pub use self::follower::Follower;
 pub use self::lag::Lag;
 #[cfg(feature = "actors")]
+#[doc(hidden)]
+pub use self::projection::BatchTooLarge;
+#[cfg(feature = "actors")]
 pub use self::projection::{
     EventId, Projection, ProjectionChild, ProjectionError, ProjectionFailure, ProjectionHandle,
     ProjectionOptions,

@@ -10,7 +10,7 @@ pub use super::attempt::{Outcome, attempt};
 pub use super::journals::Unwritten;
 use super::outbox::Inner;
 pub use super::outbox::encode;
-pub use super::queue::{AfterFailure, Begin, Queue, Rules};
+pub use super::queue::{AfterFailure, Begin, Queue, Rules, retries_max};
 pub use super::record::{DONE, Letter, QUEUED, TRIED, VERSION, now_ms, numbers};
 use super::{NotDelivered, Outbox, OutboxError, SenderOptions};
 use crate::actor::{Effects, EventSourced};
@@ -34,6 +34,11 @@ pub async fn count_dead(outbox: &Outbox<()>) -> Result<usize, OutboxError> {
 
 pub fn rules_of(options: &SenderOptions) -> Rules {
     options.rules.clone()
+}
+
+/// Returns the timeout of one attempt.
+pub fn timeout_of(options: &SenderOptions) -> std::time::Duration {
+    options.timeout
 }
 
 /// Returns the class and the text of an error.

@@ -3,6 +3,7 @@
 //! - At most `concurrency` letters are under way, and right after a start only one; each success admits one more. A pause, when the breaker is open,
 //!   begins that anew.
 //! - Letters with the same order are under way one at a time, by age. The next one begins when it is durable that the one before is done.
+//! - First attempts and retries take turns, and retries leave a quarter of the slots free.
 //! - A retry needs leave from the budget; without it the letter waits as after a failure, but that counts as no attempt.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -43,7 +44,12 @@ pub struct Queue {
     letters: BTreeMap<u64, Waiting>,
     /// Which letter an event of the journal is still needed for.
     places: BTreeMap<u64, u64>,
+    /// The letters that are ready for their first attempt, and those that are ready for a retry.
     ready: BTreeSet<u64>,
+    ready_again: BTreeSet<u64>,
+    retries_under_way: usize,
+    /// Whether the last attempt that began was a retry.
+    has_retried: bool,
     later: BTreeSet<(Instant, u64)>,
     /// By order: the letter whose turn it is, and those behind it.
     orders: HashMap<Arc<str>, (u64, BTreeSet<u64>)>,
@@ -62,6 +68,10 @@ struct Waiting {
     place: u64,
     queued_ms: u64,
     attempts: u32,
+    /// Whether it has failed since this queue was created.
+    is_retry: bool,
+    /// The lower half of its key.
+    tag: u64,
     order: Option<Arc<str>>,
     stage: Stage,
     /// The event, if there is memory for it.
@@ -93,6 +103,11 @@ pub enum AfterFailure {
     GiveUp { attempts: u32 },
 }
 
+/// Returns how many of these slots retries may take.
+pub fn retries_max(slots: usize) -> usize {
+    (slots - slots.div_ceil(4)).max(1)
+}
+
 impl Queue {
     pub fn new(rules: Rules) -> Self {
         Self {
@@ -100,6 +115,9 @@ impl Queue {
             letters: BTreeMap::new(),
             places: BTreeMap::new(),
             ready: BTreeSet::new(),
+            ready_again: BTreeSet::new(),
+            retries_under_way: 0,
+            has_retried: false,
             later: BTreeSet::new(),
             orders: HashMap::new(),
             under_way: 0,
@@ -125,6 +143,8 @@ impl Queue {
             place,
             queued_ms: letter.queued_ms,
             attempts: letter.attempts,
+            is_retry: false,
+            tag: letter.key as u64,
             order: order.clone(),
             stage: Stage::Behind,
             bytes: None,
@@ -227,7 +247,7 @@ impl Queue {
             self.put(id, Stage::Ready);
         }
         while self.under_way < self.admitted {
-            let &id = self.ready.first()?;
+            let id = self.next_ready()?;
             let attempts = self.letters[&id].attempts;
             if let Some(budget) = &self.rules.budget {
                 if attempts == 0 {
@@ -247,6 +267,25 @@ impl Queue {
             });
         }
         None
+    }
+
+    fn next_ready(&mut self) -> Option<u64> {
+        let may_retry = self.retries_under_way < retries_max(self.admitted)
+            && (!self.has_retried || self.ready.is_empty());
+        let retry = self.ready_again.first().filter(|_| may_retry);
+        let id = *retry.or(self.ready.first())?;
+        self.has_retried = retry.is_some();
+        Some(id)
+    }
+
+    /// Returns the oldest letter that is ready for its first attempt.
+    pub fn first_ready(&self) -> Option<u64> {
+        self.ready.first().copied()
+    }
+
+    /// Returns the lower half of a letter's key.
+    pub fn tag(&self, id: u64) -> u64 {
+        self.letters.get(&id).map_or(0, |letter| letter.tag)
     }
 
     /// It was delivered. To be written: that it is done.
@@ -273,7 +312,15 @@ impl Queue {
         let attempts = self.attempts(id).max(1);
         let asked = failed.retry_after.unwrap_or_default().min(ASKED_MAX);
         let at = now + asked + self.wait(attempts, random);
+        self.retry_at(id, at);
+    }
+
+    /// Like [`schedule`](Self::schedule), for an attempt that competes as a retry.
+    pub fn retry_at(&mut self, id: u64, at: Instant) {
         self.put(id, Stage::Later(at));
+        if let Some(letter) = self.letters.get_mut(&id) {
+            letter.is_retry = true;
+        }
     }
 
     /// No attempt was made: its turn comes again.
@@ -304,7 +351,7 @@ impl Queue {
         }
         let next = self.later.first().map(|&(at, _)| at);
         match self.paused_until {
-            Some(until) if !self.ready.is_empty() => Some(until),
+            Some(until) if self.ready.len() + self.ready_again.len() > 0 => Some(until),
             Some(until) => next.map(|next| next.max(until)),
             None => next,
         }
@@ -397,9 +444,17 @@ impl Queue {
             return;
         };
         let before = std::mem::replace(&mut letter.stage, stage);
+        let ready = match letter.is_retry {
+            true => &mut self.ready_again,
+            false => &mut self.ready,
+        };
+        if letter.is_retry {
+            self.retries_under_way += usize::from(stage == Stage::UnderWay);
+            self.retries_under_way -= usize::from(before == Stage::UnderWay);
+        }
         match before {
             Stage::Ready => {
-                self.ready.remove(&id);
+                ready.remove(&id);
             }
             Stage::Later(at) => {
                 self.later.remove(&(at, id));
@@ -409,7 +464,7 @@ impl Queue {
         }
         match stage {
             Stage::Ready => {
-                self.ready.insert(id);
+                ready.insert(id);
             }
             Stage::Later(at) => {
                 self.later.insert((at, id));

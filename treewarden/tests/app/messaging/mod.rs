@@ -1,9 +1,12 @@
 //! Durable messages, idempotency keys, timers and outboxes.
 
+mod bulkheads;
 mod clocks;
+mod fatal;
 mod idempotency;
 mod messages;
 mod outbox;
+mod pauses;
 mod timers;
 
 use std::collections::{BTreeSet, HashMap};
@@ -11,7 +14,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use treewarden::app::{App, AppConfig, Context, Entities, EntityOptions, Stored};
+use treewarden::app::{App, AppConfig, Context, Entities, EntityOptions, Stored, View};
 use treewarden::persistence::Store;
 use treewarden::persistence::storage::Files;
 use treewarden::runtime::{ActionOrder, Failure, System};
@@ -42,6 +45,7 @@ impl Script {
     }
 
     async fn run(&self, text: &str) {
+        fatal::trip(text);
         self.with(|it| it.runs.push(text.into()));
         while self.with(|it| it.held.contains(text)) {
             tokio::time::sleep(Duration::from_millis(5)).await;
@@ -57,6 +61,8 @@ enum Step {
     Run(String),
     Note(String),
     Send(String, Vec<Step>),
+    /// Sends itself twice: to new entities if this is true, or else to the same one.
+    Multiply(bool),
     SendToLater(String),
     SendBytes(usize),
     SendUndecodable,
@@ -103,6 +109,12 @@ impl Probe {
                 Step::Run(text) => cx.resource::<Script>().clone().run(&text).await,
                 Step::Note(text) => cx.persist(Text(text)),
                 Step::Send(to, steps) => cx.send(cx.of::<Self>(to).act(steps)),
+                Step::Multiply(spreads) => {
+                    for suffix in if spreads { ["0", "1"] } else { [""; 2] } {
+                        let to = cx.of::<Self>(format!("{}{suffix}", cx.key()));
+                        cx.send(to.act(vec![Step::Multiply(spreads)]));
+                    }
+                }
                 Step::SendToLater(to) => cx.send(cx.of::<Later>(to).count()),
                 Step::SendBytes(count) => cx.send(cx.myself().act(vec![run(&"x".repeat(count))])),
                 Step::SendUndecodable => {
@@ -135,6 +147,7 @@ impl Probe {
     }
 
     fn apply(&mut self, event: &Text) {
+        fatal::trip(&format!("apply {}", event.0));
         self.notes.push(event.0.clone());
     }
 }
@@ -156,6 +169,17 @@ impl Later {
 fn probes(app: &mut App, script: &Script) -> Result<Entities<Probe>, Failure> {
     app.provide(script.clone());
     Ok(app.entities_with(EntityOptions::new().idle_after(Duration::from_millis(50)))?)
+}
+
+/// Adds a view of each probe's notes. The note `wide` adds a mebibyte.
+fn joined_notes(app: &mut App, probes: &Entities<Probe>) -> Result<View<Probe, Text>, Failure> {
+    Ok(
+        app.view(probes, "notes", |row: &mut Option<Text>, _, Text(note)| {
+            fatal::trip(&format!("view of {note}"));
+            let times = if note == "wide" { 1 << 18 } else { 1 };
+            row.get_or_insert(Text(String::new())).0 += &note.repeat(times);
+        })?,
+    )
 }
 
 async fn start() -> (Cluster, Script) {
@@ -209,7 +233,23 @@ async fn until_notes(app: &Cluster, key: &str, count: usize) -> Vec<String> {
 }
 
 async fn operate(app: &Cluster, queue: &str, verb: &str, value: &str) -> Result<String, Failure> {
-    let (actions, path) = (app.system(0).actions().all(), format!("app/test/{queue}"));
+    operate_on(app.system(0), queue, verb, value).await
+}
+
+/// Returns the details of the health problems of a part of the app.
+fn problem(system: &System, part: &str) -> Option<String> {
+    let mut problems = system.health().read();
+    problems.retain(|it| it.component == format!("app/test/{part}"));
+    (!problems.is_empty()).then(|| problems.into_iter().filter_map(|it| it.detail).collect())
+}
+
+async fn operate_on(
+    system: &System,
+    queue: &str,
+    verb: &str,
+    value: &str,
+) -> Result<String, Failure> {
+    let (actions, path) = (system.actions().all(), format!("app/test/{queue}"));
     let action = actions
         .iter()
         .find(|it| *it.path == path && it.verb == verb);

@@ -118,6 +118,8 @@ async fn dead_letters_survive_a_restart_until_retried_or_discarded() {
         "{list}"
     );
 
+    assert!(list.contains(r#"content: "y""#), "{list}");
+
     remote.script.with(|it| it.failing.clear());
     operate(&app, "outbox/texts", "discard", &key)
         .await

@@ -18,6 +18,8 @@ use super::{Account, AccountEvent, Profile, deposit, keys, restore_without, retr
 
 /// The handler ignores the error that a deposit of this amount causes.
 const IGNORED_ERROR: i64 = 666;
+/// The handler hangs after it has added a deposit of this amount.
+const HANGS: i64 = 777;
 
 struct Balances;
 
@@ -43,6 +45,9 @@ impl PostgresReadModel for Balances {
             AccountEvent::Deposited(IGNORED_ERROR) => drop(transaction.batch_execute("?").await),
             AccountEvent::Deposited(cents) => {
                 transaction.execute(add, &[account, &cents]).await?;
+                if cents == HANGS {
+                    std::future::pending::<()>().await;
+                }
             }
             AccountEvent::Closed => {}
         }
@@ -139,6 +144,25 @@ async fn events_count_once_through_a_kill_and_a_database_crash() {
     // The transaction is aborted, so its commit would be a silent rollback.
     deposit(&app.node(0).0, &keys[..1], IGNORED_ERROR).await;
     until_failing(app.node(0), "at event accounts/a000#4").await;
+}
+
+#[tokio::test]
+async fn hanging_batch_is_cancelled_without_an_effect() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    let database = Database::new(server, "hanging_batch");
+    let url = database.url();
+    let app = TestCluster::start(1, move |app| {
+        let (accounts, target) = (app.entities()?, PostgresTarget::with_connections(&url, 2)?);
+        let options = ReadModelOptions::new("balances").handler_timeout(Duration::from_millis(500));
+        let balances = app.postgres_read_model(&accounts, options, &target, Balances)?;
+        Ok((accounts, balances))
+    });
+    let app = app.await.unwrap();
+    deposit(&app.node(0).0, &keys(1), HANGS).await;
+    until_failing(app.node(0), "accounts/a000#1: the batch was cancelled").await;
+    assert_eq!(database.sql("SELECT count(*) FROM balances"), "0");
 }
 
 #[tokio::test]

@@ -10,6 +10,18 @@ use super::EventId;
 use super::status::Part;
 use crate::follow::{Batch, Cursor};
 
+/// Returns the end of the longest part from `start` that has at most `events_max` events or one
+/// transaction, and the cursor after it. Returns `None` if that is not shorter than `start..end`.
+pub(super) fn shorten(
+    batch: &Batch,
+    (start, end): (usize, usize),
+    events_max: usize,
+) -> Option<(usize, Cursor)> {
+    let limit = Some(start.saturating_add(events_max)).filter(|limit| *limit < end)?;
+    let mut ends = (start + 1..=limit).rev().chain(limit + 1..end);
+    ends.find_map(|index| Some((index, batch.cursor_before(index)?)))
+}
+
 /// The events of the last failure that have not been processed since.
 #[derive(Default)]
 pub(super) struct Suspects(HashSet<EventId>);

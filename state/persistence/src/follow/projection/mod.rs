@@ -74,7 +74,25 @@ pub trait Projection: Send + 'static {
         events: Vec<Followed<Self::Event>>,
         cursor: &Cursor,
     ) -> impl Future<Output = Result<(), Self::Error>> + Send;
+
+    /// Returns how many events the next batch may have. A transaction is never split. Not part of
+    /// the public API.
+    #[doc(hidden)]
+    fn batch_events_max(&self) -> usize {
+        usize::MAX
+    }
+
+    /// Notes that this instance has handled all events that existed at its start. Not part of the
+    /// public API.
+    #[doc(hidden)]
+    fn on_caught_up(&self) {}
 }
+
+/// The error with which a projection that has changed nothing asks for at most this many events at
+/// a time. Not part of the public API.
+#[derive(Debug, thiserror::Error)]
+#[error("the events of one transaction are too large for the read model")]
+pub struct BatchTooLarge(pub usize);
 
 /// Adds [`Child::projection`](Self::projection).
 pub trait ProjectionChild: Sized {

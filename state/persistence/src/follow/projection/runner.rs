@@ -18,10 +18,10 @@ use treewarden_runtime::{Failure, Panic};
 
 use super::handle::{Command, ProjectionError, Request};
 use super::host::Host;
-use super::isolation::Suspects;
+use super::isolation::{Suspects, shorten};
 use super::skipped::Skip;
 use super::status::{EventId, Operation, Part, ProjectionFailure, Status};
-use super::{Projection, ProjectionOptions, report, skipped};
+use super::{BatchTooLarge, Projection, ProjectionOptions, report, skipped};
 use crate::follow::existing::find_deleted;
 use crate::follow::{Batch, Cursor, Follow, FollowError, Followed, Follower};
 use crate::{AppendError, Journal, Store};
@@ -203,6 +203,7 @@ impl Runner {
             }
             if !has_caught_up && follower.reached() >= Some(existing) {
                 has_caught_up = true;
+                projection.on_caught_up();
                 self.suspects.locked().clear();
                 self.must_catch_up = false;
                 self.host.ready();
@@ -271,15 +272,17 @@ impl Runner {
         Ok(self.open(Cursor::start())?)
     }
 
-    /// Delivers a batch. It is split into parts if it contains suspects.
+    /// Delivers a batch. It is split into parts if it contains suspects, or is too large.
     async fn deliver<P: Projection>(
         &mut self,
         projection: &mut P,
         batch: Arc<Batch>,
     ) -> Result<(), Interruption> {
-        let mut start = 0;
+        let (mut start, mut events_max) = (0, usize::MAX);
         loop {
             let (end, cursor) = self.suspects.locked().split(&batch, start);
+            let limit = events_max.min(projection.batch_events_max());
+            let (end, cursor) = shorten(&batch, (start, end), limit).unwrap_or((end, cursor));
             let part = Part {
                 batch: batch.clone(),
                 range: start..end,
@@ -288,8 +291,17 @@ impl Runner {
             let events = self.decode(&part)?;
             // The box keeps the future of an idle projection small.
             let handling = Box::pin(async { projection.handle(events, &cursor).await });
-            self.call("Projection::handle", Some(part.clone()), handling)
-                .await?;
+            let handled = self
+                .call("Projection::handle", Some(part.clone()), handling)
+                .await;
+            if let Err(Interruption::Failed(error)) = &handled
+                && let Some(&BatchTooLarge(fewer)) = error.downcast_ref()
+                && shorten(&batch, (start, end), fewer).is_some()
+            {
+                events_max = fewer;
+                continue;
+            }
+            handled?;
             self.delivering = None;
             self.suspects.locked().passed(&part);
             self.count_skipped(&part);

@@ -1,0 +1,318 @@
+//! The operator's actions on a queue: `list`, `retry` and `discard`. They cover the whole cluster.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, sleep};
+use treewarden_persistence::outbox::plumbing::{DONE, count_dead, numbers};
+use treewarden_persistence::outbox::{DeadLetter, Outbox};
+use treewarden_runtime::{Action, ActionOrder, Failure};
+use treewarden_sharding::internal::payload_json;
+
+use super::courier::append;
+use super::ledger::Ledger;
+use super::range::RangeState;
+use super::records::{self, Message, Record};
+use super::table::Followed;
+use super::{ENTITIES, Messaging, monitor, owner};
+use crate::App;
+use crate::ranges::{RANGES, Range};
+use crate::shared::Shared;
+
+const OPERATE: &str = "deliveries/operate";
+/// The number of entries in a list, and of dead letters that are read at a time.
+const PAGE: usize = 100;
+/// The input that selects everything.
+const ALL: &str = "all";
+/// A list shows this many bytes of a dead letter's content.
+const CONTENT_BYTES: usize = 256;
+/// How long a range has to respond to a list, and to a change.
+const TIMEOUT: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(60));
+/// A loop is discarded in rounds, because its running handlers still add messages.
+const LOOP_ROUNDS: (u32, Duration) = (10, Duration::from_millis(500));
+
+#[derive(Serialize, Deserialize)]
+enum Operation {
+    List,
+    Retry,
+    Discard(String),
+}
+
+/// The number of affected deliveries, and the lines of a list.
+type Found = (usize, Vec<String>);
+
+pub(super) fn install(app: &mut App, messaging: &Arc<Messaging>) {
+    let (shared, messaging) = (Arc::downgrade(&app.shared), Arc::downgrade(messaging));
+    app.system().actions().add(move || {
+        let (shared, messaging) = (shared.upgrade()?, messaging.upgrade()?);
+        let mut names = BTreeSet::from([records::MESSAGES, records::TIMERS].map(String::from));
+        names.extend(messaging.outboxes.names().map(|name| name.to_string()));
+        names.extend(monitor::queues(&messaging));
+        let queue = |name| Queue {
+            shared: shared.clone(),
+            name,
+        };
+        Some(
+            names
+                .into_iter()
+                .map(queue)
+                .flat_map(Queue::actions)
+                .collect(),
+        )
+    });
+    owner::serve(
+        app,
+        OPERATE,
+        |shared, state, (name, operation): (String, Operation)| async move {
+            let Some(part) = Part::of(state, &name) else {
+                return Ok(Found::default());
+            };
+            match operation {
+                Operation::List => part.list().await,
+                Operation::Retry => Ok((part.retry().await?, Vec::new())),
+                Operation::Discard(wanted) => {
+                    Ok((part.discard(&shared, &wanted).await?, Vec::new()))
+                }
+            }
+        },
+    );
+}
+
+fn parse_loop(wanted: &str) -> Option<u32> {
+    let id = u32::from_str_radix(wanted.strip_prefix("loop:")?, 16);
+    id.ok().filter(|id| *id != 0)
+}
+
+/// One queue in all ranges.
+#[derive(Clone)]
+struct Queue {
+    shared: Arc<Shared>,
+    name: String,
+}
+
+impl Queue {
+    fn actions(self) -> [Action; 3] {
+        let path: Arc<str> = format!("app/{}/{}", self.shared.name, self.name).into();
+        let (listed, retried) = (self.clone(), self.clone());
+        let lists = "Lists the deliveries that keep failing and the dead letters, on all nodes.";
+        let retries = "Retries the failed deliveries and the dead letters on all nodes now.";
+        let discards = "Permanently deletes deliveries, on any node. The ones behind them \
+                        continue. An attempt that is in flight may still take effect.";
+        let discard = move |order: ActionOrder| self.clone().discard(order.value);
+        [
+            Action::new(path.clone(), "list", lists, move |_| listed.clone().list()),
+            Action::new(path.clone(), "retry", retries, move |_| {
+                retried.clone().retry()
+            }),
+            Action::new(path, "discard", discards, discard).input(
+                "an ID from the list, all, loop:ID, or entities/TYPE/KEY",
+                "",
+            ),
+        ]
+    }
+
+    /// Asks all ranges. Also returns a line about those that have failed, or an empty text.
+    async fn ask(&self, operation: Operation, limit: Duration) -> (Found, String) {
+        let request = (&self.name, operation);
+        let ask = |range| {
+            self.shared
+                .call_range_within::<Found>(range, OPERATE, &request, limit)
+        };
+        let (mut found, mut errors) = (Found::default(), Vec::new());
+        for response in join_all(Range::all().map(ask)).await {
+            match response {
+                Ok((count, lines)) => {
+                    found.0 += count;
+                    found.1.extend(lines.into_iter().take(PAGE - found.1.len()));
+                }
+                Err(error) => errors.push(error),
+            }
+        }
+        let missing = errors.first().map(|first| {
+            format!(
+                "\nincomplete: {} of {RANGES} ranges have failed; {first:#}",
+                errors.len()
+            )
+        });
+        (found, missing.unwrap_or_default())
+    }
+
+    async fn list(self) -> Result<String, Failure> {
+        let ((total, mut lines), missing) = self.ask(Operation::List, TIMEOUT.0).await;
+        lines.insert(
+            0,
+            format!("listed: {} of {}", lines.len(), total.max(lines.len())),
+        );
+        Ok(lines.join("\n") + &missing)
+    }
+
+    async fn retry(self) -> Result<String, Failure> {
+        let ((count, _), missing) = self.ask(Operation::Retry, TIMEOUT.1).await;
+        Ok(format!("retried: {count}{missing}"))
+    }
+
+    async fn discard(self, wanted: String) -> Result<String, Failure> {
+        let (wanted, mut count, mut rounds) = (wanted.trim(), 0, 0);
+        let missing = loop {
+            let ((now, _), missing) = self.ask(Operation::Discard(wanted.into()), TIMEOUT.1).await;
+            (count, rounds) = (count + now, rounds + 1);
+            if now == 0 || parse_loop(wanted).is_none() || rounds == LOOP_ROUNDS.0 {
+                break missing;
+            }
+            sleep(LOOP_ROUNDS.1).await;
+        };
+        if count == 0 && wanted != ALL {
+            return Err(Failure::msg(format!(
+                "failed to discard {wanted:?}: no delivery matches; enter an ID from the action \
+                 list, {ALL}, loop:ID, or entities/TYPE/KEY{missing}"
+            )));
+        }
+        tracing::warn!(
+            target: "treewarden::app",
+            queue = self.name,
+            wanted,
+            count,
+            "an operator has discarded deliveries"
+        );
+        Ok(format!("discarded: {count}{missing}"))
+    }
+}
+
+/// A queue in one range.
+struct Part {
+    state: Arc<RangeState>,
+    ledger: Arc<Followed<Ledger>>,
+    /// The journals of an outbox.
+    outbox: Option<Outbox<()>>,
+}
+
+impl Part {
+    fn of(state: Arc<RangeState>, name: &str) -> Option<Self> {
+        let mut ledgers = state.ledgers().into_iter();
+        let ledger = ledgers.find(|it| it.with(|ledger, _| ledger.kind.name() == name))?;
+        let kind = ledger.with(|ledger, _| ledger.kind.clone());
+        Some(Self {
+            outbox: kind.is_outbox().then(|| state.journals_of(&kind)),
+            state,
+            ledger,
+        })
+    }
+
+    async fn list(&self) -> Result<Found, Failure> {
+        let (total, mut lines) = self.ledger.with(|ledger, _| {
+            let line = |(id, error)| {
+                let (target, attempts) = (ledger.target(id), ledger.queue.attempts(id));
+                let (range, from) = (self.state.range, sender(ledger, id).unwrap_or_default());
+                format!("{range}:{id} {target}, attempts: {attempts}: {error:?}{from}")
+            };
+            let lines: Vec<_> = ledger.stuck().take(PAGE).map(line).collect();
+            (ledger.stuck_count() + ledger.dead_letters, lines)
+        });
+        for dead in self.dead_letters(PAGE - lines.len()).await? {
+            let (key, attempts, error) = (dead.key, dead.attempts, dead.reason);
+            let content = content(&dead.payload);
+            lines.push(format!(
+                "{key} dead letter, attempts: {attempts}: {error:?}{content}"
+            ));
+        }
+        Ok((total, lines))
+    }
+
+    async fn retry(&self) -> Result<usize, Failure> {
+        let now = Instant::now().into_std();
+        let count = self.ledger.with(|ledger, _| ledger.retry_now(now));
+        if count > 0 {
+            self.ledger.wake();
+        }
+        Ok(count + self.take_dead(true, ALL).await?)
+    }
+
+    async fn discard(&self, shared: &Shared, wanted: &str) -> Result<usize, Failure> {
+        let (range, looping) = (self.state.range, parse_loop(wanted));
+        let ids: Vec<u64> = self.ledger.with(|ledger, _| {
+            let (pending, stuck) = (ledger.queue.ids(), ledger.stuck().map(|(id, _)| id));
+            if let Some(looping) = looping {
+                shared
+                    .messaging()
+                    .backlog
+                    .ban(looping, Instant::now().into_std());
+                pending
+                    .filter(|&id| ledger.tag(id).looping == looping)
+                    .collect()
+            } else if let Some(entity) = wanted.strip_prefix(ENTITIES) {
+                pending
+                    .filter(|&id| ledger.entity(id).is_some_and(|it| **it == *entity))
+                    .collect()
+            } else if wanted == ALL {
+                stuck.filter(|&id| !ledger.is_waiting(id)).collect()
+            } else {
+                stuck
+                    .filter(|id| format!("{range}:{id}") == wanted)
+                    .collect()
+            }
+        });
+        // The oldest go last, because each of them lets the one behind it start.
+        for ids in ids.rchunks(4096) {
+            let done: Vec<_> = ids.iter().rev().map(|&id| numbers(&[id])).collect();
+            append(&self.ledger.journal, DONE, &done).await?;
+            self.ledger.wake();
+        }
+        if !ids.is_empty() {
+            self.ledger.catch_up().await?;
+        }
+        Ok(ids.len() + self.take_dead(false, wanted).await?)
+    }
+
+    async fn dead_letters(&self, at_most: usize) -> Result<Vec<DeadLetter>, Failure> {
+        match &self.outbox {
+            Some(outbox) => Ok(outbox.dead_letters(at_most).await?),
+            None => Ok(Vec::new()),
+        }
+    }
+
+    /// Resends or deletes the dead letters that `wanted` selects, and returns their number.
+    async fn take_dead(&self, resend: bool, wanted: &str) -> Result<usize, Failure> {
+        let Some(outbox) = &self.outbox else {
+            return Ok(0);
+        };
+        let mut taken = 0;
+        // The count bounds the loop, because a resent letter can die again at once.
+        let count = count_dead(outbox).await?;
+        while taken < count {
+            let mut letters = self.dead_letters(PAGE.min(count - taken)).await?;
+            letters.retain(|letter| wanted == ALL || letter.key.to_string() == wanted);
+            if letters.is_empty() {
+                break;
+            }
+            let now = match resend {
+                true => outbox.send_again(&letters).await?,
+                false => outbox.discard(&letters).await?,
+            };
+            self.ledger
+                .with(|ledger, _| ledger.dead_letters = ledger.dead_letters.saturating_sub(now));
+            self.ledger.wake();
+            taken += now;
+        }
+        Ok(taken)
+    }
+}
+
+/// Describes the sender of a message, or the content of an outbox's message, if it is in memory.
+fn sender(ledger: &Ledger, id: u64) -> Option<String> {
+    let queued = ledger.queue.find(id)?.1?;
+    let letter = records::letter(&queued).ok()?;
+    Some(match ledger.kind.is_outbox() {
+        true => content(letter.payload),
+        false => format!(", from {:?}", Message::of_letter(&letter).ok()?.from),
+    })
+}
+
+fn content(payload: &[u8]) -> String {
+    let json = payload_json(payload);
+    let shown = &json[..json.floor_char_boundary(CONTENT_BYTES)];
+    let rest = if shown.len() < json.len() { "..." } else { "" };
+    format!(", content: {shown}{rest}")
+}

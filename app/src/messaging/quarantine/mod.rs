@@ -1,0 +1,101 @@
+//! Quarantines work that keeps killing its process, for example by overflowing the stack.
+//!
+//! Work becomes a [`Suspect`] in two ways. An [aborting](abort) process records what it was
+//! running. A process that is killed records nothing, so the next owner of a range records the work
+//! that it inherits before it runs it. Such a recorded run is a [trial]. A record that is still
+//! there when the range is opened again counts as a crash.
+//!
+//! Suspects with a crash take [turns](cluster), so that the next crash counts against only one of
+//! them, and happens only while the cluster can lose a node.
+
+mod abort;
+mod cluster;
+#[cfg(target_os = "linux")]
+mod signal;
+mod suspect;
+mod trial;
+
+use std::sync::{Arc, Mutex, OnceLock, Weak};
+use std::time::Duration;
+
+use tokio::time::Instant;
+use treewarden_base::sync::MutexExt;
+use treewarden_persistence::outbox::plumbing::now_ms;
+
+pub(crate) use self::abort::{is_watching, watched};
+use self::cluster::Cluster;
+pub(crate) use self::suspect::{Subject, Suspect};
+pub(crate) use self::trial::{Held, Suspicion};
+use super::drain::Drain;
+use crate::App;
+use crate::ranges::Range;
+use crate::shared::Shared;
+
+/// How long a node keeps the notice of an aborting node, in case it gets that node's range.
+const NOTICE_KEPT: Duration = Duration::from_secs(120);
+
+/// The state of one process.
+pub(super) struct Quarantine {
+    shared: Weak<Shared>,
+    drain: Arc<Drain>,
+    /// The setting `suspects_wait`.
+    all_wait: bool,
+    turn: Arc<tokio::sync::Mutex<()>>,
+    /// The target of the suspect that has the turn.
+    turn_of: Mutex<Weak<String>>,
+    cluster: OnceLock<Weak<Cluster>>,
+    notices: Mutex<Vec<(Instant, Range, Suspect)>>,
+}
+
+impl Quarantine {
+    pub(super) fn new(shared: Weak<Shared>, drain: Arc<Drain>, all_wait: bool) -> Arc<Self> {
+        Arc::new(Self {
+            shared,
+            drain,
+            all_wait,
+            turn: Arc::default(),
+            turn_of: Mutex::default(),
+            cluster: OnceLock::new(),
+            notices: Mutex::default(),
+        })
+    }
+
+    pub(super) fn install(self: &Arc<Self>, app: &mut App) {
+        trial::serve(app);
+        cluster::install(app, self);
+    }
+
+    fn cluster(&self) -> Option<Arc<Cluster>> {
+        self.cluster.get()?.upgrade()
+    }
+
+    fn has_turn(&self, target: &str) -> bool {
+        self.turn_of
+            .locked()
+            .upgrade()
+            .is_some_and(|it| *it == target)
+    }
+
+    fn keep_notice(&self, range: Range, suspect: Suspect) {
+        let mut notices = self.notices.locked();
+        notices.retain(|notice| notice.0.elapsed() < NOTICE_KEPT);
+        notices.push((Instant::now(), range, suspect));
+    }
+
+    /// Updates the suspects that a new owner has read from the store of a range.
+    pub(super) fn complete(&self, range: Range, suspects: &mut Vec<Suspect>) {
+        suspects.retain(|suspect| !suspect.has_expired(now_ms()));
+        for (at, _, noticed) in self.notices.locked().extract_if(.., |it| it.1 == range) {
+            if at.elapsed() < NOTICE_KEPT {
+                noticed.merge_into(suspects);
+            }
+        }
+        for suspect in suspects.iter().filter(|it| it.is_quarantined()) {
+            tracing::error!(
+                target: "treewarden::app",
+                id = suspect.subject.id(range), what = %suspect.subject, crashes = suspect.crashes,
+                "work that keeps killing its process is quarantined; deploy a fix and release it"
+            );
+        }
+    }
+}

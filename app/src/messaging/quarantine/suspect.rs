@@ -1,0 +1,111 @@
+//! [`Suspect`]: the stored record of work that may have killed its process.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::entity::command_name;
+use crate::messaging::keys::fingerprint;
+use crate::messaging::lineage::hash;
+use crate::ranges::Range;
+
+/// The number of recorded crashes at which work is quarantined. One less suffices after an abort.
+const CRASHES_MAX: u32 = 3;
+/// A suspect that is neither quarantined nor run again is forgotten after a week.
+const KEPT_MS: u64 = 7 * 24 * 3600 * 1000;
+const RECOVERY: &str = "recovery";
+
+/// Identifies a piece of work in every process and release.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Subject {
+    /// `entities/TYPE/KEY`, `outbox/NAME` or `read-model/NAME`.
+    pub(crate) target: String,
+    pub(crate) work: String,
+}
+
+impl Subject {
+    /// A command is the same work as a message, as a timer, and in each repetition of a call.
+    pub(crate) fn command(entity: &str, command: &[u8]) -> Self {
+        let (name, digest) = (command_name(command), fingerprint(command));
+        Self::of_entity(entity, format!("command {name} {:x}", digest.slice(..8)))
+    }
+
+    pub(crate) fn recovery(entity: &str) -> Self {
+        Self::of_entity(entity, RECOVERY.into())
+    }
+
+    pub(super) fn is_recovery(&self) -> bool {
+        self.work == RECOVERY
+    }
+
+    fn of_entity(entity: &str, work: String) -> Self {
+        let target = format!("{}{entity}", crate::messaging::ENTITIES);
+        Self { target, work }
+    }
+
+    /// Returns the ID that an operator enters.
+    pub(crate) fn id(&self, range: Range) -> String {
+        format!("{range}-{:08x}", hash(&self.target, &self.work))
+    }
+}
+
+impl fmt::Display for Subject {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} of {:?}", self.work.escape_debug(), self.target)
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Suspect {
+    pub(crate) subject: Subject,
+    /// The recorded runs that have not ended, including a current one.
+    pub(crate) crashes: u32,
+    /// Whether a process has aborted inside this work.
+    pub(super) has_aborted: bool,
+    /// Whether an operator has allowed one more run.
+    is_released: bool,
+    at_ms: u64,
+}
+
+impl Suspect {
+    /// Returns the record that remains if the next run of `subject` kills the process.
+    pub(super) fn after(subject: &Subject, before: Option<&Self>, now_ms: u64) -> Self {
+        Self {
+            subject: subject.clone(),
+            crashes: before.map_or(0, |it| it.crashes) + 1,
+            has_aborted: before.is_some_and(|it| it.has_aborted),
+            is_released: false,
+            at_ms: now_ms,
+        }
+    }
+
+    pub(crate) fn is_quarantined(&self) -> bool {
+        self.strikes() >= CRASHES_MAX && !self.is_released
+    }
+
+    /// Returns whether the next crash would quarantine it.
+    pub(super) fn is_last_chance(&self) -> bool {
+        self.strikes() + 1 >= CRASHES_MAX
+    }
+
+    fn strikes(&self) -> u32 {
+        self.crashes + u32::from(self.has_aborted)
+    }
+
+    pub(crate) fn release(&mut self, now_ms: u64) {
+        (self.is_released, self.at_ms) = (true, now_ms);
+    }
+
+    pub(super) fn has_expired(&self, now_ms: u64) -> bool {
+        !self.is_quarantined() && now_ms.saturating_sub(self.at_ms) > KEPT_MS
+    }
+
+    /// Adds the record of an abort, unless `suspects` has it or a later one.
+    pub(super) fn merge_into(self, suspects: &mut Vec<Self>) {
+        match suspects.iter_mut().find(|it| it.subject == self.subject) {
+            Some(known) if known.strikes() >= self.strikes() => {}
+            Some(known) => *known = self,
+            None => suspects.push(self),
+        }
+    }
+}

@@ -1,0 +1,281 @@
+//! [`Trial`]: a run of suspect work, which is recorded before it starts.
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::oneshot;
+use tokio::time::{Instant, timeout};
+use treewarden_persistence::outbox::plumbing::now_ms;
+
+use super::cluster::{TURN_MAX, Turn};
+use super::{Subject, Suspect};
+use crate::App;
+use crate::messaging::drain::{Busy, Phase};
+use crate::messaging::holds::{ENTITIES, Holds, State};
+use crate::messaging::owner;
+
+const VERDICT: &str = "deliveries/verdict";
+/// How long after a store was opened interrupted work is suspect. Later, it was interrupted by
+/// something else than the end of the previous owner.
+const PROBATION: Duration = Duration::from_secs(120);
+/// How long work with a single crash runs alone. Many innocent suspects can share that crash.
+const SHORT_TURN: Duration = Duration::from_secs(1);
+/// A suspect that has not asked again within this time no longer waits.
+const WAITING_KEPT: Duration = Duration::from_secs(45);
+
+/// What the caller knows about the work that it wants to run.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Suspicion {
+    None,
+    /// A caller waits for it, so weak evidence does not hold it.
+    Call,
+    /// It may have been running when the previous owner ended.
+    Interrupted,
+    /// It is a part of work that has a recorded crash.
+    Crashed,
+}
+
+/// The reason why work must not run now.
+pub(crate) struct Held {
+    pub(crate) is_quarantined: bool,
+    cause: String,
+}
+
+impl fmt::Display for Held {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.cause)
+    }
+}
+
+/// The permission to run. If it is dropped, the work keeps its earlier crashes and gains none.
+#[derive(Default)]
+pub(crate) struct Trial(Option<oneshot::Sender<()>>);
+
+impl Trial {
+    /// Clears the work of all suspicion, because the process has survived it.
+    pub(crate) fn survived(self) {
+        // The app may have stopped.
+        let _ = self.0.map(|verdict| verdict.send(()));
+    }
+}
+
+/// The record of a trial, and what replaces it.
+type Verdict = (Suspect, Option<Suspect>);
+
+impl State {
+    pub(super) fn suspect(&self, subject: &Subject) -> Option<&Suspect> {
+        self.stored
+            .suspects
+            .iter()
+            .find(|it| it.subject == *subject)
+    }
+
+    /// Returns whether any work of the entity `type/key` is suspect.
+    pub(crate) fn suspects_entity(&self, entity: &str) -> bool {
+        let is_of = |it: &Suspect| it.subject.target.strip_prefix(ENTITIES) == Some(entity);
+        self.stored.suspects.iter().any(is_of)
+    }
+
+    /// Returns the suspects that are not running.
+    pub(crate) fn suspects(&self) -> impl Iterator<Item = &Suspect> {
+        self.stored
+            .suspects
+            .iter()
+            .filter(|it| !self.on_trial.contains(&it.subject))
+    }
+
+    /// Returns the suspects that wait for a turn, each with the reason.
+    pub(crate) fn waiting(&self) -> impl Iterator<Item = (&Subject, &str)> {
+        let recent = self
+            .waiting
+            .iter()
+            .filter(|(_, (at, _))| at.elapsed() < WAITING_KEPT);
+        recent.map(|(subject, (_, why))| (subject, &**why))
+    }
+
+    /// Allows quarantined work one more trial.
+    pub(crate) fn release(&mut self, subject: &Subject) {
+        let mut suspects = self.stored.suspects.iter_mut();
+        if let Some(suspect) = suspects.find(|it| it.subject == *subject) {
+            suspect.release(now_ms());
+        }
+    }
+
+    /// Removes the records of work.
+    pub(crate) fn forget(&mut self, is_cleared: impl Fn(&Subject) -> bool) {
+        self.stored.suspects.retain(|it| !is_cleared(&it.subject));
+        self.waiting.retain(|subject, _| !is_cleared(subject));
+    }
+
+    /// A record that has changed during the trial stays, because it has newer evidence.
+    fn apply(&mut self, (record, after): &Verdict) {
+        if self.suspect(&record.subject) == Some(record) {
+            self.forget(|subject| *subject == record.subject);
+            self.stored.suspects.extend(after.clone());
+        }
+    }
+}
+
+impl Holds {
+    /// Decides whether work may run, and records it first if it is suspect. It is cancel safe.
+    pub(crate) async fn admit(
+        self: &Arc<Self>,
+        subject: impl FnOnce() -> Subject,
+        suspicion: Suspicion,
+    ) -> Result<Trial, Held> {
+        if matches!(suspicion, Suspicion::None | Suspicion::Call)
+            && self.read(|state| state.stored.suspects.is_empty())
+        {
+            return Ok(Trial::default());
+        }
+        Box::pin(self.examine(subject(), suspicion)).await
+    }
+
+    async fn examine(
+        self: &Arc<Self>,
+        subject: Subject,
+        suspicion: Suspicion,
+    ) -> Result<Trial, Held> {
+        let (before, is_running, has_waited) = self.read(|state| {
+            let before = state.suspect(&subject).cloned();
+            (
+                before,
+                state.on_trial.contains(&subject),
+                state.waiting.contains_key(&subject),
+            )
+        });
+        let needs_turn = match (&before, suspicion) {
+            _ if is_running => return Ok(Trial::default()),
+            (Some(it), _) if it.is_quarantined() => return Err(self.quarantined(it)),
+            (Some(it), Suspicion::Call) if !it.is_last_chance() => return Ok(Trial::default()),
+            (Some(_), _) | (None, Suspicion::Crashed) => true,
+            (None, Suspicion::Interrupted) if has_waited || self.opened.elapsed() < PROBATION => {
+                self.quarantine.all_wait
+            }
+            (None, _) => return Ok(Trial::default()),
+        };
+        match self.begin(&subject, before, needs_turn).await {
+            Err(why) if needs_turn => Err(self.wait(subject, why)),
+            // Nothing speaks against this work yet, so a full disk does not hold it.
+            begun => Ok(begun.unwrap_or_default()),
+        }
+    }
+
+    async fn begin(
+        self: &Arc<Self>,
+        subject: &Subject,
+        before: Option<Suspect>,
+        needs_turn: bool,
+    ) -> Result<Trial, String> {
+        let mut turn = None;
+        if needs_turn && !self.is_part_of_a_turn(subject) {
+            turn = Some(Turn::take(&self.quarantine, subject).await?);
+        }
+        let busy = self.quarantine.drain.recording();
+        if self.quarantine.drain.has_started() {
+            return Err("the node is stopping".into());
+        }
+        let record = Suspect::after(subject, before.as_ref(), now_ms());
+        self.change(|state| {
+            if state.suspect(subject) != before.as_ref() {
+                return Err("another attempt has started");
+            }
+            state.forget(|other| other == subject);
+            state.stored.suspects.push(record.clone());
+            state.on_trial.insert(subject.clone());
+            Ok(())
+        })?;
+        let (trial, ended) = oneshot::channel();
+        tokio::spawn(self.clone().conclude((record, before), ended, turn, busy));
+        let saved = self.save().await;
+        saved.map_err(|error| format!("failed to record the attempt: {error:#}"))?;
+        Ok(Trial(Some(trial)))
+    }
+
+    /// Returns whether this is the recovery of an entity whose command has the turn.
+    fn is_part_of_a_turn(&self, subject: &Subject) -> bool {
+        subject.is_recovery() && self.quarantine.has_turn(&subject.target)
+    }
+
+    /// Waits for the end of a trial, and replaces its record.
+    async fn conclude(
+        self: Arc<Self>,
+        (record, before): Verdict,
+        ended: oneshot::Receiver<()>,
+        mut turn: Option<Turn>,
+        _busy: Busy,
+    ) {
+        let mut ended = std::pin::pin!(async {
+            tokio::select! {
+                biased;
+                ended = ended => ended.is_ok(),
+                // An orderly stop is not a crash.
+                () = self.quarantine.drain.until(|phase| phase == Phase::Cancelling) => false,
+            }
+        });
+        let alone = match record.is_quarantined() {
+            true => TURN_MAX,
+            false => SHORT_TURN,
+        };
+        let has_survived = match timeout(alone, &mut ended).await {
+            Ok(has_survived) => has_survived,
+            Err(_) => {
+                Turn::end(turn.take()).await;
+                ended.await
+            }
+        };
+        let verdict = (record, before.filter(|_| !has_survived));
+        self.change(|state| {
+            if state.on_trial.remove(&verdict.0.subject) {
+                state.apply(&verdict);
+            }
+        });
+        let saved = self.save().await;
+        Turn::end(turn).await;
+        // The range has moved, or its store was opened again.
+        if saved.is_err()
+            && let Some(shared) = self.quarantine.shared.upgrade()
+            && let Err(error) = owner::notify(&shared, self.range, VERDICT, &verdict).await
+        {
+            tracing::debug!(target: "treewarden::app", %error, "failed to clear a suspect");
+        }
+    }
+
+    fn quarantined(
+        &self,
+        Suspect {
+            subject, crashes, ..
+        }: &Suspect,
+    ) -> Held {
+        let id = subject.id(self.range);
+        Held {
+            is_quarantined: true,
+            cause: format!(
+                "the {subject} is quarantined, because its process died in {crashes} attempts; \
+                 deploy a fix, and then release {id}"
+            ),
+        }
+    }
+
+    fn wait(&self, subject: Subject, why: String) -> Held {
+        let cause = format!("the {subject} may have killed a process, and waits: {why}");
+        self.change(|state| {
+            state
+                .waiting
+                .retain(|_, (at, _)| at.elapsed() < WAITING_KEPT);
+            state.waiting.insert(subject, (Instant::now(), why));
+        });
+        Held {
+            is_quarantined: false,
+            cause,
+        }
+    }
+}
+
+pub(super) fn serve(app: &mut App) {
+    owner::serve(app, VERDICT, |_, state, verdict: Verdict| async move {
+        state.holds.change(|holds| holds.apply(&verdict));
+        state.holds.save().await
+    });
+}

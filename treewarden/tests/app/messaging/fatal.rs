@@ -1,0 +1,331 @@
+//! Work that kills its process. Each test runs itself again as the processes of an app.
+
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::sync::OnceLock;
+
+use treewarden::app::{Admin, CallError, View};
+use treewarden::cluster::NodeConfig;
+use treewarden::cluster::node::{ConsensusSettings, Key};
+use treewarden::supervisor::{Supervisor, Tree};
+use treewarden_test_support::{free_port, temp_dir, this_test, until_async, until_some};
+
+use super::*;
+
+const ARGUMENTS: &str = "TREEWARDEN_TEST_FATAL";
+/// The exit code of a process that ends without a signal, as if it was killed for its memory.
+const KILLED: i32 = 77;
+
+/// The text that kills this process, and whether it overflows the stack.
+static FATAL: OnceLock<(String, bool)> = OnceLock::new();
+
+pub(super) fn trip(text: &str) {
+    fn recurse(depth: u64) -> u64 {
+        depth
+            .checked_add(1)
+            .map_or(0, |it| std::hint::black_box(recurse(it)) + 1)
+    }
+    match FATAL.get().filter(|fatal| fatal.0 == text) {
+        Some((_, true)) => drop(recurse(0)),
+        Some((_, false)) => std::process::exit(KILLED),
+        None => {}
+    }
+}
+
+struct Process(Child);
+
+impl Process {
+    fn start(dir: &Path, arguments: &str) -> Self {
+        let (test, mut shell) = (this_test(), Command::new("sh"));
+        shell
+            .args(["-c", "ulimit -c 0; exec \"$@\"", "sh"])
+            .arg(test.get_program())
+            .args(test.get_args());
+        shell.env(ARGUMENTS, format!("{}\n{arguments}", dir.display()));
+        let log = std::fs::File::options()
+            .create(true)
+            .append(true)
+            .open(dir.join("log"));
+        Self(
+            shell
+                .stdout(Stdio::null())
+                .stderr(log.unwrap())
+                .spawn()
+                .unwrap(),
+        )
+    }
+
+    /// Returns the directory and the arguments, in a process that a test has started.
+    fn arguments() -> Option<(PathBuf, Vec<String>)> {
+        let text = std::env::var(ARGUMENTS).ok()?;
+        let (dir, words) = text.split_once('\n')?;
+        Some((dir.into(), words.split(' ').map(Into::into).collect()))
+    }
+
+    fn has_ended(&mut self) -> bool {
+        self.0.try_wait().unwrap().is_some()
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        drop(self.0.kill().and_then(|()| self.0.wait()));
+    }
+}
+
+fn read(dir: &Path, file: &str) -> String {
+    std::fs::read_to_string(dir.join(file)).unwrap_or_default()
+}
+
+struct Service {
+    system: System,
+    tree: Tree,
+    admin: Admin,
+    probes: Entities<Probe>,
+    view: View<Probe, Text>,
+    script: Script,
+}
+
+async fn serve(config: AppConfig) -> Service {
+    let (system, script) = (System::new("test"), Script::default());
+    let mut app = App::open(&system, config).await.unwrap();
+    let (probes, outside) = (probes(&mut app, &script).unwrap(), script.clone());
+    let added = app.outbox::<Text>("texts", async move |it| {
+        // An innocent call is in flight during the first crashes.
+        let millis = if it.message.0 == "innocent" { 300 } else { 0 };
+        tokio::time::sleep(Duration::from_millis(millis)).await;
+        outside.run(&it.message.0).await;
+        Ok(())
+    });
+    added.unwrap();
+    let (view, admin) = (joined_notes(&mut app, &probes).unwrap(), app.admin());
+    let tree = Supervisor::one_for_one("main").child(app.child());
+    let tree = tree.start(&system).await.unwrap();
+    Service {
+        system,
+        tree,
+        admin,
+        probes,
+        view,
+        script,
+    }
+}
+
+/// One life of a single process. It ends normally once the work is quarantined or repaired.
+async fn live(dir: &Path, kind: &str, life: &str, aborts: bool) {
+    let fatal = match (kind, life) {
+        (_, "fixed") => "nothing",
+        ("view", _) => "view of done",
+        ("recovery", "later" | "deleted") => "apply done",
+        _ => "fatal",
+    };
+    FATAL.set((fatal.into(), aborts)).unwrap();
+    if aborts && (kind, life) != ("recovery", "first") {
+        App::record_aborts().unwrap();
+    }
+    let app = serve(AppConfig::new("test").data_dir(dir.join("data"))).await;
+    let (work, entity) = (vec![run("fatal"), note("done")], app.probes.of("a"));
+    if life == "deleted" {
+        app.probes.delete("a").await.unwrap();
+        assert!(!entity.notes().await.unwrap().contains(&"done".into()));
+        assert_eq!(metric(&app.system, "app_quarantined", ""), 0.0);
+        return;
+    }
+    if life == "fixed" {
+        let id = app.admin.suspects().await.unwrap().remove(0).id;
+        operate_on(&app.system, "quarantine", "release", &id)
+            .await
+            .unwrap();
+    }
+    if kind == "call" {
+        match entity.act(work).await {
+            Err(CallError::Rejected(error)) => assert!(error.contains("is quarantined"), "{error}"),
+            other => assert_eq!((other, life), (Ok(()), "fixed")),
+        }
+    } else if life == "first" {
+        let mut steps = match kind {
+            "message" => vec![send("a", work)],
+            "timer" => vec![Step::Timer("t".into(), 1, work)],
+            "outbox" => vec![note("done"), Step::Deliver("fatal".into())],
+            "recovery" => vec![note("done"), send("a", [run("fatal")])],
+            _ => vec![note("done")],
+        };
+        steps.extend([
+            Step::Deliver("innocent".into()),
+            send("b", [note("innocent")]),
+        ]);
+        entity.act(steps).await.unwrap();
+    }
+    match life {
+        "fixed" => expect_repaired(&app, kind).await,
+        _ => expect_quarantined(&app, kind).await,
+    }
+    app.tree.shutdown().await;
+}
+
+async fn expect_quarantined(app: &Service, kind: &str) {
+    let left = f64::from(!matches!(kind, "view" | "call"));
+    until("only the fatal work is left", || {
+        metric(&app.system, "app_quarantined", "") == 1.0
+            && metric(&app.system, "app_queue_pending", "") == left
+    })
+    .await;
+    let target = match kind {
+        "outbox" => "outbox/texts",
+        "view" => "read-model/notes",
+        _ => "entities/probes/a",
+    };
+    let list = operate_on(&app.system, "quarantine", "list", "")
+        .await
+        .unwrap();
+    let lines: Vec<_> = list
+        .lines()
+        .filter(|it| it.contains("quarantined"))
+        .collect();
+    assert!(lines.len() == 1 && lines[0].contains(target), "{list}");
+    assert!(problem(&app.system, "quarantine").unwrap().contains(target));
+    if kind != "recovery" {
+        app.probes.of("a").notes().await.unwrap();
+    }
+}
+
+async fn expect_repaired(app: &Service, kind: &str) {
+    until_async("the work is done", async || {
+        drop(operate_on(&app.system, "messages", "retry", "").await);
+        drop(operate_on(&app.system, "timers", "retry", "").await);
+        let row = app.view.get("a").await.ok().flatten();
+        row.is_some() && (kind == "view" || app.script.runs("fatal") > 0)
+    })
+    .await;
+    assert_eq!(app.probes.of("a").notes().await.unwrap(), ["done"]);
+    until("no suspect", || {
+        problem(&app.system, "quarantine").is_none()
+    })
+    .await;
+}
+
+/// Restarts a process until it survives, and then once more with a fix.
+async fn check_crash_loops(kinds: &[&str], aborts: bool, crashes_max: usize) {
+    if let Some((dir, words)) = Process::arguments() {
+        return live(&dir, &words[0], &words[1], aborts).await;
+    }
+    let check = async |kind: &&str| {
+        let dir = temp_dir();
+        let survives = async |life| {
+            let mut process = Process::start(dir.path(), &format!("{kind} {life}"));
+            let status = until_some("the exit", async || process.0.try_wait().unwrap()).await;
+            let is_expected = matches!(status.code(), None | Some(0 | KILLED));
+            assert!(is_expected, "{kind} {life}: {}", read(dir.path(), "log"));
+            status.success()
+        };
+        assert!(!survives("first").await, "{kind}");
+        let mut crashes = 1;
+        while !survives("later").await {
+            crashes += 1;
+            assert!(
+                crashes <= crashes_max,
+                "{kind}: {}",
+                read(dir.path(), "log")
+            );
+        }
+        assert!(survives("later").await, "{kind} stays in quarantine");
+        let remedy = if aborts && *kind == "recovery" {
+            "deleted"
+        } else {
+            "fixed"
+        };
+        assert!(survives(remedy).await, "{kind}");
+    };
+    futures_util::future::join_all(kinds.iter().map(check)).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn work_that_kills_its_process_is_quarantined_until_released() {
+    check_crash_loops(
+        &["message", "timer", "outbox", "view", "recovery"],
+        false,
+        5,
+    )
+    .await;
+}
+
+#[cfg(target_os = "linux")]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn stack_overflow_is_recorded_by_the_aborting_process() {
+    check_crash_loops(&["call", "message", "outbox", "view", "recovery"], true, 4).await;
+}
+
+/// A node that writes its health to a file whenever it has served several keys.
+async fn run_node(dir: &Path, name: &str, ports: &[String]) {
+    FATAL.set(("fatal".into(), true)).unwrap();
+    App::record_aborts().unwrap();
+    let address =
+        |port: &String| std::net::SocketAddr::from(([127, 0, 0, 1], port.parse().unwrap()));
+    let data = dir.join(format!("data-{name}"));
+    let node = NodeConfig::new("test", name)
+        .listen(address(&ports[0]))
+        .seeds(ports[1..].iter().map(address))
+        .key(Key::from_bytes([7; 32]))
+        .plaintext_links_on_loopback()
+        .consensus(ConsensusSettings::new(NODES, data.join("consensus")).unwrap());
+    let config = AppConfig::new("test").data_dir(data).node(node);
+    let app = serve(config.session(Duration::from_secs(6))).await;
+    loop {
+        tokio::time::sleep(Duration::from_millis(250)).await;
+        let writes = (0..8).map(|key| app.probes.of(key.to_string()).act(vec![note(1)]));
+        let writes = writes.map(|it| it.timeout(Duration::from_secs(3)).into_future());
+        if futures_util::future::try_join_all(writes).await.is_ok() {
+            std::fs::write(dir.join(name), format!("{:?}", app.system.health().read())).unwrap();
+        }
+        if std::fs::remove_file(dir.join("go")).is_ok() {
+            let timer = Step::Timer("t".into(), 1, vec![run("fatal")]);
+            drop(
+                app.probes
+                    .of("a")
+                    .act(vec![timer])
+                    .idempotency_key("k")
+                    .await,
+            );
+        }
+    }
+}
+
+const NODES: [&str; 3] = ["n0", "n1", "n2"];
+
+#[cfg(target_os = "linux")]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn fatal_work_never_costs_a_cluster_its_majority() {
+    if let Some((dir, words)) = Process::arguments() {
+        return run_node(&dir, &words[0], &words[1..]).await;
+    }
+    if treewarden_test_support::skips_long_test() {
+        return;
+    }
+    let _alone = crate::app::CLUSTER.lock().await;
+    let (dir, ports) = (temp_dir(), NODES.map(|_| free_port().to_string()));
+    let start = |node: usize| {
+        let ports = [0, 1, 2].map(|next| &*ports[(node + next) % 3]).join(" ");
+        Process::start(dir.path(), &format!("{} {ports}", NODES[node]))
+    };
+    let health = || NODES.map(|name| read(dir.path(), name));
+    let mut nodes = [0, 1, 2].map(start);
+    until("all nodes serve", || health() == ["[]"; 3]).await;
+    std::fs::write(dir.path().join("go"), "").unwrap();
+    for report in ["cannot risk another node", "keeps killing its process"] {
+        let dead = until_some(report, async || {
+            let dead: Vec<_> = (0..3).filter(|&node| nodes[node].has_ended()).collect();
+            assert!(dead.len() <= 1, "{}", read(dir.path(), "log"));
+            let dead = *dead.first()?;
+            let is_reported = (0..3).any(|node| node != dead && health()[node].contains(report));
+            is_reported.then_some(dead)
+        });
+        let dead = dead.await;
+        nodes[dead] = start(dead);
+    }
+    let log = read(dir.path(), "log");
+    assert_eq!(
+        log.matches("aborting inside the command act").count(),
+        2,
+        "{log}"
+    );
+}
