@@ -132,7 +132,8 @@ async fn live(dir: &Path, kind: &str, life: &str, aborts: bool) {
         return;
     }
     if life == "fixed" {
-        let id = app.admin.suspects().await.unwrap().remove(0).id;
+        let mut suspects = app.admin.suspects().await.unwrap().into_iter();
+        let id = suspects.find(|it| it.is_quarantined).unwrap().id;
         operate_on(&app.system, "quarantine", "release", &id)
             .await
             .unwrap();
