@@ -17,6 +17,10 @@ use crate::supervision::{EntityType, is_in_handler};
 /// This stands in for a timeout that the clock cannot represent.
 const TIMEOUT_MAX: Duration = Duration::from_secs(30 * 365 * 24 * 3600);
 
+/// An entity sheds a request this soon after its start, or before its deadline. A refusal in
+/// between means that the route to its owner was blocked, and a retry may find another owner.
+const SHED_WITHIN: Duration = Duration::from_secs(4);
+
 pub(crate) fn deadline(timeout: Duration) -> Instant {
     Instant::now() + timeout.min(TIMEOUT_MAX)
 }
@@ -53,7 +57,11 @@ pub(super) fn call<'a>(
         let to = find(shared, entity_type)?;
         let inherited = MessageContext::inherited().unwrap_or_default();
         let own = deadline(options.timeout.unwrap_or(shared.call_timeout));
-        let deadline = inherited.deadline().map_or(own, |it| it.min(own));
+        // A command that has started commits even after its deadline, so its calls must still work.
+        let deadline = inherited
+            .deadline()
+            .filter(|_| !is_in_handler())
+            .map_or(own, |it| it.min(own));
         let criticality = options.criticality.unwrap_or(inherited.criticality());
         let context = inherited
             .with_deadline(deadline)
@@ -65,7 +73,7 @@ pub(super) fn call<'a>(
                 shared
                     .supervision()
                     .admission
-                    .enter(Some(criticality), deadline)
+                    .enter(key, Some(criticality), deadline)
                     .await
             }
         };
@@ -81,6 +89,9 @@ pub(super) fn call<'a>(
                 with_retries(&to.calls, deadline, attempt).await
             }
         };
+        if let Err(CallError::Ask(error)) = result {
+            shared.supervision().stopping.note_error(error);
+        }
         to.calls.note(key, result.as_ref().err());
         shared.supervision().note_activity();
         result
@@ -95,8 +106,7 @@ async fn ask(
     (command, headers): (Bytes, Bytes),
     context: MessageContext,
 ) -> Result<Response, AskError> {
-    let stopping = &shared.supervision().stopping;
-    if !stopping.admits_request() {
+    if !shared.supervision().admits_request() {
         return Err(AskError::Dead);
     }
     let ask = to.requests.ask(key, |reply| Request {
@@ -105,8 +115,18 @@ async fn ask(
         reply,
         has_joined: false,
     });
-    let asked = ask.context(context).await;
-    asked.inspect_err(|error| stopping.note_error(*error))
+    let (begun, deadline) = (Instant::now(), context.deadline());
+    let was_shed = || {
+        begun.elapsed() < SHED_WITHIN
+            || deadline.is_some_and(|at| at < Instant::now() + SHED_WITHIN)
+    };
+    match ask.context(context).await {
+        // The next owner can handle the request, as after the loss of the node.
+        Ok(Err(refusal)) if refusal.is_interrupted() => Err(AskError::Disconnected),
+        // Links have one code for both errors.
+        Err(AskError::Refused) if was_shed() => Err(AskError::Shed),
+        asked => asked,
+    }
 }
 
 /// Deletes an entity of any type.
@@ -138,7 +158,11 @@ pub(crate) async fn ask_once(
         find(shared, entity_type)?,
         (command, encode_headers(origin)),
     );
-    let _permit = shared.supervision().admission.enter(None, deadline).await?;
+    let _permit = shared
+        .supervision()
+        .admission
+        .enter(key, None, deadline)
+        .await?;
     let context = MessageContext::new().with_deadline(deadline);
     Ok(ask(shared, to, key, request, context).await?)
 }

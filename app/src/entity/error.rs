@@ -38,7 +38,9 @@ pub enum CallError {
     KeyReused,
     /// An [operator](crate::Admin::cancel) or the [handler
     /// timeout](super::EntityOptions::handler_timeout) has cancelled the handler. HTTP status 504.
-    #[error("{0}; nothing was changed")]
+    ///
+    /// The entity has stored nothing, but calls that the handler has made may have taken effect.
+    #[error("{0}; the entity has stored nothing")]
     Cancelled(String),
     /// The entity's node cannot recover its stored data. Deploy a version that can read the data,
     /// or [delete](super::Entities::delete) the entity. HTTP status 502.
@@ -52,10 +54,12 @@ impl CallError {
     pub fn is_safe_to_retry(&self) -> bool {
         match self {
             Self::Ask(error) => error.is_safe_to_retry(),
-            Self::UnknownCommand(_) | Self::Busy(_) | Self::Cancelled(_) | Self::Unreadable(_) => {
-                true
-            }
-            Self::Rejected(_) | Self::BadReply(_) | Self::InvalidKey(_) | Self::KeyReused => false,
+            Self::UnknownCommand(_) | Self::Busy(_) | Self::Unreadable(_) => true,
+            Self::Cancelled(_)
+            | Self::Rejected(_)
+            | Self::BadReply(_)
+            | Self::InvalidKey(_)
+            | Self::KeyReused => false,
         }
     }
 }

@@ -49,6 +49,10 @@ impl Request {
         })
     }
 
+    pub(crate) fn bytes(&self) -> usize {
+        self.command.len()
+    }
+
     pub(crate) fn join(&mut self) {
         self.has_joined = true;
     }
@@ -112,6 +116,9 @@ pub(crate) struct Refusal {
     pub(crate) cause: String,
 }
 
+/// This cause is part of the wire format.
+const INTERRUPTED: &str = "a stop has interrupted the handler";
+
 const REJECTED: u16 = 0;
 const UNKNOWN_COMMAND: u16 = 1;
 const KEY_REUSED: u16 = 2;
@@ -147,6 +154,15 @@ impl Refusal {
     /// The handler has returned an error or panicked.
     pub(crate) fn failed(cause: String) -> Self {
         Self::new(FAILED, cause)
+    }
+
+    /// A stop has cancelled the handler. Earlier releases treat this as its failure.
+    pub(crate) fn interrupted() -> Self {
+        Self::failed(INTERRUPTED.into())
+    }
+
+    pub(super) fn is_interrupted(&self) -> bool {
+        self.code == FAILED && self.cause == INTERRUPTED
     }
 
     pub(crate) fn cancelled(cause: String) -> Self {

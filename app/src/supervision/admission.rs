@@ -8,6 +8,7 @@
 //! A request counts only during the epoch in which it started, so slow entities cannot use up the
 //! limit.
 
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -31,6 +32,7 @@ const LIMIT_MIN: usize = 4;
 const CALM_EPOCHS: u32 = 8;
 /// The most calls that wait under a lasting overload.
 const QUEUE_MAX: usize = 1024;
+const HASHES: usize = 4096;
 
 /// Receives the epoch in which a request is admitted, or `None` if it is refused.
 type Waiter = oneshot::Sender<Option<u64>>;
@@ -52,6 +54,22 @@ struct Limiter {
     peak: usize,
     calm_epochs: u32,
     waiting: Backlog<Waiter>,
+    /// The recent calls by a hash of their key, and their sum. Each epoch halves them.
+    recent: (Vec<u32>, u32),
+}
+
+impl Limiter {
+    /// Counts a call. The calls to a hot key become sheddable, so that other keys go first.
+    fn class_of(&mut self, key: &str, class: Criticality) -> Criticality {
+        let (by_hash, all) = &mut self.recent;
+        let own = &mut by_hash
+            [BuildHasherDefault::<DefaultHasher>::new().hash_one(key) as usize % HASHES];
+        (*own, *all) = (*own + 1, *all + 1);
+        match class {
+            Criticality::Default if *own > *all / 8 + 8 => Criticality::Sheddable,
+            class => class,
+        }
+    }
 }
 
 /// Frees the place of a request when it is dropped.
@@ -75,6 +93,7 @@ impl Admission {
     /// Waits until a request may be sent. A delivery has no criticality.
     pub(crate) async fn enter(
         &self,
+        key: &str,
         criticality: Option<Criticality>,
         deadline: Instant,
     ) -> Result<Option<Permit<'_>>, AskError> {
@@ -85,15 +104,16 @@ impl Admission {
             return Ok(None);
         }
         let (waiter, admitted) = oneshot::channel();
-        let terms = Terms {
-            criticality,
-            deadline: Some(deadline.into_std()),
-            id: None,
-        };
         self.update(|limiter, shed| {
+            let terms = Terms {
+                criticality: criticality.map(|class| limiter.class_of(key, class)),
+                deadline: Some(deadline.into_std()),
+                id: None,
+                bytes: 0,
+            };
             limiter
                 .waiting
-                .push(Instant::now().into_std(), waiter, terms, shed)
+                .push(Instant::now().into_std(), waiter, terms, shed);
         });
         match timeout_at(deadline, admitted).await {
             Ok(Ok(Some(epoch))) => Ok(Some(Permit(self, epoch))),
@@ -135,6 +155,7 @@ impl Admission {
                 in_progress: 0,
                 peak: arrivals,
                 calm_epochs: 0,
+                recent: (vec![0; HASHES], 0),
                 waiting: Backlog::new(Instant::now().into_std(), QUEUE_MAX),
             }));
         }
@@ -148,6 +169,8 @@ impl Admission {
                 limiter.calm_epochs += 1;
             }
             (limiter.epoch, limiter.in_progress, limiter.peak) = (limiter.epoch + 1, 0, 0);
+            limiter.recent.0.iter_mut().for_each(|count| *count /= 2);
+            limiter.recent.1 /= 2;
             is_over = limiter.calm_epochs >= CALM_EPOCHS;
         });
         if is_over {
@@ -201,8 +224,13 @@ mod tests {
         let admission = Admission::default();
         // Returns how many of these concurrent requests start at once.
         let offer = |count| {
-            let enter =
-                || admission.enter(Some(Criticality::Default), Instant::now() + 100 * EPOCH);
+            let enter = || {
+                admission.enter(
+                    "hot",
+                    Some(Criticality::Default),
+                    Instant::now() + 100 * EPOCH,
+                )
+            };
             let permits = (0..count).filter_map(|_| enter().now_or_never());
             permits.collect::<Vec<_>>()
         };
@@ -217,6 +245,17 @@ mod tests {
                 assert_eq!(permits.len(), limit);
                 hung.push(permits);
             }
+            let enter = |key| {
+                Box::pin(admission.enter(
+                    key,
+                    Some(Criticality::Default),
+                    Instant::now() + 100 * EPOCH,
+                ))
+            };
+            let (mut hot, mut other) = (enter("hot"), enter("other"));
+            assert!((&mut hot).now_or_never().is_none() && (&mut other).now_or_never().is_none());
+            hung[4].pop();
+            assert!(hot.now_or_never().is_none() && other.now_or_never().is_some());
             sleep(2 * CALM_EPOCHS * EPOCH).await;
             assert_eq!(offer(64).len(), 64);
         };

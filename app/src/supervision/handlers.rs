@@ -294,7 +294,7 @@ impl<'a> Running<'a> {
         let by = match reason {
             Cancellation::Operator => "an operator",
             Cancellation::Timeout => "handler_timeout",
-            Cancellation::Stop => return stopping::refusal(),
+            Cancellation::Stop => return Refusal::interrupted(),
         };
         Refusal::cancelled(format!(
             "{by} has cancelled the {command} of {name} after {elapsed:.1?}"

@@ -78,6 +78,16 @@ impl Supervision {
         self.types.insert(name, entity_type);
     }
 
+    /// Returns whether a request may be sent. During a drain, it may come from a task that a
+    /// running handler waits for.
+    pub(crate) fn admits_request(&self) -> bool {
+        !self.stopping.is_draining() || self.has_handlers()
+    }
+
+    fn has_handlers(&self) -> bool {
+        self.types.values().any(|it| !it.handlers.is_empty())
+    }
+
     pub(crate) fn note_activity(&self) {
         if !self.is_active.load(Ordering::Relaxed) && !self.is_active.swap(true, Ordering::Relaxed)
         {
@@ -119,6 +129,7 @@ pub(crate) fn protection(system: &System) -> Protection<Request> {
     Protection {
         is_delivery: Request::is_delivery,
         id_of: Request::id,
+        bytes_of: Request::bytes,
         join: Request::join,
         compute: |work| match Handle::current().runtime_flavor() {
             RuntimeFlavor::MultiThread => tokio::task::block_in_place(work),

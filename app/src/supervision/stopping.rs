@@ -1,6 +1,6 @@
 //! Lets commands finish before any entity type stops, because their handlers may call other types.
 //!
-//! A single process refuses new calls from outside its handlers, and waits for all accepted
+//! A single process refuses new calls unless a handler is running, and waits for all accepted
 //! commands. A node of a cluster keeps serving, waits for the handlers that are running, and then
 //! hands its queues to other nodes.
 //!
@@ -33,7 +33,7 @@ enum Phase {
     Serving,
     /// The node still accepts all calls.
     Leaving,
-    /// Only handlers can make calls.
+    /// Calls are accepted only while a handler is running.
     Draining,
     /// No handler starts.
     Closed,
@@ -75,17 +75,14 @@ impl Stopping {
         self.has_reached(Phase::Closed)
     }
 
-    /// Returns whether the current task may send a request.
-    pub(crate) fn admits_request(&self) -> bool {
-        !self.has_reached(Phase::Draining) || is_in_handler()
+    pub(super) fn is_draining(&self) -> bool {
+        self.has_reached(Phase::Draining)
     }
 
     /// Interrupts the current handler, if there is one and the stop may have caused this error.
     pub(crate) fn note_error(&self, error: AskError) {
-        use AskError::{Dead, Disconnected, NoReply, Refused};
-        if self.has_reached(Phase::Leaving)
-            && matches!(error, Dead | Disconnected | NoReply | Refused)
-        {
+        use AskError::{Dead, Disconnected, NoReply};
+        if self.has_reached(Phase::Leaving) && matches!(error, Dead | Disconnected | NoReply) {
             IS_INTERRUPTED.set(IS_INTERRUPTED.get().map(|_| true));
         }
     }
@@ -126,16 +123,23 @@ async fn leave(supervision: &Supervision) {
     }
 }
 
+async fn has_work(supervision: &Supervision) -> bool {
+    for entity_type in supervision.types.values() {
+        if entity_type.requests.has_work().await {
+            return true;
+        }
+    }
+    supervision.has_handlers()
+}
+
 async fn drain(supervision: &Supervision) {
     supervision.stopping.enter(Phase::Draining);
     let draining = async {
-        for entity_type in supervision.types.values() {
-            let mut ran_at = Instant::now();
-            while ran_at.elapsed() < STALLED_AFTER && entity_type.requests.has_work().await {
-                sleep(POLL_EVERY).await;
-                if !entity_type.handlers.is_empty() {
-                    ran_at = Instant::now();
-                }
+        let mut ran_at = Instant::now();
+        while ran_at.elapsed() < STALLED_AFTER && has_work(supervision).await {
+            sleep(POLL_EVERY).await;
+            if supervision.has_handlers() {
+                ran_at = Instant::now();
             }
         }
     };

@@ -16,6 +16,8 @@ pub struct Protection<M> {
     pub is_delivery: fn(&M) -> bool,
     /// Returns a number that all attempts of one request share.
     pub id_of: fn(&M) -> Option<u64>,
+    /// Returns the size of a message.
+    pub bytes_of: fn(&M) -> usize,
     /// Marks a message that is handled directly after an earlier attempt. It then has no ID.
     pub join: fn(&mut M),
     /// Runs a long computation without keeping the runtime from its other tasks.

@@ -601,9 +601,11 @@ where
         let has_others = awake > 1;
         let memory = metrics.memory_bytes.get();
         let budget = self.shared_host().memory_budget.load(Ordering::Relaxed);
+        // A host can exceed its share of the budget while the others leave theirs unused.
+        let is_over_budget = memory > budget && config.part(self.entities.memory_bytes()) > budget;
         is_above(config.active_max.map(|max| max as u64), awake)
             || (has_others
                 && leaving == 0
-                && (memory > budget || is_above(config.memory_max, memory)))
+                && (is_over_budget || is_above(config.memory_max, memory)))
     }
 }

@@ -85,6 +85,7 @@ where
                 .and_then(MessageContext::deadline)
                 .map(Instant::into_std),
             id,
+            bytes: (protection.bytes_of)(&envelope.message),
         };
         let backlog = extra.backlog.get_or_insert_with(|| {
             if self.overload.waiting.is_empty() {

@@ -10,6 +10,9 @@ use treewarden_runtime::plumbing::Standing;
 
 use super::PATIENCE_MAX;
 
+/// Two steps of growth within this time are an overload.
+const STEPS_WITHIN: Duration = Duration::from_secs(15);
+
 /// The state of one queue.
 #[derive(Debug)]
 pub(crate) struct Congestion {
@@ -22,10 +25,13 @@ pub(crate) struct Congestion {
     overloaded_at: Option<Instant>,
 }
 
-/// The length of a queue when its growth began to be measured, and the calls refused since.
+/// The growth of a congested queue. One step is not an overload, because a group of callers may
+/// have joined. A second step that follows soon is.
 #[derive(Debug)]
 struct Trend {
     since: Instant,
+    stepped_at: Option<Instant>,
+    /// The length at the last step, and the calls refused since.
     len: usize,
     refused: usize,
 }
@@ -67,18 +73,25 @@ impl Congestion {
         if self.congested_since.is_none() {
             return false;
         }
-        let (since, refused) = (now, 0);
         let trend = self.trend.get_or_insert(Trend {
-            since,
+            since: now,
+            stepped_at: None,
             len,
-            refused,
+            refused: 0,
         });
-        let is_known = now - trend.since >= self.patience;
-        // The margin allows for callers that are between a reply and their next call.
-        if is_known && len + trend.refused > trend.len + trend.len / 8 + 4 {
-            self.overloaded_at.get_or_insert(now);
+        let elapsed = now - trend.stepped_at.unwrap_or(trend.since);
+        if trend.stepped_at.is_some() && elapsed < self.patience / 4 {
+            // This growth still belongs to the last step.
+            (trend.len, trend.refused) = (len, 0);
         }
-        is_known
+        // The margin allows for callers that are between a reply and their next call.
+        if elapsed >= self.patience / 2 && len + trend.refused > trend.len + trend.len / 16 + 2 {
+            if trend.stepped_at.is_some() && elapsed <= STEPS_WITHIN {
+                self.overloaded_at.get_or_insert(now);
+            }
+            (trend.stepped_at, trend.len, trend.refused) = (Some(now), len, 0);
+        }
+        now - trend.since >= self.patience
     }
 
     /// Records refused calls. They count as growth, and prolong an overload.

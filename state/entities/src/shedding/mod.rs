@@ -23,10 +23,13 @@ pub(crate) use self::congestion::Congestion;
 /// The *patience* of a request is a quarter of its timeout, up to this limit. It is the longest
 /// wait under overload, and the time that must remain when the request starts.
 const PATIENCE_MAX: Duration = Duration::from_secs(1);
-/// An entity that has started no command for this long accepts no calls beyond its capacity.
+/// An entity that has started no command for this long, and for half of a call's timeout, does not
+/// accept that call beyond its capacity.
 const STALLED_AFTER: Duration = Duration::from_secs(5);
 /// The largest burst, unless the capacity is larger. It is half of what closes the host's gate.
 const BURST_MAX: usize = 32 << 10;
+/// Beyond the capacity, a call is refused if a queue of calls of its size would exceed this.
+const BURST_BYTES_MAX: usize = 64 << 20;
 /// The lanes before this one are those of the classes of calls, the least critical first.
 const DELIVERIES: usize = 3;
 
@@ -39,6 +42,8 @@ pub struct Terms {
     pub deadline: Option<Instant>,
     /// Equal for all attempts of one request.
     pub id: Option<u64>,
+    /// The size of the request.
+    pub bytes: usize,
 }
 
 struct Entry<T> {
@@ -104,7 +109,7 @@ impl<T> Backlog<T> {
     pub fn push(&mut self, now: Instant, request: T, terms: Terms, shed: &mut Vec<T>) {
         let lane = terms.criticality.map_or(DELIVERIES, |class| class as usize);
         // The senders of deliveries limit their number.
-        if lane != DELIVERIES && !self.make_room(now, lane, shed) {
+        if lane != DELIVERIES && !self.make_room(now, lane, terms, shed) {
             self.congestion[lane].note_refused(now, 1);
             return shed.push(request);
         }
@@ -126,14 +131,21 @@ impl<T> Backlog<T> {
     }
 
     /// Returns whether a call of this lane is accepted, possibly in place of a less critical one.
-    fn make_room(&mut self, now: Instant, lane: usize, shed: &mut Vec<T>) -> bool {
+    fn make_room(&mut self, now: Instant, lane: usize, terms: Terms, shed: &mut Vec<T>) -> bool {
+        let burst = self
+            .capacity
+            .max(BURST_MAX.min(BURST_BYTES_MAX / terms.bytes.max(1)));
+        if terms.id.is_some_and(|id| self.joined.contains_key(&id)) {
+            return self.len < burst;
+        }
         if self.is_overloaded_from(lane + 1) {
             return false;
         }
-        let is_stalled = now - self.served_at >= STALLED_AFTER;
+        let timeout = terms.deadline.map(|at| at - now).unwrap_or_default();
+        let is_stalled = now - self.served_at >= STALLED_AFTER.max(timeout / 2);
         let limit = match is_stalled || self.is_overloaded_from(lane) {
             true => self.capacity,
-            false => self.capacity.max(BURST_MAX),
+            false => burst,
         };
         if self.len - self.lanes[DELIVERIES].len() < limit {
             return true;

@@ -9,6 +9,7 @@ struct Model {
     busy_until: u64,
     handler: u64,
     timeout: u64,
+    bytes: usize,
     backlog: Backlog<(Option<Criticality>, u64)>,
     /// Each has the class, the arrival and the latency.
     served: Vec<(Option<Criticality>, u64, u64)>,
@@ -22,6 +23,7 @@ impl Model {
             start,
             now: 0,
             busy_until: 0,
+            bytes: 100,
             handler,
             timeout,
             backlog: Backlog::new(start, 256),
@@ -40,6 +42,7 @@ impl Model {
                     criticality,
                     deadline,
                     id: None,
+                    bytes: self.bytes,
                 };
                 self.backlog
                     .push(now, (criticality, self.now), terms, &mut shed);
@@ -96,9 +99,12 @@ fn burst_is_served_in_order_and_does_not_delay_later_calls() {
 fn fixed_number_of_callers_is_never_refused() {
     let mut model = Model::new(50, 30_000);
     model.run(100, &[(CALL, 1)]);
-    model.run(60_000, &[(CALL, 50)]);
+    model.run(30_000, &[(CALL, 50)]);
+    // More callers join.
+    model.run(30, &[(CALL, 1)]);
+    model.run(30_000, &[(CALL, 50)]);
     assert_eq!(model.refused, []);
-    assert!(model.served.iter().all(|it| it.2 < 7000));
+    assert!(model.served.iter().all(|it| it.2 < 9000));
 }
 
 #[test]
@@ -134,6 +140,20 @@ fn hung_entity_bounds_its_queue_and_refuses_before_the_deadline() {
 }
 
 #[test]
+fn pause_refuses_only_calls_that_would_take_too_much_memory() {
+    for (bytes, refused) in [(100, 0), (1 << 20, 1000 - 256)] {
+        let mut model = Model::new(1, 30_000);
+        (model.busy_until, model.bytes) = (10_000, bytes);
+        model.run(10_000, &[(CALL, 10)]);
+        model.run(2000, &[]);
+        assert_eq!(
+            (model.refused.len(), model.served.len()),
+            (refused, 1000 - refused)
+        );
+    }
+}
+
+#[test]
 fn repetition_joins_the_waiting_request_or_outlives_it() {
     let (start, mut shed) = (Instant::now(), Vec::new());
     let at = |seconds| start + Duration::from_secs(seconds);
@@ -143,6 +163,7 @@ fn repetition_joins_the_waiting_request_or_outlives_it() {
             criticality: CALL,
             deadline: Some(at(deadline)),
             id: Some(id),
+            bytes: 0,
         };
         backlog.push(start, request, terms, &mut shed);
     }

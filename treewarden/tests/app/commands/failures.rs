@@ -64,26 +64,35 @@ async fn unreadable_entity_is_reported_refuses_commands_and_can_be_deleted() {
     assert_eq!(app.node(0).tallies.of("a").add().await, Ok(1));
 }
 
-#[tokio::test]
-async fn commands_in_flight_at_a_stop_can_call_a_type_that_was_added_later() {
-    let (mut app, script) = start(1, |it| it).await;
-    let calls = [(); 2].map(|()| spawn(note(&app, "a", "hang, then look up")));
-    until("one runs", || script.runs("hang, then look up") == 1).await;
-    until_queued(&app, 1).await;
-    let other = app.node(0).tallies.of("other");
-    tokio::join!(app.stop(0), async {
-        until_async("the stop refuses new calls", async || {
-            other.add().await.is_err()
-        })
-        .await;
-        script.release();
+#[test]
+fn commands_in_flight_at_a_stop_can_call_a_type_that_was_added_later() {
+    simulate(async || {
+        let (mut app, script) = start(1, |it| it).await;
+        let keys = ["a", "a", "spawning"];
+        let _calls = keys.map(|key| spawn(note(&app, key, "hang, then look up")));
+        until("two run", || script.runs("hang, then look up") == 2).await;
+        tokio::join!(app.stop(0), async {
+            tokio::time::sleep(Duration::from_secs(5)).await;
+            script.release();
+        });
+        app.restart(0).await.unwrap();
+        let stored = [notes(&app, "a").await, notes(&app, "spawning").await].concat();
+        assert_eq!(
+            stored.iter().filter(|it| it.starts_with("Ok")).count(),
+            3,
+            "{stored:?}"
+        );
     });
-    for call in calls {
-        assert_eq!(call.await.unwrap(), Ok(()));
-    }
-    app.restart(0).await.unwrap();
-    let stored = notes(&app, "a").await;
-    assert_eq!([&stored[1], &stored[3]], ["Ok(1)", "Ok(2)"]);
+}
+
+#[test]
+fn handler_that_outlasts_its_caller_can_still_call_entities() {
+    simulate(async || {
+        let (app, script) = start(1, |it| it).await;
+        note(&app, "a", "hang, then look up").await.unwrap_err();
+        script.release();
+        assert_eq!(notes(&app, "a").await[1], "Ok(1)");
+    });
 }
 
 #[test]
@@ -94,6 +103,16 @@ fn running_handler_can_call_into_its_own_range_while_its_node_stops() {
         let (key, owner) = ("t", app.owner("t").unwrap());
         let _call = spawn(note(&app, key, "hang, then look up"));
         until("it runs", || script.runs("hang, then look up") == 1).await;
+        let remote = app
+            .node((owner + 1) % 3)
+            .desks
+            .of(key)
+            .notes()
+            .idempotency_key("k");
+        assert_eq!(
+            remote.timeout(Duration::from_secs(1)).await,
+            Err(AskError::Shed.into())
+        );
         tokio::join!(app.stop(owner), async {
             tokio::time::sleep(Duration::from_secs(1)).await;
             script.release();

@@ -3,7 +3,7 @@ use treewarden::runtime::ActionOrder;
 use super::*;
 
 fn is_cancelled(result: &Result<(), CallError>) -> bool {
-    matches!(result, Err(CallError::Cancelled(_)))
+    matches!(result, Err(error @ CallError::Cancelled(_)) if !error.is_safe_to_retry())
 }
 
 #[tokio::test]
@@ -97,4 +97,20 @@ async fn operator_cancels_a_command_from_another_node() {
     let admin = &app.node(2).admin;
     assert_eq!(admin.cancel("desks", &key).await.unwrap(), None);
     assert!(admin.cancel("chairs", &key).await.is_err());
+}
+
+#[test]
+fn stop_refuses_a_hung_command_and_those_behind_it() {
+    simulate(async || {
+        let (mut app, script) = start(1, |it| it).await;
+        let calls =
+            ["hang", "behind"].map(|text| app.spawn(0, note(&app, "a", text).into_future()));
+        until("it runs", || script.runs("hang") == 1).await;
+        app.stop(0).await;
+        for (call, is_safe) in calls.into_iter().zip([false, true]) {
+            assert_eq!(call.await.unwrap().unwrap_err().is_safe_to_retry(), is_safe);
+        }
+        app.restart(0).await.unwrap();
+        assert!(notes(&app, "a").await.is_empty());
+    });
 }

@@ -1,4 +1,5 @@
 use futures_util::future::{join_all, try_join_all};
+use treewarden::entities::ShardId;
 use treewarden::runtime::Criticality;
 
 use super::*;
@@ -102,14 +103,7 @@ async fn computing_handlers_leave_the_runtime_to_other_tasks() {
 #[tokio::test]
 async fn overloaded_host_refuses_calls_although_each_entity_has_only_one() {
     let (app, _) = start(1, |it| it.call_timeout(Duration::from_secs(3600))).await;
-    // These keys share a host on any machine.
-    let keys = (0..).map(|key: u32| key.to_string());
-    let keys = keys.filter(|key| {
-        treewarden::entities::ShardId::of(key)
-            .get()
-            .is_multiple_of(1024)
-    });
-    for key in keys.take(1000) {
+    for key in keys_of_one_host().take(1000) {
         spawn(note(&app, &key, "compute"));
         tokio::time::sleep(Duration::from_millis(20)).await;
         if metric(app.system(0), "entities_shed_total", "desks") > 0 {
@@ -149,4 +143,21 @@ async fn memory_budget_evicts_entities_without_data_first() {
     })
     .await;
     assert_eq!(notes(&app, "0").await, [large]);
+}
+
+#[test]
+fn large_entities_of_one_host_stay_active_below_the_budget() {
+    simulate(async || {
+        let (app, _) = start(1, |it| it.entity_memory_mib(1)).await;
+        let keys: Vec<_> = keys_of_one_host().take(2).collect();
+        for key in keys.iter().cycle().take(6) {
+            note(&app, key, &"x".repeat(40_000)).await.unwrap();
+        }
+        assert_eq!(metric(app.system(0), "entities_started_total", "desks"), 2);
+    });
+}
+
+fn keys_of_one_host() -> impl Iterator<Item = String> {
+    let keys = (0..).map(|key: u32| key.to_string());
+    keys.filter(|key| ShardId::of(key).get().is_multiple_of(1024))
 }

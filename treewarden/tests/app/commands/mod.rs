@@ -64,7 +64,11 @@ impl Desk {
                 *script.is_released.borrow()
             }),
             "hang, then look up" => {
-                let found = cx.of::<Tally>("t").add().await;
+                let found = cx.of::<Tally>("t").add();
+                let found = match cx.key() == "spawning" {
+                    true => tokio::spawn(found.into_future()).await.unwrap(),
+                    false => found.await,
+                };
                 cx.persist(Noted(format!("{found:?}")));
             }
             _ => {}
