@@ -13,6 +13,7 @@ pub(crate) const HELP: &str = "\
 overload: how much of a service's capacity is served in time at half to ten times its load, and to whom
 
 Usage: overload [--real] [--system NAME]... [--policy TEXT] [--load FACTOR]... [--seconds S] [--seed N] [--json FILE]
+       overload app [OPTIONS]   checks durable entities behind HTTP; see overload app --help
 
   --real          in real time, with a worker that keeps a core busy; needs two idle cores.
                   Otherwise in virtual time, where a request takes exactly one millisecond

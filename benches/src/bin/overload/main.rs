@@ -7,10 +7,12 @@
 //! - `request`: what is asked, and the ledger in which it is written down how that ended
 //! - `drive`: measures the capacity, then offers a multiple of it; in virtual or in real time
 //! - `systems`: one file for each system
+//! - `app`: the same question for durable entities behind HTTP, with gates
 //! - `cli`, `report`: the command line, the results
 
 use std::process::ExitCode;
 
+mod app;
 mod cli;
 mod drive;
 mod report;
@@ -18,6 +20,9 @@ mod request;
 mod systems;
 
 fn main() -> ExitCode {
+    if std::env::args_os().nth(1).is_some_and(|it| it == "app") {
+        return app::main();
+    }
     match cli::parse(std::env::args_os()) {
         Ok(cli::Command::Help) => {
             print!("{}", cli::HELP);
