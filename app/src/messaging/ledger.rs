@@ -188,7 +188,8 @@ impl Ledger {
         let name: TimerName = (timer.entity.into(), timer.name.into());
         self.timers.insert(name.clone(), id);
         self.timer_names.insert(id, name);
-        let delay = Duration::from_millis(letter.queued_ms.saturating_sub(now.unix_ms));
+        let left_ms = letter.queued_ms.saturating_sub(now.unix_ms);
+        let delay = Duration::from_millis(left_ms.min(timer.delay_ms.unwrap_or(u64::MAX)));
         self.queue.queued(sequence, bytes);
         self.queue.schedule(id, now.instant + delay.min(DELAY_MAX));
         Ok(())

@@ -313,6 +313,7 @@ mod tests {
             entity: "t/1".into(),
             name: "n".into(),
             period_ms: None,
+            delay_ms: None,
             command: Default::default(),
         };
         let queued = [set.queued("", 0)];

@@ -92,6 +92,9 @@ pub(super) struct TimerSet {
     pub(super) entity: String,
     pub(super) name: String,
     pub(super) period_ms: Option<u64>,
+    /// The whole delay. It limits the wait if the due time is from a wrong clock.
+    #[serde(default)]
+    pub(super) delay_ms: Option<u64>,
     pub(super) command: Bytes,
 }
 

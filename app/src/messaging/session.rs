@@ -387,14 +387,16 @@ impl Session {
             let (event, record) = match timer {
                 None => (TimerEnded::NAME, TimerEnded { entity, name }.encode()),
                 Some(timer) => {
+                    // The clock is rounded down, and a timer must not fire early.
+                    let delay_ms = millis(timer.delay) + 1;
                     let set = TimerSet {
                         entity,
                         name,
                         period_ms: timer.period.map(millis),
+                        delay_ms: Some(delay_ms),
                         command: timer.command,
                     };
-                    // The clock is rounded down, and a timer must not fire early.
-                    (QUEUED, set.queued("", now_ms + millis(timer.delay) + 1))
+                    (QUEUED, set.queued("", now_ms + delay_ms))
                 }
             };
             writes.add((timers, self.writer), mark, event, record);

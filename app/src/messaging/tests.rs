@@ -245,6 +245,7 @@ fn compaction_never_revives_or_loses_a_timer() {
                         entity,
                         name: name.clone(),
                         period_ms: None,
+                        delay_ms: None,
                         command: Bytes::new(),
                     };
                     pending.insert(name, stored.append(QUEUED, timer.queued("", 1)));
@@ -288,6 +289,7 @@ fn due_timers_of_one_entity_take_one_slot() {
             entity: entity.into(),
             name: name.into(),
             period_ms: None,
+            delay_ms: None,
             command: Bytes::new(),
         };
         stored.append(QUEUED, timer.queued("", 1000));
