@@ -31,7 +31,9 @@ impl Admin {
     ///
     /// The steps that have started continue, and no live data is lost.
     pub async fn purge(&self) -> Result<(), AdminError> {
-        let purged = self.purge_layers().await;
+        let stopped = || Err(Failure::msg("the node has stopped"));
+        let purging = Box::pin(self.purge_layers());
+        let purged = self.shared.home.run(purging, stopped).await;
         purged.map_err(|cause| unavailable("purge deleted data", &cause))
     }
 

@@ -7,9 +7,12 @@ use tokio::time::{Instant, sleep};
 use super::TestCluster;
 use super::simulation::{Simulation, World};
 
+/// How long the nodes run before a skip, so that the effects of a timer finish.
+const SETTLE: Duration = Duration::from_secs(1);
+
 /// How time is skipped.
 struct Pace {
-    /// How long the nodes run before and after each skip.
+    /// How long the nodes run after a skip, before the next timer is due.
     margin: Duration,
     /// The least number of skips, so that periodic upkeep also runs.
     skips: u32,
@@ -48,13 +51,14 @@ impl<T: Send + 'static> TestCluster<T> {
         };
         let end = Instant::now() + duration;
         while Instant::now() < end {
-            sleep((2 * margin).min(end - Instant::now())).await;
+            sleep(SETTLE.min(end - Instant::now())).await;
             let running = self.nodes.iter().flat_map(|slot| &slot.running);
             let timers = running.filter_map(|running| running.next_timer());
             let idle = timers.fold(end - Instant::now(), Duration::min);
             if idle > 4 * margin {
                 let skip = (idle - margin).min(duration / skips).as_millis() as u64;
                 tokio::time::advance(Duration::from_millis(skip)).await;
+                sleep(margin).await;
             }
         }
     }

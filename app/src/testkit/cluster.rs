@@ -282,7 +282,7 @@ impl<T: Send + 'static> TestCluster<T> {
     /// Runs a task in a node's process, until it finishes or the node stops.
     ///
     /// In a simulation, use it for code that needs the node's clock, disk or network. Entity calls,
-    /// views, health checks, metrics and operator actions do not need it.
+    /// views, `Admin`, health checks, metrics and operator actions do not need it.
     #[track_caller]
     pub fn spawn<R: Send + 'static>(
         &self,

@@ -30,6 +30,8 @@ use super::world::World;
 
 /// The wall-clock time at which every run starts: 2030-01-01 00:00 UTC.
 const EPOCH: Duration = Duration::from_secs(1_893_456_000);
+/// The name of the machine that runs the test.
+const TEST: &str = "test";
 /// The test's clock is this far ahead, so that a deadline that it passes to a node has not expired.
 const TEST_AHEAD: Duration = Duration::from_secs(7 * 24 * 3600);
 
@@ -98,8 +100,9 @@ impl Process {
         process
     }
 
-    pub(super) fn of_test(machine: &Arc<Machine>) -> Arc<Self> {
-        let (mut builder, world) = (Builder::new_current_thread(), machine.world.clone());
+    pub(super) fn of_test(world: &Arc<World>) -> Arc<Self> {
+        let machine = &Machine::new(world, TEST);
+        let (mut builder, world) = (Builder::new_current_thread(), world.clone());
         builder.on_thread_unpark(move || world.test_has_unparked());
         let process = Self::new(machine, builder, TEST_AHEAD);
         process.block_on(advance(TEST_AHEAD));
@@ -281,7 +284,15 @@ impl env::Process for Process {
     }
 
     fn file_system(&self, path: &Path) -> Option<Arc<dyn FileSystem>> {
-        Disk::is_simulated(path).then(|| self.mount.clone() as _)
+        if !Disk::is_simulated(path) {
+            return None;
+        }
+        assert!(
+            &*self.machine.name != TEST,
+            "the test cannot open {}; run that code on its node with `TestCluster::spawn`",
+            path.display()
+        );
+        Some(self.mount.clone())
     }
 
     fn listen(&self, address: SocketAddr) -> io::Result<Box<dyn Listener>> {

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use tracing::field::Field;
 use tracing::level_filters::LevelFilter;
-use tracing::subscriber::{Interest, NoSubscriber};
+use tracing::subscriber::Interest;
 use tracing::{Dispatch, Event, Level, Metadata, Subscriber, span};
 use treewarden_base::random::mix;
 use treewarden_base::sync::MutexExt;
@@ -84,7 +84,7 @@ impl Trace {
     /// Receives the log events of this thread until the result is dropped.
     pub(super) fn capture_log(self: &Arc<Self>) -> impl Sized + use<> {
         // With only one dispatcher, tracing lets other threads disable a call site for this one.
-        let second = Dispatch::new(NoSubscriber::new());
+        let second = Dispatch::new(self.clone());
         (tracing::subscriber::set_default(self.clone()), second)
     }
 }

@@ -22,7 +22,7 @@ use treewarden_base::random::{Random, mix};
 use treewarden_base::sync::MutexExt;
 
 use super::network::Network;
-use super::process::{Machine, Process};
+use super::process::Process;
 use super::trace::Trace;
 use super::{SimulationRun, Test};
 
@@ -92,7 +92,7 @@ impl World {
             round_start: Mutex::default(),
         });
         CURRENT.set(Some(world.clone()));
-        let driver = Process::of_test(&Machine::new(&world, "test"));
+        let driver = Process::of_test(&world);
         let mut future = Box::pin(async { test().await }) as LocalBoxFuture<'_, ()>;
         let result = catch_unwind(AssertUnwindSafe(|| {
             world.drive(&driver, &mut future, limit)
