@@ -10,7 +10,7 @@ use treewarden::persistence::Store;
 use treewarden::persistence::backup::service::{Archive, RestoreSource};
 use treewarden::persistence::storage::Files;
 use treewarden::runtime::{ActionOrder, Failure, System};
-use treewarden::testkit::{TestCluster, TestClusterBuilder};
+use treewarden::testkit::{TestCluster, TestClusterBuilder, simulate};
 use treewarden_test_support::{postgres, soak, temp_dir, until, until_async, until_some};
 
 const ACCOUNTS: u32 = 12;
@@ -43,9 +43,11 @@ impl Account {
     }
 
     /// Each payment has its own amount, so a lost and a repeated one do not cancel out.
-    pub fn receive(&self, amount: i64, cx: &mut Context<Self>) {
+    pub async fn receive(&self, amount: i64, cx: &mut Context<Self>) {
         cx.persist(Amount(amount));
         if cx.resource::<Circulates>().0 {
+            // Nothing else limits the rate in virtual time.
+            tokio::time::sleep(Duration::from_millis(100)).await;
             let next = (amount * 31 + i64::from(*cx.key()) + 7) % 1009;
             cx.persist(Amount(-next));
             cx.send(cx.of::<Self>(next as u32 % ACCOUNTS).receive(next));
@@ -173,88 +175,87 @@ async fn check(bank: &Bank) {
     }
 }
 
-#[tokio::test]
-async fn backups_during_moves_and_a_crash_have_the_exact_total() {
-    if treewarden_test_support::skips_long_test() {
-        return;
-    }
-    let _alone = crate::app::CLUSTER.lock().await;
-    let dir = temp_dir();
-    let mut bank = start_and_back_up_to(3, dir.path()).await;
-    let (system, is_moving) = (bank.system(0).clone(), AtomicBool::new(true));
-    let taking = async {
-        back_up(&system).await;
-        while is_moving.load(Relaxed) {
+#[test]
+fn backups_during_moves_and_a_crash_have_the_exact_total() {
+    simulate(async || {
+        let dir = temp_dir();
+        let mut bank = start_and_back_up_to(3, dir.path()).await;
+        let (system, is_moving) = (bank.system(0).clone(), AtomicBool::new(true));
+        let taking = async {
             back_up(&system).await;
-        }
-    };
-    let moving = async {
-        bank.stop(2).await;
-        bank.restart(2).await.unwrap();
-        bank.ready().await;
-        is_moving.store(false, Relaxed);
-    };
-    tokio::join!(taking, moving);
+            while is_moving.load(Relaxed) {
+                back_up(&system).await;
+            }
+        };
+        let moving = async {
+            bank.stop(2).await;
+            bank.restart(2).await.unwrap();
+            bank.ready().await;
+            is_moving.store(false, Relaxed);
+        };
+        tokio::join!(taking, moving);
 
-    // The node dies while it takes a backup.
-    let started = act(bank.system(1), "start", "full").await.unwrap();
-    let progress = async || {
-        act(
-            bank.system(1),
-            "progress",
-            started.rsplit(' ').next().unwrap(),
-        )
-        .await
-    };
-    until_async("the copy has started", async || {
-        progress().await.unwrap() != "running 0 0 0"
-    })
-    .await;
-    bank.kill(1);
-    back_up(&system).await;
-    drop(bank);
-
-    let mut ids = Archive::at(dir.path()).list().await.unwrap();
-    if soak(true, false) {
-        ids = ids
-            .iter()
-            .rev()
-            .step_by(ids.len().div_ceil(3))
-            .cloned()
-            .collect();
-    }
-    for id in ids {
-        let from = from(dir.path());
-        check(
-            &start((1, false), move |it| from(it).restore_id(&id))
-                .await
-                .unwrap(),
-        )
+        // The node dies while it takes a backup.
+        let started = act(bank.system(1), "start", "full").await.unwrap();
+        let progress = async || {
+            act(
+                bank.system(1),
+                "progress",
+                started.rsplit(' ').next().unwrap(),
+            )
+            .await
+        };
+        until_async("the copy has started", async || {
+            progress().await.unwrap() != "running 0 0 0"
+        })
         .await;
-    }
+        bank.kill(1);
+        back_up(&system).await;
+        drop(bank);
+
+        let mut ids = Archive::at(dir.path()).list().await.unwrap();
+        if soak(true, false) {
+            ids = ids
+                .iter()
+                .rev()
+                .step_by(ids.len().div_ceil(3))
+                .cloned()
+                .collect();
+        }
+        for id in ids {
+            let from = from(dir.path());
+            check(
+                &start((1, false), move |it| from(it).restore_id(&id))
+                    .await
+                    .unwrap(),
+            )
+            .await;
+        }
+    });
 }
 
-#[tokio::test]
-async fn one_process_moves_to_a_cluster_and_back() {
-    let _alone = crate::app::CLUSTER.lock().await;
-    let (first, second) = (temp_dir(), temp_dir());
-    back_up(start_and_back_up_to(1, first.path()).await.system(0)).await;
-    let (restore, dir) = (from(first.path()), second.path().to_owned());
-    let nodes = soak(3, 5);
-    let cluster = start((nodes, false), move |it| restore(it).backup_dir(&dir))
-        .await
-        .unwrap();
-    check(&cluster).await;
-    back_up(cluster.system(2)).await;
-    drop(cluster);
+#[test]
+fn one_process_moves_to_a_cluster_and_back() {
+    simulate(async || {
+        let (first, second) = (temp_dir(), temp_dir());
+        back_up(start_and_back_up_to(1, first.path()).await.system(0)).await;
+        let (restore, dir) = (from(first.path()), second.path().to_owned());
+        let nodes = soak(3, 5);
+        let cluster = start((nodes, false), move |it| restore(it).backup_dir(&dir))
+            .await
+            .unwrap();
+        check(&cluster).await;
+        back_up(cluster.system(2)).await;
+        drop(cluster);
 
-    let mut single = start((1, false), from(second.path())).await.unwrap();
-    check(&single).await;
-    // The setting stays, and the backup is gone.
-    drop(second);
-    single.kill(0);
-    single.restart(0).await.unwrap();
-    check(&single).await;
+        let mut single = start((1, false), from(second.path())).await.unwrap();
+        check(&single).await;
+        // The setting stays, and the backup is gone.
+        drop(second);
+        single.kill(0);
+        single.restart(0).await.unwrap();
+        check(&single).await;
+    });
 }
 
 #[tokio::test]

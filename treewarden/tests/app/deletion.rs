@@ -8,7 +8,8 @@ use treewarden::app::{
     Admin, AdminError, App, Context, DurableEntity, Entities, EntityRef, Snapshots, Stored, View,
 };
 use treewarden::runtime::{ActionOrder, Failure};
-use treewarden::testkit::TestCluster;
+use treewarden::testkit::{TestCluster, simulate};
+use treewarden_base::env::fs;
 use treewarden_test_support::until_async;
 
 const SECRET: &str = "secret-of-alice";
@@ -123,11 +124,11 @@ impl Service {
 
 /// Returns the files under `path` that contain the secret.
 fn files_with_secret(path: &Path) -> Vec<String> {
-    if let Ok(entries) = std::fs::read_dir(path) {
+    if let Ok(entries) = fs::read_dir(path) {
         let paths = entries.flatten().map(|entry| entry.path());
         return paths.flat_map(|path| files_with_secret(&path)).collect();
     }
-    let bytes = std::fs::read(path).unwrap_or_default();
+    let bytes = fs::read(path).unwrap_or_default();
     let has_secret = String::from_utf8_lossy(&bytes).contains(SECRET);
     Vec::from_iter(has_secret.then(|| path.display().to_string()))
 }
@@ -219,9 +220,16 @@ async fn purge_removes_the_secret(nodes: usize) {
     let send = Command::Send(SECRET.into(), vec![SECRET.into()]);
     service.run("bob", send).await;
     service.until_row(SECRET, &[SECRET, SECRET]).await;
-    let found = |node| files_with_secret(&app.data_dir(node));
-    let is_everywhere = async || (0..nodes).all(|node| !found(node).is_empty());
-    until_async("all replicas have the secret", is_everywhere).await;
+    let found = async |node| {
+        let dir = app.data_dir(node);
+        app.spawn(node, async move { files_with_secret(&dir) })
+            .await
+            .unwrap()
+    };
+    for node in 0..nodes {
+        let has_secret = async || !found(node).await.is_empty();
+        until_async("the replica has the secret", has_secret).await;
+    }
     assert_eq!(
         service.notes.keys(None, 9).await.unwrap().keys,
         ["bob", SECRET]
@@ -229,7 +237,9 @@ async fn purge_removes_the_secret(nodes: usize) {
 
     service.notes.delete(SECRET).await.unwrap();
     service.admin.purge().await.unwrap();
-    assert_eq!((0..nodes).flat_map(found).collect::<Vec<_>>(), [""; 0]);
+    for node in 0..nodes {
+        assert_eq!(found(node).await, [""; 0]);
+    }
     app.kill(0);
     app.restart(0).await.unwrap();
     app.ready().await;
@@ -241,11 +251,9 @@ async fn purge_removes_a_deleted_entity_from_the_directory() {
     purge_removes_the_secret(1).await;
 }
 
-#[tokio::test]
-async fn purge_removes_a_deleted_entity_from_all_nodes() {
-    if treewarden_test_support::skips_long_test() {
-        return;
-    }
-    let _alone = crate::app::CLUSTER.lock().await;
-    purge_removes_the_secret(3).await;
+#[test]
+fn purge_removes_a_deleted_entity_from_all_nodes() {
+    simulate(async || {
+        purge_removes_the_secret(3).await;
+    });
 }

@@ -3,7 +3,7 @@
 #[cfg(unix)]
 mod database;
 
-use treewarden::testkit::TestCluster;
+use treewarden::testkit::{TestCluster, simulate};
 
 use super::by_hand::{add, build, total};
 
@@ -19,32 +19,30 @@ async fn single_process_keeps_its_entities_after_a_kill() {
     assert_eq!(total(app.node(0), 1).await, 7);
 }
 
-#[tokio::test]
-async fn cluster_keeps_its_entities_after_a_kill_and_a_partition() {
-    if treewarden_test_support::skips_long_test() {
-        return;
-    }
-    let _alone = crate::app::CLUSTER.lock().await;
-    let mut cluster = TestCluster::start(3, build).await.unwrap();
-    for node in 0..3 {
-        assert_eq!(add(cluster.node(node), 1, 1).await, Ok(node as u64 + 1));
-    }
+#[test]
+fn cluster_keeps_its_entities_after_a_kill_and_a_partition() {
+    simulate(async || {
+        let mut cluster = TestCluster::start(3, build).await.unwrap();
+        for node in 0..3 {
+            assert_eq!(add(cluster.node(node), 1, 1).await, Ok(node as u64 + 1));
+        }
 
-    let killed = cluster.owner(1).unwrap();
-    cluster.kill(killed);
-    cluster.ready().await;
-    assert_ne!(cluster.owner(1), Some(killed));
-    assert_eq!(total(cluster.node((killed + 1) % 3), 1).await, 3);
-    cluster.restart(killed).await.unwrap();
-    cluster.ready().await;
+        let killed = cluster.owner(1).unwrap();
+        cluster.kill(killed);
+        cluster.ready().await;
+        assert_ne!(cluster.owner(1), Some(killed));
+        assert_eq!(total(cluster.node((killed + 1) % 3), 1).await, 3);
+        cluster.restart(killed).await.unwrap();
+        cluster.ready().await;
 
-    let isolated = cluster.owner(1).unwrap();
-    let other = (isolated + 1) % 3;
-    cluster.partition(&[isolated]);
-    cluster.ready().await;
-    assert_eq!(total(cluster.node(other), 1).await, 3);
-    assert_eq!(add(cluster.node(other), 1, 1).await, Ok(4));
-    cluster.heal();
-    cluster.ready().await;
-    assert_eq!(total(cluster.node(isolated), 1).await, 4);
+        let isolated = cluster.owner(1).unwrap();
+        let other = (isolated + 1) % 3;
+        cluster.partition(&[isolated]);
+        cluster.ready().await;
+        assert_eq!(total(cluster.node(other), 1).await, 3);
+        assert_eq!(add(cluster.node(other), 1, 1).await, Ok(4));
+        cluster.heal();
+        cluster.ready().await;
+        assert_eq!(total(cluster.node(isolated), 1).await, 4);
+    });
 }

@@ -1,4 +1,4 @@
-//! Full and hanging disks. The full ones are small file systems in a private mount namespace.
+//! Full and hanging disks. Real full ones are small file systems in a private mount namespace.
 
 use std::fs::{self, File};
 use std::io::Write;
@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use serde::{Deserialize, Serialize};
 use treewarden::app::{Admin, App, CallError, Context, DurableEntity, Entities, EntityRef, Stored};
 use treewarden::runtime::Failure;
-use treewarden::testkit::{TestCluster, TestClusterBuilder};
+use treewarden::testkit::{NodeFault, TestCluster, TestClusterBuilder, simulate};
 use treewarden_test_support::{skip, skips_long_test, temp_dir, until, until_async};
 
 #[derive(Clone, Default, Serialize, Deserialize, Stored)]
@@ -206,33 +206,34 @@ async fn process_starts_after_another_program_took_the_released_space() {
     assert_eq!(call(&app, 0, Command::Delete).await, Ok(1));
 }
 
-#[tokio::test]
-async fn full_node_gives_up_its_work_and_gets_it_back() {
-    const KEYS: u64 = 24;
-    if skips_long_test() {
-        return;
-    }
-    let Some(disks) = small_disks(3).await else {
-        return;
-    };
-    let app = start_on(&disks).await;
-    let is_zero = |node, name| metric(&app, node, name) == Some(0.0);
-    let full = (0..3)
-        .find(|&node| !is_zero(node, "consensus_leading"))
-        .unwrap_or(0);
-    let owns = || (0..KEYS).any(|key| app.owner(key) == Some(full));
-    let rounds = AtomicUsize::new(0);
-    until_async("the handover", async || {
-        let round = rounds.fetch_add(1, Ordering::Relaxed) as u64;
-        for key in 0..KEYS {
-            fill(&disks[full]);
-            assert_eq!(call(&app, key, Command::Upload(1)).await, Ok(round));
-        }
-        !owns() && is_zero(full, "volumes_led") && is_zero(full, "consensus_leading")
-    })
-    .await;
-    fs::remove_file(disks[full].join("filler")).unwrap();
-    until("the return", || owns() && !is_zero(full, "volumes_led")).await;
+#[test]
+fn full_node_gives_up_its_work_and_gets_it_back() {
+    simulate(async || {
+        const KEYS: u64 = 24;
+        let mut app = TestCluster::start(3, build).await.unwrap();
+        let leads = |app: &Service, node, name| metric(app, node, name) != Some(0.0);
+        let full = (0..3)
+            .find(|&node| leads(&app, node, "consensus_leading"))
+            .unwrap();
+        let owns = |app: &Service| (0..KEYS).any(|key| app.owner(key) == Some(full));
+        let mut round = 0;
+        until_async("the handover", async || {
+            for key in 0..KEYS {
+                app.inject(full, NodeFault::DiskFull);
+                assert_eq!(call(&app, key, Command::Upload(1)).await, Ok(round));
+            }
+            round += 1;
+            !owns(&app)
+                && !leads(&app, full, "volumes_led")
+                && !leads(&app, full, "consensus_leading")
+        })
+        .await;
+        app.repair(full).await.unwrap();
+        until("the return", || {
+            owns(&app) && leads(&app, full, "volumes_led")
+        })
+        .await;
+    });
 }
 
 #[tokio::test]

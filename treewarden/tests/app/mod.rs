@@ -12,8 +12,9 @@ mod large_values;
 mod macros;
 mod messaging;
 mod read_models;
+mod simulation;
 mod upgrades;
 mod values;
 
-/// Held by each test with a cluster. Several unoptimized clusters at once starve a small machine.
+/// Held by each test with a real-time cluster. Several of them at once starve a small machine.
 static CLUSTER: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use treewarden::app::{App, Call, CallError, Context, DurableEntity, Entities, Stored};
 use treewarden::runtime::Failure;
 use treewarden::sharding::Sharding;
-use treewarden::testkit::TestClusterBuilder;
+use treewarden::testkit::{TestCluster, simulate};
 use treewarden_test_support::{soak, until_async, until_some};
 
 const KEYS: u64 = 16;
@@ -170,53 +170,54 @@ impl Load {
     }
 }
 
-#[tokio::test]
-async fn no_request_fails_in_an_upgrade_and_its_rollback() {
-    if treewarden_test_support::skips_long_test() {
-        return;
-    }
-    let _alone = crate::app::CLUSTER.lock().await;
-    let builder = TestClusterBuilder::new(3).configure(|it| it.session(Duration::from_secs(10)));
-    let mut cluster = builder.start(release(0)).await.unwrap();
-    let mut load = Load::default();
-    load.round(&cluster.node(0).0).await;
-    // Each pair is a step, and the number of nodes that get it. A lower step is a rollback.
-    let all = [(1, 1), (0, 1), (1, 3), (2, 3), (1, 3)];
-    for &(step, nodes) in soak(&[(1, 3), (2, 1), (1, 1)][..], &all) {
-        for node in 0..nodes {
-            eprintln!("deploying step {step} on node {node}");
-            // Like a load balancer, the clients avoid the node that is being replaced.
-            let others = [1, 2].map(|next: usize| cluster.node((node + next) % 3).0.clone());
-            let is_replaced = Cell::new(false);
-            let replace = async {
-                // A node that stops waits only a few seconds for its ranges to move.
-                let is_drained = async || cluster.node(node).1.drain(TIMEOUT).await == 0;
-                until_async("the node is drained", is_drained).await;
-                cluster.stop(node).await;
-                cluster.restart_with(node, release(step)).await.unwrap();
-                cluster.ready().await;
-                is_replaced.set(true);
-            };
-            let requests = async {
-                for service in others.iter().cycle().take_while(|_| !is_replaced.get()) {
-                    load.round(service).await;
-                    tokio::time::sleep(Duration::from_millis(200)).await;
-                }
-            };
-            tokio::join!(replace, requests);
-            load.round(&cluster.node(node).0).await;
+#[test]
+fn no_request_fails_in_an_upgrade_and_its_rollback() {
+    simulate(async || {
+        let mut cluster = TestCluster::start(3, release(0)).await.unwrap();
+        let mut load = Load::default();
+        load.round(&cluster.node(0).0).await;
+        // Each pair is a step, and the number of nodes that get it. A lower step is a rollback.
+        let all = [(1, 1), (0, 1), (1, 3), (2, 3), (1, 3)];
+        for &(step, nodes) in soak(&[(1, 3), (2, 1), (1, 1)][..], &all) {
+            for node in 0..nodes {
+                eprintln!("deploying step {step} on node {node}");
+                // Like a load balancer, the clients avoid the node that is being replaced.
+                let others = [1, 2].map(|next: usize| cluster.node((node + next) % 3).0.clone());
+                let is_replaced = Cell::new(false);
+                let replace = async {
+                    // A node that stops waits only a few seconds for its ranges to move.
+                    let is_drained = async || {
+                        let sharding = cluster.node(node).1.clone();
+                        let draining = async move { sharding.drain(TIMEOUT).await };
+                        cluster.spawn(node, draining).await.unwrap() == 0
+                    };
+                    until_async("the node is drained", is_drained).await;
+                    cluster.stop(node).await;
+                    cluster.restart_with(node, release(step)).await.unwrap();
+                    cluster.ready().await;
+                    is_replaced.set(true);
+                };
+                let requests = async {
+                    for service in others.iter().cycle().take_while(|_| !is_replaced.get()) {
+                        load.round(service).await;
+                        tokio::time::sleep(Duration::from_millis(200)).await;
+                    }
+                };
+                tokio::join!(replace, requests);
+                load.round(&cluster.node(node).0).await;
+            }
         }
-    }
 
-    let Service::Reading(_, audits) = &cluster.node(0).0 else {
-        unreachable!("the last roll has deployed step 1");
-    };
-    assert!(load.audited.iter().sum::<u64>() > 0);
-    for (key, expected) in (2_u64..).zip(load.audited) {
-        let arrived = async || {
-            let total = audits.of(key).total().await.ok();
-            total.filter(|total| *total >= expected)
+        let Service::Reading(_, audits) = &cluster.node(0).0 else {
+            unreachable!("the last roll has deployed step 1");
         };
-        assert_eq!(until_some("the audits arrive", arrived).await, expected);
-    }
+        assert!(load.audited.iter().sum::<u64>() > 0);
+        for (key, expected) in (2_u64..).zip(load.audited) {
+            let arrived = async || {
+                let total = audits.of(key).total().await.ok();
+                total.filter(|total| *total >= expected)
+            };
+            assert_eq!(until_some("the audits arrive", arrived).await, expected);
+        }
+    });
 }

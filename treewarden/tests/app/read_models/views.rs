@@ -11,7 +11,7 @@ use treewarden::app::{
 };
 use treewarden::entities::ShardId;
 use treewarden::prelude::{Failure, Supervisor, System};
-use treewarden::testkit::TestCluster;
+use treewarden::testkit::{TestCluster, simulate};
 use treewarden_test_support::{until, until_async};
 
 use super::{
@@ -284,49 +284,47 @@ async fn view_of_an_entity_that_deletes_events_must_accept_that() {
     }
 }
 
-#[tokio::test]
-async fn view_covers_all_ranges_of_a_cluster_through_failures() {
-    if treewarden_test_support::skips_long_test() {
-        return;
-    }
-    let _alone = crate::app::CLUSTER.lock().await;
-    let mut cluster = TestCluster::start(3, bank(1)).await.unwrap();
-    // The first page lies in one range, which is asked for more than its share.
-    let crowded = (0..).map(|number| format!("0-{number}"));
-    let crowded = crowded.filter(|key| ShardId::of(key).get() / 16 == 9);
-    let mut keys: Vec<_> = crowded.take(30).chain(keys(60)).collect();
-    keys.sort();
-    deposit(&cluster.node(0).accounts, &keys, 1).await;
-    assert_eq!(cluster.node(1).latest_rows(40).await, each(&keys, 1));
-    let is_healthy = async || {
-        let status = cluster.node(2).balances.status().await;
-        assert_eq!(status.stores, 256);
-        status.is_healthy()
-    };
-    until_async("all ranges respond", is_healthy).await;
+#[test]
+fn view_covers_all_ranges_of_a_cluster_through_failures() {
+    simulate(async || {
+        let mut cluster = TestCluster::start(3, bank(1)).await.unwrap();
+        // The first page lies in one range, which is asked for more than its share.
+        let crowded = (0..).map(|number| format!("0-{number}"));
+        let crowded = crowded.filter(|key| ShardId::of(key).get() / 16 == 9);
+        let mut keys: Vec<_> = crowded.take(30).chain(keys(60)).collect();
+        keys.sort();
+        deposit(&cluster.node(0).accounts, &keys, 1).await;
+        assert_eq!(cluster.node(1).latest_rows(40).await, each(&keys, 1));
+        let is_healthy = async || {
+            let status = cluster.node(2).balances.status().await;
+            assert_eq!(status.stores, 256);
+            status.is_healthy()
+        };
+        until_async("all ranges respond", is_healthy).await;
 
-    deposit(&cluster.node(0).accounts, &keys, 2).await;
-    cluster.kill(2);
-    // The page waits for the ranges of the dead node, or fails.
-    match cluster.node(0).balances.list(None, 1000).await {
-        Ok(page) => assert_eq!(page.rows.len(), keys.len()),
-        Err(error) => assert!(matches!(error, ReadModelError::Unavailable(_)), "{error}"),
-    }
-    cluster.ready().await;
-    assert_eq!(cluster.node(0).latest_rows(1000).await, each(&keys, 3));
+        deposit(&cluster.node(0).accounts, &keys, 2).await;
+        cluster.kill(2);
+        // The page waits for the ranges of the dead node, or fails.
+        match cluster.node(0).balances.list(None, 1000).await {
+            Ok(page) => assert_eq!(page.rows.len(), keys.len()),
+            Err(error) => assert!(matches!(error, ReadModelError::Unavailable(_)), "{error}"),
+        }
+        cluster.ready().await;
+        assert_eq!(cluster.node(0).latest_rows(1000).await, each(&keys, 3));
 
-    let applied = || {
-        (0..2)
-            .map(|node| cluster.node(node).applied.load(Relaxed))
-            .sum::<usize>()
-    };
-    let before = applied();
-    retry(|| cluster.node(0).balances.rebuild()).await;
-    until("all ranges are rebuilt", || {
-        applied() >= before + 2 * keys.len()
-    })
-    .await;
-    assert_eq!(cluster.node(1).rows(1000).await, each(&keys, 3));
+        let applied = || {
+            (0..2)
+                .map(|node| cluster.node(node).applied.load(Relaxed))
+                .sum::<usize>()
+        };
+        let before = applied();
+        retry(|| cluster.node(0).balances.rebuild()).await;
+        until("all ranges are rebuilt", || {
+            applied() >= before + 2 * keys.len()
+        })
+        .await;
+        assert_eq!(cluster.node(1).rows(1000).await, each(&keys, 3));
+    });
 }
 
 #[tokio::test]

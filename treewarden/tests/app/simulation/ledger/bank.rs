@@ -1,0 +1,149 @@
+//! The app under test. Each transfer has every kind of effect.
+
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use treewarden::app::{App, Context, Entities, EntityOptions, Stored, View};
+use treewarden::runtime::{Failure, System};
+
+pub(super) const ACCOUNTS: usize = 8;
+pub(super) const HEARTBEAT: Duration = Duration::from_millis(500);
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Stored)]
+#[stored(name = "transfer", version = 1)]
+pub(super) struct Transfer {
+    /// It is unique, and identifies the transfer.
+    pub(super) amount: i64,
+    pub(super) from: usize,
+    pub(super) to: usize,
+}
+
+#[derive(Serialize, Deserialize, Stored)]
+#[stored(name = "entry", version = 1)]
+pub(super) enum Entry {
+    Sent(Transfer),
+    Received(Transfer),
+    Cleared(i64),
+    Touched,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Account {
+    pub(super) sent: Vec<Transfer>,
+    pub(super) received: Vec<Transfer>,
+    /// The transfers whose timers have fired.
+    pub(super) cleared: Vec<i64>,
+}
+
+#[treewarden::entity(name = "accounts", key = u32, event = Entry)]
+impl Account {
+    /// Returns the number of this account's transfers, including this one.
+    pub fn transfer(&self, transfer: Transfer, cx: &mut Context<Self>) -> usize {
+        let Transfer { amount, to, .. } = transfer;
+        cx.persist(Entry::Sent(transfer));
+        cx.send(cx.of::<Self>(to as u32).receive(transfer));
+        let delay = Duration::from_secs(amount as u64 % 10);
+        cx.timer(amount.to_string(), delay, cx.myself().clear(amount));
+        cx.deliver_in_order(transfer);
+        self.sent.len() + 1
+    }
+
+    pub fn receive(&self, transfer: Transfer, cx: &mut Context<Self>) {
+        cx.persist(Entry::Received(transfer));
+    }
+
+    pub fn clear(&self, amount: i64, cx: &mut Context<Self>) {
+        cx.persist(Entry::Cleared(amount));
+    }
+
+    /// Writes an event that changes nothing.
+    pub fn touch(&self, cx: &mut Context<Self>) {
+        cx.persist(Entry::Touched);
+    }
+
+    pub fn transfers(&self) -> usize {
+        self.sent.len()
+    }
+
+    pub fn statement(&self) -> Account {
+        self.clone()
+    }
+
+    fn apply(&mut self, entry: &Entry) {
+        match *entry {
+            Entry::Sent(transfer) => self.sent.push(transfer),
+            Entry::Received(transfer) => self.received.push(transfer),
+            Entry::Cleared(amount) => self.cleared.push(amount),
+            Entry::Touched => {}
+        }
+    }
+}
+
+/// A state-stored entity that is often deleted. It is also the row of the view.
+#[derive(Clone, Default, Serialize, Deserialize, Stored)]
+#[stored(name = "tally", version = 1)]
+pub(super) struct Tally(pub(super) i64);
+
+#[treewarden::entity(name = "tallies", key = u32)]
+impl Tally {
+    pub fn count(&mut self) -> i64 {
+        self.0 += 1;
+        self.0
+    }
+}
+
+/// What the outside system has received, with the idempotency keys.
+pub(super) type Deliveries = Arc<Mutex<Vec<(String, Transfer)>>>;
+
+#[derive(Clone)]
+pub(super) struct Bank {
+    pub(super) accounts: Entities<Account>,
+    pub(super) tallies: Entities<Tally>,
+    pub(super) balances: View<Account, Tally>,
+    pub(super) system: System,
+    /// It stops rising when the process would not respond to a health probe.
+    pub(super) heartbeats: Arc<AtomicU64>,
+}
+
+pub(super) fn bank(deliveries: Deliveries) -> impl Fn(&mut App) -> Result<Bank, Failure> {
+    move |app| {
+        let options = EntityOptions::new().idle_after(Duration::from_secs(3));
+        let accounts = app.entities_with::<Account>(options)?;
+        let balances = app.view(
+            &accounts,
+            "balances",
+            |row: &mut Option<Tally>, _, entry| {
+                row.get_or_insert_default().0 += match entry {
+                    Entry::Sent(transfer) => -transfer.amount,
+                    Entry::Received(transfer) => transfer.amount,
+                    Entry::Cleared(_) | Entry::Touched => 0,
+                };
+            },
+        )?;
+        let deliveries = deliveries.clone();
+        app.outbox::<Transfer>("receipts", async move |delivery| {
+            let received = (delivery.key.to_string(), delivery.message);
+            deliveries.lock().unwrap().push(received);
+            tokio::time::sleep(Duration::from_millis(50)).await;
+            Ok(())
+        })?;
+        let heartbeats = Arc::<AtomicU64>::default();
+        tokio::spawn(beat(heartbeats.clone()));
+        Ok(Bank {
+            accounts,
+            tallies: app.entities()?,
+            balances,
+            system: app.system().clone(),
+            heartbeats,
+        })
+    }
+}
+
+async fn beat(heartbeats: Arc<AtomicU64>) {
+    loop {
+        tokio::time::sleep(HEARTBEAT).await;
+        heartbeats.fetch_add(1, Relaxed);
+    }
+}

@@ -1,0 +1,183 @@
+//! The workload, and the checks that run beside it.
+
+use std::cell::{Cell, RefCell};
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tokio::time::{Instant, sleep, timeout};
+use treewarden::app::CallError;
+use treewarden::testkit::{Simulation, TestClient};
+
+use super::bank::{ACCOUNTS, Bank, HEARTBEAT, Transfer};
+
+const CLIENTS: u32 = 3;
+const CLIENT_TIMEOUT: Duration = Duration::from_secs(6);
+/// A node must report a problem once a key has not been served for this long.
+const UNREPORTED_MAX: Duration = Duration::from_secs(30);
+
+/// What the clients have observed.
+#[derive(Default)]
+pub(super) struct History {
+    /// The acknowledged transfers, with the replies.
+    pub(super) acknowledged: Vec<(Transfer, usize)>,
+    /// The transfers whose errors promised that they had no effect.
+    pub(super) refused: Vec<Transfer>,
+    /// The highest number of transfers that each account has shown to any client.
+    pub(super) seen: [usize; ACCOUNTS],
+}
+
+pub(super) struct Clients {
+    nodes: TestClient<Bank>,
+    pub(super) history: RefCell<History>,
+    pub(super) is_done: Cell<bool>,
+    numbered: Cell<i64>,
+    /// When a node last reported a problem, or did not respond.
+    reported_at: Cell<Instant>,
+}
+
+fn below(end: usize) -> usize {
+    Simulation::random(0..end as u64) as usize
+}
+
+impl Clients {
+    pub(super) fn new(nodes: TestClient<Bank>) -> Self {
+        Self {
+            nodes,
+            history: RefCell::default(),
+            is_done: Cell::new(false),
+            numbered: Cell::new(0),
+            reported_at: Cell::new(Instant::now()),
+        }
+    }
+
+    /// Runs until `is_done` is set and the last calls have returned.
+    pub(super) async fn run(&self) {
+        tokio::join!(
+            join_all((0..CLIENTS).map(|client| self.client(client))),
+            join_all((0..ACCOUNTS as u32).map(|key| self.probe(key))),
+            self.watch_health(),
+        );
+    }
+
+    async fn client(&self, client: u32) {
+        let (mut tally, mut repeatable) = (0, Vec::new());
+        while !self.is_done.get() {
+            sleep(Duration::from_millis(Simulation::random(0..1000))).await;
+            self.numbered.update(|number| number + 1);
+            let (amount, from, to) = (self.numbered.get(), below(ACCOUNTS), below(ACCOUNTS));
+            let (transfer, key) = (Transfer { amount, from, to }, &*amount.to_string());
+            let seen = self.history.borrow().seen[from];
+            let account = |bank: Bank| bank.accounts.of(from as u32);
+            match below(12) {
+                0..3 => {
+                    let reply = self.transfer_once(transfer).await;
+                    self.acknowledge(transfer, seen, reply);
+                    repeatable.push((transfer, reply));
+                }
+                3..5 => match self.attempt(|bank| account(bank).transfer(transfer)).await {
+                    Some(Ok(reply)) => self.acknowledge(transfer, seen, reply),
+                    Some(Err(error)) if error.is_safe_to_retry() => {
+                        self.history.borrow_mut().refused.push(transfer)
+                    }
+                    _ => {}
+                },
+                5 if !repeatable.is_empty() => {
+                    let (transfer, reply) = repeatable[below(repeatable.len())];
+                    let repeated = self.transfer_once(transfer).await;
+                    assert_eq!(repeated, reply, "a repeated {transfer:?} got another reply");
+                }
+                6 | 7 => {
+                    tally += 1;
+                    let count = |bank: Bank| bank.tallies.of(client).count().idempotency_key(key);
+                    assert_eq!(self.retry(count).await, tally, "tally {client} is wrong");
+                }
+                8 => {
+                    tally = 0;
+                    self.retry(|bank| bank.tallies.delete(client).idempotency_key(key))
+                        .await;
+                }
+                _ => {
+                    if let Some(Ok(count)) = self.attempt(|bank| account(bank).transfers()).await {
+                        self.observe(from, seen, count);
+                    }
+                }
+            }
+        }
+    }
+
+    async fn transfer_once(&self, transfer: Transfer) -> usize {
+        self.retry(|bank| {
+            let call = bank.accounts.of(transfer.from as u32).transfer(transfer);
+            call.idempotency_key(transfer.amount.to_string())
+        })
+        .await
+    }
+
+    fn acknowledge(&self, transfer: Transfer, seen: usize, reply: usize) {
+        self.observe(transfer.from, seen + 1, reply);
+        self.history
+            .borrow_mut()
+            .acknowledged
+            .push((transfer, reply));
+    }
+
+    /// An append-only list is linearizable if no call sees less than one that ended before it
+    /// started, and if the final list agrees with all replies.
+    fn observe(&self, account: usize, least: usize, count: usize) {
+        assert!(
+            count >= least,
+            "account {account} went back from {least} to {count} transfers"
+        );
+        let seen = &mut self.history.borrow_mut().seen[account];
+        *seen = count.max(*seen);
+    }
+
+    /// Makes a call through any node. Returns `None` if the node does not respond.
+    async fn attempt<C: IntoFuture>(&self, call: impl Fn(Bank) -> C) -> Option<C::Output> {
+        timeout(CLIENT_TIMEOUT, call(self.nodes.node().await))
+            .await
+            .ok()
+    }
+
+    async fn retry<R, C: IntoFuture<Output = Result<R, CallError>>>(
+        &self,
+        call: impl Fn(Bank) -> C,
+    ) -> R {
+        loop {
+            match self.attempt(&call).await {
+                Some(Ok(reply)) => return reply,
+                _ => sleep(Duration::from_millis(500)).await,
+            }
+        }
+    }
+
+    /// Fails if an account cannot be written for long while all nodes claim to be healthy.
+    async fn probe(&self, key: u32) {
+        let mut served_at = Instant::now();
+        while !self.is_done.get() {
+            sleep(Duration::from_secs(5)).await;
+            match self.attempt(|bank| bank.accounts.of(key).touch()).await {
+                Some(Ok(())) => served_at = Instant::now(),
+                failed => assert!(
+                    served_at.max(self.reported_at.get()).elapsed() < UNREPORTED_MAX,
+                    "no node reports that account {key} is not served: {failed:?}"
+                ),
+            }
+        }
+    }
+
+    async fn watch_health(&self) {
+        let is_healthy = async || {
+            let bank = self.nodes.node().await;
+            let before = bank.heartbeats.load(Relaxed);
+            sleep(2 * HEARTBEAT).await;
+            bank.heartbeats.load(Relaxed) > before && bank.system.health().read().is_empty()
+        };
+        while !self.is_done.get() {
+            if timeout(3 * HEARTBEAT, is_healthy()).await != Ok(true) {
+                self.reported_at.set(Instant::now());
+            }
+        }
+    }
+}
