@@ -48,7 +48,8 @@ const FILES: [(&str, &str); 12] = [
 
 /// The same for a durable service.
 #[rustfmt::skip]
-const DURABLE_FILES: [(&str, &str); 12] = [
+const DURABLE_FILES: [(&str, &str); 13] = [
+    (".cargo/config.toml", include_str!("../template/durable/cargo-config.toml")),
     ("Cargo.toml", include_str!("../template/durable/manifest.toml")),
     ("README.md", include_str!("../template/durable/README.md")),
     ("src/lib.rs", include_str!("../template/durable/src/lib.rs")),
@@ -290,15 +291,15 @@ pub fn write_durable(folder: &Path, source: &Source) -> Result<String, NewError>
 }
 
 /// Returns the names and texts of a template's files.
-fn template(is_durable: bool) -> [(&'static str, String); 12] {
+fn template(is_durable: bool) -> Vec<(&'static str, String)> {
     match is_durable {
-        false => FILES.map(|(file, text)| (file, text.to_owned())),
+        false => FILES.map(|(file, text)| (file, text.to_owned())).into(),
         // The two templates need different crate names to be built in one workspace. They share
         // the systemd unit, but an app takes no settings file as its argument.
-        true => DURABLE_FILES.map(|(file, text)| {
+        true => Vec::from(DURABLE_FILES.map(|(file, text)| {
             let text = text.replace("my_durable_service", "my_service");
             (file, text.replace(" /etc/my-service.toml", ""))
-        }),
+        })),
     }
 }
 

@@ -1,9 +1,9 @@
-//! The service in one process, and on three nodes of which one is killed.
+//! The service in one process, on three nodes of which one is killed, and under simulated faults.
 
 use std::time::Duration;
 
 use treewarden::prelude::Failure;
-use treewarden::testkit::TestCluster;
+use treewarden::testkit::{Simulation, TestCluster};
 
 use my_durable_service::Shop;
 use my_durable_service::order::Order;
@@ -51,4 +51,32 @@ async fn restocking_takes_effect_once_although_its_node_dies() -> Result<(), Fai
 
     assert_eq!(restock().await?, 5);
     Ok(())
+}
+
+/// `TREEWARDEN_SEEDS=100 cargo test` tries more faults. With three nodes, they include partitions.
+#[test]
+fn each_item_is_sold_once_despite_crashes_and_disk_faults() {
+    Simulation::new().seeds(3).run(async || {
+        let mut app = TestCluster::start(1, Shop::new).await.unwrap();
+        app.node(0).stock.of("tea").add(15).await.unwrap();
+        let client = app.client();
+        let customers = async {
+            for order in 0..20_u64 {
+                loop {
+                    tokio::time::sleep(Duration::from_secs(1)).await;
+                    let shop = client.node().await;
+                    if shop.orders.of(order).place("tea".into(), 1).await.is_ok() {
+                        break;
+                    }
+                }
+            }
+        };
+        tokio::join!(customers, app.random_faults(Duration::from_secs(60)));
+
+        let mut sold = 0;
+        for order in 0..20 {
+            sold += u32::from(settled(app.node(0), order).await.unwrap() == Order::Accepted);
+        }
+        assert_eq!(sold, 15);
+    });
 }
