@@ -260,13 +260,19 @@ pub(super) fn serve(app: &mut App) {
                             "it has {PAUSED_MAX} pauses; pause the type instead"
                         )))
                     }
-                    true => Ok(paused.insert(name)),
+                    true => Ok(paused.insert(name.clone())),
                 }
             })?;
-            if !is_paused {
-                state.resume();
+            let saved = state.holds.save().await;
+            // Otherwise the change would be listed, and then end with the next restart.
+            if saved.is_err() && has_changed {
+                state.holds.change(|holds| match is_paused {
+                    true => holds.stored.paused.remove(&name),
+                    false => holds.stored.paused.insert(name),
+                });
             }
-            state.holds.save().await?;
+            state.resume();
+            saved?;
             Ok(has_changed)
         },
     );

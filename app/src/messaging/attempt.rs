@@ -38,6 +38,7 @@ const ERROR_BYTES_MAX: usize = 1024;
 const PAUSED: u16 = 100;
 const WAITING: u16 = 101;
 const QUARANTINED: u16 = 102;
+const LOOPING: u16 = 103;
 /// The distance from the cause is added to this.
 const BLOCKED: u16 = 110;
 
@@ -56,6 +57,10 @@ impl Refusal {
             WAITING
         };
         Self::new(code, held.to_string())
+    }
+
+    pub(super) fn looping(cause: String) -> Self {
+        Self::new(LOOPING, cause)
     }
 
     pub(super) fn blocked(distance: u8, cause: String) -> Self {
@@ -95,6 +100,8 @@ pub(super) enum Cause {
     /// The delivery is suspect, and waits for its turn.
     Waiting,
     Quarantined,
+    /// The handler would multiply a loop that has filled its share of the backlog.
+    Looping,
 }
 
 impl Cause {
@@ -137,6 +144,7 @@ impl From<Refusal> for Attempted {
     fn from(refusal: Refusal) -> Self {
         let cause = match refusal.code {
             PAUSED => return Self::Paused,
+            LOOPING => Cause::Looping,
             WAITING => Cause::Waiting,
             QUARANTINED => Cause::Quarantined,
             code if (BLOCKED..=BLOCKED + u16::from(DISTANCE_MAX)).contains(&code) => {
@@ -304,12 +312,8 @@ pub(super) fn serve(app: &mut App) {
             Err(held) => return Ok(Refusal::held(&held).into()),
         };
         let attempted = ask(&shared, request).await;
-        if !matches!(
-            attempted,
-            Attempted::Paused | Attempted::Failed(Cause::Transient, ..)
-        ) {
-            trial.survived();
-        }
+        // The entity ends the trial when its handler returns, which can be after a timeout.
+        drop(trial);
         Ok(attempted)
     });
 }

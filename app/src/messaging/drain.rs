@@ -53,6 +53,11 @@ impl Drain {
         self.records.subscribe()
     }
 
+    /// Waits until no work has anything left to write.
+    pub(super) async fn recorded(&self) {
+        self.records.closed().await;
+    }
+
     pub(super) fn child(self: Arc<Self>, limit: Duration) -> Child {
         let child = Child::task("$outboxes", move |cx| {
             let drain = self.clone();
@@ -77,7 +82,7 @@ impl Drain {
             );
         }
         self.phase.send_replace(Phase::Cancelling);
-        let recorded = async { tokio::join!(self.calls.closed(), self.records.closed()) };
+        let recorded = async { tokio::join!(self.calls.closed(), self.recorded()) };
         // Without the records, the next owner proceeds as after a crash.
         let _ = timeout(RECORD_TIMEOUT, recorded).await;
     }

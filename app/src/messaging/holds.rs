@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use tokio::sync::{Mutex, OnceCell, watch};
+use tokio::sync::{Mutex, OnceCell, mpsc, watch};
 use tokio::time::Instant;
 use treewarden_persistence::{Expected, Journal, NewEvent, Store};
 use treewarden_runtime::Failure;
@@ -39,8 +39,8 @@ impl Record for Stored {
 pub(crate) struct State {
     pub(crate) stored: Stored,
     changes: u64,
-    /// The suspects that are running in this process.
-    pub(super) on_trial: BTreeSet<Subject>,
+    /// The suspects that are running in this process, each with the channel of its trial.
+    pub(super) on_trial: BTreeMap<Subject, mpsc::WeakSender<()>>,
     /// The suspects that had to wait, with the time and the reason of their last refusal.
     pub(super) waiting: BTreeMap<Subject, (Instant, String)>,
 }

@@ -367,7 +367,7 @@ impl Ledger {
     ) -> (AfterFailure, bool) {
         // A letter that was held has not run, and must not use up its attempts.
         let is_held = matches!(cause, Cause::Waiting | Cause::Quarantined);
-        let is_certain = matches!(cause, Cause::Certain | Cause::Quarantined);
+        let is_certain = matches!(cause, Cause::Certain | Cause::Quarantined | Cause::Looping);
         let attempts = self.queue.attempts(id);
         let after = match is_held {
             true => AfterFailure::Retry { attempts },
@@ -380,7 +380,7 @@ impl Ledger {
             && let Some(tried) = self.tried.get_mut(&id)
         {
             tried.is_in_flight = false;
-            tried.is_waiting = matches!(cause, Cause::Waiting | Cause::Blocked(_));
+            tried.is_waiting = matches!(cause, Cause::Waiting | Cause::Blocked(_) | Cause::Looping);
             tried.is_suspect = match cause {
                 Cause::Transient => tried.is_suspect && !self.kind.is_outbox(),
                 _ => is_held || cause == Cause::Interrupted,

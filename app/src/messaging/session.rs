@@ -427,9 +427,9 @@ fn admit_effects(
         && let Some(id) = relays.and_then(|flow| lineage.fork(flow))
         && !backlog.admits_fork(id, entity, now)
     {
-        return Err(Refusal::rejected(format!(
-            "the message keeps multiplying, and its loop has filled its share of backlog_max; to \
-             end it, discard loop:{id:08x}"
+        return Err(Refusal::looping(format!(
+            "the message keeps multiplying, and its loop has filled its share of backlog_max; if \
+             the loop is finite, raise that setting, or else discard loop:{id:08x}"
         )));
     }
     for effect in effects {

@@ -414,6 +414,26 @@ fn retries_that_are_always_due_leave_slots_for_first_attempts() {
 }
 
 #[test]
+fn young_retry_is_not_starved_by_older_ones() {
+    let (mut link, receivers) = (Link::new(), neighbors(65));
+    receivers.iter().for_each(|it| link.send(it));
+    link.drain(|_| false);
+    let first_attempts = link.requests.len();
+    for _ in 0..3 {
+        link.sender.now.instant += Duration::from_secs(60);
+        link.begin();
+        for request in std::mem::take(&mut link.in_flight) {
+            link.end(request, false);
+        }
+    }
+    assert!(
+        link.requests[first_attempts..]
+            .iter()
+            .any(|it| it.1 == receivers[64])
+    );
+}
+
+#[test]
 fn stored_records_keep_their_format() {
     fn check<R: Record>(name: &str, bytes: &[u8]) {
         assert_eq!(R::decode(name, 1, bytes).unwrap().encode(), bytes);

@@ -147,7 +147,7 @@ fn record() {
 async fn store(holds: &Holds, subject: &Subject) {
     let suspect = holds.change(|state| {
         let mut suspect = match state.suspect(subject) {
-            Some(counted) if state.on_trial.contains(subject) => counted.clone(),
+            Some(counted) if state.on_trial.contains_key(subject) => counted.clone(),
             before => Suspect::after(subject, before, now_ms()),
         };
         suspect.has_aborted = true;
@@ -156,10 +156,11 @@ async fn store(holds: &Holds, subject: &Subject) {
         state.on_trial.remove(subject);
         suspect
     });
+    holds.quarantine.is_aborting.send_replace(true);
     let announcing = async {
         if let Some(cluster) = holds.quarantine.cluster() {
             cluster.announce(holds.range, &suspect).await;
         }
     };
-    let _ = tokio::join!(holds.save(), announcing);
+    let _ = tokio::join!(holds.save(), announcing, holds.quarantine.drain.recorded());
 }

@@ -184,6 +184,14 @@ pub(super) fn install(app: &mut App, quarantine: &Arc<Quarantine>) {
             let server = treewarden_cluster::internal::spawn(cx.system(), &cluster.name, server);
             let serving = Serving(cluster, server);
             serving.0.node.expose(&serving.0.name, &serving.1)?;
+            if super::is_watching() && tokio::runtime::Handle::current().metrics().num_workers() < 2
+            {
+                tracing::warn!(
+                    target: "treewarden::app",
+                    "with one worker thread, a stack overflow cannot be recorded and may also kill \
+                     the next node; set TOKIO_WORKER_THREADS=2"
+                );
+            }
             cx.ready();
             cx.cancelled().await;
             Ok::<_, Failure>(())

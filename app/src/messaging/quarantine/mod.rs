@@ -40,6 +40,7 @@ pub(super) struct Quarantine {
     drain: Arc<Drain>,
     /// The setting `suspects_wait`.
     all_wait: bool,
+    is_aborting: tokio::sync::watch::Sender<bool>,
     turn: Arc<tokio::sync::Mutex<()>>,
     /// The target of the suspect that has the turn.
     turn_of: Mutex<Weak<String>>,
@@ -53,6 +54,7 @@ impl Quarantine {
             shared,
             drain,
             all_wait,
+            is_aborting: Default::default(),
             turn: Arc::default(),
             turn_of: Mutex::default(),
             cluster: OnceLock::new(),
@@ -67,6 +69,14 @@ impl Quarantine {
 
     fn cluster(&self) -> Option<Arc<Cluster>> {
         self.cluster.get()?.upgrade()
+    }
+
+    fn is_aborting(&self) -> bool {
+        *self.is_aborting.borrow()
+    }
+
+    async fn aborting(&self) {
+        drop(self.is_aborting.subscribe().wait_for(|it| *it).await);
     }
 
     fn has_turn(&self, target: &str) -> bool {

@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::oneshot;
+use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout};
 use treewarden_persistence::outbox::plumbing::now_ms;
 
@@ -19,7 +19,8 @@ const VERDICT: &str = "deliveries/verdict";
 /// How long after a store was opened interrupted work is suspect. Later, it was interrupted by
 /// something else than the end of the previous owner.
 const PROBATION: Duration = Duration::from_secs(120);
-/// How long work with a single crash runs alone. Many innocent suspects can share that crash.
+/// How long work with a single crash runs alone in a single process. Many innocent suspects can
+/// share that crash.
 const SHORT_TURN: Duration = Duration::from_secs(1);
 /// A suspect that has not asked again within this time no longer waits.
 const WAITING_KEPT: Duration = Duration::from_secs(45);
@@ -48,15 +49,16 @@ impl fmt::Display for Held {
     }
 }
 
-/// The permission to run. If it is dropped, the work keeps its earlier crashes and gains none.
+/// The permission to run, which a request and its handler share. If all of them drop it, the work
+/// keeps its earlier crashes and gains none.
 #[derive(Default)]
-pub(crate) struct Trial(Option<oneshot::Sender<()>>);
+pub(crate) struct Trial(Option<mpsc::Sender<()>>);
 
 impl Trial {
     /// Clears the work of all suspicion, because the process has survived it.
     pub(crate) fn survived(self) {
-        // The app may have stopped.
-        let _ = self.0.map(|verdict| verdict.send(()));
+        // The trial may have ended.
+        let _ = self.0.map(|verdict| verdict.try_send(()));
     }
 }
 
@@ -82,7 +84,7 @@ impl State {
         self.stored
             .suspects
             .iter()
-            .filter(|it| !self.on_trial.contains(&it.subject))
+            .filter(|it| !self.on_trial.contains_key(&it.subject))
     }
 
     /// Returns the suspects that wait for a turn, each with the reason.
@@ -137,16 +139,18 @@ impl Holds {
         subject: Subject,
         suspicion: Suspicion,
     ) -> Result<Trial, Held> {
-        let (before, is_running, has_waited) = self.read(|state| {
+        let (before, running, has_waited) = self.read(|state| {
             let before = state.suspect(&subject).cloned();
             (
                 before,
-                state.on_trial.contains(&subject),
+                state.on_trial.get(&subject).cloned(),
                 state.waiting.contains_key(&subject),
             )
         });
+        if let Some(running) = running {
+            return Ok(Trial(running.upgrade()));
+        }
         let needs_turn = match (&before, suspicion) {
-            _ if is_running => return Ok(Trial::default()),
             (Some(it), _) if it.is_quarantined() => return Err(self.quarantined(it)),
             (Some(it), Suspicion::Call) if !it.is_last_chance() => return Ok(Trial::default()),
             (Some(_), _) | (None, Suspicion::Crashed) => true,
@@ -173,9 +177,10 @@ impl Holds {
             turn = Some(Turn::take(&self.quarantine, subject).await?);
         }
         let busy = self.quarantine.drain.recording();
-        if self.quarantine.drain.has_started() {
+        if self.quarantine.drain.has_started() || self.quarantine.is_aborting() {
             return Err("the node is stopping".into());
         }
+        let (trial, ended) = mpsc::channel(1);
         let record = Suspect::after(subject, before.as_ref(), now_ms());
         self.change(|state| {
             if state.suspect(subject) != before.as_ref() {
@@ -183,10 +188,9 @@ impl Holds {
             }
             state.forget(|other| other == subject);
             state.stored.suspects.push(record.clone());
-            state.on_trial.insert(subject.clone());
+            state.on_trial.insert(subject.clone(), trial.downgrade());
             Ok(())
         })?;
-        let (trial, ended) = oneshot::channel();
         tokio::spawn(self.clone().conclude((record, before), ended, turn, busy));
         let saved = self.save().await;
         saved.map_err(|error| format!("failed to record the attempt: {error:#}"))?;
@@ -202,19 +206,21 @@ impl Holds {
     async fn conclude(
         self: Arc<Self>,
         (record, before): Verdict,
-        ended: oneshot::Receiver<()>,
+        mut ended: mpsc::Receiver<()>,
         mut turn: Option<Turn>,
         _busy: Busy,
     ) {
         let mut ended = std::pin::pin!(async {
             tokio::select! {
                 biased;
-                ended = ended => ended.is_ok(),
+                ended = ended.recv() => ended.is_some(),
+                // The abort has its culprit, and does not count against other work.
+                () = self.quarantine.aborting() => false,
                 // An orderly stop is not a crash.
                 () = self.quarantine.drain.until(|phase| phase == Phase::Cancelling) => false,
             }
         });
-        let alone = match record.is_quarantined() {
+        let alone = match record.is_quarantined() || self.quarantine.cluster().is_some() {
             true => TURN_MAX,
             false => SHORT_TURN,
         };
@@ -227,11 +233,15 @@ impl Holds {
         };
         let verdict = (record, before.filter(|_| !has_survived));
         self.change(|state| {
-            if state.on_trial.remove(&verdict.0.subject) {
+            if state.on_trial.remove(&verdict.0.subject).is_some() {
                 state.apply(&verdict);
             }
         });
         let saved = self.save().await;
+        // The lease of an aborting node must last until its peers have noticed its end.
+        if self.quarantine.is_aborting() {
+            return;
+        }
         Turn::end(turn).await;
         // The range has moved, or its store was opened again.
         if saved.is_err()

@@ -44,9 +44,11 @@ pub struct Queue {
     letters: BTreeMap<u64, Waiting>,
     /// Which letter an event of the journal is still needed for.
     places: BTreeMap<u64, u64>,
-    /// The letters that are ready for their first attempt, and those that are ready for a retry.
+    /// The letters that are ready for their first attempt.
     ready: BTreeSet<u64>,
-    ready_again: BTreeSet<u64>,
+    /// Retries start in the order in which they became ready, by their tickets.
+    ready_again: BTreeMap<u64, u64>,
+    tickets: u64,
     retries_under_way: usize,
     /// Whether the last attempt that began was a retry.
     has_retried: bool,
@@ -70,6 +72,7 @@ struct Waiting {
     attempts: u32,
     /// Whether it has failed since this queue was created.
     is_retry: bool,
+    ticket: u64,
     /// The lower half of its key.
     tag: u64,
     order: Option<Arc<str>>,
@@ -115,7 +118,8 @@ impl Queue {
             letters: BTreeMap::new(),
             places: BTreeMap::new(),
             ready: BTreeSet::new(),
-            ready_again: BTreeSet::new(),
+            ready_again: BTreeMap::new(),
+            tickets: 0,
             retries_under_way: 0,
             has_retried: false,
             later: BTreeSet::new(),
@@ -144,6 +148,7 @@ impl Queue {
             queued_ms: letter.queued_ms,
             attempts: letter.attempts,
             is_retry: false,
+            ticket: 0,
             tag: letter.key as u64,
             order: order.clone(),
             stage: Stage::Behind,
@@ -272,7 +277,7 @@ impl Queue {
     fn next_ready(&mut self) -> Option<u64> {
         let may_retry = self.retries_under_way < retries_max(self.admitted)
             && (!self.has_retried || self.ready.is_empty());
-        let retry = self.ready_again.first().filter(|_| may_retry);
+        let retry = self.ready_again.values().next().filter(|_| may_retry);
         let id = *retry.or(self.ready.first())?;
         self.has_retried = retry.is_some();
         Some(id)
@@ -444,17 +449,16 @@ impl Queue {
             return;
         };
         let before = std::mem::replace(&mut letter.stage, stage);
-        let ready = match letter.is_retry {
-            true => &mut self.ready_again,
-            false => &mut self.ready,
-        };
         if letter.is_retry {
             self.retries_under_way += usize::from(stage == Stage::UnderWay);
             self.retries_under_way -= usize::from(before == Stage::UnderWay);
         }
         match before {
+            Stage::Ready if letter.is_retry => {
+                self.ready_again.remove(&letter.ticket);
+            }
             Stage::Ready => {
-                ready.remove(&id);
+                self.ready.remove(&id);
             }
             Stage::Later(at) => {
                 self.later.remove(&(at, id));
@@ -463,8 +467,13 @@ impl Queue {
             Stage::Behind => {}
         }
         match stage {
+            Stage::Ready if letter.is_retry => {
+                self.tickets += 1;
+                letter.ticket = self.tickets;
+                self.ready_again.insert(letter.ticket, id);
+            }
             Stage::Ready => {
-                ready.insert(id);
+                self.ready.insert(id);
             }
             Stage::Later(at) => {
                 self.later.insert((at, id));

@@ -12,11 +12,13 @@ const PENDING: &str = "app_queue_pending";
 async fn hanging_receivers_do_not_starve_a_healthy_one() {
     let (app, script) = start_with(|it| it.call_timeout(Duration::from_millis(300))).await;
     script.with(|it| it.held.insert("hang".into()));
+    script.with(|it| it.failing.insert("arrived".into()));
     let hanging = (0..70).map(|n| send(&n.to_string(), [run("hang")]));
     let steps = hanging.chain([send("healthy", [run("arrived")])]).collect();
     let sending = app.node(0).of("a").act(steps);
     sending.timeout(Duration::from_secs(60)).await.unwrap();
-    until("the healthy message", || script.runs("arrived") == 1).await;
+    until("the healthy message", || script.runs("arrived") >= 1).await;
+    until("its retry", || script.runs("arrived") >= 2).await;
 }
 
 #[tokio::test]

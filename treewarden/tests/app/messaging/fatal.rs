@@ -330,3 +330,21 @@ async fn fatal_work_never_costs_a_cluster_its_majority() {
         "{log}"
     );
 }
+
+#[tokio::test]
+async fn timeout_does_not_clear_a_suspect_whose_handler_still_runs() {
+    let (mut app, script) = start_with(|it| it.call_timeout(Duration::from_millis(200))).await;
+    script.with(|it| it.held.insert("slow".into()));
+    let sending = app.node(0).of("a").act(vec![send("b", [run("slow")])]);
+    sending.timeout(Duration::from_secs(60)).await.unwrap();
+    let is_quarantined = |app: &Cluster| problem(app.system(0), "quarantine").is_some();
+    for life in 1..=4 {
+        until("the handler", || {
+            script.runs("slow") == life || is_quarantined(&app)
+        })
+        .await;
+        tokio::time::sleep(Duration::from_millis(300)).await;
+        crash(&mut app).await;
+    }
+    until("the quarantine", || is_quarantined(&app)).await;
+}
