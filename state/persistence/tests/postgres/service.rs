@@ -76,10 +76,8 @@ async fn rollback_revokes_even_stores_that_lost_nothing_but_a_restart_does_not()
     let (losing, intact) = (a.open(0).await, b.open(1).await);
     server.crash();
     server.resume();
-    assert_eq!(
-        (write(&losing).await.unwrap(), write(&intact).await.unwrap()),
-        (1, 1)
-    );
+    let written = tokio::try_join!(write(&losing), write(&intact));
+    assert_eq!(written.unwrap(), (1, 1));
     assert_eq!((a.counts(), b.counts()), ((0, 0), (0, 0)));
 
     server.take_copy();
@@ -101,6 +99,38 @@ async fn rollback_revokes_even_stores_that_lost_nothing_but_a_restart_does_not()
     assert_ne!(reopened.timeline(), losing.timeline());
     assert_eq!(b.open(1).await.timeline(), reopened.timeline());
     assert_eq!((a.counts(), b.counts()), ((2, 2), (2, 0)));
+}
+
+#[tokio::test]
+async fn node_that_lost_nothing_does_not_write_to_a_restored_snapshot() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let (a, b) = (Node::new(&server, "shop"), Node::new(&server, "shop"));
+    let (losing, intact) = (a.open(0).await, b.open(1).await);
+    server.take_copy();
+    write(&losing).await.unwrap();
+    server.revert_to_copy();
+    // The node that could find the loss never connects.
+    write(&intact).await.unwrap_err();
+    let reopened = b.open(1).await;
+    assert_ne!(reopened.timeline(), intact.timeline());
+    assert_eq!(write(&reopened).await.unwrap(), 1);
+}
+
+#[tokio::test]
+async fn restart_of_the_server_and_all_nodes_keeps_the_timeline() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let before = Node::new(&server, "shop").open(0).await;
+    let timeline = before.timeline();
+    before.close().await.unwrap();
+    server.crash();
+    server.resume();
+    let node = Node::new(&server, "shop");
+    until_async("the check", async || node.service.check().await.is_ok()).await;
+    assert_eq!(node.open(0).await.timeline(), timeline);
 }
 
 #[tokio::test]

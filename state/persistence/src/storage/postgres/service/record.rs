@@ -6,9 +6,10 @@
 //! |---|---|
 //! | `stamp` | The timeline, a random number |
 //! | `home` | The [`Place`] in which the timeline was last verified |
-//! | `mark` | The [`Owner`] |
+//! | `mark` | The [`Owner`], and then a line for each store that was confirmed after a restart |
 //! | `epoch` | A contender for the schema makes it odd, and a running owner makes it even |
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use tokio_postgres::Client;
@@ -104,6 +105,12 @@ pub(super) struct Record {
     pub(super) owner: Owner,
     pub(super) timeline: i64,
     pub(super) place: Place,
+}
+
+/// The numbers of stores whose writers have, and have not yet, found their commits after a restart.
+pub(super) struct Confirmations {
+    pub(super) given: usize,
+    pub(super) missing: usize,
 }
 
 /// Why a timeline has ended.
@@ -243,6 +250,41 @@ impl<'a> Tables<'a> {
             (&owner.encode() as _, Type::BYTEA),
         ];
         self.execute(update, &values).await.map(drop)
+    }
+
+    /// Records that these stores have all their commits in `place`. The record must be locked.
+    pub(super) async fn confirm(
+        &self,
+        place: &Place,
+        stores: &[Arc<str>],
+    ) -> Result<Confirmations, Failure> {
+        let schema = self.schema;
+        let select = format!(
+            "SELECT mark, ARRAY(SELECT name::text FROM {schema}.log WHERE name LIKE 'ranges/%') \
+             FROM {schema}.log WHERE name = '{RECORD}'"
+        );
+        let row = self.client.query_typed_one(&select, &[]).await?;
+        let mark = String::from_utf8_lossy(row.try_get(0)?);
+        let recorded: BTreeSet<_> = mark.lines().collect();
+        let (mut added, mut given, mut missing) = (String::new(), 0, 0);
+        for name in row.try_get::<_, Vec<&str>>(1)? {
+            let line = format!("{} {name}", place.instance);
+            if recorded.contains(&*line) {
+                given += 1;
+            } else if stores.iter().any(|store| **store == *name) {
+                added.extend([&line, "\n"]);
+                given += 1;
+            } else {
+                missing += 1;
+            }
+        }
+        if !added.is_empty() {
+            let append =
+                format!("UPDATE {schema}.log SET mark = mark || $1 WHERE name = '{RECORD}'");
+            self.execute(append, &[(&added.as_bytes(), Type::BYTEA)])
+                .await?;
+        }
+        Ok(Confirmations { given, missing })
     }
 
     /// Asks the owner to show that it is running. The result changes if it has done so.

@@ -19,6 +19,8 @@ use crate::storage::postgres::schema::Format;
 const IDENTITY_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long an owner must be silent until a [rebuilt](Relation::Rebuilt) cluster replaces it.
 const SILENCE: Duration = Duration::from_secs(10);
+/// How long the nodes of a cluster have to confirm their stores after a restart of the server.
+const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(4);
 const GONE: &str = "the app's data has disappeared from the schema, or is being restored; bring \
                     back the database, or restore a backup";
 const FENCED: &str = "another process has opened the store";
@@ -29,6 +31,14 @@ pub(super) struct Verifier {
     failure: Option<(Instant, Failure)>,
     /// The challenge that the owner has not answered, and since when.
     challenge: Option<(i64, Instant)>,
+    unconfirmed_since: Option<Instant>,
+}
+
+/// The waits for other processes that have timed out.
+#[derive(Clone, Copy)]
+struct Expired {
+    challenge: Option<i64>,
+    confirmations: bool,
 }
 
 enum Verdict {
@@ -38,6 +48,8 @@ enum Verdict {
     Refused(String),
     /// A rebuilt cluster waits for the outcome of this challenge.
     Contested(i64),
+    /// The server has restarted, and other nodes have yet to check their stores.
+    Unconfirmed,
 }
 
 struct Verified {
@@ -76,9 +88,12 @@ impl Service {
         // After an error the wait starts again, because the owner may have been cut off too.
         let challenge = verifier.challenge.take();
         let expired = challenge.filter(|(_, since)| since.elapsed() >= SILENCE);
-        let verdict = self
-            .inspect(identity, expired.map(|(number, _)| number))
-            .await;
+        let unconfirmed_since = verifier.unconfirmed_since.take();
+        let expired = Expired {
+            challenge: expired.map(|(number, _)| number),
+            confirmations: unconfirmed_since.is_some_and(|at| at.elapsed() >= CONFIRMATION_TIMEOUT),
+        };
+        let verdict = self.inspect(identity, expired).await;
         let result = verdict.and_then(|verdict| match verdict {
             Verdict::Usable(verified) => Ok(self.enter(verified)),
             Verdict::Unguarded => {
@@ -87,6 +102,11 @@ impl Service {
                 Ok(state.guard.insert(Arc::new(Guard::NONE)).clone())
             }
             Verdict::Refused(reason) => Err(self.refuse(reason)),
+            Verdict::Unconfirmed => {
+                verifier.unconfirmed_since = unconfirmed_since.or(Some(Instant::now()));
+                let text = "the server has restarted, and other nodes are checking their commits";
+                Err(Failure::Unverified(text.into()))
+            }
             Verdict::Contested(number) => {
                 let same = challenge.filter(|(earlier, _)| *earlier == number);
                 verifier.challenge = same.or(Some((number, Instant::now())));
@@ -101,7 +121,7 @@ impl Service {
         result
     }
 
-    async fn inspect(&self, identity: &Owner, expired: Option<i64>) -> Result<Verdict, Failure> {
+    async fn inspect(&self, identity: &Owner, expired: Expired) -> Result<Verdict, Failure> {
         let link = &*self.link;
         let has_used = {
             let state = self.state.locked();
@@ -130,7 +150,7 @@ impl Service {
         &self,
         tables: &Tables<'_>,
         identity: &Owner,
-        expired: Option<i64>,
+        expired: Expired,
     ) -> Result<Verdict, Failure> {
         let known = self.state.locked().known.clone();
         if !tables.are_complete().await? {
@@ -154,7 +174,7 @@ impl Service {
                 return Ok(Verdict::Refused(record.owner.refusal_of(&identity.name)));
             }
             Relation::Rebuilt => match tables.challenge().await? {
-                number if Some(number) == expired => true,
+                number if Some(number) == expired.challenge => true,
                 number => return Ok(Verdict::Contested(number)),
             },
         };
@@ -167,7 +187,20 @@ impl Service {
         // Another process has dealt with this loss if it has started a timeline on this instance.
         let is_handled = has_left(record.timeline) && record.place.instance == place.instance;
         let is_reverted = (lost > 0 || has_left(record.timeline)) && !is_handled;
-        let is_replaced = is_reverted || place.differs_from(&record.place);
+        let mut is_replaced = is_reverted || place.differs_from(&record.place);
+        // A restored disk snapshot looks like a restart to a node that has lost nothing. No node of
+        // a cluster may write until the writers of all stores have found their commits.
+        let has_restarted = !is_replaced && place.instance != record.place.instance;
+        if has_restarted && !identity.id.is_empty() && !is_inherited {
+            let confirmations = tables.confirm(&place, &self.claimed_stores()).await?;
+            if confirmations.missing > 0 {
+                if !expired.confirmations {
+                    return Ok(Verdict::Unconfirmed);
+                }
+                // If all nodes have restarted too, there is no memory to discard.
+                is_replaced = known.is_some() || confirmations.given > 0;
+            }
+        }
         let timeline = match (is_replaced || is_inherited, place.succeeds(&record.place)) {
             (false, _) => record.timeline,
             (true, true) => tables.start_timeline(Cause::Promoted).await?,
@@ -189,6 +222,15 @@ impl Service {
             is_inherited,
             lost,
         }))
+    }
+
+    fn claimed_stores(&self) -> Vec<Arc<str>> {
+        let state = self.state.locked();
+        let valid = state
+            .claims
+            .iter()
+            .filter(|(_, claim)| !claim.revocation.initialized());
+        valid.map(|(name, _)| name.clone()).collect()
     }
 
     async fn count_losses(&self, tables: &Tables<'_>) -> Result<usize, Failure> {
