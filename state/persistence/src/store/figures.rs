@@ -61,7 +61,7 @@ impl Store {
         self.register_metrics(system, name);
     }
 
-    /// Returns the metrics that the alerts use, for a caller that reports many stores as one.
+    /// Returns the metrics that the alerts use.
     #[doc(hidden)]
     #[must_use]
     pub fn health_figures(store: &str, is_writable: bool, damaged_files: u64) -> [MetricFamily; 2] {
@@ -103,14 +103,20 @@ impl Store {
             stats.is_alone |= own.is_alone;
             is_writable &= !store.has_failed() && !own.is_full;
         }
-        let store = &*group.name;
+        Some(Self::metrics_of(&group.name, &stats, is_writable))
+    }
+
+    /// Returns all metrics, for a caller that reports many stores as one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn metrics_of(store: &str, stats: &Stats, is_writable: bool) -> Vec<MetricFamily> {
         let with = |family: MetricFamily, value| {
             family.sample([("store", store.to_owned().into())], value)
         };
         let counter = |name, help, value| with(MetricFamily::counter(name, help), value);
         let gauge = |name, help, value| with(MetricFamily::gauge(name, help), value);
         let [writable, damaged] = Self::health_figures(store, is_writable, stats.damaged_files);
-        Some(vec![
+        vec![
             counter(
                 "store_appends_total",
                 "Appends that are durable.",
@@ -148,6 +154,6 @@ impl Store {
                 "1 if the store has stopped waiting for its synchronous standby, because none keeps up.",
                 f64::from(stats.is_alone),
             ),
-        ])
+        ]
     }
 }

@@ -109,7 +109,7 @@ pub(crate) struct Inner {
     is_superseded: AtomicBool,
     counters: Arc<Counters>,
     scrubbed: Arc<Scrubbed>,
-    _scrubber: Option<AbortOnDrop>,
+    scrubber: std::sync::Mutex<Option<AbortOnDrop>>,
     reads: Reads,
     /// Who may recover from this store now.
     #[cfg_attr(
@@ -421,6 +421,8 @@ impl Store {
 
 impl Inner {
     fn begin_close(&self) {
+        // The next owner changes the files, which the scrubber would report as damage.
+        drop(self.scrubber.locked().take());
         // The caller may block on the close, or on an open that waits for it.
         if let Mode::Task { writer, .. } = &self.mode {
             writer.leave_runtime();

@@ -293,7 +293,7 @@ impl StoreOptions {
             is_superseded: false.into(),
             counters,
             scrubbed,
-            _scrubber: scrubber,
+            scrubber: scrubber.into(),
             reads: Reads::on(self.lane(Lane::Read)),
             recoveries: Semaphore::new(self.recoveries),
             bookmarks: Bookmarks::default(),

@@ -170,3 +170,26 @@ async fn storage_calls_grow_with_files_and_not_with_events() {
         "{longer}, {open}, {files}"
     );
 }
+
+#[tokio::test]
+async fn closed_store_is_no_longer_scrubbed() {
+    let open = async |disk: SimulatedDisk| {
+        let store = open_quiet(disk.storage()).await;
+        for _ in 0..20 {
+            append(&store, 10_000).await.unwrap();
+        }
+        store.close().await.unwrap();
+        // At this rate, the first pass starts after two seconds.
+        let options = StoreOptions::new().scrub_rate(512 << 10);
+        options.open(disk.storage()).await.unwrap()
+    };
+    let closed = open(disk(1)).await;
+    closed.close().await.unwrap();
+    let before = closed.stats().scrubbed_bytes;
+    let later = open(disk(2)).await;
+    until("a later store is scrubbed", || {
+        later.stats().scrubbed_bytes > 150_000
+    })
+    .await;
+    assert_eq!(closed.stats().scrubbed_bytes, before);
+}
