@@ -10,7 +10,6 @@
 pub mod act;
 pub mod audit;
 mod backup;
-pub mod certs;
 pub mod chaos;
 pub mod check;
 mod command;
@@ -26,5 +25,8 @@ pub mod top;
 pub mod voters;
 
 #[doc(hidden)]
+#[doc(inline)]
+pub use treewarden_certs as certs;
+
 pub use command::definition;
 pub use command::run;

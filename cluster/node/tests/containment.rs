@@ -4,7 +4,7 @@
 use std::{net::SocketAddr, time::Duration};
 
 use tokio::runtime::Builder;
-use treewarden_cli::certs::Authority;
+use treewarden_certs::Authority;
 use treewarden_cluster::{
     Node, NodeConfig, NodeError,
     agent::{Agent, AgentConfig, AgentError, CallError, Gate, Preset},

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use treewarden_base::clock::skew;
-use treewarden_cli::certs::Authority;
+use treewarden_certs::Authority;
 use treewarden_cluster::datagram::{NONCE_BYTES, opening};
 use treewarden_cluster::transport::{Credentials, Identity};
 use treewarden_cluster::{

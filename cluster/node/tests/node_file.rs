@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use treewarden_cli::certs;
+use treewarden_certs as certs;
 use treewarden_cluster::{
     NodeConfig,
     datagram::Key,

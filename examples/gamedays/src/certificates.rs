@@ -14,7 +14,7 @@ use treewarden::{
     cluster::transport::{Credentials, Identity},
     prelude::*,
 };
-use treewarden_cli::certs::{self, Authority, Issued, Plan};
+use treewarden_certs::{self as certs, Authority, Issued, Plan};
 
 use crate::{neighbours, node};
 

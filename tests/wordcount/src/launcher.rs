@@ -18,7 +18,7 @@ use tokio::{
 };
 
 use treewarden::cluster::transport::Identity;
-use treewarden_cli::certs::Authority;
+use treewarden_certs::Authority;
 
 use super::{
     board::{Act, Board},

@@ -10,7 +10,7 @@ use tokio::{
     net::{TcpListener, TcpStream},
     sync::{broadcast, oneshot},
 };
-use treewarden_cli::certs::Authority;
+use treewarden_certs::Authority;
 use treewarden_remote::{
     LinkConfig, LinkCount, Location, PROTOCOL, Refusal, RemoteRef,
     frame::{self, FRAME_BYTES_MAX, Frame, HANDSHAKE_FRAME_BYTES_MAX, Hello},

@@ -1,7 +1,7 @@
 //! Bytes that are not copied on their way.
 
 use serde::{Deserialize, Serialize};
-use treewarden_cli::certs::Authority;
+use treewarden_certs::Authority;
 use treewarden_remote::{RemoteMessage, RemoteRef, SharedBytes};
 use treewarden_runtime::{Actor, Context, Failure, Reply};
 

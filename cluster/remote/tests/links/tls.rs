@@ -1,6 +1,6 @@
 //! Links under mutual TLS, and who is kept out.
 
-use treewarden_cli::certs::Authority;
+use treewarden_certs::Authority;
 use treewarden_remote::{
     LinkCount, Refusal,
     transport::{Credentials, Identity},

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
-use treewarden_cli::certs::{Authority, Issued};
+use treewarden_certs::{Authority, Issued};
 use treewarden_cluster::membership::{BootUid, NodeId, NodeName};
 use treewarden_cluster::remote::{
     Directory, Lane, LinkConfig, LinkIdentity, LinkKeys, Links, Location, RemoteMessage, RemoteRef,

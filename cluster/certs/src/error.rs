@@ -2,10 +2,8 @@
 
 use std::{io, path::PathBuf};
 
-use treewarden_cluster::{
-    datagram::KeyError,
-    transport::{CredentialsError, IdentityError, Part},
-};
+use treewarden_membership::datagram::KeyError;
+use treewarden_remote::transport::{CredentialsError, IdentityError, Part};
 
 /// The reason why certificates or keys could not be created.
 #[derive(Debug, thiserror::Error)]

@@ -3,7 +3,7 @@
 use std::{fs, path::Path, time::Duration};
 
 use treewarden_base::{clock::wall_clock, text};
-use treewarden_cluster::transport::{ends, pem};
+use treewarden_remote::transport::{ends, pem};
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 

@@ -1,5 +1,5 @@
-//! `treewarden certs`: creates a cluster's certificate authority (CA), node certificates and gossip
-//! key.
+//! Creates a cluster's certificate authority (CA), node certificates and gossip key. The command
+//! `treewarden certs` uses this crate.
 //!
 //! | File | Contents | Needed by |
 //! |---|---|---|
@@ -18,6 +18,8 @@
 //! This CA is meant for development and small clusters. Any other CA can issue certificates of the
 //! same form: one URI `treewarden://CLUSTER/NODE`, and both client and server authentication.
 
+#![forbid(unsafe_code)]
+
 mod error;
 mod spread;
 
@@ -33,10 +35,8 @@ use rcgen::{
 };
 use time::{Duration, OffsetDateTime};
 use treewarden_base::text;
-use treewarden_cluster::{
-    datagram::Key,
-    transport::{CredentialsError, Identity, Part, PemProblem, pem},
-};
+use treewarden_membership::datagram::Key;
+use treewarden_remote::transport::{CredentialsError, Identity, Part, PemProblem, pem};
 
 pub use error::CertsError;
 
