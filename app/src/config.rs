@@ -45,9 +45,13 @@ const NAME_BYTES_MAX: usize = 48;
 /// | `listen` | `127.0.0.1:8080` | the address of the HTTP server |
 /// | `operate` | `127.0.0.1:9464` | the address of metrics and probes; the dashboard has the next port |
 /// | `notice` | `"5s"`, or 0 on loopback | how long the HTTP server keeps serving after `SIGTERM` |
+/// | `http_drain_timeout` | `"15s"` | how long it then waits for its connections to close |
+/// | `http_header_timeout` | `"30s"` | how long a client may take to send a request's headers |
+/// | `http_idle_timeout` | `"75s"` | how long the server waits for a silent client |
+/// | `http_connections_max` | half of the file descriptors | the most open connections |
 /// | `log` | `info` | the log levels |
 ///
-/// Only [`App::run`](super::App::run) uses the last four.
+/// Only [`App::run`](super::App::run) uses `listen` and the settings after it.
 #[must_use = "pass it to App::open"]
 pub struct AppConfig {
     pub(super) name: String,
@@ -86,6 +90,13 @@ pub(super) struct Settings {
     pub(super) listen: SocketAddr,
     pub(super) operate: SocketAddr,
     pub(super) notice: Option<Time>,
+    #[serde(with = "config::time")]
+    pub(super) http_drain_timeout: Duration,
+    #[serde(with = "config::time")]
+    pub(super) http_header_timeout: Duration,
+    #[serde(with = "config::time")]
+    pub(super) http_idle_timeout: Duration,
+    pub(super) http_connections_max: Option<usize>,
     pub(super) log: String,
 }
 
@@ -119,6 +130,10 @@ impl Default for Settings {
             listen: ([127, 0, 0, 1], 8080).into(),
             operate: ([127, 0, 0, 1], 9464).into(),
             notice: None,
+            http_drain_timeout: Duration::from_secs(15),
+            http_header_timeout: Duration::from_secs(30),
+            http_idle_timeout: Duration::from_secs(75),
+            http_connections_max: None,
             log: "info".into(),
         }
     }
@@ -437,6 +452,12 @@ impl AppConfig {
             }
             _ if settings.restore_id.is_some() && settings.restore_from.is_none() => {
                 "restore_id is set, but restore_from is not; set both, or neither"
+            }
+            _ if settings.http_header_timeout.is_zero() || settings.http_idle_timeout.is_zero() => {
+                "http_header_timeout or http_idle_timeout is 0; both must be positive"
+            }
+            _ if settings.http_connections_max == Some(0) => {
+                "http_connections_max is 0; it must be positive"
             }
             _ => return Ok(()),
         };

@@ -39,6 +39,7 @@ mod typed_paths;
 /// The PostgreSQL client whose transactions a [`PostgresReadModel`] gets.
 pub use tokio_postgres;
 pub use treewarden_macros::Stored;
+pub use treewarden_operate::edge::ShutdownSignal;
 pub use treewarden_persistence::actor::{Model, Snapshots, Stored};
 pub use treewarden_persistence::outbox::{Delivery, NotDelivered, SenderOptions};
 

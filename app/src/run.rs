@@ -28,7 +28,7 @@ impl App {
     /// It reads the [configuration](AppConfig::from_env), installs JSON logging unless a subscriber
     /// is already set, and opens the app. `build` adds the entity types and returns the HTTP routes.
     /// It then serves the routes, metrics, probes and the dashboard. If `TREEWARDEN_TOKEN` is set,
-    /// the dashboard requires that token.
+    /// the dashboard requires that token. The soft limit on file descriptors is raised to the hard one.
     ///
     /// The exit code is 0 after an orderly shutdown, 2 if the configuration or the data directory
     /// is wrong, and 1 after any other failure. The cause is written to standard error.
@@ -63,7 +63,12 @@ impl App {
         if let Some(token) = env::var_os("TREEWARDEN_TOKEN") {
             listen = listen.token(token.to_string_lossy()).require_token();
         }
-        let edge = operate.edge(&self.config.name).notice(notice(&settings));
+        let edge = (operate.edge(&self.config.name))
+            .notice(notice(&settings))
+            .drain_timeout(settings.http_drain_timeout)
+            .header_timeout(settings.http_header_timeout)
+            .idle_timeout(settings.http_idle_timeout)
+            .connections_max(settings.http_connections_max.unwrap_or(usize::MAX));
         let http = edge.child("http", settings.listen, move |_| {
             std::future::ready(Ok(routes.clone()))
         });
@@ -98,6 +103,8 @@ impl Process {
                 logs.register(&system);
             }
             App::record_aborts()?;
+            #[cfg(unix)]
+            raise_descriptor_limit();
             let app = App::open(&system, config).await.map_err(start_failure)?;
             self.node = app.node().cloned();
             Ok(app)
@@ -112,6 +119,17 @@ impl Process {
             }
             drop(self.logs);
         })
+    }
+}
+
+/// The usual soft limit of 1,024 exists only for programs that use `select`.
+#[cfg(unix)]
+fn raise_descriptor_limit() {
+    use rustix::process::{Resource, getrlimit, setrlimit};
+    let mut limit = getrlimit(Resource::Nofile);
+    limit.current = limit.maximum;
+    if let Err(error) = setrlimit(Resource::Nofile, limit) {
+        tracing::debug!(target: "treewarden::app", %error, "failed to raise the descriptor limit");
     }
 }
 

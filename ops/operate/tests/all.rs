@@ -7,6 +7,7 @@ mod common;
 mod deploy;
 mod drills;
 mod edge;
+mod edge_limits;
 mod figures;
 mod health;
 mod logs;

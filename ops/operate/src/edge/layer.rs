@@ -23,6 +23,7 @@ use treewarden_base::{
 };
 use treewarden_runtime::{MessageContext, plumbing::spans::announced};
 
+use super::ShutdownSignal;
 use super::leave::{Note, Shared, Stage};
 use crate::traces::TraceContext;
 
@@ -84,7 +85,10 @@ where
         self.inner.poll_ready(cx)
     }
 
-    fn call(&mut self, request: Request) -> Self::Future {
+    fn call(&mut self, mut request: Request) -> Self::Future {
+        request
+            .extensions_mut()
+            .insert(ShutdownSignal(self.shared.clone()));
         let id = NonZeroU64::new(REQUEST_IDS.next_u64()).unwrap_or(NonZeroU64::MAX);
         let arrived = request.headers().get(TRACE_PARENT);
         let arrived = arrived.and_then(|parent| parent.to_str().ok());

@@ -1,7 +1,6 @@
 //! The graceful shutdown of an edge.
 
 use std::{
-    collections::HashMap,
     fmt, io,
     net::SocketAddr,
     sync::{Arc, Mutex},
@@ -15,8 +14,12 @@ use tokio::{
 };
 use treewarden_base::sync::MutexExt;
 
-use super::{EdgeLayer, EdgeListener, presence::Presence};
-use crate::abort::Abort;
+use super::{
+    EdgeLayer, EdgeListener,
+    clients::Clients,
+    limits::{Limits, Reason},
+    presence::Presence,
+};
 
 /// How far it is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -40,6 +43,7 @@ pub struct Edge {
     address: Arc<Mutex<Option<SocketAddr>>>,
     notice: Duration,
     drain_timeout: Duration,
+    pub(super) limits: Limits,
 }
 
 /// The callback for each response.
@@ -50,8 +54,7 @@ pub(super) struct Shared {
     pub(super) stage: watch::Sender<Stage>,
     /// Open ports, and connections.
     pub(super) open: watch::Sender<Open>,
-    /// The abort signals of the open connections, by their address in memory.
-    pub(super) connections: Mutex<HashMap<usize, Arc<Abort>>>,
+    pub(super) clients: Clients,
     on_leave: Mutex<Vec<Box<dyn FnOnce() + Send>>>,
     pub(super) notes: Mutex<Option<Arc<Note>>>,
 }
@@ -87,6 +90,7 @@ impl Edge {
             address: Arc::default(),
             notice: Duration::from_secs(5),
             drain_timeout: Duration::from_secs(15),
+            limits: Limits::default(),
         }
     }
 
@@ -151,7 +155,8 @@ impl Edge {
 
     /// The same edge for another server, as if it had never left.
     pub(super) fn again(&self) -> Self {
-        let shared = Shared::default();
+        let mut shared = Shared::default();
+        shared.clients.meters = self.shared.clients.meters.clone();
         *shared.notes.locked() = self.shared.notes.locked().clone();
         Self {
             shared: Arc::new(shared),
@@ -206,10 +211,7 @@ impl Edge {
     pub(super) fn abort(&self) {
         self.presence.leaves();
         self.shared.reach(Stage::Left);
-        let connections = std::mem::take(&mut *self.shared.connections.locked());
-        connections
-            .values()
-            .for_each(|connection| connection.abort());
+        self.shared.clients.close(|_| Some(Reason::Shutdown));
     }
 
     /// Runs each `on_leave` callback once.
@@ -222,13 +224,7 @@ impl Edge {
     /// Returns a future for `with_graceful_shutdown` that resolves when [`leave`](Self::leave) is
     /// done.
     pub fn left(&self) -> impl Future<Output = ()> + Send + 'static {
-        let mut stage = self.shared.stage.subscribe();
-        let shared = self.shared.clone();
-        async move {
-            let _shared = shared;
-            // The sender lives as long as this future.
-            let _ = stage.wait_for(|stage| *stage == Stage::Left).await;
-        }
+        self.shared.clone().reached(Stage::Left)
     }
 
     /// Returns the maximum duration of [`leave`](Self::leave).
@@ -242,6 +238,15 @@ impl Edge {
 }
 
 impl Shared {
+    pub(super) async fn reached(self: Arc<Self>, awaited: Stage) {
+        // The sender lives as long as this future.
+        let _ = self
+            .stage
+            .subscribe()
+            .wait_for(|stage| *stage >= awaited)
+            .await;
+    }
+
     /// It never goes back.
     fn reach(&self, reached: Stage) {
         self.stage.send_if_modified(|stage| {

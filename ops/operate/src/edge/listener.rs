@@ -22,15 +22,18 @@ use tokio::{
     sync::watch,
     time::{sleep, timeout},
 };
-use treewarden_base::sync::MutexExt;
 
-use super::leave::{Shared, Stage};
-use crate::abort::{Abort, Half};
+use super::{
+    clients::Client,
+    leave::{Shared, Stage},
+    limits::Event,
+};
+use crate::abort::Half;
 
 /// How long a connection may take to be established, once its first packet was let through.
 pub(super) const SETTLE: Duration = Duration::from_millis(200);
 
-/// After an error of the system, as when there are no more file descriptors.
+/// The delay at the connection limit, and after `accept` has failed.
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// A listener for `axum::serve` that accepts connections until its [`Edge`](super::Edge) shuts
@@ -40,6 +43,7 @@ pub struct EdgeListener {
     port: Option<TcpListener>,
     address: SocketAddr,
     is_shut: bool,
+    pub(super) connections_max: usize,
     stage: watch::Receiver<Stage>,
     shared: Arc<Shared>,
 }
@@ -52,6 +56,7 @@ impl EdgeListener {
             port: Some(port),
             address,
             is_shut: false,
+            connections_max: usize::MAX,
             stage: shared.stage.subscribe(),
             shared,
         })
@@ -64,8 +69,14 @@ impl EdgeListener {
                 return std::future::pending().await;
             };
             if !self.is_shut {
+                let accepting = async {
+                    while !self.shared.clients.make_room(self.connections_max) {
+                        sleep(PAUSE).await;
+                    }
+                    port.accept().await
+                };
                 tokio::select! {
-                    accepted = port.accept() => return accepted,
+                    accepted = accepting => return accepted,
                     // The sender lives as long as this listener.
                     _ = self.stage.wait_for(|stage| *stage >= Stage::Closes) => {}
                 }
@@ -156,22 +167,34 @@ fn shut_out(_: &TcpListener) -> io::Result<()> {
     Err(io::ErrorKind::Unsupported.into())
 }
 
+/// Detects a client that vanishes during a quiet stream, which no timeout would close.
+#[cfg(target_os = "linux")]
+fn keep_alive(stream: &TcpStream) -> io::Result<()> {
+    let probes = socket2::TcpKeepalive::new().with_time(Duration::from_secs(60));
+    socket2::SockRef::from(stream).set_tcp_keepalive(&probes)
+}
+
+#[cfg(not(target_os = "linux"))]
+fn keep_alive(_: &TcpStream) -> io::Result<()> {
+    Ok(())
+}
+
 /// A TCP connection that its edge tracks.
 pub struct Connection {
     stream: TcpStream,
-    abort: Arc<Abort>,
+    pub(super) client: Arc<Client>,
     shared: Arc<Shared>,
 }
 
 impl Connection {
     fn new(stream: TcpStream, shared: Arc<Shared>) -> Self {
         shared.open.send_modify(|open| open.connections += 1);
-        let abort = Arc::new(Abort::default());
-        let key = Arc::as_ptr(&abort).addr();
-        shared.connections.locked().insert(key, abort.clone());
+        if let Err(error) = keep_alive(&stream) {
+            tracing::debug!(%error, "failed to enable TCP keepalive");
+        }
         Self {
             stream,
-            abort,
+            client: shared.clients.add(),
             shared,
         }
     }
@@ -183,14 +206,20 @@ impl Connection {
         operation: impl FnOnce(Pin<&mut TcpStream>, &mut Context<'_>) -> Poll<io::Result<T>>,
     ) -> Poll<io::Result<T>> {
         let stream = Pin::new(&mut self.stream);
-        self.abort.poll(half, cx, |cx| operation(stream, cx))
+        let result = self.client.abort.poll(half, cx, |cx| operation(stream, cx));
+        match (half, result.is_ready()) {
+            (Half::Read, false) => {}
+            (Half::Read, true) => self.client.record(Event::Received),
+            (Half::Write, false) => self.client.record(Event::SendBlocked),
+            (Half::Write, true) => self.client.record(Event::Sent),
+        }
+        result
     }
 }
 
 impl Drop for Connection {
     fn drop(&mut self) {
-        let key = Arc::as_ptr(&self.abort).addr();
-        self.shared.connections.locked().remove(&key);
+        self.shared.clients.remove(&self.client);
         self.shared.open.send_modify(|open| open.connections -= 1);
     }
 }

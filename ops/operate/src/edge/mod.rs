@@ -28,7 +28,8 @@
 //!    [`drain_timeout`](Edge::drain_timeout). Closing an idle connection could lose a request in
 //!    transit, so a proxy must close idle connections sooner. Those in `ops/operate/deploy` do.
 //!
-//! [`Edge::child`] runs a server in a tree, and takes these steps when the child is stopped.
+//! [`Edge::child`] runs a server in a tree, and takes these steps when the child is stopped. A route
+//! that streams should end at its [`ShutdownSignal`].
 //!
 //! # Requests
 //!
@@ -38,13 +39,18 @@
 //! response has the ID in `x-request-id`. [`trace_headers`] propagates the trace to other services.
 
 mod attached;
+mod clients;
 mod layer;
 mod leave;
+mod limits;
 mod listener;
 mod presence;
 mod server;
+mod signal;
+mod tracking;
 
 pub use layer::{EdgeLayer, EdgeService, trace_headers};
 pub use leave::{Edge, Left};
 pub use listener::{Connection, EdgeListener};
 pub use server::EdgeUsing;
+pub use signal::ShutdownSignal;

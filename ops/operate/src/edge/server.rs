@@ -3,19 +3,52 @@
 //! Each incarnation binds the address in its own task, because a listener that outlived it would
 //! accept connections that get no response. Each also has its own edge, whose shutdown is final.
 
-use std::{fmt, io, net::SocketAddr, sync::Arc, time::Duration};
+use std::{fmt, io, sync::Arc, time::Duration};
 
-use axum::{Router, serve::ListenerExt};
-use tokio::net::ToSocketAddrs;
+use axum::Router;
+use futures_util::future::BoxFuture;
+use tokio::{net::ToSocketAddrs, time::sleep};
 use treewarden_runtime::Failure;
 use treewarden_supervisor::{Child, Shutdown, Siblings, TaskContext};
 
-use super::Edge;
+use super::{Edge, EdgeListener, clients::descriptor_share, tracking::Tracking};
 
 /// How long requests may continue after the drain timeout.
 const LAST_ANSWERS: Duration = Duration::from_secs(10);
+/// The server closes the last connections this long before its supervisor would kill it.
+const KILL_MARGIN: Duration = Duration::from_millis(500);
 
 impl Edge {
+    /// Sets how long a client of a [`child`](Self::child) may take to send the headers of a request,
+    /// from their first byte. The default is 30 seconds.
+    #[must_use]
+    pub fn header_timeout(mut self, timeout: Duration) -> Self {
+        self.limits.header_timeout = timeout;
+        self
+    }
+
+    /// Sets how long a [`child`](Self::child) waits for a client to start a request, to continue its
+    /// body, or to read the response. The default is 75 seconds.
+    ///
+    /// It must be longer than a proxy keeps an idle connection. It does not limit handlers, quiet
+    /// streaming responses or WebSockets.
+    #[must_use]
+    pub fn idle_timeout(mut self, timeout: Duration) -> Self {
+        self.limits.idle_timeout = timeout;
+        self
+    }
+
+    /// Limits the open connections of a [`child`](Self::child). The default and the maximum is half
+    /// of the process's limit on file descriptors.
+    ///
+    /// At the limit, the server closes the connections that have waited longest for their clients.
+    /// If there are none, new connections wait in the operating system's backlog.
+    #[must_use]
+    pub fn connections_max(mut self, connections: usize) -> Self {
+        self.limits.connections_max = connections.max(1);
+        self
+    }
+
     /// Returns a child that runs an axum server.
     ///
     /// `routes` builds the router for each incarnation, and can look up actors that started
@@ -158,21 +191,46 @@ async fn serve<A: ToSocketAddrs + fmt::Display>(
             _ => Failure::msg(text),
         }
     })?;
-    edge.presence.is_back();
-    let _abort = AbortOnDrop(&edge);
-    if let Some(address) = edge.address() {
-        tracing::info!(path = %cx.path(), %address, "serves HTTP");
-    }
-    cx.ready();
-    // axum provides `ConnectInfo` for a custom listener only through `tap_io`.
-    let routes = routes.layer(edge.layer());
-    let service = routes.into_make_service_with_connect_info::<SocketAddr>();
-    let server = axum::serve(port.tap_io(|_| {}), service).with_graceful_shutdown(edge.left());
-    let leaving = async {
-        cx.cancelled().await;
-        whole.tell_of_leaving();
-        edge.leave().await;
-    };
-    let (served, ()) = tokio::join!(server.into_future(), leaving);
-    Ok(served?)
+    serve_on(&cx, &whole, &edge, port, routes).await
+}
+
+/// This function is not generic, so that programs do not compile the server again.
+fn serve_on<'a>(
+    cx: &'a TaskContext,
+    whole: &'a Edge,
+    edge: &'a Edge,
+    mut port: EdgeListener,
+    routes: Router,
+) -> BoxFuture<'a, Result<(), Failure>> {
+    Box::pin(async move {
+        edge.presence.is_back();
+        let _abort = AbortOnDrop(edge);
+        if let Some(address) = edge.address() {
+            tracing::info!(path = %cx.path(), %address, "serves HTTP");
+        }
+        cx.ready();
+        port.connections_max = edge.limits.connections_max.min(descriptor_share());
+        let service = Tracking {
+            // Without a state, axum would build each route again for every request.
+            routes: routes.layer(edge.layer()).with_state(()),
+            shared: edge.shared.clone(),
+        };
+        let server = axum::serve(port, service).with_graceful_shutdown(edge.left());
+        let leaving = async {
+            cx.cancelled().await;
+            whole.tell_of_leaving();
+            edge.leave().await;
+            sleep(LAST_ANSWERS - KILL_MARGIN).await;
+        };
+        tokio::select! {
+            served = server.into_future() => served?,
+            never = edge.shared.clients.enforce_timeouts(&edge.limits) => match never {},
+            () = leaving => tracing::warn!(
+                connections = edge.shared.open.borrow().connections,
+                "closing connections whose responses have not ended; end streams at the \
+                 ShutdownSignal, or increase the drain timeout"
+            ),
+        }
+        Ok(())
+    })
 }

@@ -1,0 +1,191 @@
+//! Decides which connections to close because their clients make no progress. Sans-I/O.
+
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Limits {
+    pub(super) header_timeout: Duration,
+    pub(super) idle_timeout: Duration,
+    pub(super) connections_max: usize,
+}
+
+impl Default for Limits {
+    fn default() -> Self {
+        Self {
+            header_timeout: Duration::from_secs(30),
+            idle_timeout: Duration::from_secs(75),
+            connections_max: usize::MAX,
+        }
+    }
+}
+
+/// Why the server has closed a connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Reason {
+    HeaderTimeout,
+    IdleTimeout,
+    Limit,
+    Shutdown,
+}
+
+impl Reason {
+    pub(super) const ALL: [Self; 4] = [
+        Self::HeaderTimeout,
+        Self::IdleTimeout,
+        Self::Limit,
+        Self::Shutdown,
+    ];
+
+    pub(super) fn label(self) -> &'static str {
+        match self {
+            Self::HeaderTimeout => "header_timeout",
+            Self::IdleTimeout => "idle_timeout",
+            Self::Limit => "limit",
+            Self::Shutdown => "shutdown",
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Event {
+    Received,
+    Sent,
+    /// The client does not read fast enough.
+    SendBlocked,
+    RequestStarted {
+        is_http_1: bool,
+    },
+    /// A handler has started or stopped waiting for the next part of a request body.
+    AwaitsBody(bool),
+    /// The connection now carries another protocol, such as WebSocket.
+    Upgraded,
+    ResponseEnded,
+}
+
+/// What one connection is waiting for.
+#[derive(Debug)]
+pub(super) struct Activity {
+    requests: usize,
+    is_http_1: bool,
+    /// The last time that the server has sent something.
+    idle_since: Instant,
+    header_since: Option<Instant>,
+    body_since: Option<Instant>,
+    blocked_since: Option<Instant>,
+}
+
+impl Activity {
+    pub(super) fn new(now: Instant) -> Self {
+        Self {
+            requests: 0,
+            is_http_1: true,
+            idle_since: now,
+            header_since: None,
+            body_since: None,
+            blocked_since: None,
+        }
+    }
+
+    pub(super) fn record(&mut self, event: Event, now: Instant) {
+        match event {
+            // Later bytes are no progress, because a slow client can send them forever.
+            Event::Received if self.requests == 0 && self.is_http_1 => {
+                self.header_since.get_or_insert(now);
+            }
+            Event::Received => {}
+            Event::Sent => {
+                (self.idle_since, self.header_since, self.blocked_since) = (now, None, None)
+            }
+            Event::SendBlocked => {
+                self.blocked_since.get_or_insert(now);
+            }
+            Event::RequestStarted { is_http_1 } => {
+                self.requests += 1;
+                (self.is_http_1, self.header_since) = (is_http_1, None);
+            }
+            Event::AwaitsBody(is_waiting) => {
+                self.body_since = is_waiting.then(|| self.body_since.unwrap_or(now));
+            }
+            Event::Upgraded => self.requests += 1,
+            Event::ResponseEnded => {
+                self.requests -= 1;
+                self.idle_since = now;
+            }
+        }
+    }
+
+    /// Returns since when the server has waited for the client, or `None` if it is the server's turn.
+    pub(super) fn waiting_since(&self) -> Option<Instant> {
+        // A response that streams in the meantime shows that the client is still there.
+        let body_since = self.body_since.map(|since| since.max(self.idle_since));
+        let idle_since = (self.requests == 0).then_some(self.idle_since);
+        self.header_since
+            .or(self.blocked_since)
+            .or(body_since)
+            .or(idle_since)
+    }
+
+    pub(super) fn has_request(&self) -> bool {
+        self.requests > 0 || self.blocked_since.is_some()
+    }
+
+    pub(super) fn timed_out(&self, limits: &Limits, now: Instant) -> Option<Reason> {
+        let (timeout, reason) = match self.header_since {
+            Some(_) => (limits.header_timeout, Reason::HeaderTimeout),
+            None => (limits.idle_timeout, Reason::IdleTimeout),
+        };
+        (now - self.waiting_since()? >= timeout).then_some(reason)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Event::*;
+    use super::Reason::*;
+    use super::*;
+
+    const STARTED: Event = RequestStarted { is_http_1: true };
+
+    /// Records one event every 10 seconds, and returns the second in which the connection times out.
+    fn timeout_after(events: &[Event]) -> Option<(u64, Reason)> {
+        let start = Instant::now();
+        let (mut activity, mut events) = (Activity::new(start), events.iter());
+        (0..1000).find_map(|second| {
+            let now = start + Duration::from_secs(second);
+            if second % 10 == 0
+                && let Some(event) = events.next()
+            {
+                activity.record(*event, now);
+            }
+            Some((second, activity.timed_out(&Limits::default(), now)?))
+        })
+    }
+
+    #[test]
+    fn client_that_makes_no_progress_times_out() {
+        assert_eq!(timeout_after(&[]), Some((75, IdleTimeout)));
+        assert_eq!(timeout_after(&[Received; 9]), Some((30, HeaderTimeout)));
+        for last in [ResponseEnded, AwaitsBody(true), SendBlocked] {
+            assert_eq!(
+                timeout_after(&[Received, STARTED, last]),
+                Some((95, IdleTimeout))
+            );
+        }
+    }
+
+    #[test]
+    fn slow_handlers_streams_and_upgrades_do_not_time_out() {
+        assert_eq!(timeout_after(&[Received, STARTED]), None);
+        assert_eq!(
+            timeout_after(&[STARTED, AwaitsBody(true), AwaitsBody(false)]),
+            None
+        );
+        assert_eq!(timeout_after(&[STARTED, SendBlocked, Sent]), None);
+        assert_eq!(
+            timeout_after(&[STARTED, Upgraded, ResponseEnded, Received]),
+            None
+        );
+    }
+}

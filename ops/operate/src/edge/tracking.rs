@@ -1,0 +1,180 @@
+//! Records the requests of each connection, so that a server can tell idle clients from busy ones.
+
+use std::{
+    convert::Infallible,
+    future::{Ready, ready},
+    net::SocketAddr,
+    pin::Pin,
+    sync::Arc,
+    task::{Context, Poll},
+};
+
+use axum::{
+    Router,
+    body::{Body, Bytes, HttpBody},
+    extract::{ConnectInfo, Request},
+    http::{HeaderValue, Method, StatusCode, Version, header},
+    response::Response,
+    serve::IncomingStream,
+};
+use futures_util::{FutureExt, future::BoxFuture};
+use http_body::{Frame, SizeHint};
+use tower_service::Service;
+
+use super::{
+    EdgeListener,
+    clients::Client,
+    leave::{Shared, Stage},
+    limits::Event,
+};
+
+/// Creates the service of each connection.
+pub(super) struct Tracking {
+    pub(super) routes: Router,
+    pub(super) shared: Arc<Shared>,
+}
+
+impl Service<IncomingStream<'_, EdgeListener>> for Tracking {
+    type Response = Tracked;
+    type Error = Infallible;
+    type Future = Ready<Result<Tracked, Infallible>>;
+
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, stream: IncomingStream<'_, EdgeListener>) -> Self::Future {
+        ready(Ok(Tracked {
+            routes: self.routes.clone(),
+            shared: self.shared.clone(),
+            client: stream.io().client.clone(),
+            address: *stream.remote_addr(),
+        }))
+    }
+}
+
+#[derive(Clone)]
+pub(super) struct Tracked {
+    routes: Router,
+    shared: Arc<Shared>,
+    client: Arc<Client>,
+    address: SocketAddr,
+}
+
+impl Service<Request> for Tracked {
+    type Response = Response;
+    type Error = Infallible;
+    type Future = BoxFuture<'static, Result<Response, Infallible>>;
+
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, mut request: Request) -> Self::Future {
+        let is_http_1 = request.version() <= Version::HTTP_11;
+        let is_tunnel = request.method() == Method::CONNECT;
+        self.client.record(Event::RequestStarted { is_http_1 });
+        let in_progress = InProgress(self.client.clone());
+        request.extensions_mut().insert(ConnectInfo(self.address));
+        // One quiet stream of HTTP/2 must not close the connection of the others.
+        if is_http_1 && !request.body().is_end_stream() {
+            let client = self.client.clone();
+            request = request.map(|body| Body::new(Upload { body, client }));
+        }
+        let (handling, shared) = (self.routes.call(request), self.shared.clone());
+        Box::pin(async move {
+            let mut response = handling.await?;
+            let status = response.status();
+            if status == StatusCode::SWITCHING_PROTOCOLS || (is_tunnel && status.is_success()) {
+                in_progress.0.record(Event::Upgraded);
+            }
+            let headers = response.headers_mut();
+            let is_event_stream = (headers.get(header::CONTENT_TYPE))
+                .is_some_and(|value| value.as_bytes().starts_with(b"text/event-stream"));
+            // If a shutdown ends the stream, its client must reconnect to another node.
+            if is_event_stream && is_http_1 {
+                headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
+            }
+            let end = is_event_stream.then(|| shared.reached(Stage::Left).boxed());
+            Ok(response.map(|body| {
+                Body::new(Download {
+                    body,
+                    end,
+                    _in_progress: in_progress,
+                })
+            }))
+        })
+    }
+}
+
+/// A request whose response has not been produced completely.
+struct InProgress(Arc<Client>);
+
+impl Drop for InProgress {
+    fn drop(&mut self) {
+        self.0.record(Event::ResponseEnded);
+    }
+}
+
+type NextFrame = Poll<Option<Result<Frame<Bytes>, axum::Error>>>;
+
+struct Upload {
+    body: Body,
+    client: Arc<Client>,
+}
+
+impl HttpBody for Upload {
+    type Data = Bytes;
+    type Error = axum::Error;
+
+    fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> NextFrame {
+        let frame = Pin::new(&mut self.body).poll_frame(cx);
+        self.client.record(Event::AwaitsBody(frame.is_pending()));
+        frame
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.body.is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.body.size_hint()
+    }
+}
+
+impl Drop for Upload {
+    fn drop(&mut self) {
+        self.client.record(Event::AwaitsBody(false));
+    }
+}
+
+struct Download {
+    body: Body,
+    /// Ends an event stream. Any other body would look complete if it were ended early.
+    end: Option<BoxFuture<'static, ()>>,
+    _in_progress: InProgress,
+}
+
+impl HttpBody for Download {
+    type Data = Bytes;
+    type Error = axum::Error;
+
+    fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> NextFrame {
+        if self
+            .end
+            .take_if(|end| end.poll_unpin(cx).is_ready())
+            .is_some()
+        {
+            self.body = Body::empty();
+        }
+        Pin::new(&mut self.body).poll_frame(cx)
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.body.is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.body.size_hint()
+    }
+}
