@@ -259,3 +259,30 @@ fn a_level_is_changed_for_a_module_and_wrong_settings_are_refused_with_the_remed
         "{wrong}"
     );
 }
+
+#[tokio::test]
+async fn inspection_is_logged_at_any_level_and_its_data_is_not_kept() {
+    use treewarden_runtime::{Action, ActionOrder};
+
+    let lines = Lines::default();
+    let logs = Logs::builder("shop").levels("off").unwrap();
+    let logs = logs.to(lines.clone()).start().unwrap();
+    let _default =
+        tracing::subscriber::set_default(tracing_subscriber::registry().with(logs.layer()));
+    let operate = treewarden_operate::Operate::attach(&System::new("test"));
+    let show = Action::new("entities/notes", "events", "", async |_| {
+        Ok("private".into())
+    });
+    operate
+        .system()
+        .actions()
+        .add(move || Some(vec![show.clone()]));
+    let shown = operate.act("entities/notes", "events", ActionOrder::by("eve"));
+    assert_eq!(shown.await.unwrap(), "private");
+    assert_eq!(lines.take(&logs)[0]["message"], "events, by eve");
+    let events = format!("{:?}", operate.events(Default::default()));
+    assert!(
+        events.contains("by eve") && !events.contains("private"),
+        "{events}"
+    );
+}

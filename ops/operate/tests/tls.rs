@@ -98,6 +98,25 @@ async fn over_tls_actions_are_taken_and_who_calls_in_the_clear_is_not_heard() {
 }
 
 #[tokio::test]
+async fn replaced_certificate_is_used_once_its_key_matches() {
+    let system = System::new("test");
+    let _tree = shop(&system).await;
+    let (served, old, new) = (Files::new(), Files::new(), Files::new());
+    let copy = |from: &Files, file| {
+        std::fs::copy(from.0.path().join(file), served.0.path().join(file)).unwrap()
+    };
+    copy(&old, "page.pem");
+    copy(&old, "page-key.pem");
+    let server = Operate::attach(&system).serve(served.listen()).unwrap();
+    let page = server.page_addr().unwrap();
+    let host = format!("Host: localhost:{}\r\n", page.port());
+    copy(&new, "page.pem");
+    assert_eq!(order(&old, page, &host).await, "200");
+    copy(&new, "page-key.pem");
+    assert_eq!(order(&new, page, &host).await, "200");
+}
+
+#[tokio::test]
 async fn a_certificate_that_cannot_be_used_is_named_and_nothing_listens() {
     let operate = Operate::attach(&System::new("test"));
     let anywhere = SocketAddr::from(([127, 0, 0, 1], 0));

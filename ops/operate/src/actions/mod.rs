@@ -4,6 +4,7 @@
 //! This module lists, runs and records them.
 
 mod access;
+mod audit;
 mod routes;
 
 use treewarden_runtime::{Action, ActionOrder, Failure, Severity, System, SystemEvent};
@@ -11,6 +12,7 @@ use treewarden_runtime::{Action, ActionOrder, Failure, Severity, System, SystemE
 use crate::Operate;
 
 pub(crate) use access::{Access, TOKEN_MIN, Token};
+pub(crate) use audit::{AUDIT, Refusals};
 pub(crate) use routes::routes;
 
 /// The longest name of a person, in characters.
@@ -135,17 +137,21 @@ impl Operate {
                 value => format!(" {value}"),
             };
             let what = format!("{}{value}, by {}", action.verb, order.by);
-            tracing::info!(path = %action.path, "{what}");
+            tracing::info!(target: AUDIT, path = %action.path, "{what}");
             operate.note(&action, "action.begun", Severity::Info, what.clone());
             let result = action.act(order).await;
             let (kind, severity, came) = match &result {
-                Ok(said) if said.contains('\n') => {
+                // Stored data must not remain in the history after its entity is purged.
+                Ok(said) if said.contains('\n') || is_inspection(&action) => {
                     let lines = said.lines().count();
                     ("action.done", Severity::Info, format!("{lines} lines"))
                 }
                 Ok(said) => ("action.done", Severity::Info, said.clone()),
                 Err(failure) => ("action.failed", Severity::Warn, format!("{failure:#}")),
             };
+            if result.is_err() {
+                tracing::warn!(target: AUDIT, path = %action.path, "{what}: {came}");
+            }
             operate.note(&action, kind, severity, format!("{what}: {came}"));
             result
         });
@@ -157,6 +163,10 @@ impl Operate {
         let occurrence = SystemEvent::new(action.path.clone(), kind, text);
         self.system().emit_event(|| occurrence.severity(severity));
     }
+}
+
+fn is_inspection(action: &Action) -> bool {
+    action.path.starts_with("entities/") && matches!(action.verb, "events" | "keys")
 }
 
 /// Short, and in one line.

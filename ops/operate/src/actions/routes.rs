@@ -12,21 +12,21 @@ use axum::{
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
-use treewarden_runtime::{Action, ActionOrder, Severity, SystemEvent};
+use treewarden_runtime::{Action, ActionOrder};
 
-use super::{Access, ActError, access::Refused};
+use super::{Access, ActError, Refusals, access::Refused};
 use crate::Operate;
 
 /// How long an order may be, in bytes.
 const ORDER_MAX: usize = 16 * 1024;
 
-type Served = State<(Operate, Access)>;
+type Served = State<(Operate, Access, Refusals)>;
 
-pub(crate) fn routes(operate: &Operate, access: Access) -> Router {
+pub(crate) fn routes(operate: &Operate, access: Access, refusals: Refusals) -> Router {
     Router::new()
         .route("/api/actions", get(offered).post(act))
         .layer(DefaultBodyLimit::max(ORDER_MAX))
-        .with_state((operate.clone(), access))
+        .with_state((operate.clone(), access, refusals))
 }
 
 #[derive(Debug, Deserialize)]
@@ -59,7 +59,7 @@ fn refuse(status: StatusCode, why: impl ToString) -> Response {
 }
 
 async fn offered(
-    State((operate, access)): Served,
+    State((operate, access, _)): Served,
     Query(place): Query<Where>,
     head: HeaderMap,
 ) -> Response {
@@ -76,7 +76,7 @@ async fn offered(
 }
 
 async fn act(
-    State((operate, access)): Served,
+    State((operate, access, refusals)): Served,
     head: HeaderMap,
     wanted: Result<Json<Wanted>, JsonRejection>,
 ) -> Response {
@@ -84,9 +84,7 @@ async fn act(
     let known = match access.check(&head) {
         Ok(known) => known,
         Err(Refused { status, why }) => {
-            let refused = SystemEvent::new("actions", "action.refused", why);
-            let refused = refused.severity(Severity::Warn);
-            operate.system().emit_event(|| refused);
+            refusals.record(why);
             return refuse(status, why);
         }
     };

@@ -12,7 +12,7 @@ use axum::{
 };
 use serde_json::json;
 
-use crate::actions::Token;
+use crate::actions::{Refusals, Token};
 
 /// Everything comes from here, and nothing is run that is written in a text.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
@@ -61,12 +61,15 @@ pub(super) async fn guard(State(hosts): State<Hosts>, request: Request, next: Ne
 
 /// Middleware that rejects requests without the bearer token.
 pub(super) async fn require_token(
-    State(token): State<Token>,
+    State((token, refusals)): State<(Token, Refusals)>,
     request: Request,
     next: Next,
 ) -> Response {
     if token.authorizes(request.headers()) {
         return next.run(request).await;
+    }
+    if !request.method().is_safe() {
+        refusals.record("the token is missing or wrong");
     }
     // The dashboard recognizes the realm and prompts for the token.
     let challenge = [(header::WWW_AUTHENTICATE, "Bearer realm=\"treewarden\"")];

@@ -135,16 +135,8 @@ impl Listen {
 
     #[cfg(feature = "tls")]
     pub(super) fn acceptor(&self) -> io::Result<Option<Acceptor>> {
-        use treewarden_base::tls::{Identity, server};
-        let Some((certificate, key)) = &self.tls else {
-            return Ok(None);
-        };
-        let config = server(Identity { certificate, key }).map_err(|error| {
-            invalid(format!(
-                "cannot {error}; correct the files of `Listen::tls`"
-            ))
-        })?;
-        Ok(Some(std::sync::Arc::new(config).into()))
+        let acceptor = self.tls.clone().map(|files| Acceptor::new(files.into()));
+        acceptor.transpose().map_err(invalid)
     }
 
     #[cfg(not(feature = "tls"))]

@@ -3,6 +3,8 @@
 //! The probe listener serves `/livez`, `/startupz`, `/readyz` and `/metrics`, which contain no
 //! actor names and no error messages. The dashboard listener adds the dashboard and its API.
 
+#[cfg(feature = "tls")]
+mod acceptor;
 mod connections;
 mod guard;
 mod listen;
@@ -140,9 +142,10 @@ impl Operate {
 
     /// Returns the routes of the dashboard listener. With a `token`, the API requires it.
     fn page(&self, hosts: Vec<String>, access: Access, token: Option<Token>) -> Router {
-        let mut api = page::api(self).merge(actions::routes(self, access));
+        let refusals = actions::Refusals::new(self.system());
+        let mut api = page::api(self).merge(actions::routes(self, access, refusals.clone()));
         if let Some(token) = token {
-            api = api.route_layer(from_fn_with_state(token, guard::require_token));
+            api = api.route_layer(from_fn_with_state((token, refusals), guard::require_token));
         }
         let routes = self.probes().merge(page::assets()).merge(api);
         routes.layer(from_fn_with_state(Hosts(hosts.into()), guard::guard))

@@ -14,7 +14,7 @@ use tokio::{
 };
 
 #[cfg(feature = "tls")]
-pub(super) use tokio_rustls::TlsAcceptor as Acceptor;
+pub(super) use super::acceptor::Acceptor;
 
 /// Without the feature there is none.
 #[cfg(not(feature = "tls"))]

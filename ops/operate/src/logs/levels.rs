@@ -8,6 +8,8 @@ use std::time::{Duration, Instant};
 use tracing::{Level, Metadata, level_filters::LevelFilter};
 use tracing_subscriber::filter::Targets;
 
+use crate::actions::AUDIT;
+
 /// The maximum number of active level changes.
 pub const CHANGES_MAX: usize = 64;
 
@@ -154,7 +156,7 @@ impl Levels {
     /// Whether an event is written that is about the actor at `path`.
     pub(super) fn is_written(&self, target: &str, level: Level, path: Option<&str>) -> bool {
         let subtree = path.and_then(|path| self.longest(|scope| subtree_holds(scope, path)));
-        match subtree {
+        match subtree.filter(|_| target != AUDIT) {
             Some(change) => level <= change.level,
             None => self.is_target_written(target, level),
         }
@@ -162,6 +164,7 @@ impl Levels {
 
     fn is_target_written(&self, target: &str, level: Level) -> bool {
         match self.longest(|scope| target_holds(scope, target)) {
+            _ if target == AUDIT => true,
             Some(change) => level <= change.level,
             None => self.settings.would_enable(target, &level),
         }

@@ -164,7 +164,7 @@ const RULES: &[Rule] = &[
         name: "CertificateEnds",
         risk: Risk::Medium,
         then: "After it expires, new links to this node fail. The node appears healthy until its next restart.",
-        remedy: "Issue a new certificate and restart the node.",
+        remedy: "Issue a new certificate and replace the files of the node.",
         find: cluster::certificate_ends,
     },
     Rule {
