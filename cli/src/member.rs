@@ -10,7 +10,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use serde_json::{Value, json};
 use treewarden_cluster::agent::{Agent, AgentConfig, AgentError, Preset, Security, Seed};
-use treewarden_cluster::datagram::{Key, KeyError, KeyFileError};
+use treewarden_cluster::datagram::{Key, KeyError, KeyFileError, Keyring};
 use treewarden_cluster::membership::{Event, NodeId};
 use treewarden_cluster::node::{NodeConfig, NodeFileError, Wrong};
 
@@ -42,19 +42,16 @@ impl Plan {
     /// # Errors
     /// Fails if the key cannot be read.
     pub fn into_config(self) -> Result<AgentConfig, MemberError> {
-        let key = match &self.key {
-            Some(path) => Some(read_key(path)?),
-            None => None,
+        let security = match &self.key {
+            Some(path) => Security::Keyring(read_keys(path)?),
+            None => Security::PlaintextForLoopback,
         };
-        let is_sealed = key.is_some();
-        // In the clear the key of the settings is replaced below, and seals nothing.
-        let key = key.unwrap_or_else(|| Key::from_bytes([0; 32]));
+        // The constructor needs a key, which `security` replaces.
+        let key = Key::from_bytes([0; 32]);
         let mut config = AgentConfig::new(&self.cluster, &self.node, self.bind, key, self.preset);
         config.advertise = self.advertise;
         config.seeds = self.seeds;
-        if !is_sealed {
-            config.security = Security::PlaintextForLoopback;
-        }
+        config.security = security;
         Ok(config)
     }
 }
@@ -154,8 +151,8 @@ async fn speak(config: AgentConfig, out: &mut impl Write) -> Result<(), MemberEr
     line(out, json!({"event": "left", "told": told})).map_err(MemberError::Output)
 }
 
-fn read_key(path: &Path) -> Result<Key, MemberError> {
-    Key::from_file(path).map_err(|error| match error {
+fn read_keys(path: &Path) -> Result<Keyring, MemberError> {
+    Keyring::from_file(path).map_err(|error| match error {
         KeyFileError::Read { path, source } => MemberError::KeyFile { path, source },
         KeyFileError::Key { path, source } => MemberError::Key { path, source },
     })

@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::{Key, KeyError};
+use super::{Key, KeyError, Keyring};
 use treewarden_base::text;
 
 impl Key {
@@ -18,32 +18,62 @@ impl Key {
     ///
     /// Returns a [`KeyFileError`] that names the file.
     pub fn from_file(path: impl AsRef<Path>) -> Result<Self, KeyFileError> {
-        let path = path.as_ref();
-        let text = text::read(path).map_err(|source| {
-            // The error quotes the path, which must not be a key that was passed by mistake.
-            match Self::from_hex(&path.to_string_lossy()) {
-                Ok(_) => KeyFileError::Read {
-                    path: "(not shown)".into(),
-                    source: io::Error::new(
-                        source.kind(),
-                        "a key was given as a path; use Key::from_hex",
-                    ),
-                },
-                Err(_) => KeyFileError::Read {
-                    path: path.to_owned(),
-                    source,
-                },
-            }
-        })?;
-        let key = Self::from_hex(&text).map_err(|source| KeyFileError::Key {
-            path: path.to_owned(),
-            source,
-        })?;
-        if text::is_open_to_all(path) {
-            tracing::warn!(file = %path.display(), "{}", text::SECRET_IS_OPEN);
-        }
-        Ok(key)
+        load(path.as_ref(), Self::from_hex)
     }
+}
+
+impl Keyring {
+    /// Reads a key file with one key on each line. The first key encrypts, and all keys decrypt.
+    ///
+    /// # Errors
+    ///
+    /// See [`Key::from_file`].
+    pub fn from_file(path: impl AsRef<Path>) -> Result<Self, KeyFileError> {
+        load(path.as_ref(), Self::from_lines)
+    }
+
+    /// Parses the contents of a [key file](Self::from_file). Blank lines are ignored.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a line is not a key, or if there is no key.
+    pub fn from_lines(text: &str) -> Result<Self, KeyError> {
+        let mut lines = text
+            .split(['\n', '\r'])
+            .filter(|line| !text::trim(line).is_empty());
+        let mut keyring = Self::new(Key::from_hex(lines.next().unwrap_or_default())?);
+        for line in lines {
+            keyring.add(Key::from_hex(line)?);
+        }
+        Ok(keyring)
+    }
+}
+
+fn load<T>(path: &Path, parse: fn(&str) -> Result<T, KeyError>) -> Result<T, KeyFileError> {
+    let text = text::read(path).map_err(|source| {
+        // The error quotes the path, which must not be a key that was passed by mistake.
+        match Key::from_hex(&path.to_string_lossy()) {
+            Ok(_) => KeyFileError::Read {
+                path: "(not shown)".into(),
+                source: io::Error::new(
+                    source.kind(),
+                    "a key was given as a path; use Key::from_hex",
+                ),
+            },
+            Err(_) => KeyFileError::Read {
+                path: path.to_owned(),
+                source,
+            },
+        }
+    })?;
+    let key = parse(&text).map_err(|source| KeyFileError::Key {
+        path: path.to_owned(),
+        source,
+    })?;
+    if text::is_open_to_all(path) {
+        tracing::warn!(file = %path.display(), "{}", text::SECRET_IS_OPEN);
+    }
+    Ok(key)
 }
 
 /// The reason why a key could not be read from a file.

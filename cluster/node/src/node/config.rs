@@ -6,9 +6,10 @@ use treewarden_base::lease;
 
 use super::ConsensusSettings;
 
+use super::secrets::KeyFile;
 use crate::{
     agent::{Agent, AgentConfig, AgentError, Preset, Rejoin, Security, Seed},
-    datagram::{Key, Keyring},
+    datagram::{Key, KeyFileError, Keyring},
     membership::{Config, Metadata, canonical},
     partition::{Lease, LeaseMajority, PartitionPolicy, SideLease},
     remote::{LinkConfig, LinkConfigError},
@@ -33,6 +34,7 @@ pub struct NodeConfig {
     pub(super) advertise: Option<SocketAddr>,
     pub(super) seeds: Vec<Seed>,
     pub(super) keyring: Option<Keyring>,
+    pub(super) key_file: KeyFile,
     pub(super) preset: Preset,
     pub(super) membership: Option<Config>,
     pub(super) policy: Option<Box<dyn PartitionPolicy>>,
@@ -70,6 +72,7 @@ impl NodeConfig {
             advertise: None,
             seeds: Vec::new(),
             keyring: None,
+            key_file: KeyFile(None),
             preset: Preset::Lan,
             membership: None,
             policy: None,
@@ -109,15 +112,26 @@ impl NodeConfig {
 
     /// Sets the cluster key. It encrypts gossip, and nodes prove that they have it when they open a
     /// link.
-    pub fn key(mut self, key: Key) -> Self {
-        self.keyring = Some(Keyring::new(key));
-        self
+    pub fn key(self, key: Key) -> Self {
+        self.keyring(Keyring::new(key))
     }
 
     /// Sets several cluster keys, during a key rotation.
     pub fn keyring(mut self, keyring: Keyring) -> Self {
-        self.keyring = Some(keyring);
+        (self.keyring, self.key_file) = (Some(keyring), KeyFile(None));
         self
+    }
+
+    /// Reads the cluster keys from a [key file](Keyring::from_file), which the node reloads when it
+    /// changes.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the file cannot be read or is invalid.
+    pub fn key_file(mut self, path: impl AsRef<std::path::Path>) -> Result<Self, KeyFileError> {
+        self.keyring = Some(Keyring::from_file(&path)?);
+        self.key_file = KeyFile(std::path::absolute(path).ok().filter(|path| path.is_file()));
+        Ok(self)
     }
 
     /// Selects the membership timing for a type of network.

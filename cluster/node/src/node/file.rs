@@ -17,7 +17,7 @@ pub(super) use reload::{Kept, Origin};
 use super::{ConsensusSettings, NodeConfig, consensus::VOTERS_BOUND};
 use crate::{
     agent::{Preset, Rejoin, Seed},
-    datagram::{Key, KeyFileError, OVERHEAD_BYTES_MAX},
+    datagram::{KeyFileError, OVERHEAD_BYTES_MAX},
     membership::{
         Config, Metadata, MetadataError, NodeName, PACKET_BYTES_MIN, RECORD_BYTES_MAX, Record,
         check_record,
@@ -140,14 +140,13 @@ fn secrets(
     folder: &Path,
 ) -> Result<NodeConfig, NodeFileError> {
     if let Some(path) = whole.string("key_file")? {
-        let key = Key::from_file(folder.join(path)).map_err(|error| {
+        config = config.key_file(folder.join(path)).map_err(|error| {
             let wrong = match error {
                 KeyFileError::Read { path, source } => Wrong::Unreadable { path, source },
                 KeyFileError::Key { path, source } => Wrong::Key { path, source },
             };
             NodeFileError::new("key_file", wrong)
         })?;
-        config = config.key(key);
     }
     let mut field = "plaintext_links_on_loopback";
     let mut is_plaintext = false;

@@ -13,6 +13,7 @@ mod consensus;
 mod file;
 mod observe;
 mod operations;
+mod secrets;
 mod setup;
 
 use std::{
@@ -165,6 +166,7 @@ impl Node {
         #[cfg(feature = "file")]
         let (file, config) = config.without_file();
         let link_config = config.links.clone();
+        let key_file = config.key_file.0.clone();
         let (listener, socket) = listen(config.listen).await?;
         let local_addr = listener
             .local_addr()
@@ -258,6 +260,7 @@ impl Node {
         observe::show_figures(Arc::downgrade(&inner));
         observe::check_health(&inner);
         actions::offer(&inner);
+        secrets::watch(&inner, key_file, keyring);
         let told = inner.agent.subscribe();
         tokio::spawn(observe::tell_events(Arc::downgrade(&inner), told));
         let suspicions = inner.agent.subscribe();

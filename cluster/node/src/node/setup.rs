@@ -46,10 +46,8 @@ pub(super) fn of(node: &Inner) -> Vec<Setup> {
     let others = node.agent.members().into_iter();
     setups.extend(others.filter(|other| !other.state.is_down()).map(|other| {
         let (name, record) = (other.id.name.to_string(), &other.record);
-        let ends = node
-            .credentials
-            .as_ref()
-            .and_then(|it| it.end_of_node(&name));
+        let ends = super::secrets::renewed_until(&record.metadata)
+            .or_else(|| node.credentials.as_ref()?.end_of_node(&name));
         let setup = Setup::new("member", format!("member/{name}"))
             .with_some("certificate_ends", ends.map(|since| UNIX_EPOCH + since));
         member(setup, name, record.addr.ip().to_string(), &record.metadata)

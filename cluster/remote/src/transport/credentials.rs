@@ -4,8 +4,14 @@
 //! the one node that its URI names. Revocation is not checked: let certificates be short-lived, or change the authority.
 
 mod error;
+mod reload;
 
-use std::{fmt, io, path::Path, sync::Arc, time::Duration};
+use std::{
+    fmt, io,
+    path::Path,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
 
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use tokio_rustls::rustls::{
@@ -24,13 +30,23 @@ use super::{
     pem,
     tls::AnyNodeOfTheCluster,
 };
-use treewarden_base::text;
+use treewarden_base::{sync::MutexExt, text};
 
 /// The TLS credentials of a node: the CA's certificates, the node's certificate and its private
 /// key, verified against each other.
+///
+/// A node [reloads](Self::reload) credentials that were read from files. Clones share the result.
 #[derive(Clone)]
 pub struct Credentials {
     identity: Identity,
+    files: Option<Arc<reload::Files>>,
+    current: Arc<Mutex<Loaded>>,
+}
+
+/// One version of the credentials.
+#[derive(Clone)]
+pub(super) struct Loaded {
+    starts_at: Option<Duration>,
     ends_at: Option<Duration>,
     pub(super) ends: Arc<Ends>,
     pub(super) client: Arc<ClientConfig>,
@@ -68,8 +84,18 @@ impl Credentials {
         certificate: &Path,
         key: &Path,
     ) -> Result<Self, CredentialsError> {
-        let [authority_pem, certificate_pem, key_pem] = [authority, certificate, key].map(read);
-        let credentials = Self::from_pem(&authority_pem?, &certificate_pem?, &key_pem?);
+        let paths = [authority, certificate, key];
+        let contents = read_all(paths)?;
+        let mut credentials = Self::from_contents(paths, &contents)?;
+        credentials.files = reload::Files::new(paths, contents).map(Arc::new);
+        Ok(credentials)
+    }
+
+    fn from_contents(
+        [authority, certificate, key]: [&Path; 3],
+        contents: &[Vec<u8>; 3],
+    ) -> Result<Self, CredentialsError> {
+        let credentials = Self::from_pem(&contents[0], &contents[1], &contents[2]);
         if text::is_open_to_all(key) {
             tracing::warn!(file = %key.display(), "{}", text::SECRET_IS_OPEN);
         }
@@ -146,30 +172,46 @@ impl Credentials {
             .and_then(|()| calling.verify_client_cert(own, between, now).map(drop))
             .map_err(|error| CredentialsError::unacceptable(&error))?;
         let known = Ends::new(called.clone(), identity.cluster.clone());
-        let ends_at = known.of(&chain);
+        let (starts_at, ends_at) = (ends::start_of(own), known.of(&chain));
         let client = client_config(&provider, called, &chain, &key)?;
         let server = server_config(&provider, calling, chain, key)?;
-        Ok(Self {
-            identity,
+        let loaded = Loaded {
+            starts_at,
             ends_at,
             ends: Arc::new(known),
             client: Arc::new(client),
             server: Arc::new(server),
+        };
+        Ok(Self {
+            identity,
+            files: None,
+            current: Arc::new(Mutex::new(loaded)),
         })
+    }
+
+    pub(super) fn current(&self) -> Loaded {
+        self.current.locked().clone()
+    }
+
+    /// Returns when the certificate has become valid, as the time since the Unix epoch, or `None` if
+    /// that is unknown.
+    #[must_use]
+    pub fn starts_at(&self) -> Option<Duration> {
+        self.current().starts_at
     }
 
     /// Returns when the certificate or one of its intermediates expires, as the time since the Unix
     /// epoch, or `None` if that is unknown. Other nodes refuse new links with this node after that.
     #[must_use]
     pub fn ends_at(&self) -> Option<Duration> {
-        self.ends_at
+        self.current().ends_at
     }
 
     /// The same of the certificate that another node has shown last, on a link of these credentials. `None`: there was no link yet.
     #[doc(hidden)]
     #[must_use]
     pub fn end_of_node(&self, node: &str) -> Option<Duration> {
-        self.ends.of_node(node)
+        self.current().ends.of_node(node)
     }
 
     /// Returns the node that the certificate was issued for.
@@ -240,6 +282,11 @@ fn server_config(
     // A link lives long, so that resuming one saves nothing, and the tickets would only be more to keep secret.
     config.send_tls13_tickets = 0;
     Ok(config)
+}
+
+fn read_all(paths: [&Path; 3]) -> Result<[Vec<u8>; 3], CredentialsError> {
+    let [authority, certificate, key] = paths.map(read);
+    Ok([authority?, certificate?, key?])
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, CredentialsError> {

@@ -70,6 +70,11 @@ impl Ends {
         }
     }
 
+    /// Copies the certificates of other nodes from the previous credentials.
+    pub(super) fn inherit(&self, previous: &Self) {
+        self.shown.locked().clone_from(&previous.shown.locked());
+    }
+
     /// The same for what this node has shown last.
     pub(super) fn of_node(&self, node: &str) -> Option<Duration> {
         let chain = self.shown.locked().get(node).cloned()?;
@@ -85,12 +90,26 @@ impl fmt::Debug for Ends {
 
 /// When a certificate ends by itself, as time since 1970, whoever has issued it.
 pub fn end_of(certificate: &CertificateDer<'_>) -> Option<Duration> {
-    let nobody = Arc::new(RootCertStore::empty());
-    let judge = AnyNodeOfTheCluster::new(nobody, Arc::new(ring::default_provider()));
-    // Its dates are looked at first. By then it has ended, and the refusal says when.
-    let later = UnixTime::since_unix_epoch(YEAR_10000);
-    let refused = judge.verify(certificate, &[], later).err()?;
-    ended_at(&refused)
+    ended_at(&refusal_at(certificate, YEAR_10000)?)
+}
+
+/// Returns when a certificate becomes valid, as the time since 1970.
+pub(super) fn start_of(certificate: &CertificateDer<'_>) -> Option<Duration> {
+    match refusal_at(certificate, Duration::ZERO)? {
+        Error::InvalidCertificate(CertificateError::NotValidYetContext { not_before, .. }) => {
+            Some(Duration::from_secs(not_before.as_secs()))
+        }
+        _ => None,
+    }
+}
+
+/// The verifier checks the dates first, and its error contains the one that is violated.
+fn refusal_at(certificate: &CertificateDer<'_>, time: Duration) -> Option<Error> {
+    let no_roots = Arc::new(RootCertStore::empty());
+    let verifier = AnyNodeOfTheCluster::new(no_roots, Arc::new(ring::default_provider()));
+    verifier
+        .verify(certificate, &[], UnixTime::since_unix_epoch(time))
+        .err()
 }
 
 /// When a certificate ended, from the refusal of it.

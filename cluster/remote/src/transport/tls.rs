@@ -82,18 +82,18 @@ impl Transport for Tls {
             let stream = TcpStream::connect(addr).await?;
             stream.set_nodelay(true)?;
             let name = ServerName::try_from(SERVER_NAME).map_err(io::Error::other)?;
-            let connector = TlsConnector::from(self.credentials.client.clone());
+            let connector = TlsConnector::from(self.credentials.current().client);
             let stream = connector.connect(name, read_ahead(stream)).await?;
-            connection(TlsStream::Client(stream), &self.credentials.ends)
+            connection(TlsStream::Client(stream), &self.credentials.current().ends)
         })
     }
 
     fn accept(&self) -> Boxed<'_, io::Result<Box<dyn Arriving>>> {
         Box::pin(async move {
             let (stream, _) = self.listener.accept().await?;
-            let acceptor = TlsAcceptor::from(self.credentials.server.clone());
+            let acceptor = TlsAcceptor::from(self.credentials.current().server);
             let shared = self.shared.clone();
-            let ends = self.credentials.ends.clone();
+            let ends = self.credentials.current().ends;
             Ok(Box::new(Unproven {
                 stream,
                 acceptor,
