@@ -110,8 +110,8 @@ enum Target<V> {
 // SAFETY: a right is one of two ends of a channel through which values move from thread to thread; nothing else of the
 // value's type is shared. Calls are `Send`.
 unsafe impl<V: Send> Send for Right<V> {}
-// SAFETY: through a shared reference a right can be moved out, which is what `Send` allows, by one thread alone, and its
-// state be read.
+// SAFETY: A shared reference only lets one thread move the right out, which `Send` allows, or read
+// its atomic state. It never exposes a `&V`.
 unsafe impl<V: Send> Sync for Right<V> {}
 // What a panic interrupts is at most the call of a function that the right has already given up.
 impl<V> UnwindSafe for Right<V> {}
@@ -149,7 +149,8 @@ impl<V> Right<V> {
     #[inline(always)]
     fn end(&mut self, value: V, note: Note) {
         match self.take_target() {
-            // SAFETY: the target came out of this right.
+            // SAFETY: `take_target` has emptied the only `Right` to this slot, so the slot is live
+            // and is filled only once.
             Some(Target::Asker(slot)) => unsafe { fill(slot, Some(value), note) },
             Some(Target::Call(call)) => call(value),
             None => {}
@@ -165,7 +166,8 @@ impl<V> Right<V> {
         };
         let value = wrap(value);
         self.word.store(ptr::null_mut(), Relaxed);
-        // SAFETY: without the mark the word is a slot, and it has come out of this right.
+        // SAFETY: Without the CALL bit, the word points to a live slot. The right was emptied
+        // above, so the slot is filled only once.
         unsafe { fill(slot, Some(value), Note::Call) };
         None
     }
@@ -200,7 +202,8 @@ impl<V> Right<V> {
     pub(crate) fn is_abandoned(&self) -> bool {
         let word = self.hold();
         let is_abandoned = !word.is_null() && word.addr() & CALL == 0 && {
-            // SAFETY: an unused right keeps its slot alive, and nobody can use it while we hold its word.
+            // SAFETY: An unused right keeps its slot alive, and `hold` keeps other threads from
+            // using the right.
             unsafe { (*word).state.load(Relaxed) == ABANDONED }
         };
         self.word.store(word, Release);
@@ -234,7 +237,8 @@ impl<V> Right<V> {
             Target::Asker(slot)
         } else {
             let call = word.map_addr(|address| address & !CALL).cast::<Call<V>>();
-            // SAFETY: the mark says that `calling` made the word from such a box, and the word is gone now.
+            // SAFETY: The CALL bit shows that `calling` made this pointer from such a box. The
+            // right was emptied above, so the box is restored only once.
             Target::Call(unsafe { Box::from_raw(call) })
         })
     }
@@ -244,7 +248,8 @@ impl<V> Drop for Right<V> {
     #[inline]
     fn drop(&mut self) {
         if let Some(Target::Asker(slot)) = self.take_target() {
-            // SAFETY: the target came out of this right.
+            // SAFETY: `take_target` has emptied the only `Right` to this slot, so the slot is live
+            // and is filled only once.
             unsafe { fill(slot, None, Note::Leave) }
         }
     }
@@ -284,7 +289,7 @@ unsafe fn fill<V>(slot: NonNull<AnswerCell<V>>, value: Option<V>, note: Note) {
 #[cold]
 #[inline(never)]
 fn drop_unseen<V>(slot: Box<AnswerCell<V>>, note: Note) {
-    // SAFETY: the slot is ours alone.
+    // SAFETY: This function owns the box, so it has exclusive access to the cell.
     let left = slot.waker.with_mut(|cell| unsafe { (*cell).take() });
     drop(slot);
     if let (Note::Call, Some(left)) = (note, left) {
@@ -297,7 +302,8 @@ pub(crate) struct Answer<V> {
     slot: NonNull<AnswerCell<V>>,
 }
 
-// SAFETY: as for `Right`.
+// SAFETY: An answer only moves a `V` between threads, and the atomic state gives each cell to one
+// side at a time.
 unsafe impl<V: Send> Send for Answer<V> {}
 
 impl<V> Answer<V> {
@@ -316,7 +322,8 @@ impl<V> Answer<V> {
     #[inline(always)]
     pub(crate) fn poll(&mut self, waker: &Waker) -> Poll<Option<V>> {
         match self.slot().state.load(Acquire) {
-            // SAFETY: in FILLED the value is ours, and the acquiring load made it visible.
+            // SAFETY: An acquire load has seen FILLED, so the replier has finished and the asker
+            // has exclusive access to the value.
             FILLED => Poll::Ready(self.slot().value.with_mut(|cell| unsafe { (*cell).take() })),
             state => self.poll_unfilled(state, waker),
         }
@@ -354,7 +361,8 @@ impl<V> Answer<V> {
             state = self.take_waker_back();
         }
         if state == EMPTY {
-            // SAFETY: in EMPTY the waker is ours.
+            // SAFETY: The replier accesses the waker only if it finds WAKER or ABANDONED. The state
+            // was EMPTY, and only the asker sets those two.
             let _replaced = self
                 .slot()
                 .waker
@@ -400,7 +408,8 @@ impl<V> Answer<V> {
         while slot.state.load(Acquire) != FILLED {
             backoff.wait();
         }
-        // SAFETY: in FILLED the value is ours, and the acquiring load made it visible.
+        // SAFETY: An acquire load has seen FILLED, so the replier has finished and the asker has
+        // exclusive access to the value.
         slot.value.with_mut(|cell| unsafe { (*cell).take() })
     }
 }
@@ -421,7 +430,8 @@ impl<V> Answer<V> {
     #[inline(always)]
     fn let_go(&mut self) {
         match self.slot().state.load(Acquire) {
-            // SAFETY: just seen, and this is the end.
+            // SAFETY: The acquire load has seen FILLED, and the caller does not use the answer
+            // again.
             FILLED => unsafe { self.free() },
             _ => self.abandon(),
         }
@@ -446,7 +456,9 @@ impl<V> Answer<V> {
                 WAKER => {
                     let state = self.take_waker_back();
                     if state == EMPTY {
-                        // SAFETY: as in `set_waker`. A reply that is kept must not keep a task's memory.
+                        // SAFETY: The state was changed back to EMPTY, so the replier does not
+                        // access the waker. Removing it keeps a stored reply from retaining the
+                        // task.
                         _waker = self.slot().waker.with_mut(|cell| unsafe { (*cell).take() });
                     }
                     state
@@ -455,7 +467,8 @@ impl<V> Answer<V> {
                     backoff.wait();
                     self.slot().state.load(Acquire)
                 }
-                // SAFETY: just seen; only the drop calls this.
+                // SAFETY: The remaining state is FILLED, which was loaded with acquire. The answer
+                // is being dropped, so it is not used again.
                 _ => return unsafe { self.free() },
             }
         }

@@ -428,7 +428,8 @@ impl<T> LockedConsumer<'_, T> {
     pub(super) fn look<R>(&mut self, look: impl FnOnce(&mut T) -> R) -> Option<R> {
         let mut value = self.pop()?;
         let looked = look(&mut value);
-        // SAFETY: we are the consumer.
+        // SAFETY: A queue has one consumer at a time, and `&mut self` is that consumer. `pop` has
+        // emptied the slot.
         unsafe { self.locked.next.put(value) };
         Some(looked)
     }
@@ -437,7 +438,7 @@ impl<T> LockedConsumer<'_, T> {
     #[inline(never)]
     #[allow(unsafe_code)]
     pub(super) fn pass(&mut self) -> Option<NonNull<T>> {
-        // SAFETY: we are the consumer.
+        // SAFETY: A queue has one consumer at a time, and `&mut self` is that consumer.
         unsafe { self.locked.next.pass() }
     }
 
@@ -445,7 +446,8 @@ impl<T> LockedConsumer<'_, T> {
     #[allow(unsafe_code)]
     pub(super) fn pop(&mut self) -> Option<T> {
         if let Some(at) = self.pass() {
-            // SAFETY: it is ours, and read once.
+            // SAFETY: `pass` has transferred the initialized message to this caller, which reads it
+            // once before its slot can be reused.
             return Some(unsafe { at.read() });
         }
         let locked = self.locked;

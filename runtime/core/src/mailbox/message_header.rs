@@ -38,9 +38,10 @@ pub(crate) struct MessageHeader<C> {
     _context: PhantomData<Arc<C>>,
 }
 
-// SAFETY: it is an `Option<Arc<C>>`, or a number.
+// SAFETY: The word is either an owned `Arc<C>`, which is `Send` under these bounds, or an address
+// that is never dereferenced.
 unsafe impl<C: Send + Sync> Send for MessageHeader<C> {}
-// SAFETY: as above.
+// SAFETY: A shared reference exposes at most a `&C`, as `Arc<C>` does under these bounds.
 unsafe impl<C: Send + Sync> Sync for MessageHeader<C> {}
 
 impl<C> MessageHeader<C> {
@@ -105,7 +106,7 @@ impl<C> MessageHeader<C> {
         if self.is_empty() || self.is_hint() {
             return None;
         }
-        // SAFETY: an `Arc` left it, and is owned by this word.
+        // SAFETY: Any other word came from `Arc::into_raw`, and `self` holds its reference count.
         Some(unsafe { &*self.word })
     }
 
@@ -113,7 +114,8 @@ impl<C> MessageHeader<C> {
     pub(crate) fn take(&mut self) -> Option<Arc<C>> {
         let taken = ManuallyDrop::new(std::mem::replace(self, Self::empty()));
         taken.get()?;
-        // SAFETY: it came from `Arc::into_raw`, and the word is gone.
+        // SAFETY: The pointer came from `Arc::into_raw`. `taken` is not dropped, so its reference
+        // count moves to the result.
         Some(unsafe { Arc::from_raw(taken.word) })
     }
 }

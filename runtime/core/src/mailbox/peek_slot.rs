@@ -20,8 +20,8 @@ pub(super) struct PeekSlot<T> {
     full: AtomicBool,
 }
 
-// SAFETY: a message goes from thread to thread with the right to consume. Through a shared reference it is reached by unsafe
-// methods alone.
+// SAFETY: The message is reached only through unsafe methods that require the single consumer. It
+// can move between threads, but is never shared.
 unsafe impl<T: Send> Sync for PeekSlot<T> {}
 
 impl<T> PeekSlot<T> {
@@ -39,7 +39,7 @@ impl<T> PeekSlot<T> {
     /// The caller is the consumer.
     pub(super) unsafe fn put(&self, message: T) {
         debug_assert!(!self.full.load(Relaxed));
-        // SAFETY: nobody else is here, and there is nothing in it.
+        // SAFETY: Only the consumer accesses the cell, and the caller is the consumer.
         self.message
             .with_mut(|place| unsafe { (*place).write(message) });
         self.full.store(true, Relaxed);
@@ -61,9 +61,10 @@ impl<T> PeekSlot<T> {
 
 impl<T> Drop for PeekSlot<T> {
     fn drop(&mut self) {
-        // SAFETY: nobody else is left.
+        // SAFETY: `&mut self` excludes any consumer.
         if let Some(message) = unsafe { self.pass() } {
-            // SAFETY: it is ours, and read once.
+            // SAFETY: `pass` has transferred the initialized message to this caller, which reads it
+            // once before its slot can be reused.
             drop(unsafe { message.read() });
         }
     }

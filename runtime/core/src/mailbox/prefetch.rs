@@ -8,7 +8,7 @@ pub(crate) fn prefetch<T>(at: *const T) {
     #[cfg(all(target_arch = "x86_64", not(miri)))]
     {
         use std::arch::x86_64::{_MM_HINT_T0, _mm_prefetch};
-        // SAFETY: a hint, which is allowed for every address.
+        // SAFETY: A prefetch does not access memory, so it is valid for any address.
         unsafe { _mm_prefetch::<_MM_HINT_T0>(at.cast()) };
     }
     #[cfg(not(all(target_arch = "x86_64", not(miri))))]
@@ -42,7 +42,8 @@ pub(super) fn prefetch_to_write<T>(at: *const T) {
     #[cfg(all(target_arch = "x86_64", not(miri)))]
     {
         // The intrinsic fetches for reading alone, unless the whole program is built for newer processors.
-        // SAFETY: a hint, which is allowed for every address. Processors that do not know it do nothing.
+        // SAFETY: A prefetch does not access memory, so it is valid for any address. Processors
+        // without this instruction ignore it.
         unsafe {
             std::arch::asm!("prefetchw [{}]", in(reg) at, options(nostack, preserves_flags, readonly));
         }

@@ -360,7 +360,8 @@ impl<T> Consumer<'_, T> {
             ConsumerKind::Vacant => rarely(None),
         };
         match at {
-            // SAFETY: it is ours, and read once, before there is another look.
+            // SAFETY: `pass` has transferred the initialized message to this caller, which reads it
+            // once before its slot can be reused.
             Some(at) => unsafe { at.read() },
             None => unreachable!("what was looked at is still there"),
         }

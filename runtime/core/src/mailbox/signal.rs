@@ -72,7 +72,8 @@ impl Signal {
     /// Consumer: who is to be woken from now on. Three loads if that is the same task as ever.
     #[inline]
     pub(crate) fn register(&self, waker: &Waker) {
-        // SAFETY: ONE was seen.
+        // SAFETY: `first` is called only after the acquire load has seen ONE, so the waker is
+        // initialized.
         if self.state.load(Acquire) != ONE || !unsafe { self.first(|first| first.will_wake(waker)) }
         {
             self.register_another(waker);
@@ -86,7 +87,8 @@ impl Signal {
         let mut later = lock(&self.later);
         let mut replaced = None;
         if self.state.load(Relaxed) == NOBODY {
-            // SAFETY: nobody reads it before ONE is stored, and nobody else writes it, because we hold the lock.
+            // SAFETY: No thread reads the cell before ONE is stored, and the lock excludes other
+            // writers.
             self.first
                 .with_mut(|first| unsafe { (*first).write(waker) });
             self.state.store(ONE, SeqCst);
@@ -105,7 +107,7 @@ impl Signal {
         HAS_WOKEN.store(true);
         dekker();
         match self.state.load(SeqCst) {
-            // SAFETY: ONE was seen.
+            // SAFETY: The load has seen ONE, so the waker is initialized and visible.
             ONE => unsafe { self.first(Waker::wake_by_ref) },
             state => self.wake_later(state),
         }
@@ -135,7 +137,8 @@ impl Signal {
 impl Drop for Signal {
     fn drop(&mut self) {
         if self.state.load(Relaxed) != NOBODY {
-            // SAFETY: it was written, and nobody else is left.
+            // SAFETY: The waker is initialized in every state except NOBODY, and `&mut self`
+            // excludes all readers.
             self.first
                 .with_mut(|first| unsafe { (*first).assume_init_drop() });
         }

@@ -24,7 +24,8 @@ impl Spare {
     #[cold]
     fn free(&self) {
         if let Some(memory) = self.0.take() {
-            // SAFETY: it came from a box of this layout, which is not of size 0, and was nobody else's.
+            // SAFETY: The memory came from a box of this layout, whose size is not 0. `take` has
+            // removed the only pointer to it.
             unsafe { dealloc(memory.as_ptr(), self.1.get()) }
         }
     }
@@ -44,7 +45,8 @@ pub(super) fn take<T>() -> Box<MaybeUninit<T>> {
         false => None,
     };
     match SPARE.try_with(fitting) {
-        // SAFETY: it came from a box of the same layout, and is ours alone.
+        // SAFETY: The memory came from a box of the same layout, and `take` has removed the only
+        // pointer to it.
         Ok(Some(memory)) => unsafe { Box::from_raw(memory.cast().as_ptr()) },
         Ok(None) | Err(_) => Box::new_uninit(),
     }
@@ -58,7 +60,8 @@ pub(super) fn give_back<T>(value: Box<T>) {
     }
     // SAFETY: `MaybeUninit<T>` has the layout of `T`.
     let mut memory = unsafe { Box::from_raw(Box::into_raw(value).cast::<MaybeUninit<T>>()) };
-    // SAFETY: it holds a value, which is not used again. If its drop panics, the box is freed without a second one.
+    // SAFETY: The memory holds an initialized value, which is not used again. If its destructor
+    // panics, the box frees the memory without dropping the value twice.
     unsafe { memory.assume_init_drop() };
     // While the thread ends the closure is dropped, and the box with it.
     let _ = SPARE.try_with(|spare| {

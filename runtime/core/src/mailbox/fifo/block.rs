@@ -43,8 +43,8 @@ impl<T> Block<T> {
     pub(super) fn boxed() -> Box<Self> {
         let mut block = Box::<Self>::new_uninit();
         let fields = block.as_mut_ptr();
-        // SAFETY: `fields` points to memory for a block that nobody else can reach. Every field is written, in place so that
-        // large slots do not cross the stack, before the memory is called a block.
+        // SAFETY: `fields` points to a new allocation that is not shared. Every field is
+        // initialized before `assume_init`, in place so that large slots stay off the stack.
         unsafe {
             (&raw mut (*fields).next).write(AtomicPtr::new(ptr::null_mut()));
             for index in 0..SLOTS {
@@ -101,7 +101,8 @@ impl<T> Block<T> {
     #[inline(always)]
     pub(super) unsafe fn is_ready(block: NonNull<Self>, index: usize, number: u64) -> bool {
         debug_assert!(index < SLOTS);
-        // SAFETY: only the consumer frees the block, and it is here.
+        // SAFETY: Only the consumer frees a block, and the caller is the consumer. The caller
+        // guarantees that `index` is in bounds.
         unsafe {
             let slot = block.as_ref().slots.get_unchecked(index);
             slot.mark.load(Ordering::Acquire) == number + 1
@@ -115,7 +116,8 @@ impl<T> Block<T> {
     /// As [`is_ready`](Block::is_ready), which returned `true` for this slot; the message has not been read before.
     #[inline(always)]
     pub(super) unsafe fn at(block: NonNull<Self>, index: usize) -> NonNull<T> {
-        // SAFETY: marked means initialized, and the acquiring load made the value visible. Nobody writes the slot before it is read.
+        // SAFETY: The acquire load in `is_ready` has made the initialized value visible. No sender
+        // writes this slot again until the consumer has read it.
         unsafe {
             block
                 .as_ref()

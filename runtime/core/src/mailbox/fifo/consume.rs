@@ -14,8 +14,7 @@ use super::position::{
 };
 use super::send::Entry;
 
-/// The consumer. It exists once for each queue at a time, which is what the `SAFETY` comments below mean by "we are the
-/// consumer".
+/// The consumer. A queue has at most one at a time, on which the `SAFETY` comments rely.
 pub(in crate::mailbox) struct FifoConsumer<'a, T> {
     pub(super) fifo: &'a Fifo<T>,
     pub(super) _claimed: Claimed<'a>,
@@ -28,7 +27,8 @@ impl<T> FifoConsumer<'_, T> {
         let head = self.fifo.head.load(Relaxed);
         if offset(head) < SLOTS
             && let Some(block) = NonNull::new(self.fifo.head_block.load(Acquire))
-            // SAFETY: we are the consumer, this is our block, and the offset is that of a slot.
+            // SAFETY: Only the single consumer frees `head_block`, so it is live. The offset is
+            // below `SLOTS`.
             && unsafe { Block::is_ready(block, offset(head), number(head)) }
         {
             return Some((head, block));
@@ -54,7 +54,8 @@ impl<T> FifoConsumer<'_, T> {
 
         let (head, block) = self.ready()?;
         let unwinding = Unwinding(self);
-        // SAFETY: ready, and not read, because the head stands there; nobody else sees it before we move on.
+        // SAFETY: `ready` has returned an initialized slot that the head has not passed. Only the
+        // consumer accesses such a slot, so the reference is unique.
         let looked = look(unsafe { Block::at(block, offset(head)).as_mut() });
         std::mem::forget(unwinding);
         Some(looked)
@@ -66,10 +67,11 @@ impl<T> FifoConsumer<'_, T> {
         let next = self.fifo.head.load(Relaxed) + NEXT;
         if offset(next) < SLOTS
             && let Some(block) = NonNull::new(self.fifo.head_block.load(Acquire))
-            // SAFETY: as in `ready`.
+            // SAFETY: Only the single consumer frees `head_block`, so it is live. The offset is
+            // below `SLOTS`.
             && unsafe { Block::is_ready(block, offset(next), number(next)) }
         {
-            // SAFETY: ready, and not read, because the head is before it.
+            // SAFETY: The slot is initialized, and has not been read because the head is before it.
             look(unsafe { Block::at(block, offset(next)).as_ref() });
         }
     }
@@ -84,13 +86,14 @@ impl<T> FifoConsumer<'_, T> {
         if self.fifo.publish_each {
             self.publish_in_passing(head + NEXT);
         }
-        // SAFETY: ready, and not read, because the head stood there.
+        // SAFETY: `ready` has returned an initialized slot, which the head passes only once.
         Some(unsafe { Block::at(block, offset(head)) })
     }
 
     /// The oldest message. `None`: the queue is empty.
     pub(in crate::mailbox) fn pop(&mut self) -> Option<T> {
-        // SAFETY: it is ours, and read once.
+        // SAFETY: `pass` has transferred the initialized message to this caller, which reads it
+        // once before its slot can be reused.
         self.pass().map(|at| unsafe { at.read() })
     }
 
@@ -103,7 +106,8 @@ impl<T> FifoConsumer<'_, T> {
         let mut backoff = Backoff::new();
         loop {
             if let Some(block) = NonNull::new(fifo.head_block.load(Acquire)) {
-                // SAFETY: as in `ready`.
+                // SAFETY: Only the single consumer frees `head_block`, so it is live.
+                // `leave_if_spent` returns an offset below `SLOTS`.
                 if unsafe { Block::is_ready(block, offset(head), number(head)) } {
                     return Some((head, block));
                 }
@@ -128,15 +132,17 @@ impl<T> FifoConsumer<'_, T> {
     #[cold]
     fn leave_block(&self, head: u64) -> u64 {
         let fifo = self.fifo;
-        // SAFETY: the head is at the end of a block, so there is one.
+        // SAFETY: `head_block` is null only while the head is at a first slot. Here it is past the
+        // last.
         let spent = unsafe { NonNull::new_unchecked(fifo.head_block.load(Relaxed)) };
-        // SAFETY: we are the consumer and have read the last slot.
+        // SAFETY: `spent` is the consumer's current block, and its last slot has been read.
         let next = unsafe { Block::next(spent) };
         fifo.head_block.store(next.as_ptr(), Relaxed);
         let head = at_first_slot(head);
         fifo.head.store(head, Relaxed);
-        // SAFETY: all slots were reserved, written and read, and writing was the last thing their senders did to the block.
-        // `tail_block` has moved on, so nobody can reserve in it. It came from a box in `install` or `first_block`.
+        // SAFETY: All slots were written and read, and a sender does not access a block after its
+        // write. `tail_block` has moved on, so no further slot can be reserved. The pointer came
+        // from `Box::into_raw`.
         fifo.keep(unsafe { Box::from_raw(spent.as_ptr()) });
         self.publish_in_passing(head);
         head
@@ -180,7 +186,8 @@ impl<T> FifoConsumer<'_, T> {
                 let waiter = line
                     .pop_front()
                     .expect("the line is locked and was not empty");
-                // SAFETY: the one slot of the reservation, written once. We are awake, so nobody is to be woken for it.
+                // SAFETY: This thread has reserved exactly one slot, and this is its only write.
+                // The consumer is running, so it needs no wake-up.
                 unsafe { reserved.write(0, waiter.value) };
                 line.put_off(waiter.waker);
             }

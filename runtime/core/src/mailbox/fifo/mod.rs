@@ -195,9 +195,10 @@ impl<T> Fifo<T> {
     /// Puts the next block in. Only for the sender that reserved the last slot, before it writes it.
     #[cold]
     fn install(&self, full: NonNull<Block<T>>, fresh: Box<Block<T>>) {
-        // SAFETY: a box is not null.
+        // SAFETY: `Box::into_raw` never returns null.
         let next = unsafe { NonNull::new_unchecked(Box::into_raw(fresh)) };
-        // SAFETY: our last slot is reserved and not written.
+        // SAFETY: The caller has reserved the last slot of `full` and has not written it, so the
+        // consumer cannot have freed the block.
         unsafe { Block::link(full, next) };
         self.tail_block.store(next.as_ptr(), Release);
         self.tail.fetch_sub(TO_FIRST_SLOT, SeqCst);
@@ -217,7 +218,8 @@ impl<T> Fifo<T> {
         {
             Ok(_) => ours,
             Err(theirs) => {
-                // SAFETY: ours was not installed, so nobody else has seen it.
+                // SAFETY: The exchange has failed, so the pointer from `Box::into_raw` was never
+                // shared.
                 self.keep(unsafe { Box::from_raw(ours) });
                 theirs
             }
@@ -292,7 +294,8 @@ impl<T> Drop for Fifo<T> {
         // A first block may have been installed and never used.
         let unused = self.tail_block.load(Relaxed);
         if !unused.is_null() {
-            // SAFETY: nobody else is left, and after `trim` an installed block is without messages.
+            // SAFETY: `&mut self` excludes all senders and the consumer. The pointer came from
+            // `Box::into_raw`, and a block that remains after `trim` has no messages.
             drop(unsafe { Box::from_raw(unused) });
         }
     }

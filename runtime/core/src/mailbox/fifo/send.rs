@@ -67,7 +67,7 @@ impl<T> Fifo<T> {
     pub(in crate::mailbox) fn try_push(&self, value: T) -> Result<(), (Denied, T)> {
         let wakes = match self.reserve_within_block() {
             Some(reserved) => {
-                // SAFETY: the one slot of the reservation, written once.
+                // SAFETY: This thread has reserved exactly one slot, and this is its only write.
                 unsafe { reserved.write(0, value) };
                 reserved.wakes
             }
@@ -103,8 +103,9 @@ impl<T> Fifo<T> {
                     pushed += reserved.count;
                     wakes |= reserved.wakes;
                     for (index, value) in values.drain(..reserved.count).enumerate() {
-                        // SAFETY: each index of the reservation is written once; `reserve` gives at most as many slots as
-                        // there are values, and what they become is an envelope around them, so none is left unwritten.
+                        // SAFETY: Each index of the reservation is written once. `reserve` returns
+                        // at most one slot for each value, and the conversion only wraps a value,
+                        // so no slot is left unwritten.
                         unsafe { reserved.write(index, value.into()) };
                     }
                 }
@@ -189,7 +190,7 @@ impl<T> Fifo<T> {
     fn push(&self, value: T, entry: Entry) -> Result<bool, (Denied, T)> {
         match self.reserve(1, entry) {
             Ok(reserved) => {
-                // SAFETY: the one slot of the reservation, written once.
+                // SAFETY: This thread has reserved exactly one slot, and this is its only write.
                 unsafe { reserved.write(0, value) };
                 Ok(reserved.wakes)
             }
@@ -212,7 +213,8 @@ impl<T> Fifo<T> {
         self.tail
             .compare_exchange(tail, (tail & !PARKED) + ONE, SeqCst, Relaxed)
             .ok()?;
-        // SAFETY: as in `reserve`.
+        // SAFETY: The exchange has succeeded on a tail without NOBLOCK, so `block` is the installed
+        // block of the reserved slot and is not null.
         let block = unsafe { NonNull::new_unchecked(block) };
         Some(Reserved::new(block, tail, 1))
     }

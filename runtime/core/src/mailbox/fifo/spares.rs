@@ -24,7 +24,8 @@ impl<T> Spares<T> {
     /// The block that was put here last, as it was then.
     pub(super) fn take(&self) -> Option<Box<Block<T>>> {
         let top = self.take_all();
-        // SAFETY: the top of a stack is null or from a box, and this stack is ours.
+        // SAFETY: `take_all` has given this thread the whole stack, whose pointers came from
+        // `Box::into_raw`.
         let top = (!top.is_null()).then(|| unsafe { Box::from_raw(top) })?;
         self.put_back(top.below());
         Some(top)
@@ -40,7 +41,8 @@ impl<T> Spares<T> {
         {
             let theirs = self.take_all();
             let mut last = theirs;
-            // SAFETY: `last` is null or a block of a stack that we took, so nobody else has it.
+            // SAFETY: `last` is null or a live block of the stack that `take_all` has given to this
+            // thread.
             while let Some(block) = unsafe { last.as_mut() } {
                 last = block.below();
                 if last.is_null() {
@@ -61,14 +63,15 @@ impl<T> Spares<T> {
                 Ok(_) => return,
                 Err(now) => top = now,
             }
-            // SAFETY: it was not stored, so it is still ours alone.
+            // SAFETY: The exchange has failed, so the pointer from `Box::into_raw` was never
+            // shared.
             block = unsafe { Box::from_raw(ours) };
         }
     }
 
     /// Frees all.
     pub(super) fn clear(&self) {
-        // SAFETY: whoever took them owns them.
+        // SAFETY: `take_all` has given this thread exclusive ownership of the stack.
         unsafe { free(self.take_all()) };
     }
 
@@ -85,7 +88,8 @@ impl<T> Spares<T> {
 /// `top` is null or the top of a stack that belongs to the caller.
 unsafe fn free<T>(mut top: *mut Block<T>) {
     while !top.is_null() {
-        // SAFETY: a block of the stack, which came from a box.
+        // SAFETY: The caller owns the stack. Each of its pointers came from `Box::into_raw`, and is
+        // visited once.
         let block = unsafe { Box::from_raw(top) };
         top = block.below();
     }
