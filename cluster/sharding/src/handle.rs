@@ -136,8 +136,9 @@ impl Sharding {
     /// Returns the child that runs this sharding. Call it once, after adding all entity types, and
     /// place it after the child of the Raft store.
     ///
-    /// When the child is stopped, it first hands its ranges to other nodes, for at most twice
-    /// [`hand_over_within`](ShardingConfig::hand_over_within) plus one second. When it is killed,
+    /// When the child is stopped, it first hands its ranges to other nodes. It gives up if none has
+    /// moved for twice [`hand_over_within`](ShardingConfig::hand_over_within) plus one second, and
+    /// after six times as long in total. When it is killed,
     /// it closes its ranges and stores and releases its leases in the background.
     pub fn child(&self) -> Child {
         let shared = self.shared.clone();

@@ -11,7 +11,6 @@ use treewarden_runtime::{MetricFamily, System};
 use crate::kind::Counts;
 use crate::report;
 use crate::shared::Shared;
-use crate::stores::Stores;
 
 type Read = fn(&Counts) -> &AtomicU64;
 
@@ -92,14 +91,10 @@ pub(crate) fn register(system: &System, shared: &Arc<Shared>) {
             families.push(family);
         }
         for kind in shared.kinds() {
-            if let Some(health) = kind.reported_stores().map(Stores::health) {
+            if let Some(stores) = kind.reported_stores() {
                 let name = format!("{}/{}", report.name, kind.name());
-                let is_writable = health.unwritable == 0;
-                families.extend(Store::health_figures(
-                    &name,
-                    is_writable,
-                    health.damaged_files,
-                ));
+let is_writable = stores.health().unwritable == 0;
+families.extend(Store::metrics_of(&name, &stores.stats(), is_writable));
             }
         }
         Some(families)

@@ -37,8 +37,13 @@ const LAYOUT_PAUSE: Duration = Duration::from_millis(50);
 /// How long the release of the session's lease may take.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Returns how long a node that is stopped waits for other nodes to take over its ranges.
+/// Returns the longest time for which a node that is stopped hands its ranges over.
 pub(crate) fn leave_max(shared: &Shared) -> Duration {
+    6 * stall_max(shared)
+}
+
+/// Returns how long such a node waits while none of its ranges moves.
+fn stall_max(shared: &Shared) -> Duration {
     2 * shared.state.config.hand_over + Duration::from_secs(1)
 }
 
@@ -81,7 +86,7 @@ pub(crate) async fn run(cx: TaskContext, shared: Arc<Shared>) -> Result<(), Fail
     };
     let leaving = async {
         cx.cancelled().await;
-        leave(&shared, leave_max(&shared)).await;
+        leave_unless_stalled(&shared, leave_max(&shared), stall_max(&shared)).await;
         // The coordinator releases its lease and returns, which ends the `select!`.
         let _ = stop_coordinator.send(());
         sleep(Duration::MAX).await;
@@ -283,26 +288,52 @@ pub(crate) fn others(node: &Node) -> Vec<MemberInfo> {
 /// Moves all ranges to other nodes, and serves them in the meantime. Returns the number of ranges
 /// that this node still owns after `limit`.
 pub(crate) async fn leave(shared: &Shared, limit: Duration) -> usize {
+    leave_unless_stalled(shared, limit, limit).await
+}
+
+async fn leave_unless_stalled(shared: &Shared, limit: Duration, stall: Duration) -> usize {
     let (state, started) = (&shared.state, Instant::now());
     shared.is_leaving.store(true, Ordering::Relaxed);
     state.nudge();
     let Some(me) = state.session() else {
         return 0;
     };
+    let mut moved_at = started;
     let emptied = async {
-        let mut tables = state.tables();
+        let (mut tables, mut fewest) = (state.tables(), usize::MAX);
         while tables.borrow_and_update().names(&me) {
+            let is_here =
+                |place: &Ownership| place.owner.as_ref() == Some(&me) || place.from.contains(&me);
+            let here = state
+                .table()
+                .places()
+                .filter(|(_, place)| is_here(place))
+                .count();
+            if here < fewest {
+                (fewest, moved_at) = (here, Instant::now());
+            }
             tokio::select! {
                 changed = tables.changed() => if changed.is_err() { return },
                 () = sleep(POLL_INTERVAL) => if !has_successor(shared).await { return },
+                () = sleep(stall.saturating_sub(moved_at.elapsed())) => return,
             }
         }
     };
-    if has_successor(shared).await {
-        let _ = timeout(limit, emptied).await;
+    match has_successor(shared).await {
+        true => drop(timeout(limit, emptied).await),
+        false => drop(emptied),
     }
     let remaining = count(&state.table(), &me);
-    let time_left = limit.saturating_sub(started.elapsed());
+    let time_left = limit
+        .saturating_sub(started.elapsed())
+        .min(stall.saturating_sub(moved_at.elapsed()));
+    if remaining > 0 && moved_at.elapsed() >= stall {
+        tracing::warn!(
+            sharding = state.config.name,
+            remaining,
+            "the drain has stalled; calls to the remaining ranges may fail"
+        );
+    }
     let _ = timeout(time_left.max(FAREWELL_MIN), say_farewell(shared)).await;
     remaining
 }

@@ -390,6 +390,8 @@ async fn a_node_is_not_ready_while_most_of_its_stores_fail_to_open() {
         [0.0],
         "one sample covers all ranges"
     );
+    let appends = metrics.iter().find(|one| one.name == "store_appends_total");
+    assert!(appends.unwrap().samples[0].value >= 1.0);
 
     is_failing.store(false, Ordering::Relaxed);
     healthy(&node).await;

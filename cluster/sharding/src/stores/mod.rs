@@ -11,6 +11,7 @@ mod layout;
 mod probes;
 mod refusal;
 mod registry;
+mod stats;
 mod users;
 mod work;
 
@@ -76,6 +77,8 @@ struct Inner {
     guard: std::sync::Mutex<Option<Arc<Guard>>>,
     works: std::sync::Mutex<Vec<Arc<Work>>>,
     is_of_app: AtomicBool,
+    /// The counters of the stores that this node has closed.
+    closed: std::sync::Mutex<treewarden_persistence::Stats>,
 }
 
 /// The state of one range's store on this node.
@@ -141,6 +144,7 @@ impl Stores {
             ranges,
             guard: Default::default(),
             works: Default::default(),
+            closed: Default::default(),
             is_of_app: Default::default(),
         }))
     }
@@ -252,7 +256,7 @@ impl Stores {
             .open_error
             .send_replace(opened.as_ref().err().cloned());
         let store = opened?;
-        if let Some(previous) = local.latest.send_replace(Some(store.clone())) {
+        if let Some(previous) = self.set_latest(range, Some(store.clone())) {
             previous.supersede();
         }
         local.was_opened.store(true, Ordering::Relaxed);
@@ -453,7 +457,7 @@ impl Stores {
             let local = &stores.0.ranges[range.index()];
             let mut open = local.store.lock().await;
             local.open_error.send_replace(None);
-            local.latest.send_replace(None);
+            stores.set_latest(range, None);
             local.was_opened.store(false, Ordering::Relaxed);
             let Some((_, store)) = open.take() else {
                 return false;
