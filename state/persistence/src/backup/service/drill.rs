@@ -9,7 +9,7 @@ use super::error::{Result, ServiceBackupError};
 use super::format::Value;
 use super::location::directory::blocking;
 use crate::storage::Files;
-use crate::{Journal, Store};
+use crate::{Journal, StoreOptions};
 
 const FILE_LENGTH: u64 = 1 << 20;
 
@@ -54,7 +54,11 @@ impl ServiceBackup {
         let (name, manifest) = self.newest();
         let id = &manifest.parts[index].id;
         let open = async || {
-            let opened = Store::open(Files::at(scratch).file_length(FILE_LENGTH)).await;
+            // The drill itself reads all data.
+            let opened = StoreOptions::new()
+                .scrub_rate(0)
+                .open(Files::at(scratch).file_length(FILE_LENGTH))
+                .await;
             opened.map_err(ServiceBackupError::unavailable)
         };
         let store = open().await?;

@@ -41,7 +41,9 @@ pub(super) struct Bucket {
 impl Bucket {
     /// `address` is the URL without its scheme.
     pub(super) fn from_env(address: &str) -> Result<Self, String> {
-        Self::new(address, AmazonS3Builder::from_env())
+        let variables = std::env::vars_os()
+            .filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));
+        Self::new(address, settings_from(variables))
     }
 
     fn new(address: &str, mut settings: AmazonS3Builder) -> Result<Self, String> {
@@ -101,6 +103,24 @@ impl Bucket {
             return None;
         };
         Name::parse(Id::parse(chain.as_ref())?, file.as_ref())
+    }
+}
+
+/// Works like [`AmazonS3Builder::from_env`], but sends checksums unless they are turned off.
+/// Buckets with Object Lock require them.
+fn settings_from(variables: impl IntoIterator<Item = (String, String)>) -> AmazonS3Builder {
+    let (mut settings, mut checksum) = (AmazonS3Builder::new(), "sha256".to_owned());
+    for (name, value) in variables.into_iter().filter(|it| it.0.starts_with("AWS_")) {
+        match name.to_ascii_lowercase().parse() {
+            Ok(Setting::Checksum) => checksum = value.trim().to_ascii_lowercase(),
+            Ok(key) => settings = settings.with_config(key, value),
+            // Other AWS tools have further variables.
+            Err(_) => {}
+        }
+    }
+    match &*checksum {
+        "none" => settings,
+        _ => settings.with_config(Setting::Checksum, checksum),
     }
 }
 
@@ -224,6 +244,16 @@ mod tests {
                 "{error}"
             );
         }
+    }
+
+    #[test]
+    fn uploads_have_a_checksum_unless_it_is_turned_off() {
+        let checksum = |variable| settings_from(variable).get_config_value(&Setting::Checksum);
+        assert_eq!(checksum(None).as_deref(), Some("sha256"));
+        assert_eq!(
+            checksum(Some(("AWS_CHECKSUM_ALGORITHM".into(), "None".into()))),
+            None
+        );
     }
 
     #[test]
