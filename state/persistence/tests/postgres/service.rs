@@ -119,7 +119,7 @@ async fn node_that_lost_nothing_does_not_write_to_a_restored_snapshot() {
 }
 
 #[tokio::test]
-async fn restart_of_the_server_and_all_nodes_keeps_the_timeline() {
+async fn new_node_ends_an_unconfirmed_timeline_without_an_alert() {
     let Some(server) = Server::start() else {
         return;
     };
@@ -130,7 +130,8 @@ async fn restart_of_the_server_and_all_nodes_keeps_the_timeline() {
     server.resume();
     let node = Node::new(&server, "shop");
     until_async("the check", async || node.service.check().await.is_ok()).await;
-    assert_eq!(node.open(0).await.timeline(), timeline);
+    assert_ne!(node.open(0).await.timeline(), timeline);
+    assert_eq!(node.counts(), (0, 0));
 }
 
 #[tokio::test]

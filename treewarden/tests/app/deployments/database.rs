@@ -339,12 +339,26 @@ async fn cluster_continues_after_a_failover_has_lost_transfers_and_moves() {
             until_paid(bank, from, total).await;
         }
     };
+    // A restart loses nothing, so the nodes keep their memory.
+    server.crash();
+    server.resume();
+    bank.node(0).accounts.of(100_u32).pay(101, 1).await.unwrap();
+    until_paid(&bank, 100, 1).await;
+    until_metric(bank.system(0), "app_database_replaced", 0.0).await;
+
     server.take_copy();
     bank.stop(2).await;
     bank.ready().await;
     pay_all(&bank, 1, 1).await;
     server.fail_over_to_copy();
     pay_all(&bank, 10, 10).await;
+    bank.ready().await;
+
+    server.take_copy();
+    pay(&bank, 0, 2, "lost").await;
+    until_paid(&bank, 0, 12).await;
+    server.revert_to_copy();
+    pay_all(&bank, 20, 30).await;
     bank.ready().await;
 
     // This time, no process sees both servers.
@@ -357,7 +371,7 @@ async fn cluster_continues_after_a_failover_has_lost_transfers_and_moves() {
         bank.restart(node).await.unwrap();
     }
     bank.ready().await;
-    pay_all(&bank, 100, 110).await;
+    pay_all(&bank, 100, 130).await;
 }
 
 #[tokio::test]

@@ -191,17 +191,20 @@ impl Service {
         // A restored disk snapshot looks like a restart to a node that has lost nothing. No node of
         // a cluster may write until the writers of all stores have found their commits.
         let has_restarted = !is_replaced && place.instance != record.place.instance;
+        let mut is_unconfirmed = false;
         if has_restarted && !identity.id.is_empty() && !is_inherited {
             let confirmations = tables.confirm(&place, &self.claimed_stores()).await?;
             if confirmations.missing > 0 {
                 if !expired.confirmations {
                     return Ok(Verdict::Unconfirmed);
                 }
-                // If all nodes have restarted too, there is no memory to discard.
+                is_unconfirmed = true;
+                // It is no cause for an alert if all nodes have restarted too.
                 is_replaced = known.is_some() || confirmations.given > 0;
             }
         }
-        let timeline = match (is_replaced || is_inherited, place.succeeds(&record.place)) {
+        let has_ended = is_replaced || is_inherited || is_unconfirmed;
+        let timeline = match (has_ended, place.succeeds(&record.place)) {
             (false, _) => record.timeline,
             (true, true) => tables.start_timeline(Cause::Promoted).await?,
             (true, false) => tables.start_timeline(Cause::Replaced).await?,
