@@ -63,12 +63,14 @@ impl App {
         if let Some(token) = env::var_os("TREEWARDEN_TOKEN") {
             listen = listen.token(token.to_string_lossy()).require_token();
         }
-        let edge = (operate.edge(&self.config.name))
+        let mut edge = (operate.edge(&self.config.name))
             .notice(notice(&settings))
             .drain_timeout(settings.http_drain_timeout)
             .header_timeout(settings.http_header_timeout)
-            .idle_timeout(settings.http_idle_timeout)
-            .connections_max(settings.http_connections_max.unwrap_or(usize::MAX));
+            .idle_timeout(settings.http_idle_timeout);
+        if let Some(connections) = settings.http_connections_max {
+            edge = edge.connections_max(connections);
+        }
         let http = edge.child("http", settings.listen, move |_| {
             std::future::ready(Ok(routes.clone()))
         });

@@ -135,13 +135,14 @@ async fn at_the_limit_idle_connections_make_room_and_streams_stay() {
     let (first, silent) = (server.get("/events").await, server.send("").await);
     let _second = server.get("/events").await;
     assert_eq!(rest(silent).await, "");
+    let waiting = server.send("GET / HTTP/1.0\r\n\r\n").await;
     until("the report", || {
         format!("{:?}", server.system.health().read()).contains("connection limit")
     })
     .await;
     assert_eq!(server.closed("limit"), 1.0);
     drop(first);
-    server.get("/").await;
+    assert!(rest(waiting).await.ends_with("ready"));
 }
 
 #[tokio::test]

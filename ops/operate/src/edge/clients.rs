@@ -17,10 +17,6 @@ use super::limits::{Activity, Event, Limits, Reason};
 use crate::abort::Abort;
 
 const CHECK_EVERY: Duration = Duration::from_secs(1);
-/// At the limit, a connection is closed only if it has waited this long for its client.
-const EVICT_AFTER: Duration = Duration::from_secs(1);
-/// The same for a connection with a stalled upload or download.
-const EVICT_REQUEST_AFTER: Duration = Duration::from_secs(10);
 
 /// The state that a connection shares with its server and its requests.
 pub(super) struct Client {
@@ -93,18 +89,14 @@ impl Clients {
     pub(super) fn make_room(&self, max: usize) -> bool {
         let is_full = || self.open.locked().len() >= max;
         if is_full() {
-            let evictable_at = |activity: &Activity| match activity.has_request() {
-                true => Some(activity.waiting_since()? + EVICT_REQUEST_AFTER),
-                false => Some(activity.waiting_since()? + EVICT_AFTER),
-            };
             let mut times: Vec<_> = (self.open.locked().values())
-                .filter_map(|client| evictable_at(&client.activity.locked()))
+                .filter_map(|client| client.activity.locked().evictable_at())
                 .collect();
             times.sort_unstable();
             // Closing several at once spreads the cost of the search.
             let now = Instant::now();
             let last = times.get(max / 16).map_or(now, |at| now.min(*at));
-            self.close(|activity| (evictable_at(activity)? <= last).then_some(Reason::Limit));
+            self.close(|activity| (activity.evictable_at()? <= last).then_some(Reason::Limit));
         }
         let is_full = is_full();
         self.meters.is_full.store(is_full, Relaxed);

@@ -4,11 +4,16 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+/// At the limit, a connection is closed only if it has waited this long for its client.
+const EVICT_AFTER: Duration = Duration::from_secs(1);
+/// The same for a connection with a stalled upload or download.
+const EVICT_TRANSFER_AFTER: Duration = Duration::from_secs(10);
+
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Limits {
     pub(super) header_timeout: Duration,
     pub(super) idle_timeout: Duration,
-    pub(super) connections_max: usize,
+    pub(super) connections_max: Option<usize>,
 }
 
 impl Default for Limits {
@@ -16,7 +21,7 @@ impl Default for Limits {
         Self {
             header_timeout: Duration::from_secs(30),
             idle_timeout: Duration::from_secs(75),
-            connections_max: usize::MAX,
+            connections_max: None,
         }
     }
 }
@@ -59,6 +64,8 @@ pub(super) enum Event {
     },
     /// A handler has started or stopped waiting for the next part of a request body.
     AwaitsBody(bool),
+    /// Enough of a request body has arrived to count as progress.
+    BodyAdvanced,
     /// The connection now carries another protocol, such as WebSocket.
     Upgraded,
     ResponseEnded,
@@ -73,6 +80,7 @@ pub(super) struct Activity {
     idle_since: Instant,
     header_since: Option<Instant>,
     body_since: Option<Instant>,
+    body_advanced_at: Instant,
     blocked_since: Option<Instant>,
 }
 
@@ -84,6 +92,7 @@ impl Activity {
             idle_since: now,
             header_since: None,
             body_since: None,
+            body_advanced_at: now,
             blocked_since: None,
         }
     }
@@ -103,11 +112,13 @@ impl Activity {
             }
             Event::RequestStarted { is_http_1 } => {
                 self.requests += 1;
+                self.body_advanced_at = now;
                 (self.is_http_1, self.header_since) = (is_http_1, None);
             }
             Event::AwaitsBody(is_waiting) => {
                 self.body_since = is_waiting.then(|| self.body_since.unwrap_or(now));
             }
+            Event::BodyAdvanced => self.body_advanced_at = now,
             Event::Upgraded => self.requests += 1,
             Event::ResponseEnded => {
                 self.requests -= 1;
@@ -117,7 +128,7 @@ impl Activity {
     }
 
     /// Returns since when the server has waited for the client, or `None` if it is the server's turn.
-    pub(super) fn waiting_since(&self) -> Option<Instant> {
+    fn waiting_since(&self) -> Option<Instant> {
         // A response that streams in the meantime shows that the client is still there.
         let body_since = self.body_since.map(|since| since.max(self.idle_since));
         let idle_since = (self.requests == 0).then_some(self.idle_since);
@@ -127,8 +138,14 @@ impl Activity {
             .or(idle_since)
     }
 
-    pub(super) fn has_request(&self) -> bool {
-        self.requests > 0 || self.blocked_since.is_some()
+    /// Returns when the connection may be closed to make room for another one.
+    pub(super) fn evictable_at(&self) -> Option<Instant> {
+        let since = self.waiting_since()?;
+        Some(match (self.requests, self.blocked_since) {
+            (0, None) => since + EVICT_AFTER,
+            (_, None) => self.body_advanced_at.max(self.idle_since) + EVICT_TRANSFER_AFTER,
+            (_, Some(_)) => since + EVICT_TRANSFER_AFTER,
+        })
     }
 
     pub(super) fn timed_out(&self, limits: &Limits, now: Instant) -> Option<Reason> {
@@ -173,6 +190,19 @@ mod tests {
                 Some((95, IdleTimeout))
             );
         }
+    }
+
+    #[test]
+    fn trickling_upload_can_be_evicted() {
+        let start = Instant::now();
+        let (mut activity, later) = (Activity::new(start), start + Duration::from_secs(9));
+        activity.record(STARTED, start);
+        activity.record(AwaitsBody(false), later);
+        assert_eq!(activity.evictable_at(), None);
+        activity.record(AwaitsBody(true), later);
+        assert_eq!(activity.evictable_at(), Some(start + EVICT_TRANSFER_AFTER));
+        activity.record(BodyAdvanced, later);
+        assert_eq!(activity.evictable_at(), Some(later + EVICT_TRANSFER_AFTER));
     }
 
     #[test]

@@ -69,14 +69,8 @@ impl EdgeListener {
                 return std::future::pending().await;
             };
             if !self.is_shut {
-                let accepting = async {
-                    while !self.shared.clients.make_room(self.connections_max) {
-                        sleep(PAUSE).await;
-                    }
-                    port.accept().await
-                };
                 tokio::select! {
-                    accepted = accepting => return accepted,
+                    accepted = port.accept() => return accepted,
                     // The sender lives as long as this listener.
                     _ = self.stage.wait_for(|stage| *stage >= Stage::Closes) => {}
                 }
@@ -114,6 +108,11 @@ impl Listener for EdgeListener {
         loop {
             match self.next().await {
                 Ok((stream, address)) => {
+                    while !self.shared.clients.make_room(self.connections_max)
+                        && *self.stage.borrow() < Stage::Closes
+                    {
+                        sleep(PAUSE).await;
+                    }
                     // Answers are written at once; waiting for more only delays them.
                     let _ = stream.set_nodelay(true);
                     return (Connection::new(stream, self.shared.clone()), address);

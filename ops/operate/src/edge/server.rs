@@ -3,20 +3,18 @@
 //! Each incarnation binds the address in its own task, because a listener that outlived it would
 //! accept connections that get no response. Each also has its own edge, whose shutdown is final.
 
-use std::{fmt, io, sync::Arc, time::Duration};
+use std::{convert::Infallible, fmt, io, sync::Arc, time::Duration};
 
 use axum::Router;
 use futures_util::future::BoxFuture;
-use tokio::{net::ToSocketAddrs, time::sleep};
+use tokio::net::ToSocketAddrs;
 use treewarden_runtime::Failure;
 use treewarden_supervisor::{Child, Shutdown, Siblings, TaskContext};
 
 use super::{Edge, EdgeListener, clients::descriptor_share, tracking::Tracking};
 
 /// How long requests may continue after the drain timeout.
-const LAST_ANSWERS: Duration = Duration::from_secs(10);
-/// The server closes the last connections this long before its supervisor would kill it.
-const KILL_MARGIN: Duration = Duration::from_millis(500);
+pub(super) const LAST_ANSWERS: Duration = Duration::from_secs(10);
 
 impl Edge {
     /// Sets how long a client of a [`child`](Self::child) may take to send the headers of a request,
@@ -30,22 +28,22 @@ impl Edge {
     /// Sets how long a [`child`](Self::child) waits for a client to start a request, to continue its
     /// body, or to read the response. The default is 75 seconds.
     ///
-    /// It must be longer than a proxy keeps an idle connection. It does not limit handlers, quiet
-    /// streaming responses or WebSockets.
+    /// It must be longer than a proxy keeps an idle connection. It does not limit handlers, or quiet
+    /// streams and WebSockets.
     #[must_use]
     pub fn idle_timeout(mut self, timeout: Duration) -> Self {
         self.limits.idle_timeout = timeout;
         self
     }
 
-    /// Limits the open connections of a [`child`](Self::child). The default and the maximum is half
-    /// of the process's limit on file descriptors.
+    /// Limits the open connections of a [`child`](Self::child). The default is half of the
+    /// process's limit on file descriptors.
     ///
     /// At the limit, the server closes the connections that have waited longest for their clients.
     /// If there are none, new connections wait in the operating system's backlog.
     #[must_use]
     pub fn connections_max(mut self, connections: usize) -> Self {
-        self.limits.connections_max = connections.max(1);
+        self.limits.connections_max = Some(connections.max(1));
         self
     }
 
@@ -209,7 +207,7 @@ fn serve_on<'a>(
             tracing::info!(path = %cx.path(), %address, "serves HTTP");
         }
         cx.ready();
-        port.connections_max = edge.limits.connections_max.min(descriptor_share());
+        port.connections_max = edge.limits.connections_max.unwrap_or_else(descriptor_share);
         let service = Tracking {
             // Without a state, axum would build each route again for every request.
             routes: routes.layer(edge.layer()).with_state(()),
@@ -220,16 +218,12 @@ fn serve_on<'a>(
             cx.cancelled().await;
             whole.tell_of_leaving();
             edge.leave().await;
-            sleep(LAST_ANSWERS - KILL_MARGIN).await;
+            std::future::pending::<Infallible>().await
         };
         tokio::select! {
             served = server.into_future() => served?,
             never = edge.shared.clients.enforce_timeouts(&edge.limits) => match never {},
-            () = leaving => tracing::warn!(
-                connections = edge.shared.open.borrow().connections,
-                "closing connections whose responses have not ended; end streams at the \
-                 ShutdownSignal, or increase the drain timeout"
-            ),
+            never = leaving => match never {},
         }
         Ok(())
     })

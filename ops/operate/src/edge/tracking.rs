@@ -7,6 +7,7 @@ use std::{
     pin::Pin,
     sync::Arc,
     task::{Context, Poll},
+    time::Duration,
 };
 
 use axum::{
@@ -26,7 +27,13 @@ use super::{
     clients::Client,
     leave::{Shared, Stage},
     limits::Event,
+    server::LAST_ANSWERS,
 };
+
+/// An upload makes progress each time that this many bytes have arrived.
+const PROGRESS_BYTES: usize = 4096;
+/// Streams are cut this long before the supervisor would kill the server by default.
+const KILL_MARGIN: Duration = Duration::from_millis(500);
 
 /// Creates the service of each connection.
 pub(super) struct Tracking {
@@ -79,7 +86,13 @@ impl Service<Request> for Tracked {
         // One quiet stream of HTTP/2 must not close the connection of the others.
         if is_http_1 && !request.body().is_end_stream() {
             let client = self.client.clone();
-            request = request.map(|body| Body::new(Upload { body, client }));
+            request = request.map(|body| {
+                Body::new(Upload {
+                    body,
+                    client,
+                    received: 0,
+                })
+            });
         }
         let (handling, shared) = (self.routes.call(request), self.shared.clone());
         Box::pin(async move {
@@ -95,7 +108,8 @@ impl Service<Request> for Tracked {
             if is_event_stream && is_http_1 {
                 headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
             }
-            let end = is_event_stream.then(|| shared.reached(Stage::Left).boxed());
+            let is_stream = response.body().size_hint().exact().is_none();
+            let end = is_stream.then(|| end_of_stream(shared, is_event_stream).boxed());
             Ok(response.map(|body| {
                 Body::new(Download {
                     body,
@@ -105,6 +119,19 @@ impl Service<Request> for Tracked {
             }))
         })
     }
+}
+
+/// Resolves when a shutdown ends a response of unknown length. Clients expect an event stream to
+/// end at any time. Any other body gets an error, because it must not look complete.
+async fn end_of_stream(shared: Arc<Shared>, is_event_stream: bool) -> Option<axum::Error> {
+    shared.reached(Stage::Left).await;
+    if !is_event_stream {
+        tokio::time::sleep(LAST_ANSWERS - KILL_MARGIN).await;
+        tracing::warn!(
+            "cutting a streaming response; end it at the ShutdownSignal, or raise the drain timeout"
+        );
+    }
+    (!is_event_stream).then(|| axum::Error::new("the server is shutting down"))
 }
 
 /// A request whose response has not been produced completely.
@@ -119,6 +146,7 @@ impl Drop for InProgress {
 type NextFrame = Poll<Option<Result<Frame<Bytes>, axum::Error>>>;
 
 struct Upload {
+    received: usize,
     body: Body,
     client: Arc<Client>,
 }
@@ -130,6 +158,13 @@ impl HttpBody for Upload {
     fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> NextFrame {
         let frame = Pin::new(&mut self.body).poll_frame(cx);
         self.client.record(Event::AwaitsBody(frame.is_pending()));
+        if let Poll::Ready(Some(Ok(frame))) = &frame {
+            self.received += frame.data_ref().map_or(0, Bytes::len);
+            if self.received >= PROGRESS_BYTES {
+                self.received = 0;
+                self.client.record(Event::BodyAdvanced);
+            }
+        }
         frame
     }
 
@@ -150,8 +185,7 @@ impl Drop for Upload {
 
 struct Download {
     body: Body,
-    /// Ends an event stream. Any other body would look complete if it were ended early.
-    end: Option<BoxFuture<'static, ()>>,
+    end: Option<BoxFuture<'static, Option<axum::Error>>>,
     _in_progress: InProgress,
 }
 
@@ -160,14 +194,13 @@ impl HttpBody for Download {
     type Error = axum::Error;
 
     fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> NextFrame {
-        if self
-            .end
-            .take_if(|end| end.poll_unpin(cx).is_ready())
-            .is_some()
-        {
-            self.body = Body::empty();
-        }
-        Pin::new(&mut self.body).poll_frame(cx)
+        let frame = Pin::new(&mut self.body).poll_frame(cx);
+        let (Poll::Pending, Some(end)) = (&frame, &mut self.end) else {
+            return frame;
+        };
+        let error = std::task::ready!(end.poll_unpin(cx));
+        (self.body, self.end) = (Body::empty(), None);
+        Poll::Ready(error.map(Err))
     }
 
     fn is_end_stream(&self) -> bool {

@@ -20,25 +20,38 @@ type Version = [Option<(SystemTime, u64)>; 2];
 #[derive(Clone)]
 pub(super) struct Acceptor {
     files: [PathBuf; 2],
-    /// The version that was last tried, and the last valid configuration.
-    current: Arc<Mutex<(Version, TlsAcceptor)>>,
+    current: Arc<Mutex<Current>>,
+}
+
+struct Current {
+    acceptor: TlsAcceptor,
+    loaded: Version,
+    reported: Version,
 }
 
 impl Acceptor {
     pub(super) fn new(files: [PathBuf; 2]) -> Result<Self, String> {
-        let current = Arc::new(Mutex::new((version(&files), load(&files)?)));
+        let loaded = version(&files);
+        let current = Arc::new(Mutex::new(Current {
+            acceptor: load(&files)?,
+            loaded,
+            reported: loaded,
+        }));
         Ok(Self { files, current })
     }
 
     pub(super) fn accept(&self, stream: TcpStream) -> Accept<TcpStream> {
         let (version, mut current) = (version(&self.files), self.current.locked());
-        if std::mem::replace(&mut current.0, version) != version {
+        if current.loaded != version {
+            // A failure can pass without a new version, for example after a change of permissions.
             match load(&self.files) {
-                Ok(acceptor) => current.1 = acceptor,
+                Ok(acceptor) => (current.loaded, current.acceptor) = (version, acceptor),
+                Err(_) if current.reported == version => {}
                 Err(error) => tracing::warn!(error, "the dashboard keeps its previous certificate"),
             }
+            current.reported = version;
         }
-        current.1.accept(stream)
+        current.acceptor.accept(stream)
     }
 }
 
