@@ -24,9 +24,9 @@ pub mod store;
 pub mod top;
 pub mod voters;
 
-#[doc(hidden)]
 #[doc(inline)]
 pub use treewarden_certs as certs;
 
+#[doc(hidden)]
 pub use command::definition;
 pub use command::run;

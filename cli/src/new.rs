@@ -48,7 +48,7 @@ const FILES: [(&str, &str); 12] = [
 
 /// The same for a durable service.
 #[rustfmt::skip]
-const DURABLE_FILES: [(&str, &str); 13] = [
+const DURABLE_FILES: [(&str, &str); 14] = [
     (".cargo/config.toml", include_str!("../template/durable/cargo-config.toml")),
     ("Cargo.toml", include_str!("../template/durable/manifest.toml")),
     ("README.md", include_str!("../template/durable/README.md")),
@@ -59,6 +59,7 @@ const DURABLE_FILES: [(&str, &str); 13] = [
     ("src/main.rs", include_str!("../template/durable/src/main.rs")),
     ("tests/service.rs", include_str!("../template/durable/tests/service.rs")),
     ("Dockerfile", include_str!("../template/durable/Dockerfile")),
+    ("kubernetes.yaml", include_str!("../template/durable/kubernetes.yaml")),
     (".dockerignore", include_str!("../template/durable/dockerignore")),
     (".gitignore", include_str!("../template/durable/gitignore")),
     ("my-service.service", include_str!("../template/service.unit")),
@@ -164,6 +165,7 @@ impl Words {
             ("MY_SERVICE", crate_name.to_uppercase()),
             ("my_service", crate_name),
             ("my-service", name.to_owned()),
+            ("__dnsname__", name.replace('_', "-")),
             ("__treewarden__", dependency),
             ("__dockerhead__", head),
             ("__dockercopy__", copy),

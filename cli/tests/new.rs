@@ -42,6 +42,33 @@ fn durable_service_uses_app_and_has_its_own_name() {
     assert_eq!(refused.status.code(), Some(2), "{refused:?}");
 }
 
+#[cfg(unix)]
+#[test]
+fn container_listens_on_the_port_of_its_platform() {
+    let scratch = temp_dir();
+    // The program of this name prints its variables.
+    assert!(
+        new(scratch.path(), &["printenv", "--durable"])
+            .status
+            .success()
+    );
+    let file = fs::read_to_string(scratch.path().join("printenv/Dockerfile")).unwrap();
+    let entry: Vec<String> =
+        serde_json::from_str(file.split_once("ENTRYPOINT").unwrap().1).unwrap();
+    for (variable, address) in [
+        (("PORT", ""), "0.0.0.0:8080\n"),
+        (("PORT", "90"), "0.0.0.0:90\n"),
+        (("TREEWARDEN__LISTEN", "[::]:70"), "[::]:70\n"),
+    ] {
+        let mut command = std::process::Command::new(&entry[0]);
+        command
+            .args(&entry[1..])
+            .arg("TREEWARDEN__LISTEN")
+            .envs([variable]);
+        assert_eq!(command.output().unwrap().stdout, address.as_bytes());
+    }
+}
+
 fn assert_has_no_placeholders(shop: &Path) {
     let files = [shop.to_owned(), shop.join("src"), shop.join("tests")];
     let files = files
@@ -58,6 +85,7 @@ fn assert_has_no_placeholders(shop: &Path) {
             "MY_SERVICE",
             "__treewarden",
             "__docker",
+            "__dnsname",
         ] {
             assert!(!text.contains(word), "{word} in {}", file.display());
         }

@@ -11,7 +11,8 @@ COPY --from=build /usr/local/bin/my-service /usr/local/bin/
 USER 65532:65532
 # Mount a volume at /data that this user can write, or set TREEWARDEN__DATABASE_URL. The image has no
 # such directory on purpose: files in a container are lost when it is replaced.
-ENV TREEWARDEN__DATA_DIR=/data TREEWARDEN__LISTEN=0.0.0.0:8080 TREEWARDEN__OPERATE=0.0.0.0:9464
+ENV TREEWARDEN__DATA_DIR=/data TREEWARDEN__OPERATE=0.0.0.0:9464
 EXPOSE 8080 9464
-# The list form lets the service itself get SIGTERM. Give it time to stop: docker stop -t 60
-ENTRYPOINT ["my-service"]
+# Platforms such as Cloud Run set PORT. With exec, the service itself gets SIGTERM. Give it time to
+# stop: docker stop -t 120
+ENTRYPOINT ["sh", "-c", "TREEWARDEN__LISTEN=${TREEWARDEN__LISTEN:-0.0.0.0:${PORT:-8080}} exec my-service \"$@\"", "--"]
