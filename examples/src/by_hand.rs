@@ -189,8 +189,9 @@ fn protect(config: NodeConfig, name: &str, certs: Option<&PathBuf>) -> Result<No
             .plaintext_links_on_loopback());
     };
     let credentials = Credentials::from_dir(certs, name)?;
-    let key = Key::from_file(certs.join("gossip.key"))?;
-    Ok(config.key(key).credentials(credentials))
+    Ok(config
+        .key_file(certs.join("gossip.key"))?
+        .credentials(credentials))
 }
 
 /// Runs a node until `stop` resolves.

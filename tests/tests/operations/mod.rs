@@ -2,6 +2,7 @@
 //! `counter`.
 #![cfg(target_os = "linux")]
 
+mod deploys;
 mod nodes;
 mod s3;
 
@@ -25,9 +26,18 @@ struct Counter {
 
 impl Counter {
     fn start(data_dir: &Path, variables: &Variables) -> Self {
-        let (port, log) = (free_port(), data_dir.with_extension("log"));
+        Self::start_program(
+            env!("CARGO_BIN_EXE_counter_example"),
+            free_port(),
+            data_dir,
+            variables,
+        )
+    }
+
+    fn start_program(program: &str, port: u16, data_dir: &Path, variables: &Variables) -> Self {
+        let log = data_dir.with_extension("log");
         let output = File::create(&log).unwrap();
-        let process = Command::new(env!("CARGO_BIN_EXE_counter_example"))
+        let process = Command::new(program)
             .env_clear()
             .env("TREEWARDEN__DATA_DIR", data_dir)
             .env("TREEWARDEN__LISTEN", format!("127.0.0.1:{port}"))

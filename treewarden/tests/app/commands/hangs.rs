@@ -83,7 +83,7 @@ async fn operator_cancels_a_command_from_another_node() {
     let actions = app.system(2).actions().all();
     let cancel = actions
         .iter()
-        .find(|it| (&*it.path, &*it.verb) == ("entities/desks", "cancel"));
+        .find(|it| (&*it.path, it.verb) == ("entities/desks", "cancel"));
     let done = cancel
         .unwrap()
         .act(ActionOrder::by("test").value(&key))
