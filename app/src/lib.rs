@@ -13,6 +13,7 @@
 //! | both | three or more | PostgreSQL |
 //!
 //! See `docs/concepts/app.md` for an example, and for the guarantees.
+//! The feature `testkit` adds a test cluster and its simulation.
 
 #![forbid(unsafe_code)]
 
