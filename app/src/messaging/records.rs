@@ -93,7 +93,7 @@ pub(super) struct TimerSet {
     pub(super) name: String,
     pub(super) period_ms: Option<u64>,
     /// The whole delay. It limits the wait if the due time is from a wrong clock.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) delay_ms: Option<u64>,
     pub(super) command: Bytes,
 }
