@@ -288,7 +288,7 @@ async fn view_of_an_entity_that_deletes_events_must_accept_that() {
 fn view_covers_all_ranges_of_a_cluster_through_failures() {
     simulate(async || {
         let mut cluster = TestCluster::start(3, bank(1)).await.unwrap();
-        // The first page lies in one range, which is asked for more than its share.
+        // The first page is stored in one range, which is asked for more than its share.
         let crowded = (0..).map(|number| format!("0-{number}"));
         let crowded = crowded.filter(|key| ShardId::of(key).get() / 16 == 9);
         let mut keys: Vec<_> = crowded.take(30).chain(keys(60)).collect();
