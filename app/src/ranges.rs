@@ -54,7 +54,7 @@ impl Range {
     }
 
     /// Returns a key that belongs to this range.
-    fn key(self) -> &'static String {
+    pub(super) fn key(self) -> &'static String {
         static KEYS: LazyLock<Vec<String>> = LazyLock::new(|| {
             let mut keys = BTreeMap::new();
             let mut candidates = (0_u32..).map(|number| number.to_string());

@@ -16,6 +16,7 @@ mod command;
 #[cfg(unix)]
 mod dev;
 pub mod entities;
+pub mod entity;
 mod escape;
 pub mod member;
 pub mod new;

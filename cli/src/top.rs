@@ -4,7 +4,7 @@
 //! It polls the dashboard API of `treewarden-operate`. The responses may quote user input, so
 //! control characters are never printed.
 
-mod service;
+pub(crate) mod service;
 
 use std::{
     collections::HashMap,
@@ -178,12 +178,16 @@ pub fn render_all(tops: &[Top], states: &[Result<Value, TopError>]) -> String {
             number("queued"),
         );
         let findings = state["verdict"]["findings"].as_array();
-        let findings = findings.map(Vec::as_slice).unwrap_or_default();
+        let findings = findings.into_iter().flatten().cloned();
+        let (remote, findings): (Vec<_>, Vec<_>) = findings.partition(|it| it["is_remote"] == true);
         for finding in findings.iter().take(3) {
             let (path, what) = (path_of(finding), shown(&finding["what"], 200));
             let _ = writeln!(text, "  NOT WELL: {path} {what}{}", others(finding));
         }
-        count_omitted(&mut text, findings, 3);
+        count_omitted(&mut text, &findings, 3);
+        if !remote.is_empty() {
+            let _ = writeln!(text, "  problems on other nodes: {}", remote.len());
+        }
     }
     text
 }
@@ -236,7 +240,7 @@ pub fn render(state: &Value, before: &mut Before) -> String {
             text += "NOT WELL\n";
             for finding in findings.iter().take(5) {
                 let (path, what) = (path_of(finding), shown(&finding["what"], 200));
-                let others = others(finding);
+                let others = others(finding) + &nodes(finding);
                 if finding["caused_by"].is_string() {
                     let _ = writeln!(text, "    effect: {path} {what}{others}");
                     continue;
@@ -273,9 +277,15 @@ pub fn render(state: &Value, before: &mut Before) -> String {
     }
     tree(&mut text, &state["tree"], before);
     text += "\nEVENTS\n";
-    let events = state["events"]["events"].as_array();
-    let events = events.into_iter().flatten().rev();
+    let mut events = Vec::from_iter(service::list(&state["events"]["events"]).iter().rev());
+    for remote in service::list(&state["service"]["whole"]["events"]) {
+        let older = events
+            .iter()
+            .position(|it| number(&it["at"]) < number(&remote["at"]));
+        events.insert(older.unwrap_or(events.len()), remote);
+    }
     for event in events
+        .into_iter()
         .filter(|event| event["severity"] != "debug")
         .take(EVENTS_MAX)
     {
@@ -283,8 +293,12 @@ pub fn render(state: &Value, before: &mut Before) -> String {
             0 | 1 => String::new(),
             count => format!(" ({count} times)"),
         };
+        let node = event["node"]
+            .as_str()
+            .map(|node| format!("[{}] ", escape::line(node)));
         let what = format!(
-            "{} {}",
+            "{}{} {}",
+            node.unwrap_or_default(),
             shown(&event["path"], 60),
             shown(&event["text"], 200)
         );
@@ -302,6 +316,15 @@ fn others(finding: &Value) -> String {
     match finding["count"].as_u64() {
         Some(count @ 2..) => format!(" (and {} more)", count - 1),
         _ => String::new(),
+    }
+}
+
+/// Names the nodes that report this finding.
+fn nodes(finding: &Value) -> String {
+    let nodes = service::list(&finding["nodes"]).iter();
+    match Vec::from_iter(nodes.map(|node| shown(node, 64))).join(", ") {
+        nodes if nodes.is_empty() => nodes,
+        nodes => format!(" [reported by {nodes}]"),
     }
 }
 

@@ -4,7 +4,9 @@
 
 mod cancel;
 mod deliveries;
+mod entity;
 mod inspect;
+mod peers;
 mod purge;
 mod quarantine;
 mod unclaimed;
@@ -62,6 +64,8 @@ pub(super) fn install(app: &mut App) {
         }
         Some(actions)
     });
+    let peers = peers::install(app);
+    entity::install(app, &admin, &peers);
     cancel::serve(&mut app.range_services, app.shared.clone());
     inspect::serve(&mut app.range_services);
     purge::serve(&mut app.range_services, admin);

@@ -10,7 +10,7 @@ use treewarden_runtime::{AskError, Criticality, MessageContext};
 use super::error::CallError;
 use super::request::{DELETE, Request, Response, encode_headers};
 use super::retrying::with_retries;
-use crate::messaging::Origin;
+use crate::messaging::{Origin, Trace};
 use crate::shared::Shared;
 use crate::supervision::{EntityType, is_in_handler};
 
@@ -163,6 +163,7 @@ pub(crate) async fn ask_once(
         .admission
         .enter(key, None, deadline)
         .await?;
-    let context = MessageContext::new().with_deadline(deadline);
+    let context = origin.trace().map(Trace::context).unwrap_or_default();
+    let context = context.with_deadline(deadline);
     Ok(ask(shared, to, key, request, context).await?)
 }

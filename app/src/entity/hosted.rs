@@ -17,7 +17,7 @@ use super::blueprint::Blueprint;
 use super::context::{Context, Identity};
 use super::request::{DELETE, NO_REPLY, Refusal, Request, Response, decode_origin};
 use super::setback::Setback;
-use crate::messaging::{Admission, Effect, Handled, Names, Origin, Session};
+use crate::messaging::{Admission, Effect, Handled, Names, Origin, Session, Trace};
 use crate::shared::Shared;
 use crate::supervision::{Command, Running, Source};
 
@@ -134,15 +134,15 @@ impl<E: DurableEntity> Hosted<E> {
             encoded: command.clone(),
             source: Source::of(origin.as_ref()),
         };
+        let mut trace = None;
         let handled = {
             let handler = pin!(async {
                 match decoded {
-                    Some(decoded) => state.handle(decoded, &mut cx).await,
-                    None => {
-                        cx.delete();
-                        Ok(())
-                    }
+                    Some(decoded) => state.handle(decoded, &mut cx).await?,
+                    None => cx.delete(),
                 }
+                trace = Trace::of_effects(&cx.effects, origin.as_ref());
+                Ok(())
             });
             let supervision = self.identity.shared.supervision();
             match Running::start(supervision, E::NAME, described, handler) {
@@ -177,6 +177,7 @@ impl<E: DurableEntity> Hosted<E> {
                 command: &command,
                 names: &names,
                 reply: &reply,
+                trace,
             };
             let recording = self.record(origin, handled, cx.effects, effects);
             if let Err(refusal) = recording.await {

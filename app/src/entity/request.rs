@@ -216,6 +216,7 @@ mod tests {
                 id,
                 progress: Default::default(),
                 lineage: Default::default(),
+                trace: None,
                 timeline: Some(timeline),
             }))
         };

@@ -1,4 +1,5 @@
-//! The operator's actions on a queue: `list`, `retry` and `discard`. They cover the whole cluster.
+//! The operator's actions on a queue: `list`, `retry`, `retry-one` and `discard`. They cover the
+//! whole cluster.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -7,15 +8,16 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
-use treewarden_persistence::outbox::plumbing::{DONE, count_dead, numbers};
+use treewarden_persistence::outbox::plumbing::{DONE, Letter, TRIED, count_dead, numbers};
 use treewarden_persistence::outbox::{DeadLetter, Outbox};
 use treewarden_runtime::{Action, ActionOrder, Failure};
-use treewarden_sharding::internal::payload_json;
 
 use super::courier::append;
 use super::ledger::Ledger;
+use super::listing::{abbreviated, content, sender_name};
 use super::range::RangeState;
-use super::records::{self, Message, Record};
+use super::records;
+use super::senders::{Note, Sender};
 use super::table::Followed;
 use super::{ENTITIES, Messaging, monitor, owner};
 use crate::App;
@@ -27,7 +29,9 @@ const OPERATE: &str = "deliveries/operate";
 const PAGE: usize = 100;
 /// The input that selects everything.
 const ALL: &str = "all";
-/// A list shows this many bytes of a dead letter's content.
+/// With this prefix, an ID also selects a delivery that is not failing.
+const PENDING: &str = "pending:";
+/// A list shows this many bytes of a delivery's content.
 const CONTENT_BYTES: usize = 256;
 /// How long a range has to respond to a list, and to a change.
 const TIMEOUT: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(60));
@@ -39,6 +43,7 @@ enum Operation {
     List,
     Retry,
     Discard(String),
+    RetryOne(String),
 }
 
 /// The number of affected deliveries, and the lines of a list.
@@ -73,12 +78,18 @@ pub(super) fn install(app: &mut App, messaging: &Arc<Messaging>) {
             match operation {
                 Operation::List => part.list().await,
                 Operation::Retry => Ok((part.retry().await?, Vec::new())),
+                Operation::RetryOne(id) => Ok((part.retry_one(&id).await?, Vec::new())),
                 Operation::Discard(wanted) => {
                     Ok((part.discard(&shared, &wanted).await?, Vec::new()))
                 }
             }
         },
     );
+}
+
+fn parse_id(wanted: &str) -> Option<(Range, u64)> {
+    let (range, id) = wanted.split_once(':')?;
+    Some((Range(range.parse().ok()?), id.parse().ok()?))
 }
 
 fn parse_loop(wanted: &str) -> Option<u32> {
@@ -94,19 +105,24 @@ struct Queue {
 }
 
 impl Queue {
-    fn actions(self) -> [Action; 3] {
+    fn actions(self) -> [Action; 4] {
         let path: Arc<str> = format!("app/{}/{}", self.shared.name, self.name).into();
         let (listed, retried) = (self.clone(), self.clone());
         let lists = "Lists the deliveries that keep failing and the dead letters, on all nodes.";
         let retries = "Retries the failed deliveries and the dead letters on all nodes now.";
         let discards = "Permanently deletes deliveries, on any node. The ones behind them \
                         continue. An attempt that is in flight may still take effect.";
+        let retries_one = "Retries one failed delivery or dead letter now.";
+        let one = self.clone();
+        let retry_one = move |order: ActionOrder| one.clone().retry_one(order.value);
         let discard = move |order: ActionOrder| self.clone().discard(order.value);
         [
             Action::new(path.clone(), "list", lists, move |_| listed.clone().list()),
             Action::new(path.clone(), "retry", retries, move |_| {
                 retried.clone().retry()
             }),
+            Action::new(path.clone(), "retry-one", retries_one, retry_one)
+                .input("an ID from the list", ""),
             Action::new(path, "discard", discards, discard).input(
                 "an ID from the list, all, loop:ID, or entities/TYPE/KEY",
                 "",
@@ -122,7 +138,15 @@ impl Queue {
                 .call_range_within::<Found>(range, OPERATE, &request, limit)
         };
         let (mut found, mut errors) = (Found::default(), Vec::new());
-        for response in join_all(Range::all().map(ask)).await {
+        // An action on one delivery must not wait for the owners of other ranges.
+        let only = match &request.1 {
+            Operation::Discard(id) | Operation::RetryOne(id) => {
+                parse_id(id.strip_prefix(PENDING).unwrap_or(id))
+            }
+            Operation::List | Operation::Retry => None,
+        };
+        let ranges = Range::all().filter(|range| only.is_none_or(|(only, _)| only == *range));
+        for response in join_all(ranges.map(ask)).await {
             match response {
                 Ok((count, lines)) => {
                     found.0 += count;
@@ -152,6 +176,18 @@ impl Queue {
     async fn retry(self) -> Result<String, Failure> {
         let ((count, _), missing) = self.ask(Operation::Retry, TIMEOUT.1).await;
         Ok(format!("retried: {count}{missing}"))
+    }
+
+    async fn retry_one(self, id: String) -> Result<String, Failure> {
+        match self
+            .ask(Operation::RetryOne(id.trim().into()), TIMEOUT.1)
+            .await
+        {
+            ((0, _), missing) => Err(Failure::msg(format!(
+                "failed to retry {id:?}: no failed delivery has this ID, or it is paused{missing}"
+            ))),
+            ((count, _), _) => Ok(format!("retried: {count}")),
+        }
     }
 
     async fn discard(self, wanted: String) -> Result<String, Failure> {
@@ -202,20 +238,36 @@ impl Part {
     }
 
     async fn list(&self) -> Result<Found, Failure> {
-        let (total, mut lines) = self.ledger.with(|ledger, _| {
+        let (total, stuck) = self.ledger.with(|ledger, _| {
             let line = |(id, error)| {
                 let (target, attempts) = (ledger.target(id), ledger.queue.attempts(id));
-                let (range, from) = (self.state.range, sender(ledger, id).unwrap_or_default());
-                format!("{range}:{id} {target}, attempts: {attempts}: {error:?}{from}")
+                let range = self.state.range;
+                (
+                    id,
+                    format!("{range}:{id} {target}, attempts: {attempts}: {error:?}"),
+                )
             };
-            let lines: Vec<_> = ledger.stuck().take(PAGE).map(line).collect();
-            (ledger.stuck_count() + ledger.dead_letters, lines)
+            let stuck: Vec<_> = ledger.stuck().take(PAGE).map(line).collect();
+            (ledger.stuck_count() + ledger.dead_letters, stuck)
         });
+        let mut lines = Vec::new();
+        for (id, line) in stuck {
+            match self.state.describe(&self.ledger, id, true).await {
+                Ok(Some(it)) => {
+                    lines.push(line + &details(it.from, &it.content.unwrap_or_default()))
+                }
+                Ok(None) => {}
+                // The operator needs its ID to discard it.
+                Err(error) => lines.push(format!("{line}, unreadable: {:?}", error.to_string())),
+            }
+        }
         for dead in self.dead_letters(PAGE - lines.len()).await? {
-            let (key, attempts, error) = (dead.key, dead.attempts, dead.reason);
-            let content = content(&dead.payload);
+            let (key, attempts) = (dead.key, dead.attempts);
+            let (sender, error) = Sender::of_reason(&dead.reason);
+            let from = sender_name(sender.as_ref(), dead.order.as_deref().unwrap_or_default());
+            let details = details(from, &content(&dead.payload, usize::MAX));
             lines.push(format!(
-                "{key} dead letter, attempts: {attempts}: {error:?}{content}"
+                "{key} dead letter, attempts: {attempts}: {error:?}{details}"
             ));
         }
         Ok((total, lines))
@@ -227,7 +279,17 @@ impl Part {
         if count > 0 {
             self.ledger.wake();
         }
-        Ok(count + self.take_dead(true, ALL).await?)
+        Ok(count + self.take_all_dead(true).await?)
+    }
+
+    async fn retry_one(&self, wanted: &str) -> Result<usize, Failure> {
+        let Some((_, id)) = parse_id(wanted).filter(|it| it.0 == self.state.range) else {
+            return self.take_one_dead(true, wanted).await;
+        };
+        let now = Instant::now().into_std();
+        let is_retried = self.ledger.with(|ledger, _| ledger.retry_one(id, now));
+        self.ledger.wake();
+        Ok(is_retried.into())
     }
 
     async fn discard(&self, shared: &Shared, wanted: &str) -> Result<usize, Failure> {
@@ -246,6 +308,8 @@ impl Part {
                 pending
                     .filter(|&id| ledger.entity(id).is_some_and(|it| **it == *entity))
                     .collect()
+            } else if let Some(one) = wanted.strip_prefix(PENDING).and_then(parse_id) {
+                pending.filter(|&id| (range, id) == one).collect()
             } else if wanted == ALL {
                 stuck.filter(|&id| !ledger.is_waiting(id)).collect()
             } else {
@@ -263,7 +327,11 @@ impl Part {
         if !ids.is_empty() {
             self.ledger.catch_up().await?;
         }
-        Ok(ids.len() + self.take_dead(false, wanted).await?)
+        let dead = match wanted {
+            ALL => self.take_all_dead(false).await?,
+            _ => self.take_one_dead(false, wanted).await?,
+        };
+        Ok(ids.len() + dead)
     }
 
     async fn dead_letters(&self, at_most: usize) -> Result<Vec<DeadLetter>, Failure> {
@@ -273,8 +341,7 @@ impl Part {
         }
     }
 
-    /// Resends or deletes the dead letters that `wanted` selects, and returns their number.
-    async fn take_dead(&self, resend: bool, wanted: &str) -> Result<usize, Failure> {
+    async fn take_all_dead(&self, resend: bool) -> Result<usize, Failure> {
         let Some(outbox) = &self.outbox else {
             return Ok(0);
         };
@@ -282,37 +349,75 @@ impl Part {
         // The count bounds the loop, because a resent letter can die again at once.
         let count = count_dead(outbox).await?;
         while taken < count {
-            let mut letters = self.dead_letters(PAGE.min(count - taken)).await?;
-            letters.retain(|letter| wanted == ALL || letter.key.to_string() == wanted);
+            let letters = self.dead_letters(PAGE.min(count - taken)).await?;
             if letters.is_empty() {
                 break;
             }
-            let now = match resend {
-                true => outbox.send_again(&letters).await?,
-                false => outbox.discard(&letters).await?,
-            };
-            self.ledger
-                .with(|ledger, _| ledger.dead_letters = ledger.dead_letters.saturating_sub(now));
-            self.ledger.wake();
-            taken += now;
+            taken += self.take_dead(outbox, &letters, resend).await?;
         }
         Ok(taken)
     }
+
+    async fn take_one_dead(&self, resend: bool, key: &str) -> Result<usize, Failure> {
+        let (Some(outbox), Ok(key)) = (&self.outbox, u128::from_str_radix(key, 16)) else {
+            return Ok(0);
+        };
+        let kind = self.ledger.with(|ledger, _| ledger.kind.clone());
+        let is_wanted = |_: &str, letter: &Letter<'_>| letter.key == key;
+        let found = self.state.find_dead(&kind, &is_wanted).await?;
+        let Some(position) = found.into_values().position(|is_wanted| is_wanted) else {
+            return Ok(0);
+        };
+        let mut letters = self.dead_letters(position + 1).await?;
+        letters.retain(|letter| letter.key.bits() == key);
+        self.take_dead(outbox, &letters, resend).await
+    }
+
+    /// Resends or deletes dead letters, and returns their number.
+    async fn take_dead(
+        &self,
+        outbox: &Outbox<()>,
+        letters: &[DeadLetter],
+        resend: bool,
+    ) -> Result<usize, Failure> {
+        let (taken, note) = match resend {
+            true => {
+                let note = self.expect_senders(letters).await?;
+                (outbox.send_again(letters).await?, note.encode())
+            }
+            false => (outbox.discard(letters).await?, None),
+        };
+        self.ledger
+            .with(|ledger, _| ledger.dead_letters = ledger.dead_letters.saturating_sub(taken));
+        self.ledger.wake();
+        if let Some(note) = note {
+            append(&self.ledger.journal, TRIED, &[note]).await?;
+            self.ledger.wake();
+        }
+        Ok(taken)
+    }
+
+    /// Gives the ledger the senders of letters that are about to be resent, and returns their note.
+    async fn expect_senders(&self, letters: &[DeadLetter]) -> Result<Note, Failure> {
+        // The end of the letters' previous attempts would remove the senders again.
+        self.ledger.catch_up().await?;
+        let mut note = Note::default();
+        for letter in letters {
+            if let (Some(sender), _) = Sender::of_reason(&letter.reason) {
+                let tag = letter.key.bits() as u64;
+                self.ledger
+                    .with(|ledger, _| ledger.senders.expect(tag, sender.clone()));
+                note.0.push((sender, vec![tag]));
+            }
+        }
+        Ok(note)
+    }
 }
 
-/// Describes the sender of a message, or the content of an outbox's message, if it is in memory.
-fn sender(ledger: &Ledger, id: u64) -> Option<String> {
-    let queued = ledger.queue.find(id)?.1?;
-    let letter = records::letter(&queued).ok()?;
-    Some(match ledger.kind.is_outbox() {
-        true => content(letter.payload),
-        false => format!(", from {:?}", Message::of_letter(&letter).ok()?.from),
-    })
-}
-
-fn content(payload: &[u8]) -> String {
-    let json = payload_json(payload);
-    let shown = &json[..json.floor_char_boundary(CONTENT_BYTES)];
-    let rest = if shown.len() < json.len() { "..." } else { "" };
-    format!(", content: {shown}{rest}")
+/// Describes the sender and the content of a delivery.
+fn details(from: Option<String>, content: &str) -> String {
+    let from = from
+        .map(|from| format!(", from {from:?}"))
+        .unwrap_or_default();
+    format!("{from}, content: {}", abbreviated(content, CONTENT_BYTES))
 }

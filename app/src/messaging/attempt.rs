@@ -7,6 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::FutureExt;
 use serde::{Deserialize, Serialize};
+use tracing::Instrument;
 use treewarden_persistence::actor::CodecError;
 use treewarden_persistence::outbox::NotDelivered;
 use treewarden_persistence::outbox::plumbing::{Begin, Outcome, parts_of};
@@ -22,7 +23,9 @@ use super::quarantine::{Held, Subject, Suspicion, watched};
 use super::range::Departure;
 use super::receipts::Progress;
 use super::records::{self, Message, Record, TimerSet};
+use super::senders::Sender;
 use super::session::Origin;
+use super::trace::outbox_span;
 use super::{handover, owner};
 use crate::entity::{Refusal, ask_once, deadline};
 use crate::ranges::Range;
@@ -166,6 +169,8 @@ pub(super) struct Attempt {
     pub(super) begin: Begin,
     pub(super) suspicion: Suspicion,
     pub(super) queued: Arc<[u8]>,
+    /// The sender of an outbox's letter.
+    pub(super) sender: Option<Arc<Sender>>,
 }
 
 /// The entity as `type/key`, the command and its origin.
@@ -221,7 +226,9 @@ impl Attempt {
         if self.departure.has_started() || holds.read(|it| it.stored.paused.contains(&**name)) {
             return Attempted::NotStarted;
         }
-        let call = AssertUnwindSafe((outbox.attempt)(self.queued.clone(), self.begin.attempt));
+        let (span, context) = outbox_span(name, self.sender.as_deref(), self.begin.attempt);
+        let call = (outbox.attempt)(self.queued.clone(), self.begin.attempt);
+        let call = AssertUnwindSafe(context.scope(call).instrument(span.clone()));
         let attempted = tokio::select! {
             biased;
             outcome = watched(holds, subject, call.catch_unwind()) => match outcome {
@@ -230,6 +237,9 @@ impl Attempt {
             },
             () = messaging.drain.until(|phase| phase == Phase::Cancelling) => Attempted::Cancelled,
         };
+        if attempted != Attempted::Delivered {
+            span.record("otel.status_code", "ERROR");
+        }
         match attempted {
             Attempted::Delivered | Attempted::Failed(..) => trial.survived(),
             Attempted::Cancelled if messaging.is_cluster && !self.departure.has_started() => {
@@ -245,18 +255,16 @@ impl Attempt {
     fn request(&self, progress: Progress) -> Result<Request, CodecError> {
         let (letter, id, timeline) = (records::letter(&self.queued)?, self.begin.id, self.timeline);
         if self.kind == Kind::Messages {
+            let message = Message::of_letter(&letter)?;
             let origin = Origin::Message {
                 from: self.holds.range.0,
                 id,
                 progress,
                 timeline,
                 lineage: Lineage::of_key(letter.key),
+                trace: message.trace,
             };
-            return Ok((
-                letter.order.to_owned(),
-                Message::of_letter(&letter)?.command,
-                origin,
-            ));
+            return Ok((letter.order.to_owned(), message.command, origin));
         }
         let timer = TimerSet::of_letter(&letter)?;
         let origin = Origin::Timer {
@@ -265,6 +273,7 @@ impl Attempt {
             due_ms: letter.queued_ms,
             period_ms: timer.period_ms,
             timeline,
+            trace: timer.trace,
         };
         Ok((timer.entity, timer.command, origin))
     }

@@ -21,6 +21,7 @@ use super::holds::Holds;
 use super::ledger::{Kind, Ledger};
 use super::range::{Departure, RangeState};
 use super::records::{self, Message, Record};
+use super::senders::Note;
 use super::table::Followed;
 use super::upkeep::delete_to;
 use crate::ranges::Range;
@@ -193,12 +194,17 @@ impl Courier<'_> {
                     ledger.park(begin.id, now);
                     return Some(None);
                 }
-                Some(Some((begin, progress, ledger.suspicion(begin.id))))
+                Some(Some((
+                    begin,
+                    progress,
+                    ledger.suspicion(begin.id),
+                    ledger.sender(begin.id),
+                )))
             });
             let Some(next) = next else {
                 return Ok(());
             };
-            let Some((begin, progress, suspicion)) = next else {
+            let Some((begin, progress, suspicion, sender)) = next else {
                 tokio::task::coop::consume_budget().await;
                 continue;
             };
@@ -217,6 +223,7 @@ impl Courier<'_> {
                 begin,
                 suspicion,
                 queued,
+                sender,
             };
             self.attempts.spawn(attempt.run(progress));
         }
@@ -271,8 +278,8 @@ impl Courier<'_> {
                     }
                 }
                 Attempted::NotStarted | Attempted::Cancelled => ledger.put_back(id, now),
-Attempted::Paused => ledger.paused(id, now, random),
-Attempted::BreakerOpen(wait) => {
+                Attempted::Paused => ledger.paused(id, now, random),
+                Attempted::BreakerOpen(wait) => {
                     ledger.put_back(id, now);
                     ledger.queue.pause(now + wait.unwrap_or(PAUSE));
                 }
@@ -308,16 +315,19 @@ Attempted::BreakerOpen(wait) => {
             && let Some(queued) = self.payload(id).await?
         {
             let letter = records::letter(&queued).map_err(Failure::boxed)?;
+            let sender = self.ledger.with(|ledger, _| ledger.sender(id));
             tracing::warn!(
                 target: "treewarden::app",
                 outbox = self.kind.name(),
+                sender = sender.as_ref().map(|it| &*it.from),
                 key = format_args!("{:032x}", letter.key),
                 attempts,
                 error,
                 "a message was not delivered, and is now a dead letter"
             );
             let letter = Letter { attempts, ..letter };
-            self.unwritten.push_dead(id, &letter, &error);
+            let reason = sender.map(|it| it.reason(&error)).unwrap_or(error);
+            self.unwritten.push_dead(id, &letter, &reason);
             self.ledger.with(|ledger, _| ledger.dead_letters += 1);
         }
         Ok(())
@@ -328,7 +338,11 @@ Attempted::BreakerOpen(wait) => {
         let journal = &self.ledger.journal;
         let copies = self.copies().await?;
         if !copies.is_empty() {
-            append(journal, QUEUED, &copies).await?;
+            let note = self.note_for(&copies).encode();
+            let events = copies.iter().map(|it| NewEvent::new(QUEUED, VERSION, it));
+            let events = events.chain(note.iter().map(|it| NewEvent::new(TRIED, VERSION, it)));
+            let events: Vec<_> = events.collect();
+            journal.append(Expected::Any, &events).await?;
             self.ledger.catch_up().await?;
             // There may be more to copy, and letters may have arrived.
             self.ledger.wake();
@@ -361,6 +375,16 @@ Attempted::BreakerOpen(wait) => {
             self.delete_at.get_or_insert(now + DELETE_AFTER.1);
         }
         Ok(())
+    }
+
+    fn note_for(&self, copies: &[Vec<u8>]) -> Note {
+        self.ledger.with(|ledger, _| {
+            let senders = copies.iter().filter_map(|copy| {
+                let tag = Letter::take(copy)?.key as u64;
+                Some((ledger.senders.get(tag)?.as_ref().clone(), vec![tag]))
+            });
+            Note(senders.collect())
+        })
     }
 
     async fn copies(&mut self) -> Result<Vec<Vec<u8>>, Failure> {

@@ -22,9 +22,11 @@ use treewarden_persistence::outbox::plumbing::{
 use super::attempt::Cause;
 use super::backlog::Backlog;
 use super::lineage::Tag;
+use super::listing::Stage;
 use super::quarantine::Suspicion;
 use super::receipts::Progress;
 use super::records::{self, Record, TimerEnded, TimerSet};
+use super::senders::{Sender, Senders};
 use super::table::{Now, Table};
 use crate::ranges::Range;
 
@@ -72,6 +74,7 @@ type TimerName = (Arc<str>, Arc<str>);
 pub(super) struct Ledger {
     pub(super) kind: Kind,
     pub(super) queue: Queue,
+    pub(super) senders: Senders,
     backlog: Arc<Backlog>,
     /// The letters that have had an attempt and are not done.
     tried: BTreeMap<u64, Tried>,
@@ -116,6 +119,7 @@ impl Ledger {
         Self {
             kind,
             queue,
+            senders: Senders::default(),
             backlog,
             tried: BTreeMap::new(),
             tried_by_range: BTreeSet::new(),
@@ -146,6 +150,9 @@ impl Ledger {
             (TRIED, VERSION) => {
                 let id = number(&mut payload)?;
                 self.queue.tried(id, number(&mut payload)?.try_into()?);
+                if id == 0 {
+                    self.senders.apply(payload);
+                }
             }
             _ => {
                 let ended = TimerEnded::decode(name, version, payload)?;
@@ -168,6 +175,9 @@ impl Ledger {
         if is_copy && self.ended.as_ref().is_none_or(|ended| ended.contains(&id)) {
             self.stale_copies.push(id);
             return Ok(());
+        }
+        if self.kind.is_outbox() {
+            self.senders.add(letter.key as u64);
         }
         if self.kind != Kind::Timers {
             self.queue.queued(sequence, bytes);
@@ -244,6 +254,9 @@ impl Ledger {
         self.release_entity(id, now);
         if let Some(name) = self.timer_names.remove(&id) {
             self.timers.remove(&name);
+        }
+        if self.kind.is_outbox() {
+            self.senders.remove(self.queue.tag(id));
         }
         self.queue.done(id);
     }
@@ -480,6 +493,34 @@ impl Ledger {
         let waiting: Vec<u64> = waiting.map(|(&id, _)| id).collect();
         waiting.iter().for_each(|&id| self.queue.schedule(id, now));
         waiting.len()
+    }
+
+    /// Returns the sender of an outbox's letter, if it is known.
+    pub(super) fn sender(&self, id: u64) -> Option<Arc<Sender>> {
+        let tag = self.kind.is_outbox().then(|| self.queue.tag(id))?;
+        self.senders.get(tag).cloned()
+    }
+
+    /// Returns what a letter is doing, and its last error if it is stuck.
+    pub(super) fn stage(&self, id: u64) -> (Stage, Option<&str>) {
+        let tried = self.tried.get(&id);
+        let stage = match tried {
+            Some(tried) if tried.stuck.is_some() => Stage::Failing,
+            Some(tried) if tried.is_parked => Stage::Paused,
+            Some(tried) if tried.is_in_flight => Stage::Running,
+            _ if self.queue.attempts(id) > 0 => Stage::Retrying,
+            _ => Stage::Waiting,
+        };
+        (stage, tried.and_then(|it| it.stuck.as_deref()))
+    }
+
+    /// Ends the backoff of one letter. Returns whether it is now ready or running.
+    pub(super) fn retry_one(&mut self, id: u64, now: Instant) -> bool {
+        let tried = self.tried.get(&id).filter(|it| !it.is_parked);
+        if tried.is_some_and(|it| !it.is_in_flight) {
+            self.queue.schedule(id, now);
+        }
+        tried.is_some()
     }
 
     pub(super) fn stuck_count(&self) -> usize {

@@ -26,6 +26,7 @@ mod key_ages;
 mod keys;
 mod ledger;
 mod lineage;
+pub(super) mod listing;
 mod monitor;
 mod outbox;
 pub(super) mod owner;
@@ -35,10 +36,12 @@ mod range;
 mod receipts;
 mod records;
 mod retries;
+mod senders;
 mod session;
 mod table;
 #[cfg(test)]
 mod tests;
+mod trace;
 mod upkeep;
 
 use std::sync::atomic::AtomicUsize;
@@ -62,6 +65,7 @@ pub(super) use self::range::RangeState;
 pub(super) use self::records::OUTBOX;
 pub(super) use self::retries::Names;
 pub(super) use self::session::{Admission, Effect, Handled, Origin, Session, Timer};
+pub(super) use self::trace::Trace;
 use super::builder::App;
 use super::config::Settings;
 use super::ranges::Range;

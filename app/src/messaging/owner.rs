@@ -40,7 +40,7 @@ pub(crate) fn serve<Q, R, F>(
 
 /// Returns whether a call has failed because the owner runs an earlier release. Those releases
 /// report it only as text.
-pub(super) fn is_unknown(error: &Failure) -> bool {
+pub(crate) fn is_unknown(error: &Failure) -> bool {
     error
         .to_string()
         .contains("the owner's version does not have")

@@ -126,11 +126,17 @@ impl RangeState {
 
     /// Returns the journals of a queue, with its dead letters. Only an outbox has any.
     pub(super) fn journals_of(&self, kind: &Kind) -> Outbox<()> {
-        let name = kind.name();
-        let dead = name.strip_prefix(records::OUTBOX).unwrap_or_default();
-        let dead = format!("{}{dead}", records::DEAD_LETTERS);
-        let journal = |name: &str| self.store.journal(self.range.journal(name));
-        outbox_in(journal(name), journal(&dead))
+        let letters = self.store.journal(self.range.journal(kind.name()));
+        outbox_in(letters, self.dead_journal(kind))
+    }
+
+    pub(super) fn dead_journal(&self, kind: &Kind) -> Journal {
+        let name = kind
+            .name()
+            .strip_prefix(records::OUTBOX)
+            .unwrap_or_default();
+        let name = format!("{}{name}", records::DEAD_LETTERS);
+        self.store.journal(self.range.journal(&name))
     }
 
     /// Restarts the deliveries that are no longer paused.
@@ -314,6 +320,7 @@ mod tests {
             name: "n".into(),
             period_ms: None,
             delay_ms: None,
+            trace: None,
             command: Default::default(),
         };
         let queued = [set.queued("", 0)];

@@ -10,6 +10,7 @@ use treewarden_persistence::Event;
 use treewarden_persistence::actor::{CodecError, cbor};
 use treewarden_persistence::outbox::plumbing::Letter;
 
+use super::Trace;
 use super::receipts::Progress;
 
 pub(super) const MESSAGES: &str = "messages";
@@ -79,6 +80,8 @@ pub(super) struct Message {
     /// The sender, for operators.
     pub(super) from: String,
     pub(super) command: Bytes,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) trace: Option<Trace>,
 }
 
 impl Record for Message {
@@ -96,6 +99,8 @@ pub(super) struct TimerSet {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) delay_ms: Option<u64>,
     pub(super) command: Bytes,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) trace: Option<Trace>,
 }
 
 impl Record for TimerSet {

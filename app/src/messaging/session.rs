@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use serde::{Deserialize, Serialize};
-use treewarden_persistence::outbox::plumbing::{QUEUED, now_ms};
+use treewarden_persistence::outbox::plumbing::{Letter, QUEUED, TRIED, now_ms};
 use treewarden_persistence::{Journal, ReadError, Store};
 use treewarden_runtime::Failure;
 
@@ -21,8 +21,9 @@ use super::range::RangeState;
 use super::receipts::Progress;
 use super::records::{Message, Received, Record, Replied, TimerEnded, TimerSet};
 use super::retries::{Recode, is_repeated, outline};
+use super::senders::{Note, Sender, name_of};
 use super::table::{Followed, Table, Writing};
-use super::{Messaging, PAYLOAD_BYTES_MAX};
+use super::{Messaging, PAYLOAD_BYTES_MAX, Trace};
 use crate::entity::{NO_REPLY, Refusal};
 use crate::ranges::Range;
 
@@ -44,6 +45,8 @@ pub(crate) enum Origin {
         timeline: Option<u64>,
         #[serde(default, skip_serializing_if = "Lineage::is_empty")]
         lineage: Lineage,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        trace: Option<Trace>,
     },
     Timer {
         name: String,
@@ -53,7 +56,18 @@ pub(crate) enum Origin {
         /// The timeline of the store that it was read from.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         timeline: Option<u64>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        trace: Option<Trace>,
     },
+}
+
+impl Origin {
+    pub(crate) fn trace(&self) -> Option<Trace> {
+        match self {
+            Self::Call { .. } => None,
+            Self::Message { trace, .. } | Self::Timer { trace, .. } => *trace,
+        }
+    }
 }
 
 /// What a handler has requested besides its events and its reply.
@@ -76,6 +90,9 @@ pub(crate) struct Timer {
     pub(crate) command: Bytes,
 }
 
+/// The timers that a command sets or cancels, by name.
+type TimerChanges = BTreeMap<String, Option<(Timer, Option<Trace>)>>;
+
 pub(crate) enum Admission {
     New,
     /// The request has already taken effect with this reply, or must no longer take effect.
@@ -88,6 +105,7 @@ pub(crate) struct Handled<'a> {
     /// The names of its fields and variants, if it has an idempotency key.
     pub(crate) names: &'a [&'static str],
     pub(crate) reply: &'a Bytes,
+    pub(crate) trace: Option<Trace>,
 }
 
 /// The records of one command.
@@ -274,6 +292,7 @@ impl Session {
             command,
             names,
             reply,
+            trace,
         }: Handled<'_>,
         effects: Vec<Effect>,
     ) -> Result<Writes, Refusal> {
@@ -324,29 +343,49 @@ impl Session {
                     period: Some(Duration::from_millis(period_ms)),
                     command: command.clone(),
                 });
-                timers.insert(name, next);
+                // Only the first tick continues the trace, which would otherwise never end.
+                timers.insert(name, next.map(|timer| (timer, None)));
             }
         }
+        let mut tags = BTreeMap::<_, Vec<u64>>::new();
         for effect in effects {
             match effect {
                 Effect::Send { receiver, command } => {
                     let (from, key) = (entity.into(), lineage.key(flow(&receiver, &command)));
-                    let queued = Message { from, command }.queued_with(key, &receiver, now_ms);
+                    let queued = Message {
+                        from,
+                        command,
+                        trace,
+                    }
+                    .queued_with(key, &receiver, now_ms);
                     writes.add((&state.messages, writer), None, QUEUED, queued);
                 }
                 Effect::Deliver(outbox, queued) => {
+                    let tag = Letter::take(&queued).map(|letter| letter.key as u64);
+                    tags.entry(outbox.clone()).or_default().extend(tag);
                     let outbox = state.outbox(messaging, &outbox);
                     writes.add((&outbox, writer), None, QUEUED, queued);
                 }
-                Effect::Timer(name, timer) => drop(timers.insert(name, timer)),
+                Effect::Timer(name, timer) => {
+                    drop(timers.insert(name, timer.map(|it| (it, trace))))
+                }
                 Effect::CancelTimers => cancels_all = true,
             }
+        }
+        for (outbox, tags) in tags {
+            let from = name_of(entity);
+            // The marks of the letters cover their note.
+            let journal = state.outbox(messaging, &outbox).journal.clone();
+            let note = Note(vec![(Sender { from, trace }, tags)]).encode();
+            writes
+                .records
+                .extend(note.map(|note| (journal, TRIED, note)));
         }
         if cancels_all {
             load(&state.timers, &mut self.has_timers).await?;
             timers = state.timers.view(writer, |ledger, marks| {
                 let names = ledger.timers_of(entity).map(|name| (name.to_owned(), None));
-                let mut all: BTreeMap<String, Option<Timer>> = names.collect();
+                let mut all: TimerChanges = names.collect();
                 all.extend(marks.flatten().map(|(name, _)| (name.clone(), None)));
                 all
             });
@@ -361,7 +400,7 @@ impl Session {
     fn record_timers(
         &self,
         entity: &str,
-        mut changes: BTreeMap<String, Option<Timer>>,
+        mut changes: TimerChanges,
         now_ms: u64,
         writes: &mut Writes,
     ) -> Result<(), Refusal> {
@@ -386,7 +425,7 @@ impl Session {
             let (mark, entity) = (Some((name.clone(), timer.is_some())), entity.into());
             let (event, record) = match timer {
                 None => (TimerEnded::NAME, TimerEnded { entity, name }.encode()),
-                Some(timer) => {
+                Some((timer, trace)) => {
                     // The clock is rounded down, and a timer must not fire early.
                     let delay_ms = millis(timer.delay) + 1;
                     let set = TimerSet {
@@ -395,6 +434,7 @@ impl Session {
                         period_ms: timer.period.map(millis),
                         delay_ms: Some(delay_ms),
                         command: timer.command,
+                        trace,
                     };
                     (QUEUED, set.queued("", now_ms + delay_ms))
                 }

@@ -119,7 +119,12 @@ impl Link {
 
     fn send(&mut self, receiver: &str) {
         let (from, command) = (String::new(), Bytes::new());
-        let queued = Message { from, command }.queued(receiver, 0);
+        let queued = Message {
+            from,
+            command,
+            trace: None,
+        }
+        .queued(receiver, 0);
         let id = self.sender.append(QUEUED, queued);
         self.sent.entry(receiver.into()).or_default().push(id);
     }
@@ -246,6 +251,7 @@ fn compaction_never_revives_or_loses_a_timer() {
                         name: name.clone(),
                         period_ms: None,
                         delay_ms: None,
+                        trace: None,
                         command: Bytes::new(),
                     };
                     pending.insert(name, stored.append(QUEUED, timer.queued("", 1)));
@@ -290,6 +296,7 @@ fn due_timers_of_one_entity_take_one_slot() {
             name: name.into(),
             period_ms: None,
             delay_ms: None,
+            trace: None,
             command: Bytes::new(),
         };
         stored.append(QUEUED, timer.queued("", 1000));

@@ -4,6 +4,7 @@
 //! The hosts of the entities shed excess load themselves, under the [`protection`] that the app
 //! gives them. A node whose runtime is saturated also limits the [`admission`] of requests.
 
+mod activity;
 mod admission;
 mod calls;
 mod handlers;

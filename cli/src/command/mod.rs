@@ -46,6 +46,7 @@ pub(crate) enum Command {
     Act(service::Act),
     Audit(service::Audit),
     Entities(service::Entities),
+    Entity(service::Entity),
     Nodes(nodes::Args),
     Voters(voters::Args),
     Backup(backup::BackupArgs),
@@ -189,6 +190,7 @@ fn execute(command: Command) -> Result<(), Failure> {
         Command::Act(args) => args.run(),
         Command::Audit(args) => args.run(),
         Command::Entities(args) => args.run(),
+        Command::Entity(args) => args.run(),
         Command::Nodes(args) => args
             .run(&mut io::stdin().lock(), out)
             .map_err(|error| Failure::of(error.is_usage(), error)),

@@ -1,4 +1,4 @@
-//! The commands that talk to a running service: `top`, `act`, `audit` and `entities`.
+//! The commands that talk to a running service: `top`, `act`, `audit`, `entities` and `entity`.
 
 use std::{io, path::PathBuf};
 
@@ -6,7 +6,7 @@ use clap::Args;
 use treewarden_chaos::client::{ADDR, Address, AddressError};
 
 use super::{FAILED, Failure, print};
-use crate::{act, audit, entities, top};
+use crate::{act, audit, entities, entity, top};
 
 pub(crate) const ADDRESS_HELP: &str = "\
 ADDR is the address of a dashboard, as HOST:PORT or as an http:// or https:// URL.
@@ -51,7 +51,8 @@ impl Nodes {
 /// Monitor running services in the terminal
 ///
 /// Shows a service's health, cluster, supervision tree and events, and refreshes
-/// them every two seconds. For several nodes, it shows a summary of each.
+/// them every two seconds. Any node of an app covers the whole cluster. For several
+/// addresses, it shows a summary of each.
 #[derive(Args)]
 #[command(verbatim_doc_comment, after_help = ADDRESS_HELP)]
 pub(crate) struct Top {
@@ -180,6 +181,42 @@ impl Audit {
             false => report.to_text(),
         })?;
         Failure::unless(!report.has_new())
+    }
+}
+
+/// Show one entity of an app, and why it may be stuck
+///
+/// Shows the entity's owner, running command, pending and failed deliveries, timers,
+/// state and latest events, with the command for each action. Any node can be asked,
+/// and the entity is not activated. Content needs the same access as an action.
+/// The exit code is 1 if a part could not be read.
+#[derive(Args)]
+#[command(verbatim_doc_comment, after_help = ADDRESS_HELP)]
+pub(crate) struct Entity {
+    /// The entity type
+    #[arg(value_name = "TYPE")]
+    kind: String,
+    /// The entity's key
+    key: String,
+    /// Leave out the content of the state, events and deliveries
+    #[arg(long)]
+    no_content: bool,
+    /// Print one JSON object
+    #[arg(long)]
+    json: bool,
+    #[command(flatten)]
+    node: OneNode,
+}
+
+impl Entity {
+    pub(super) fn run(self) -> Result<(), Failure> {
+        let report = entity::fetch(&self.node.at, &self.kind, &self.key, !self.no_content);
+        let report = report.map_err(|error| Failure::of(error.is_usage(), error))?;
+        print(match self.json {
+            true => format!("{report}\n"),
+            false => entity::render(&report, &self.node.at),
+        })?;
+        Failure::unless(report["gaps"][0].is_null())
     }
 }
 

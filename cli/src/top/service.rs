@@ -10,8 +10,10 @@ use serde_json::Value;
 use crate::escape;
 
 pub(super) fn render(text: &mut String, service: &Value) {
-    entities(text, service);
-    work(text, service);
+    let sums = Some(&service["whole"]).filter(|whole| whole.is_object());
+    scope(text, service);
+    entities(text, sums.unwrap_or(service));
+    work(text, sums.unwrap_or(service));
     cluster(text, service);
     backups(text, service);
 }
@@ -19,6 +21,24 @@ pub(super) fn render(text: &mut String, service: &Value) {
 /// Returns whether [`render`] shows the nodes. An older service does not report them this way.
 pub(super) fn has_nodes(service: &Value) -> bool {
     !list(&service["nodes"]).is_empty()
+}
+
+/// Names the nodes that the verdict and the tables cover.
+fn scope(text: &mut String, service: &Value) {
+    let (nodes, whole) = (list(&service["nodes"]).len(), &service["whole"]);
+    let _ = match list(&whole["answered"]).len() {
+        _ if nodes < 2 => return,
+        0 => writeln!(text, "\nThis view covers only this node."),
+        count => writeln!(text, "\nThis view covers {count} of {nodes} nodes."),
+    };
+    for it in list(&whole["silent"]) {
+        let _ = writeln!(
+            text,
+            "  no answer from {}: {}",
+            name(&it["node"]),
+            name(&it["why"])
+        );
+    }
 }
 
 fn entities(text: &mut String, service: &Value) {
@@ -171,11 +191,11 @@ fn backups(text: &mut String, service: &Value) {
     }
 }
 
-fn list(value: &Value) -> &[Value] {
+pub(crate) fn list(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
 }
 
-fn number(value: &Value) -> u64 {
+pub(crate) fn number(value: &Value) -> u64 {
     value.as_u64().unwrap_or(0)
 }
 
@@ -205,7 +225,7 @@ fn duration(value: &Value) -> String {
     value.as_f64().map_or("-".into(), seconds)
 }
 
-fn seconds(seconds: f64) -> String {
+pub(crate) fn seconds(seconds: f64) -> String {
     match seconds {
         0.0 => "0 s".into(),
         ..0.001 => format!("{:.0} us", seconds * 1e6),

@@ -63,6 +63,7 @@ pub(crate) struct Shared {
     latest: tokio::sync::Mutex<Option<Arc<Reading>>>,
     history: Mutex<History>,
     pub(crate) service: tokio::sync::Mutex<crate::service::Cache>,
+    pub(crate) own_report: tokio::sync::Mutex<Option<crate::service::peers::OwnReport>>,
     requests: Mutex<Vec<Requests>>,
     guards: Mutex<Guards>,
 }
@@ -332,7 +333,7 @@ impl Operate {
         self.shared.runtime.metrics().num_workers()
     }
 
-    /// Returns the current problems, each with its start time and a remedy.
+    /// Returns the current problems of this node, each with its start time and a remedy.
     pub async fn verdict(&self) -> Diagnosis {
         let reading = self.reading().await;
         let events = self.events(Cursor::default()).events;
@@ -375,6 +376,7 @@ impl Shared {
             latest: tokio::sync::Mutex::default(),
             history: Mutex::default(),
             service: tokio::sync::Mutex::default(),
+            own_report: tokio::sync::Mutex::default(),
             requests: Mutex::default(),
             guards: Mutex::default(),
         }

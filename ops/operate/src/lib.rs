@@ -72,6 +72,12 @@ pub use reading::{ClusterNode, GroupReading, ProcessReading, Reading, WorkersRea
 pub use requests::{BOUNDS, Outcome, Requests, RequestsReading};
 pub use verdict::{Diagnosis, Finding};
 
+/// The parts that `treewarden-app` uses. This is an internal API, and can change in any release.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::service::peers::{PEER_TIMEOUT, PEERS, PeerReply, node_report};
+}
+
 /// The former name of [`HealthReason`].
 #[deprecated(since = "0.1.0", note = "renamed to `HealthReason`")]
 pub type Why = HealthReason;

@@ -71,6 +71,7 @@ fn each_finding_of_the_audit_has_a_section_and_no_section_is_about_nothing() {
         let anchor = format!("#{}", rule.name.to_lowercase());
         assert!(rule.runbook().ends_with(&anchor), "{}", rule.runbook());
     }
+    sections.remove("Why is this entity stuck?");
     sections.retain(|name, _| {
         let is_alert = rules().iter().any(|rule| rule.name == *name);
         !is_alert && !audit::rules().iter().any(|rule| rule.name == *name)

@@ -8,6 +8,7 @@ mod deploy;
 mod drills;
 mod edge;
 mod edge_limits;
+mod entity;
 mod figures;
 mod health;
 mod logs;

@@ -178,7 +178,9 @@ async fn dashboard_and_top_show_a_healthy_cluster_and_then_its_lost_node() {
         json!(key)
     );
     browser.run(&find).await;
-    browser.until_text("#lookup", "on n0: shard").await;
+    browser.until_text("#entity-summary", "Owned by node").await;
+    browser.run("history.back()").await;
+    browser.until_text("#work", "on all 3 nodes").await;
     assert!(!browser.text("#tree tbody").await.contains('$'));
     browser
         .run("document.querySelector('#internal').click()")

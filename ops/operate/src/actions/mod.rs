@@ -166,7 +166,7 @@ impl Operate {
 }
 
 fn is_inspection(action: &Action) -> bool {
-    action.path.starts_with("entities/") && matches!(action.verb, "events" | "keys")
+    action.path.starts_with("entities/") && matches!(action.verb, "events" | "inspect" | "keys")
 }
 
 /// Short, and in one line.

@@ -20,7 +20,7 @@ fn about(at: SystemTime) -> u64 {
     time(at) / 5000 * 5000
 }
 
-pub(super) fn event(event: &Event) -> Value {
+pub(crate) fn event(event: &Event) -> Value {
     json!({
         "number": event.number,
         "at": time(event.at),
@@ -37,7 +37,7 @@ pub(super) fn event(event: &Event) -> Value {
     })
 }
 
-pub(super) fn verdict(verdict: &Diagnosis) -> Value {
+pub(crate) fn verdict(verdict: &Diagnosis) -> Value {
     json!({
         "findings": verdict.findings.iter().map(finding).collect::<Vec<_>>(),
         "last": verdict.last.as_ref().map(event),

@@ -2,9 +2,9 @@
 //!
 //! `/api/state` returns all sections once, and `/api/stream` then sends their changes as
 //! server-sent events. `/api/events` filters the retained events, `/api/audit` runs the audit, and
-//! `/api/entity` looks up a key.
+//! `/api/entity` looks up a key. `/api/entity/status` returns an entity's page, without payloads.
 
-mod json;
+pub(crate) mod json;
 mod stream;
 
 use std::time::Duration;
@@ -29,7 +29,7 @@ const EVENTS_MAX: usize = 200;
 /// The longest text that is looked for.
 const TEXT_MAX: usize = 200;
 
-const FILES: [(&str, &str, &str); 7] = [
+const FILES: [(&str, &str, &str); 8] = [
     (
         "/icon.svg",
         "image/svg+xml",
@@ -61,6 +61,11 @@ const FILES: [(&str, &str, &str); 7] = [
         include_str!("assets/service.js"),
     ),
     (
+        "/entity.js",
+        "text/javascript; charset=utf-8",
+        include_str!("assets/entity.js"),
+    ),
+    (
         "/audit.js",
         "text/javascript; charset=utf-8",
         include_str!("assets/audit.js"),
@@ -75,6 +80,7 @@ pub(crate) fn api(operate: &Operate) -> Router {
         .route("/api/events", get(events))
         .route("/api/audit", get(audit))
         .route("/api/entity", get(entity))
+        .route("/api/entity/status", get(entity_status))
         .with_state(operate.clone())
 }
 
@@ -158,6 +164,24 @@ async fn entity(State(operate): State<Operate>, Query(query): Query<EntityQuery>
             (StatusCode::NOT_FOUND, text).into_response()
         }
     }
+}
+
+async fn entity_status(
+    State(operate): State<Operate>,
+    Query(query): Query<EntityQuery>,
+) -> Response {
+    let (status, error) = match service::status(&operate, &query.r#type, &query.key).await {
+        Some(Ok(report)) => return answer(&report),
+        Some(Err(error)) => (StatusCode::CONFLICT, format!("{error:#}")),
+        None => (
+            StatusCode::NOT_FOUND,
+            format!(
+                "this node has no app with the entity type {:?}",
+                query.r#type
+            ),
+        ),
+    };
+    (status, answer(&json!({ "error": error }))).into_response()
 }
 
 /// The values from the process's manifest, in seconds, if the client has it.

@@ -27,6 +27,7 @@ use super::{EVENTS_MAX, View, bad, json};
 use crate::{
     Cursor, Diagnosis, Operate, Point, Reading,
     rows::{Lookout, Wanted},
+    service::Service,
 };
 
 /// How many may look at a time.
@@ -107,6 +108,7 @@ pub(super) struct Viewer {
     lookout: Option<Lookout>,
     rows_due: Instant,
     verdict_due: Instant,
+    service: Service,
     service_due: Instant,
 }
 
@@ -125,6 +127,7 @@ impl Viewer {
             lookout: Some(Lookout::default()),
             rows_due: now,
             verdict_due: now,
+            service: Service::default(),
             service_due: now,
         }
     }
@@ -144,9 +147,10 @@ impl Viewer {
             tokio::time::sleep(TICK).await;
         }
         self.look_at_figures(&mut sections).await;
+        // The verdict includes the problems of the other nodes, which this collects.
+        self.poll_service(&mut sections).await;
         self.look_at_events(&mut sections).await;
         self.look_at_rows(&mut sections).await;
-        self.poll_service(&mut sections).await;
         sections
     }
 
@@ -202,14 +206,20 @@ impl Viewer {
         let ready = self.operate.ready().await;
         let all = self.operate.events(Cursor::default()).events;
         let verdict = Diagnosis::of(reading, &all, &ready, SystemTime::now());
-        self.tell(sections, "verdict", json::verdict(&verdict));
+        let mut verdict = json::verdict(&verdict);
+        self.service.complete(&mut verdict);
+        self.tell(sections, "verdict", verdict);
     }
 
     async fn poll_service(&mut self, sections: &mut Map<String, Value>) {
         if Instant::now() < self.service_due {
             return;
         }
-        let service = serde_json::json!(self.operate.service().await);
+        self.service = self.operate.service().await;
+        if self.service.has_peers() {
+            self.verdict_due = Instant::now();
+        }
+        let service = serde_json::json!(self.service);
         // It takes a reading, so it must not be due before the next one.
         self.service_due = self.figures_due.max(Instant::now() + ROWS_EVERY);
         self.tell(sections, "service", service);

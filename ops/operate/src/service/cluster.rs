@@ -13,20 +13,20 @@ use crate::Reading;
 #[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct Map {
     /// The members, and any other node that is still assigned a range, a replica or a vote.
-    nodes: Vec<Node>,
+    pub(super) nodes: Vec<Node>,
     shardings: Vec<Sharding>,
     volumes: Vec<Volumes>,
 }
 
 #[derive(Clone, Debug, Default, Serialize)]
-struct Node {
-    name: String,
+pub(super) struct Node {
+    pub(super) name: String,
     /// The state of its membership, or `absent` if it is not a member.
-    state: String,
-    is_local: bool,
+    pub(super) state: String,
+    pub(super) is_local: bool,
     /// Its role in the Raft store: `leader` or `voter`.
     role: Option<String>,
-    ranges: u64,
+    pub(super) ranges: u64,
     replicas: u64,
     /// The replicas that did not respond or have failed.
     replicas_unavailable: u64,

@@ -2,20 +2,25 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use serde::Serialize;
-use treewarden_runtime::Failure;
+use serde::{Deserialize, Serialize};
+use treewarden_runtime::{Action, Failure};
 
 use super::{
     ROWS_MAX, count, label,
     overviews::{self, Overviews, records},
     samples, values,
+    whole::{Row, highest},
 };
 use crate::{Operate, Reading};
 
 /// No rate is computed from counters that are older than this.
 const RATE_AGE_MAX: Duration = Duration::from_secs(60);
+/// An app limits each of the three steps of an entity's report to five seconds.
+const STATUS_TIMEOUT: Duration = Duration::from_secs(20);
+const HOT_KEYS_MAX: usize = 5;
 
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub(super) struct EntityType {
     name: String,
     active: u64,
@@ -31,10 +36,43 @@ pub(super) struct EntityType {
     hot_keys: Vec<HotKey>,
 }
 
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
 struct HotKey {
     key: String,
     percent: u8,
+}
+
+impl Row for EntityType {
+    fn id(&self) -> &str {
+        &self.name
+    }
+
+    /// Quantiles cannot be added, so the latency is that of the slowest node.
+    fn add(&mut self, mut other: Self) {
+        let (own, theirs) = match self.rate.zip(other.rate) {
+            Some((own, theirs)) if own + theirs > 0.0 => (own, theirs),
+            _ => (self.handled as f64, other.handled as f64),
+        };
+        for (keys, weight) in [(&mut self.hot_keys, own), (&mut other.hot_keys, theirs)] {
+            for hot in keys {
+                hot.percent = (f64::from(hot.percent) * weight / (own + theirs)).round() as u8;
+            }
+        }
+        self.hot_keys.extend(other.hot_keys);
+        self.hot_keys.retain(|hot| hot.percent > 0);
+        self.hot_keys
+            .sort_by_key(|hot| std::cmp::Reverse(hot.percent));
+        self.hot_keys.truncate(HOT_KEYS_MAX);
+        self.active += other.active;
+        self.queued += other.queued;
+        self.handled += other.handled;
+        self.failed += other.failed;
+        self.down += other.down;
+        self.rate = self.rate.zip(other.rate).map(|(own, theirs)| own + theirs);
+        self.median = highest(self.median, other.median);
+        self.p99 = highest(self.p99, other.p99);
+    }
 }
 
 /// `before` is the previous result, and the time since its counters were read.
@@ -70,7 +108,8 @@ pub(super) fn types(
             active: count("entities_awake"),
             queued: count("entities_queued_messages"),
             handled,
-            failed: count("entities_failed_total"),
+            // An app's entity survives the failure of its handler, so its host counts none.
+            failed: count("entities_failed_total") + count("app_handlers_failed_total"),
             down: count("entities_down"),
             rate,
             median: seconds("entities_ask_median_seconds"),
@@ -79,6 +118,24 @@ pub(super) fn types(
         }
     };
     names.into_iter().take(ROWS_MAX).map(entity_type).collect()
+}
+
+/// Returns the entity types that report on single entities, each with its action.
+pub(super) fn with_pages(operate: &Operate) -> impl Iterator<Item = (String, Action)> {
+    let actions = operate.system().actions().all().into_iter();
+    let actions = actions.filter(|it| it.is_for_programs && it.verb == "status");
+    actions.filter_map(|it| Some((it.path.strip_prefix("entities/")?.to_owned(), it)))
+}
+
+/// Returns the report on an entity without its payloads, or `None` if its type has no reports.
+pub(crate) async fn status(
+    operate: &Operate,
+    entity_type: &str,
+    key: &str,
+) -> Option<Result<serde_json::Value, Failure>> {
+    let (_, action) = with_pages(operate).find(|(name, _)| name == entity_type)?;
+    let report = overviews::run_within(operate, action, key, STATUS_TIMEOUT).await;
+    Some(report.and_then(|json| Ok(json.parse()?)))
 }
 
 /// Describes the owner of a key and the state of its entity, without activating it.

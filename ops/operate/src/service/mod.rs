@@ -8,6 +8,8 @@ mod backups;
 mod cluster;
 mod entities;
 mod overviews;
+pub(crate) mod peers;
+mod whole;
 mod work;
 
 use std::time::{Duration, Instant};
@@ -15,7 +17,7 @@ use std::time::{Duration, Instant};
 use serde::Serialize;
 use treewarden_runtime::Sample;
 
-pub(crate) use self::entities::look_up;
+pub(crate) use self::entities::{look_up, status};
 use self::overviews::Overviews;
 use crate::{Operate, Reading};
 
@@ -33,6 +35,26 @@ pub(crate) struct Service {
     #[serde(flatten)]
     cluster: cluster::Map,
     backups: Vec<backups::Backup>,
+    /// The entity types that have a page for each entity.
+    entity_pages: Vec<String>,
+    /// The sums of all nodes, if they exchange reports.
+    whole: Option<whole::Whole>,
+}
+
+impl Service {
+    pub(crate) fn has_peers(&self) -> bool {
+        self.whole.is_some()
+    }
+
+    /// Extends this node's verdict to the whole cluster.
+    pub(crate) fn complete(&self, verdict: &mut serde_json::Value) {
+        if let (Some(whole), Some(findings)) = (&self.whole, verdict["findings"].as_array_mut()) {
+            whole.complete(findings);
+            if !findings.is_empty() {
+                verdict["last"].take();
+            }
+        }
+    }
 }
 
 /// The latest result, from which the next one computes its rates.
@@ -57,22 +79,26 @@ impl Operate {
         {
             return latest.service.clone();
         }
-        let (reading, overviews, backups) = tokio::join!(
+        let (reading, overviews, replies, backups) = tokio::join!(
             self.reading(),
-            Overviews::collect(self),
+            Overviews::collect(self, ""),
+            peers::collect(self),
             cache.backups.read(self.system())
         );
         let before = cache.latest.as_ref().map(|latest| {
             let elapsed = reading.instant.saturating_duration_since(latest.counted);
             (elapsed, &latest.service.entities[..])
         });
-        let service = Service {
+        let mut service = Service {
             entities: entities::types(&reading, &overviews, before),
             queues: work::queues(&reading),
             read_models: work::read_models(&reading),
             cluster: cluster::Map::of(&reading, &overviews),
             backups,
+            entity_pages: entities::with_pages(self).map(|(name, _)| name).collect(),
+            whole: None,
         };
+        service.whole = replies.and_then(|replies| whole::Whole::of(&service, &replies));
         cache.latest = Some(Latest {
             finished: Instant::now(),
             counted: reading.instant,

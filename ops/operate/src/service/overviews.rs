@@ -15,9 +15,11 @@ const TIMEOUT: Duration = Duration::from_millis(1500);
 pub(super) struct Overviews(pub(super) Vec<(Arc<str>, String)>);
 
 impl Overviews {
-    pub(super) async fn collect(operate: &Operate) -> Self {
+    /// Asks the components whose paths have this prefix.
+    pub(super) async fn collect(operate: &Operate, prefix: &str) -> Self {
         let actions = operate.system().actions().all().into_iter();
         let actions = actions.filter(|action| action.is_for_programs && action.verb == "overview");
+        let actions = actions.filter(|action| action.path.starts_with(prefix));
         let responses = actions.map(async |action| {
             let path = action.path.clone();
             Some((path, run(operate, action, "").await.ok()?))
@@ -34,13 +36,22 @@ impl Overviews {
 
 /// Runs an action on the runtime of the actors, without recording an event.
 pub(super) async fn run(operate: &Operate, action: Action, value: &str) -> Result<String, Failure> {
+    run_within(operate, action, value, TIMEOUT).await
+}
+
+pub(super) async fn run_within(
+    operate: &Operate,
+    action: Action,
+    value: &str,
+    limit: Duration,
+) -> Result<String, Failure> {
     let order = ActionOrder::by("dashboard").value(value);
-    let acting = async move { tokio::time::timeout(TIMEOUT, action.act(order)).await };
+    let acting = async move { tokio::time::timeout(limit, action.act(order)).await };
     // The second timeout is for a runtime whose threads are all blocked.
-    match tokio::time::timeout(TIMEOUT, operate.shared.runtime.spawn(acting)).await {
+    match tokio::time::timeout(limit, operate.shared.runtime.spawn(acting)).await {
         Ok(Ok(Ok(result))) => result,
         Ok(Err(panic)) => Err(panic.into()),
-        Ok(Ok(Err(_))) | Err(_) => Err(Failure::msg(format!("no response within {TIMEOUT:?}"))),
+        Ok(Ok(Err(_))) | Err(_) => Err(Failure::msg(format!("no response within {limit:?}"))),
     }
 }
 

@@ -2,13 +2,17 @@
 
 use std::collections::BTreeSet;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use treewarden_runtime::protection::{MetricValue, Passage, ProtectionSnapshot};
 
-use super::{ROWS_MAX, count, label, samples, values};
+use super::{
+    ROWS_MAX, count, label, samples, values,
+    whole::{Row, highest},
+};
 use crate::Reading;
 
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub(super) struct Queue {
     name: String,
     /// The path of its actions.
@@ -20,7 +24,8 @@ pub(super) struct Queue {
     dead_letters: u64,
 }
 
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub(super) struct ReadModel {
     name: String,
     state: String,
@@ -30,6 +35,34 @@ pub(super) struct ReadModel {
     /// The age of the oldest event that it is processing, in seconds. It is unknown while a failing
     /// read model waits for its next attempt.
     lag: Option<u64>,
+}
+
+impl Row for Queue {
+    fn id(&self) -> &str {
+        &self.path
+    }
+
+    fn add(&mut self, other: Self) {
+        self.pending += other.pending;
+        self.lag = highest(self.lag, other.lag);
+        self.failing += other.failing;
+        self.dead_letters += other.dead_letters;
+    }
+}
+
+impl Row for ReadModel {
+    fn id(&self) -> &str {
+        &self.name
+    }
+
+    /// The state is that of a failing node, or else of one that is further behind.
+    fn add(&mut self, other: Self) {
+        if (other.is_failing, other.backlog) > (self.is_failing, self.backlog) {
+            (self.state, self.is_failing) = (other.state, other.is_failing);
+        }
+        self.backlog += other.backlog;
+        self.lag = self.lag.zip(other.lag).map(|(own, theirs)| own.max(theirs));
+    }
 }
 
 pub(super) fn queues(reading: &Reading) -> Vec<Queue> {

@@ -26,6 +26,15 @@ async function openActions(path) {
   showDialog(path || "Actions", lines.length ? make("ul", {}, ...lines) : make("p", {}, none));
 }
 
+/** Confirms an action with a fixed value. `onDone` gets the result, and returns whether it has shown it. */
+async function openAction({ path, verb, value }, onDone) {
+  const answer = await api(`actions?${new URLSearchParams({ path })}`);
+  const { actions, token } = answer?.ok ? await answer.json() : {};
+  const action = actions?.find((it) => it.verb === verb);
+  if (!action) return showDialog(path, make("p", { class: "error" }, actions ? "This node does not offer the action." : "The process did not respond."));
+  confirmAction({ ...action, input: null, value, onDone }, token && !sessionStorage.getItem("required-token"));
+}
+
 function field(label, name, attributes) {
   return make("label", {}, label, make("input", { name, maxlength: 200, autocomplete: "off", ...attributes }));
 }
@@ -33,6 +42,7 @@ function field(label, name, attributes) {
 function confirmAction(action, token) {
   const form = make("form", {},
     make("p", {}, action.effect),
+    action.value == null ? null : make("p", {}, "Target: ", make("b", {}, make("bdi", {}, action.value))),
     action.input && field(action.input.label, "value", { value: action.input.now, required: "" }),
     field("Your name, for the event log", "by", { value: localStorage.getItem("name") ?? "", required: "", maxlength: 64 }),
     token ? field("Token", "token", { type: "password", value: sessionStorage.getItem("token") ?? "", required: "" }) : null,
@@ -47,7 +57,7 @@ function confirmAction(action, token) {
   form.querySelector("input").focus();
 }
 
-async function act(action, { value = "", by, token }) {
+async function act(action, { value = action.value ?? "", by, token }) {
   localStorage.setItem("name", by);
   const headers = { "Content-Type": "application/json", "Treewarden-Action": "1" };
   if (token) {
@@ -62,6 +72,7 @@ async function act(action, { value = "", by, token }) {
     const why = said?.error ?? "The process did not respond, so the action may or may not have run. Check the events.";
     return showDialog(title, make("p", { class: "error", role: "alert" }, why));
   }
+  if (action.onDone?.(said.done)) return;
   if (!said.done.includes("\n")) return showDialog(title, make("p", { role: "status" }, `Done: ${said.done}.`));
   const file = URL.createObjectURL(new Blob([said.done], { type: "text/plain" }));
   const save = make("a", { href: file, download: `${action.verb}.txt` }, "Save as a file");

@@ -41,7 +41,7 @@ $("#login").addEventListener("submit", (event) => {
   $("#login").reset();
   $("#login").hidden = true;
   $("main").hidden = false;
-  listen();
+  go();
   audit();
 });
 
@@ -83,7 +83,7 @@ function showVerdict({ findings, last }) {
   if (!findings.length) {
     const before = last && make("p", { class: "quiet" }, "Last failure: ", make("a", { href: linkTo({ search: last.path }) }, last.path),
       ` ${last.text}, `, make("span", { "data-since": last.last }), " ago");
-    section.replaceChildren(make("h2", {}, "✓ All well"), before ?? "");
+    section.replaceChildren(make("h2", {}, "✓ All well"), make("p", { class: "quiet scope" }, scope), before ?? "");
   } else {
     const since = Math.min(...findings.map((finding) => finding.since ?? Infinity));
     const age = Number.isFinite(since) ? [" for ", make("span", { "data-since": since })] : [];
@@ -112,9 +112,10 @@ function findingParts(it) {
   if (it.before) fact("preceded by", `${clock(it.before.at)} ${it.before.path} ${it.before.text}`);
   if (it.drags.length) fact("also affects", some(it.drags));
   fact("fix", it.remedy);
-  const known = it.path.startsWith("/") ? make("a", { href: linkTo({ search: it.path.replace(/\*$/, "") }) }, it.path) : it.path;
+  const known = it.path.startsWith("/") && !it.is_remote ? make("a", { href: linkTo({ search: it.path.replace(/\*$/, "") }) }, it.path) : it.path;
   const others = it.count > 1 ? make("span", { class: "times" }, `and ${count(it.count - 1)} more`) : null;
-  return [[known, " ", it.what, " ", others], [it.error && it.error !== it.what ? make("p", { class: "error" }, it.error) : null, facts]];
+  const nodes = it.nodes ? make("span", { class: "times nodes" }, `${it.path.startsWith("member/") ? "seen by" : "on"} ${some(it.nodes)}`) : null;
+  return [[known, " ", it.what, " ", others, " ", nodes], [it.error && it.error !== it.what ? make("p", { class: "error" }, ...withEntityLinks(it.error)) : null, facts]];
 }
 
 function finding(it, effects) {
@@ -294,6 +295,9 @@ function showPath() {
 const LEVELS = ["debug", "info", "warn", "error"];
 let events = new Map();
 let hasOlder = false;
+/** The latest warnings and errors of the other nodes, the newest first. */
+let remoteEvents = [];
+const eventKey = (event) => `${event.node ?? ""}.${event.at}.${event.number}.${event.count}`;
 
 function isWanted(event) {
   const text = $("#filter").value.toLowerCase();
@@ -303,9 +307,13 @@ function isWanted(event) {
 
 function showEvents() {
   const shown = [...events.values()].filter(isWanted).sort((a, b) => b.number - a.number).slice(0, 1000);
+  for (const event of remoteEvents.filter(isWanted)) {
+    const older = shown.findIndex((it) => it.at < event.at);
+    shown.splice(older < 0 ? shown.length : older, 0, event);
+  }
   const list = $("#events ol");
   const known = new Map([...list.children].map((line) => [line.dataset.key, line]));
-  const lines = shown.map((event) => known.get(`${event.number}.${event.count}`) ?? eventLine(event));
+  const lines = shown.map((event) => known.get(eventKey(event)) ?? eventLine(event));
   if (lines.length !== list.children.length || lines.some((line, index) => line !== list.children[index])) list.replaceChildren(...lines);
   if (!lines.length) list.replaceChildren(make("li", { class: "quiet" }, "No events match the filter."));
   $("#older").hidden = !hasOlder;
@@ -317,9 +325,9 @@ function eventLine(event) {
   const times = event.count > 1 ? make("span", { class: "times" }, `${count(event.count)} times until ${clock(event.last)}`) : null;
   const cause = event.cause && make("a", { href: `#event-${event.cause}`, class: "times" }, "cause");
   const handling = event.handling && !event.text.includes(event.handling) ? `; it was handling ${event.handling}` : "";
-  return make("li", { class: event.severity, id: `event-${event.number}`, "data-key": `${event.number}.${event.count}` },
+  return make("li", { class: event.severity, id: event.node ? null : `event-${event.number}`, "data-key": eventKey(event) },
     make("time", { title: `${new Date(event.at).toISOString()}, number ${event.number}` }, clock(event.at)),
-    make("p", {}, make("b", {}, event.path), ` ${event.text}${handling} `, times, " ", cause));
+    make("p", {}, make("b", {}, event.path), ` ${event.text}${handling} `, times, " ", cause, event.node && make("span", { class: "times" }, `on ${event.node}`)));
 }
 
 async function askEvents(before) {
@@ -424,6 +432,7 @@ function go() {
     return;
   }
   if (location.hash === "#tree") return;
+  openEntity();
   readPlace();
   showPath();
   if (place.search !== $("#filter").value && place.search.startsWith("/")) {

@@ -4,12 +4,26 @@
 /** A delivery or a read model that is this many seconds behind is marked, as by the alert rules. */
 const LATE = 300;
 
-function showService({ entities, queues, read_models: readModels, nodes, shardings, volumes, backups }) {
-  const local = nodes.length > 1 && nodes.find((node) => node.is_local);
-  for (const note of document.querySelectorAll(".local")) note.textContent = local ? `on node ${local.name}` : "";
+/** The nodes that the verdict and the tables cover. */
+let scope = "";
+let entityPages = [];
+
+function showService(service) {
+  const { nodes, shardings, volumes, backups, whole } = service;
+  const { entities, queues, read_models: readModels, silent = [] } = whole ?? service;
+  const local = nodes.length > 1 ? `on node ${nodes.find((node) => node.is_local)?.name}` : "";
+  scope = !whole || !local ? local : !silent.length ? `on all ${nodes.length} nodes`
+    : `on ${whole.answered.length} of ${nodes.length} nodes; no answer from ${some(silent.map((it) => it.node))}`;
+  for (const note of document.querySelectorAll(".local, .scope")) {
+    const text = note.matches(".local") ? local : scope;
+    if (note.textContent !== text) note.textContent = text;
+  }
+  entityPages = service.entity_pages;
+  remoteEvents = whole?.events ?? [];
+  if (whole) showEvents();
   showEntities(entities);
   showWork(queues, readModels);
-  showCluster(nodes, shardings, volumes);
+  showCluster(nodes, shardings, volumes, silent);
   showBackups(backups);
   showAges();
 }
@@ -65,6 +79,7 @@ function showEntities(types) {
 
 async function lookUp() {
   const [type, key] = [$("#entities select").value, $("#entities input").value];
+  if (entityPages.includes(type)) return location.assign(linkTo({ type, key }));
   const response = await api(`entity?${new URLSearchParams({ type, key })}`);
   const { lines, error } = response?.ok ? await response.json() : { error: await response?.text() ?? "The process did not respond." };
   $("#lookup").replaceChildren(...(lines?.map((line) => make("p", {}, line)) ?? [make("p", { class: "error" }, error)]));
@@ -113,7 +128,7 @@ function showWork(queues, readModels) {
 
 let placement = "";
 
-function showCluster(nodes, shardings, volumes) {
+function showCluster(nodes, shardings, volumes, silent) {
   const section = $("#cluster");
   section.classList.toggle("no-role", !nodes.some((node) => node.role));
   section.classList.toggle("no-ranges", !shardings.length);
@@ -121,7 +136,8 @@ function showCluster(nodes, shardings, volumes) {
   const color = (index) => ["alive", "suspect"].includes(nodes[index]?.state) ? `color-${index % 8}` : "lost";
   showRows(section, nodes.map((node, index) => [
     cell(null, shardings.length ? make("i", { class: `swatch ${color(index)}` }) : null, node.name, " ", node.is_local ? make("small", {}, "this node") : null),
-    cell(null, badge(node.state, node.state === "alive")),
+    cell(null, badge(node.state, node.state === "alive"), " ",
+      ...silent.filter((it) => it.node === node.name).map((it) => make("small", { title: it.why }, "no answer"))),
     cell("wide role", node.role ?? "–"),
     cell("number ranges", count(node.ranges)),
     cell(`number replicas${node.replicas_unavailable ? " full" : ""}`,

@@ -1,0 +1,331 @@
+//! Describes the deliveries of one range for an operator. It only reads.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use treewarden_persistence::ReadError;
+use treewarden_persistence::actor::CodecError;
+use treewarden_persistence::outbox::plumbing::{Letter, take_number};
+use treewarden_runtime::Failure;
+use treewarden_sharding::internal::payload_json;
+
+use super::ledger::{Kind, Ledger};
+use super::range::RangeState;
+use super::records::{self, Message, Record, TimerSet};
+use super::senders::{Sender, name_of};
+use super::table::Followed;
+use crate::entity::command_name;
+
+/// The most deliveries in a [`Listing`].
+const LISTED_MAX: usize = 20;
+/// The most bytes of a delivery's content that are shown.
+const CONTENT_BYTES: usize = 1024;
+
+/// What a delivery is doing, the most urgent first.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Stage {
+    Failing,
+    Dead,
+    Paused,
+    Running,
+    Retrying,
+    #[default]
+    #[serde(other)]
+    Waiting,
+}
+
+/// A message, a timer, an outbox call or a dead letter.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Listed {
+    pub(crate) queue: String,
+    pub(crate) id: String,
+    pub(crate) stage: Stage,
+    /// The name of the command, or of the outbox message's format.
+    name: String,
+    pub(super) from: Option<String>,
+    to: Option<String>,
+    timer: Option<String>,
+    period_ms: Option<u64>,
+    /// When it was sent or, for a timer, when it is due, in Unix milliseconds.
+    at: u64,
+    attempts: u32,
+    error: Option<String>,
+    trace: Option<String>,
+    pub(super) content: Option<String>,
+}
+
+/// The most urgent deliveries of a selection, and the number of all.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Listing {
+    total: usize,
+    pub(crate) listed: Vec<Listed>,
+}
+
+impl Listing {
+    pub(crate) fn add(&mut self, other: Self) {
+        self.total += other.total;
+        self.listed.extend(other.listed);
+        self.listed.sort_by_key(|it| (it.stage, it.at));
+        self.listed.truncate(LISTED_MAX);
+    }
+}
+
+/// Returns the start of a payload as JSON, or as hexadecimal digits if it is not CBOR.
+pub(crate) fn content(payload: &[u8], bytes_max: usize) -> String {
+    abbreviated(&payload_json(payload), bytes_max)
+}
+
+pub(crate) fn abbreviated(text: &str, bytes_max: usize) -> String {
+    let shown = &text[..text.floor_char_boundary(bytes_max)];
+    [shown, if shown.len() < text.len() { "..." } else { "" }].concat()
+}
+
+impl Listed {
+    fn of(
+        kind: &Kind,
+        letter: &Letter<'_>,
+        sender: Option<&Sender>,
+        has_content: bool,
+    ) -> Result<Self, CodecError> {
+        let mut listed = Self {
+            queue: kind.name().into(),
+            at: letter.queued_ms,
+            attempts: letter.attempts,
+            ..Self::default()
+        };
+        let (command, trace) = match kind {
+            Kind::Messages => {
+                let message = Message::of_letter(letter)?;
+                (listed.from, listed.to) = (Some(message.from), Some(letter.order.into()));
+                (Some(message.command), message.trace)
+            }
+            Kind::Timers => {
+                let timer = TimerSet::of_letter(letter)?;
+                (listed.timer, listed.period_ms) = (Some(timer.name), timer.period_ms);
+                (Some(timer.command), timer.trace)
+            }
+            Kind::Outbox(_) => {
+                listed.from = sender_name(sender, letter.order);
+                (None, sender.and_then(|it| it.trace))
+            }
+        };
+        let parent = trace.and_then(|it| it.parent());
+        listed.trace = parent.map(|it| format!("{:032x}", it.trace_id));
+        listed.name = command.as_deref().map_or(letter.name, command_name).into();
+        let payload = command.as_deref().unwrap_or(letter.payload);
+        listed.content = has_content.then(|| content(payload, CONTENT_BYTES));
+        Ok(listed)
+    }
+}
+
+/// The ordering key of an outbox's letter is its sender, also in earlier releases.
+pub(super) fn sender_name(sender: Option<&Sender>, order: &str) -> Option<String> {
+    let ordered = || (!order.is_empty()).then(|| name_of(order));
+    sender.map(|it| it.from.clone()).or_else(ordered)
+}
+
+/// Returns the payload of a letter's `queued` event, or `None` if the letter has ended.
+async fn payload(ledger: &Followed<Ledger>, id: u64) -> Result<Option<Arc<[u8]>>, Failure> {
+    let mut gone = None;
+    loop {
+        let place = match ledger.with(|ledger, _| ledger.queue.find(id)) {
+            None => return Ok(None),
+            Some((_, Some(queued))) => return Ok(Some(queued)),
+            Some((place, None)) => place,
+        };
+        let mut replay = ledger.journal.replay(place..=place);
+        let event = match replay.next().await {
+            // A compaction has just moved the letter.
+            Err(ReadError::Gone { .. }) if gone.replace(place) != Some(place) => continue,
+            events => events?.and_then(|events| events.iter().next()),
+        };
+        let event = event.ok_or_else(|| ledger.unreadable(place, &"it is missing".into()))?;
+        return Ok(Some(event.payload.into()));
+    }
+}
+
+/// Splits the payload of a `dead` event into the reason and the letter.
+fn dead_letter(mut payload: &[u8]) -> Option<(&str, Letter<'_>)> {
+    let (_died_ms, length) = (take_number(&mut payload)?, take_number(&mut payload)?);
+    let (reason, letter) = payload.split_at_checked(length.try_into().ok()?)?;
+    Some((str::from_utf8(reason).ok()?, Letter::take(letter)?))
+}
+
+/// In these functions, `entity` is `type/key`.
+impl RangeState {
+    pub(crate) async fn timers_of(
+        &self,
+        entity: &str,
+        has_content: bool,
+    ) -> Result<Listing, Failure> {
+        self.timers.catch_up().await?;
+        let ids = self.timers.with(|ledger, _| {
+            let names = ledger.timers_of(entity);
+            names
+                .filter_map(|name| ledger.timer(entity, name))
+                .collect()
+        });
+        self.list(&self.timers, ids, has_content).await
+    }
+
+    pub(crate) async fn sent_to(
+        &self,
+        entity: &str,
+        has_content: bool,
+    ) -> Result<Listing, Failure> {
+        self.messages.catch_up().await?;
+        let ids = self.messages.with(|ledger, _| {
+            let is_wanted = |id: &u64| ledger.entity(*id).is_some_and(|it| **it == *entity);
+            ledger.queue.ids().filter(is_wanted).collect()
+        });
+        self.list(&self.messages, ids, has_content).await
+    }
+
+    /// Lists messages, outbox calls and dead letters. It reads all messages and dead letters of
+    /// the range, so the caller sets a timeout.
+    pub(crate) async fn sent_by(
+        &self,
+        entity: &str,
+        has_content: bool,
+    ) -> Result<Listing, Failure> {
+        self.messages.catch_up().await?;
+        let mut ids = Vec::new();
+        for id in self
+            .messages
+            .with(|ledger, _| Vec::from_iter(ledger.queue.ids()))
+        {
+            tokio::task::coop::consume_budget().await;
+            if let Some(queued) = payload(&self.messages, id).await? {
+                let message = records::letter(&queued).and_then(|it| Message::of_letter(&it));
+                ids.extend((message.map_err(Failure::boxed)?.from == entity).then_some(id));
+            }
+        }
+        let mut listing = self.list(&self.messages, ids, has_content).await?;
+        let name = name_of(entity);
+        for outbox in self.ledgers() {
+            let kind = outbox.with(|ledger, _| ledger.kind.clone());
+            if !kind.is_outbox() {
+                continue;
+            }
+            outbox.catch_up().await?;
+            let ids = outbox.with(|ledger, _| {
+                let is_wanted = |&id: &u64| match ledger.sender(id) {
+                    Some(sender) => sender.from == name,
+                    None => ledger.queue.order(id).is_some_and(|it| **it == *entity),
+                };
+                ledger.queue.ids().filter(is_wanted).collect()
+            });
+            listing.add(self.list(&outbox, ids, has_content).await?);
+            listing.add(self.dead_letters_of(&kind, &name, has_content).await?);
+        }
+        Ok(listing)
+    }
+
+    async fn dead_letters_of(
+        &self,
+        kind: &Kind,
+        name: &str,
+        has_content: bool,
+    ) -> Result<Listing, Failure> {
+        let is_wanted = |reason: &str, letter: &Letter<'_>| {
+            sender_name(Sender::of_reason(reason).0.as_ref(), letter.order).as_deref() == Some(name)
+        };
+        let mut found = self.find_dead(kind, &is_wanted).await?;
+        found.retain(|_, is_wanted| *is_wanted);
+        let (journal, total, mut listed) = (self.dead_journal(kind), found.len(), Vec::new());
+        for sequence in found.into_keys().take(LISTED_MAX) {
+            let mut replay = journal.replay(sequence..=sequence);
+            let event = replay.next().await?.and_then(|events| events.iter().next());
+            if let Some((reason, letter)) = event.and_then(|event| dead_letter(event.payload)) {
+                let (sender, error) = Sender::of_reason(reason);
+                let described = Listed::of(kind, &letter, sender.as_ref(), has_content);
+                listed.push(Listed {
+                    id: format!("{:032x}", letter.key),
+                    stage: Stage::Dead,
+                    error: Some(error.into()),
+                    ..described.map_err(Failure::boxed)?
+                });
+            }
+        }
+        Ok(Listing { total, listed })
+    }
+
+    /// Returns whether each dead letter is wanted, by its sequence number. Unlike
+    /// `Outbox::dead_letters`, it does not keep their payloads in memory.
+    pub(super) async fn find_dead(
+        &self,
+        kind: &Kind,
+        is_wanted: &(dyn Fn(&str, &Letter<'_>) -> bool + Sync),
+    ) -> Result<BTreeMap<u64, bool>, Failure> {
+        let (journal, mut found) = (self.dead_journal(kind), BTreeMap::new());
+        let mut replay = journal.replay(journal.first_sequence()..=journal.last_sequence());
+        while let Some(events) = replay.next().await? {
+            for event in events.iter() {
+                let (sequence, mut payload) = (event.sequence, event.payload);
+                let applied = match event.name {
+                    "dead" => dead_letter(payload)
+                        .map(|(reason, letter)| found.insert(sequence, is_wanted(reason, &letter))),
+                    "taken" => take_number(&mut payload).map(|taken| found.remove(&taken)),
+                    _ => None,
+                };
+                applied.ok_or_else(|| {
+                    Failure::msg(format!("failed to decode event {sequence} of {journal:?}"))
+                })?;
+            }
+        }
+        Ok(found)
+    }
+
+    async fn list(
+        &self,
+        ledger: &Followed<Ledger>,
+        mut ids: Vec<u64>,
+        has_content: bool,
+    ) -> Result<Listing, Failure> {
+        ledger.with(|ledger, _| {
+            ids.sort_by_cached_key(|&id| (ledger.stage(id).0, ledger.queue.queued_ms(id)));
+        });
+        let (mut total, mut listed) = (ids.len(), Vec::new());
+        for id in ids.into_iter().take(LISTED_MAX) {
+            match self.describe(ledger, id, has_content).await? {
+                Some(described) => listed.push(described),
+                None => total -= 1,
+            }
+        }
+        Ok(Listing { total, listed })
+    }
+
+    /// Returns `None` if the letter has ended.
+    pub(super) async fn describe(
+        &self,
+        ledger: &Followed<Ledger>,
+        id: u64,
+        has_content: bool,
+    ) -> Result<Option<Listed>, Failure> {
+        let Some(queued) = payload(ledger, id).await? else {
+            return Ok(None);
+        };
+        let (kind, sender) = ledger.with(|ledger, _| (ledger.kind.clone(), ledger.sender(id)));
+        let listed = records::letter(&queued)
+            .and_then(|letter| Listed::of(&kind, &letter, sender.as_deref(), has_content));
+        let listed = listed.map_err(Failure::boxed)?;
+        let is_paused = self.holds.read(|it| it.stored.paused.contains(kind.name()));
+        Ok(ledger.with(|ledger, _| {
+            let (stage, error) = ledger.stage(id);
+            ledger.queue.contains(id).then(|| Listed {
+                id: format!("{}:{id}", self.range),
+                stage: if is_paused && stage > Stage::Running {
+                    Stage::Paused
+                } else {
+                    stage
+                },
+                attempts: ledger.queue.attempts(id),
+                error: error.map(Into::into),
+                ..listed
+            })
+        }))
+    }
+}

@@ -1,0 +1,302 @@
+//! `treewarden entity`: shows everything about one entity of an app, from any node.
+
+use std::{fmt::Write as _, time::Duration};
+
+use serde_json::{Value, json};
+use treewarden_chaos::client::{self, encoded, redacted};
+
+use crate::{
+    act::{self, ActError},
+    escape,
+    top::service::{list, number, seconds},
+};
+
+/// The service limits each of its three steps to five seconds.
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Fetches the report on an entity. If the caller may not run actions, the report has no content,
+/// and its field `content_refused` has the reason.
+///
+/// # Errors
+///
+/// Fails if the service cannot be reached, or if the entity type or the key is invalid.
+pub fn fetch(addr: &str, kind: &str, key: &str, wants_content: bool) -> Result<Value, ActError> {
+    let kinds = act::subjects(addr, "entities/", "inspect")?;
+    if !kinds.iter().any(|it| it == kind) {
+        return Err(ActError::Usage(match kinds.is_empty() {
+            true => {
+                "the service is not an app, or runs an earlier release; use `treewarden entities`"
+                    .into()
+            }
+            false => format!(
+                "the app has no entity type {kind:?}; it has: {}",
+                escape::line(&kinds.join(", "))
+            ),
+        }));
+    }
+    let request = |target: &str, body: Option<&str>| {
+        client::request(addr, target, body, TIMEOUT).map_err(|error| ActError::Away {
+            addr: redacted(addr),
+            why: error.to_string(),
+        })
+    };
+    let checked = |report: Value, response: &client::Response| match report["problems"].is_array() {
+        true => Ok(report),
+        false => Err(ActError::Refused(
+            response
+                .outcome()
+                .err()
+                .unwrap_or_else(|| response.describe()),
+        )),
+    };
+    let mut refused = None;
+    if wants_content {
+        let (path, by) = (
+            format!("entities/{kind}"),
+            act::user_or("treewarden entity"),
+        );
+        let order = json!({ "path": path, "verb": "inspect", "value": key, "by": by });
+        let response = request("/api/actions", Some(&order.to_string()))?;
+        if !matches!(response.status.as_u16(), 401 | 403) {
+            let report = response.json()["done"]
+                .as_str()
+                .and_then(|it| it.parse().ok());
+            return checked(report.unwrap_or_default(), &response);
+        }
+        refused = Some(response.describe());
+    }
+    let target = format!(
+        "/api/entity/status?type={}&key={}",
+        encoded(kind),
+        encoded(key)
+    );
+    let response = request(&target, None)?;
+    let mut report = checked(response.json(), &response)?;
+    report["content_refused"] = refused.into();
+    Ok(report)
+}
+
+/// Renders a report. Each action is a command line for the service at `addr`.
+pub fn render(report: &Value, addr: &str) -> String {
+    let mut page = Page {
+        text: String::new(),
+        report,
+        addr,
+    };
+    page.summary();
+    let running = &report["running"];
+    let is_known = report["activity"].is_string() || running.is_object();
+    page.title(
+        "RUNNING COMMAND",
+        is_known.then_some(running.is_object().into()),
+    );
+    if running.is_object() {
+        let (command, elapsed) = (
+            shown(&running["command"]),
+            span(number(&running["elapsed_ms"])),
+        );
+        page.item(&format!("{command}, for {elapsed}"), running);
+    }
+    page.deliveries("MESSAGES TO IT", "incoming");
+    page.deliveries("DELIVERIES FROM IT", "outgoing");
+    page.deliveries("TIMERS", "timers");
+    page.stored();
+    page.text += "\nOTHER ACTIONS\n";
+    page.actions(report);
+    page.text
+}
+
+struct Page<'a> {
+    text: String,
+    report: &'a Value,
+    addr: &'a str,
+}
+
+impl Page<'_> {
+    fn summary(&mut self) {
+        let report = self.report;
+        let [kind, key, owner] = ["type", "key", "owner"].map(|field| shown(&report[field]));
+        let _ = write!(
+            self.text,
+            "{kind}/{key}: owned by {owner}, range {}",
+            number(&report["range"])
+        );
+        if report["activity"].is_string() {
+            let _ = write!(self.text, "; {}", shown(&report["activity"]));
+        }
+        if report["content_refused"].is_string() {
+            let _ = write!(
+                self.text,
+                "\ncontent is hidden: {}",
+                shown(&report["content_refused"])
+            );
+        }
+        let (problems, gaps) = (list(&report["problems"]), list(&report["gaps"]));
+        let stored = &report["stored"];
+        let verdict = match (problems, gaps) {
+            ([], []) if stored["state"].is_null() && list(&stored["events"]).is_empty() => {
+                "NO STATE OR EVENT IS STORED UNDER THIS KEY"
+            }
+            ([], []) => "NO PROBLEM FOUND",
+            ([], _) => "PARTLY UNKNOWN",
+            _ => "NEEDS ATTENTION",
+        };
+        let _ = writeln!(self.text, "\n\n{verdict}");
+        for problem in problems {
+            self.item(&shown(&problem["text"]), problem);
+        }
+        for gap in gaps {
+            let _ = writeln!(self.text, "  incomplete: {}", shown(gap));
+        }
+    }
+
+    fn title(&mut self, title: &str, count: Option<usize>) {
+        let note = match count {
+            None => ": unknown",
+            Some(0) => ": none",
+            Some(_) => "",
+        };
+        let _ = writeln!(self.text, "\n{title}{note}");
+    }
+
+    fn item(&mut self, line: &str, item: &Value) {
+        let _ = writeln!(self.text, "  {line}");
+        for field in ["error", "content", "trace"] {
+            if item[field].is_string() {
+                let _ = writeln!(self.text, "    {field}: {}", shown(&item[field]));
+            }
+        }
+        self.actions(item);
+    }
+
+    fn actions(&mut self, item: &Value) {
+        for action in list(&item["actions"]) {
+            let words = ["path", "verb", "value"].map(|it| action[it].as_str().unwrap_or_default());
+            self.text += "    $ treewarden act";
+            if self.addr != client::ADDR {
+                let _ = write!(self.text, " --at {}", quoted(&redacted(self.addr)));
+            }
+            if words.iter().any(|word| word.starts_with('-')) {
+                self.text += " --";
+            }
+            let _ = writeln!(self.text, " {}", words.map(quoted).join(" "));
+        }
+    }
+
+    fn deliveries(&mut self, title: &str, field: &str) {
+        let (listing, now) = (&self.report[field], number(&self.report["at"]));
+        let listed = list(&listing["listed"]);
+        let is_known = listing.is_object() && (listing["is_partial"] != true || !listed.is_empty());
+        self.title(title, is_known.then_some(listed.len()));
+        for it in listed {
+            let (at, text) = (number(&it["at"]), |field: &str| shown(&it[field]));
+            let age = span(now.saturating_sub(at));
+            let peer = match field {
+                "timers" if at > now => {
+                    format!("by the timer {}, due in {}", text("timer"), span(at - now))
+                }
+                "timers" => format!("by the timer {}, due {age} ago", text("timer")),
+                "incoming" => format!("from {}, sent {age} ago", text("from")),
+                _ if it["to"].is_null() => format!("to {}, sent {age} ago", text("queue")),
+                _ => format!("to {}, sent {age} ago", text("to")),
+            };
+            let mut line = format!("{}: {} {peer}", text("stage"), text("name"));
+            if let Some(period) = it["period_ms"].as_u64() {
+                let _ = write!(line, ", every {}", span(period));
+            }
+            if let attempts @ 1.. = number(&it["attempts"]) {
+                let _ = write!(line, ", attempts: {attempts}");
+            }
+            self.item(&line, it);
+        }
+        if let more @ 1.. = number(&listing["total"]).saturating_sub(listed.len() as u64) {
+            let _ = writeln!(self.text, "  and {more} more");
+        }
+    }
+
+    fn stored(&mut self) {
+        let stored = &self.report["stored"];
+        let (state, events) = (&stored["state"], list(&stored["events"]));
+        let state = if state.is_null() {
+            &[]
+        } else {
+            std::slice::from_ref(state)
+        };
+        let title = if events.is_empty() {
+            "STATE"
+        } else {
+            "LATEST SNAPSHOT"
+        };
+        for (title, records) in [(title, state), ("LATEST EVENTS", events)] {
+            self.title(title, stored.is_object().then_some(records.len()));
+            for it in records {
+                let [sequence, version, bytes] =
+                    ["sequence", "version", "bytes"].map(|field| number(&it[field]));
+                let name = shown(&it["name"]);
+                self.item(
+                    &format!("#{sequence} {name}, version {version}, {bytes} bytes"),
+                    it,
+                );
+            }
+        }
+    }
+}
+
+/// Escapes what a terminal would interpret. Backslashes stay, so that JSON is printed as it is.
+fn shown(value: &Value) -> String {
+    let parts = value.as_str().unwrap_or_default().split('\\');
+    Vec::from_iter(parts.map(escape::line)).join("\\")
+}
+
+fn span(milliseconds: u64) -> String {
+    seconds(milliseconds as f64 / 1e3)
+}
+
+/// Quotes a word for a POSIX shell. A key is user input, and operators paste these lines.
+fn quoted(word: &str) -> String {
+    let is_safe = |byte: u8| byte.is_ascii_alphanumeric() || b"-_./:@".contains(&byte);
+    if !word.is_empty() && word.bytes().all(is_safe) {
+        return word.into();
+    }
+    if word.chars().all(|c| escape::is_plain(c) && c != '\'') {
+        return format!("'{word}'");
+    }
+    let bytes = word.bytes().map(|byte| match is_safe(byte) {
+        true => char::from(byte).to_string(),
+        false => format!("\\{byte:03o}"),
+    });
+    format!("$'{}'", String::from_iter(bytes))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn key_controls_neither_the_terminal_nor_the_shell() {
+        for (key, end) in [
+            ("7", "act p delete 7"),
+            ("", "act p delete ''"),
+            ("--yes", "act -- p delete --yes"),
+            ("$(id); é", "act p delete '$(id); é'"),
+            ("';\n\u{1b}c", r"act p delete $'\047\073\012\033c'"),
+        ] {
+            let actions = json!([{ "path": "p", "verb": "delete", "value": key }]);
+            let text = render(&json!({ "key": key, "actions": actions }), client::ADDR);
+            assert!(
+                text.trim_end().ends_with(end) && !text.contains('\u{1b}'),
+                "{text}"
+            );
+        }
+    }
+
+    #[test]
+    fn part_that_was_not_read_is_not_shown_as_empty() {
+        let report = json!({ "gaps": ["no answer"], "incoming": { "is_partial": true } });
+        let text = render(&report, client::ADDR);
+        assert!(
+            text.contains("PARTLY UNKNOWN") && !text.contains("none"),
+            "{text}"
+        );
+    }
+}

@@ -1,0 +1,109 @@
+"use strict";
+// The page of one entity. `make` escapes all text. Content is loaded by an action, and is not kept.
+
+/** The type and the key in the address, or null. */
+let entity = null;
+let entityRequests = 0;
+
+function entityLink(address) {
+  const [type, key] = address.split(/\/(.*)/s);
+  return make("a", { href: linkTo({ type, key }) }, make("bdi", {}, address));
+}
+
+/** Turns the receivers and the owners of timers that an error names into links. */
+function withEntityLinks(text) {
+  return text.split(/(?<=^(?:message to|timer "[^"]*" of) ")([\w.-]+\/[^"\\]*)(?=")/).map((part, index) => index % 2 ? entityLink(part) : part);
+}
+
+/** Shows the page if the address names an entity, and the overview otherwise. */
+function openEntity() {
+  const wanted = new URLSearchParams(location.hash.slice(1));
+  entity = wanted.has("type") && wanted.has("key") ? { type: wanted.get("type"), key: wanted.get("key") } : null;
+  $("main").classList.toggle("of-entity", entity != null);
+  $("#entity").replaceChildren(...(entity ? [entityHead(), make("p", { class: "quiet" }, "Loading …")] : []));
+  if (entity) scrollTo(0, 0);
+  loadEntity();
+}
+
+async function loadEntity() {
+  const request = ++entityRequests;
+  if (!entity) return;
+  const response = await api(`entity/status?${new URLSearchParams(entity)}`);
+  const report = await response?.json().catch(() => null);
+  if (request !== entityRequests) return;
+  if (report?.problems) return showEntity(report);
+  const error = make("p", { class: "error", role: "alert" }, report?.error ?? "The process did not respond.");
+  $("#entity").replaceChildren(entityHead(), make("section", {}, error));
+}
+
+function button(text, onclick) {
+  return Object.assign(make("button", { type: "button" }, text), { onclick });
+}
+
+const actionButtons = (actions) => make("span", { class: "buttons" },
+  ...actions.map((action) => button(action.verb.replace("-one", " now"), () => openAction(action, () => void loadEntity()))));
+
+function showContent() {
+  const wanted = entity;
+  openAction({ path: `entities/${wanted.type}`, verb: "inspect", value: wanted.key }, (report) => {
+    dialog.close();
+    if (wanted === entity) {
+      entityRequests++;
+      showEntity(JSON.parse(report));
+    }
+    return true;
+  });
+}
+
+function entityHead(report) {
+  return make("div", { class: "head" }, make("a", { href: linkTo({}) }, "← Overview"),
+    make("h2", {}, `${entity.type}/`, make("bdi", {}, report?.key ?? entity.key)),
+    report && make("p", { class: "quiet" }, "read ", make("span", { "data-since": Date.now() }), " ago"),
+    make("span", { class: "buttons" }, button("Refresh", loadEntity), report && !report.has_content ? button("Show content", showContent) : null));
+}
+
+const quiet = (...text) => make("p", { class: "quiet" }, ...text);
+const contentOf = (it) => it.content ? make("pre", {}, it.content) : null;
+const item = (title, actions, ...details) => make("li", {}, make("div", { class: "head" }, make("p", {}, ...title), actions && actionButtons(actions)), ...details);
+
+/** Returns a section. Its items are null if they could not be read. */
+function part(id, title, items, note) {
+  const empty = items ? items.length || note ? null : quiet("none") : badge("unknown");
+  return make("section", { id: `entity-${id}` }, make("div", { class: "head" }, make("h2", {}, title), empty, note ? quiet(note) : null), make("ul", {}, ...items ?? []));
+}
+
+function deliveries(report, id, title) {
+  const listing = report[id];
+  const items = listing?.listed.map((it) => {
+    const peer = it.timer != null ? ["by the timer ", make("bdi", {}, it.timer)] : id === "incoming" ? ["from ", entityLink(it.from)] : ["to ", it.to ? entityLink(it.to) : it.queue];
+    const age = report.at - it.at;
+    const time = it.timer == null ? `sent ${span(age)} ago` : age > 0 ? `due ${span(age)} ago` : `due in ${span(-age)}`;
+    const facts = [time, it.period_ms && `every ${duration(it.period_ms / 1000)}`, it.attempts && plural(it.attempts, "attempt"), `ID ${it.id}`, it.trace && `trace ${it.trace}`];
+    return item([badge(it.stage === "dead" ? "dead letter" : it.stage, ["waiting", "running"].includes(it.stage)), " ", make("b", {}, it.name), " ", ...peer], it.actions,
+      quiet(facts.filter(Boolean).join(" · ")), it.error && make("pre", { class: "error" }, it.error), contentOf(it));
+  });
+  const notes = [listing?.total > items?.length && `the first ${items.length} of ${count(listing.total)}`, listing?.is_partial && "some ranges did not answer"];
+  return part(id, title, items, notes.filter(Boolean).join("; "));
+}
+
+function storedParts(stored) {
+  const record = (it) => item([`#${it.sequence} `, make("b", {}, it.name), " ", make("span", { class: "quiet" }, `version ${it.version} · ${plural(it.bytes, "byte")}`)], null, contentOf(it));
+  const { state, events } = stored ?? {};
+  const note = !events?.length ? null : state ? "the latest snapshot" : "it has no snapshot, so its state follows from its events";
+  return [part("state", "State", stored && (state ? [record(state)] : []), note), part("events", "Latest events", events?.map(record))];
+}
+
+function showEntity(report) {
+  const { problems, gaps, running, stored } = report;
+  const isEmpty = stored && !stored.state && !stored.events.length;
+  const [kind, title] = problems.length ? ["bad", "▲ Needs attention"] : gaps.length ? ["bad", "▲ Partly unknown"]
+    : isEmpty ? [null, "No state or event is stored under this key"] : ["good", "✓ No problem found"];
+  const summary = make("section", { id: "entity-summary", class: kind, role: "status" }, make("h2", {}, title),
+    make("p", {}, [`Owned by ${report.owner}`, `range ${report.range}`, report.activity].filter(Boolean).join(" · ")),
+    make("ul", {}, ...problems.map((it) => item([it.text], it.actions)), ...gaps.map((gap) => item([make("b", {}, "Incomplete: "), gap]))));
+  const command = running ? [item([make("b", {}, running.command), ` for ${span(running.elapsed_ms)}`], running.actions, contentOf(running))] : report.activity && [];
+  $("#entity").replaceChildren(entityHead(report), summary, part("running", "Running command", command),
+    deliveries(report, "incoming", "Messages to it"), deliveries(report, "outgoing", "Deliveries from it"), deliveries(report, "timers", "Timers"),
+    ...storedParts(stored), make("section", { id: "entity-actions" }, make("div", { class: "head" }, make("h2", {}, "Other actions"), actionButtons(report.actions))));
+  showAges();
+}
